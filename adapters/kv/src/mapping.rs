@@ -42,6 +42,10 @@ impl Raft for Kv {
         view.log.entry(index).map_or(0, |entry| to_model(&entry).value)
     }
 
+    fn rejects_only_mismatches(&self) -> bool {
+        true
+    }
+
     /// Reads go through the log too.
     fn value_of_call(&self, call: Call) -> Option<u32> {
         Some(call.number())

@@ -72,6 +72,10 @@ use workload::changes;
 /// failed when there was time for a flush on its way, too.
 const TIMER_ROUNDS: [u32; 2] = [3, 5];
 
+/// The longest that a voter waits: a lease, an election timeout, and two more if it has seen a longer log. That is
+/// five ticks, and the first tick may come at once.
+const SILENT_TICKS: u32 = 6;
+
 /// The target `openraft`.
 pub fn openraft() -> Target {
     let target = replicated("openraft", |setup| {
@@ -92,6 +96,10 @@ pub fn openraft() -> Target {
                 policy.may_stay_down = 0;
             }
             checker = checker.recovers(policy);
+            // A node that waits for its disk looks at no tick, and a lone voter does not repeat its election.
+            if settings.word("flush") == "now" && !changes(settings) {
+                checker = checker.campaigns_within(SILENT_TICKS, system::TICK);
+            }
         }
         if let Some(model) = mapping::model(setup) {
             checker = checker.follows(setup, model, Steps::new(setup))?;

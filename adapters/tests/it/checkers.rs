@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The folders below `checkers/` and the checker that each is about.
-const PAIRS: [(&str, &str); 47] = [
+const PAIRS: [(&str, &str); 54] = [
     ("atomicity", "atomicity"),
     ("boot", "boot"),
     ("checker", "checker"),
@@ -16,6 +16,7 @@ const PAIRS: [(&str, &str); 47] = [
     ("durability", "durability"),
     ("kv-disk-readable", "durability"),
     ("kv-linearizable", "history"),
+    ("kv-rejection", "conformance"),
     ("kv-ring-intact", "history"),
     ("model", "model"),
     ("model-property", "model-property"),
@@ -41,6 +42,8 @@ const PAIRS: [(&str, &str); 47] = [
     ("redb-opens-after-crash", "opening"),
     ("redb-transactions-are-atomic", "atomicity"),
     ("regression", "regression"),
+    ("replication-answers-match-sessions", "replication"),
+    ("replication-applied-states-agree", "replication"),
     ("replication-commit-has-quorum", "replication"),
     ("replication-commit-never-shrinks", "replication"),
     ("replication-committed-logs-agree", "replication"),
@@ -51,6 +54,10 @@ const PAIRS: [(&str, &str); 47] = [
     ("replication-one-vote-per-term", "replication"),
     ("replication-promises-are-durable", "replication"),
     ("replication-restart-forgets-nothing", "replication"),
+    ("replication-restart-keeps-committed", "replication"),
+    ("replication-snapshot-never-shrinks", "replication"),
+    ("replication-snapshots-match-state", "replication"),
+    ("replication-voters-campaign", "replication"),
     ("small-raft-reads", "stale-read"),
     ("step-budget-disk", "step-budget"),
     ("step-budget-sends", "step-budget"),
@@ -177,6 +184,15 @@ fn checkers_pass_what_they_must() {
             (Some(0), &Value::from([""; 0])),
             "{shown:#}"
         );
+    }
+}
+
+/// Sound nodes at faults inside their calls, which a checker or a mapping could mistake for a bug.
+#[test]
+fn interrupted_calls_are_no_failures() {
+    for entry in std::fs::read_dir(folder().join("../interrupted")).unwrap() {
+        let shown = replay(&entry.unwrap().path());
+        assert_eq!((&shown["verdict"], &shown["skipped"]), (&"pass".into(), &0.into()), "{shown:#}");
     }
 }
 

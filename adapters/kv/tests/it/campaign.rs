@@ -72,13 +72,23 @@ fn large_values_do_not_count_as_a_disk_that_keeps_growing() {
 /// For each bug the weakest disk that permits it, in how many steps it is found at most, and what may be wrong first.
 const FOUND: [(&str, &str, u64, &[&str]); 11] = [
     ("ack-before-sync", "explicit-sync", 500_000, &["promises-are-durable"]),
-    ("no-dir-sync", "explicit-sync", 500_000, &["restart-forgets-nothing", "disk-readable"]),
+    (
+        "no-dir-sync",
+        "explicit-sync",
+        500_000,
+        &["restart-forgets-nothing", "restart-keeps-committed", "disk-readable"],
+    ),
     ("rename-before-data", "explicit-sync", 500_000, &["disk-readable"]),
     ("vote-not-durable", "explicit-sync", 500_000, &["promises-are-durable"]),
     ("torn-tail", "torn-prefix", 500_000, &["logs-match", "disk-readable"]),
     ("prefix-order", "reorder-writes", 20_000_000, &["disk-readable"]),
     ("atomic-multi-block", "posix-min", 3_000_000, &["logs-match", "disk-readable"]),
-    ("sync-error-ignored", "fsync-keeps", 1_000_000, &["restart-forgets-nothing", "disk-readable"]),
+    (
+        "sync-error-ignored",
+        "fsync-keeps",
+        1_000_000,
+        &["restart-forgets-nothing", "restart-keeps-committed", "disk-readable"],
+    ),
     ("no-reelection", "explicit-sync", 1_000_000, &["recovers-after-heal"]),
     ("stale-read", "explicit-sync", 500_000, &["linearizable"]),
     ("validated-before-commit", "explicit-sync", 500_000, &["ring-intact"]),

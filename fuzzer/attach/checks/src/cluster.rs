@@ -82,6 +82,11 @@ impl Cluster {
             now.members = Members::first(self.nodes.len() as NodeId);
         }
         let known = &mut self.nodes[usize::from(node)];
+        // `Replica::synced` also claims the term and the vote that the disk has just refused.
+        if now.halted {
+            now.durable.term = known.replica.durable.term;
+            now.durable.vote = known.replica.durable.vote;
+        }
         // A snapshot may stand for other entries than those that it replaced.
         let same_snapshot = now.log_term == known.replica.log_term;
         let same_end = now.length == known.log.len() as u64

@@ -11,6 +11,7 @@ pub(crate) use setup::{no_such_lens, without};
 use crate::lenses::Lenses;
 use crate::progress::Progress;
 use crate::safety::{Safe, broken_promise, violation};
+use crate::silence::Silence;
 use crate::states::{Property, Shown};
 use crate::{Promise, Replicated};
 use memory::Memory;
@@ -54,6 +55,14 @@ impl<S: Replicated> Replication<S> {
     #[must_use]
     pub fn majority_recovers(mut self, policy: Recovery) -> Self {
         self.memory.progress.insert(Progress::new(policy)).lets_minority_lag = true;
+        self
+    }
+
+    /// Promises that an [electable](Replica::electable) node that gets no message starts an election within so many
+    /// ticks of this timer. Each election must change its [`Replica`], which a repeated pre-vote does not.
+    #[must_use]
+    pub fn campaigns_within(mut self, ticks: u32, timer: u8) -> Self {
+        self.memory.silence = Some(Silence::new(timer, ticks));
         self
     }
 
@@ -109,6 +118,10 @@ impl<S: Replicated> Replication<S> {
     fn take_in(&mut self, seen: &Seen<'_, S>, node: NodeId, report: &mut Report) -> Option<Replica> {
         if seen.up & 1 << node == 0 {
             let before = self.memory.cluster.replica(node);
+            let known = &self.memory.cluster.nodes[usize::from(node)];
+            if seen.died && !known.unsure {
+                self.memory.states.interrupt(node, self.memory.safety.last_final(known));
+            }
             self.memory.cluster.stop(node, seen.died);
             return Some(before);
         }
@@ -126,15 +139,17 @@ impl<S: Replicated> Replication<S> {
     fn check_state(&mut self, seen: &Seen<'_, S>, node: NodeId, report: &mut Report) {
         let Memory { cluster, safety, states, answers, .. } = &mut self.memory;
         let view = &seen.views[usize::from(node)];
-        let replica = &cluster.nodes[usize::from(node)].replica;
+        let known = &cluster.nodes[usize::from(node)];
         // A crash or a disk error may have interrupted a change of the state.
-        let runs = replica.up && !replica.halted;
+        let runs = known.replica.up && !known.replica.halted;
         if runs {
             let shown = Shown {
                 machine: seen.system.applied_state(view),
                 snapshot: seen.system.stored_snapshot(view),
             };
-            if let Some(violation) = states.check(node, &shown, safety.commit()) {
+            if let Some(violation) =
+                states.check_start(node, known).or_else(|| states.check(node, &shown, safety.commit()))
+            {
                 report.violation.get_or_insert(violation);
             }
         } else {
@@ -209,6 +224,13 @@ impl<S: Replicated> Checker<S> for Replication<S> {
         // This runs with the model, so that a replay or `--until` can get past it to a later failure.
         if let Some(node) = seen.node.filter(|_| seen.watch.model) {
             self.check_state(seen, node, report);
+            let Memory { cluster, states, silence, .. } = &mut self.memory;
+            if let Some(silence) = silence
+                && let Some(text) = silence.check(node, seen.choice, &cluster.replica(node), before.is_some())
+                && let Some(violation) = states.violation(Property::VotersCampaign, || text)
+            {
+                report.violation.get_or_insert(violation);
+            }
         }
         if seen.watch.keys {
             self.lenses.look(&mut self.memory.cluster, seen, before, &mut report.keys);

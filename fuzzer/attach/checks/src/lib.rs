@@ -5,7 +5,7 @@
 //! - it computes all preset lenses ([`LENSES`], [`GRANULARITIES`]);
 //! - it checks what the published proofs of such protocols promise ([`PROPERTIES`]), which fails long before
 //!   clients notice anything; the setting `without` switches properties off;
-//! - it compares state machines and snapshots ([`STATE_PROPERTIES`]), if [`Replicated::applied_state`] shows them;
+//! - it compares state machines and snapshots ([`EARLY_PROPERTIES`]), if [`Replicated::applied_state`] shows them;
 //! - after faults stop, it expects progress ([`Replication::recovers`]);
 //! - it takes in a model that follows ([`Replication::follows`]), clients' histories
 //!   ([`Replication::hears`]), and checkers of the adapter's own ([`Replication::with`]).
@@ -13,7 +13,7 @@
 //! `adapters/examples/raft-register` is a complete target.
 //!
 //! What lives where: `cluster` holds the state of all nodes, in one form for every target; `log` is the log
-//! of one node, for adapters; `safety`, `progress` and `lenses` read the cluster; `states` and `answers` read
+//! of one node, for adapters; `safety`, `silence`, `progress` and `lenses` read the cluster; `states` and `answers` read
 //! state machines; `kit` joins them to the world;
 //! `parts` adds an adapter's model and checkers; `target` makes the target.
 //!
@@ -31,6 +31,7 @@ mod parts;
 mod progress;
 pub mod raft;
 mod safety;
+mod silence;
 mod states;
 mod target;
 #[cfg(test)]
@@ -47,7 +48,7 @@ pub use log::Log;
 pub use misrule_models::presets::{Durable, Members, Replica};
 pub use parts::LENSES_AT_MODEL;
 pub use safety::PROPERTIES;
-pub use states::STATE_PROPERTIES;
+pub use states::EARLY_PROPERTIES;
 pub use target::replicated;
 pub use whole::GRANULARITIES;
 

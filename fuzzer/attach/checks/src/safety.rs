@@ -9,7 +9,7 @@
 //! of its disk: such a node counts as one that has stored everything, and votes for nobody, until it starts
 //! again.
 
-use crate::cluster::{Changed, Cluster};
+use crate::cluster::{Changed, Cluster, Node};
 use crate::words::{Nodes, entries};
 use misrule_models::{NodeId, Replica, Replicas};
 use misrule_world::{Violation, bits};
@@ -107,6 +107,17 @@ impl Safety {
     /// The highest commit index that any node has had.
     pub(crate) fn commit(&self) -> u64 {
         self.committed.len() as u64
+    }
+
+    /// Index and hash of the last entry that no leader can take from the node: it is on the node's disk, and was
+    /// committed no later than in the term on that disk.
+    pub(crate) fn last_final(&self, node: &Node) -> Option<(u64, u64)> {
+        let disk = &node.replica.durable;
+        (1..=disk.length.min(self.commit())).rev().find_map(|index| {
+            let first = self.committed[index as usize - 1];
+            (first.term <= disk.term && first.hash != 0 && node.at(index) == first.hash)
+                .then_some((index, first.hash))
+        })
     }
 
     /// Checks a node that has changed.

@@ -4,6 +4,7 @@
 //! that any node shows at an index is the model for all later ones, and nobody has to say what entries mean.
 
 use crate::applied::{Applied, PARTS};
+use crate::cluster::Node;
 use crate::words::entries;
 use misrule_models::NodeId;
 use misrule_world::Violation;
@@ -11,18 +12,22 @@ use std::num::NonZeroU64;
 
 /// The properties that the kit checks of a system that shows its [state machine](crate::Replicated::applied_state),
 /// its [snapshot](crate::Replicated::stored_snapshot) or its [sessions](crate::Replicated::has_applied).
+/// `restart-keeps-committed` needs none of these, and `voters-campaign` needs a
+/// [bound](crate::Replication::campaigns_within).
 ///
 /// Like a model, they fail long before clients notice anything, and so hide what clients would see. They
 /// therefore run in the same executions as a model: all by default, and half with `--until`.
-pub const STATE_PROPERTIES: &[(&str, &str)] = &[
+pub const EARLY_PROPERTIES: &[(&str, &str)] = &[
     ("applied-states-agree", "Nodes that have applied the same entries have the same state."),
     ("applied-is-committed", "A node applies only committed entries."),
     ("snapshots-match-state", "A snapshot holds the data, client sessions and members of its index."),
     ("snapshot-never-shrinks", "A running node never replaces its snapshot with an older one."),
     ("answers-match-sessions", "An acknowledged write has been applied, and a failed one has not."),
+    ("restart-keeps-committed", "A crash between two writes loses no committed entry that was on the disk."),
+    ("voters-campaign", "A voter that hears nothing starts an election."),
 ];
 
-/// Names a property: a position in [`STATE_PROPERTIES`].
+/// Names a property: a position in [`EARLY_PROPERTIES`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Property {
     AppliedStatesAgree,
@@ -30,6 +35,8 @@ pub(crate) enum Property {
     SnapshotsMatchState,
     SnapshotNeverShrinks,
     AnswersMatchSessions,
+    RestartKeepsCommitted,
+    VotersCampaign,
 }
 
 /// What a node shows after a step.
@@ -62,10 +69,12 @@ pub(crate) struct States {
     without: u16,
     /// What each node showed last; `None` until it has started.
     shown: Vec<Option<Shown>>,
+    /// For each node that has crashed inside a step, index and hash of an entry that it must start with.
+    owed: Vec<Option<(u64, u64)>>,
     /// For each index from 0, the first witness of each part.
     first: Vec<[Option<Witness>; PARTS.len()]>,
 }
-misrule_world::clone_in_place!(States { without, shown, first });
+misrule_world::clone_in_place!(States { without, shown, owed, first });
 
 impl States {
     /// Checks all properties but those of a bit set.
@@ -77,12 +86,32 @@ impl States {
     pub(crate) fn reset(&mut self, nodes: usize) {
         self.shown.clear();
         self.shown.resize(nodes, None);
+        self.owed.clear();
+        self.owed.resize(nodes, None);
         self.first.clear();
     }
 
     /// The node has crashed or halted.
     pub(crate) fn stop(&mut self, node: NodeId) {
         self.shown[usize::from(node)] = None;
+    }
+
+    /// The node has crashed inside a step, which may have changed anything on its disk but the log up to `entry`.
+    pub(crate) fn interrupt(&mut self, node: NodeId, entry: Option<(u64, u64)>) {
+        self.owed[usize::from(node)] = entry;
+    }
+
+    /// Checks the log of a running node, if this is its first step after such a crash.
+    #[inline]
+    pub(crate) fn check_start(&mut self, node: NodeId, known: &Node) -> Option<Violation> {
+        let owed = self.owed[usize::from(node)].take();
+        let (index, _) = owed.filter(|(index, hash)| !known.agrees(*index, *hash))?;
+        self.violation(Property::RestartKeepsCommitted, || {
+            format!(
+                "n{} had the committed entry {index} on its disk, and starts with a log that lacks it",
+                node + 1
+            )
+        })
     }
 
     /// Checks a running node. `committed` is the highest commit index that any node has had.
@@ -167,7 +196,7 @@ impl States {
     /// The violation of a property, unless that is switched off.
     pub(crate) fn violation(&self, property: Property, text: impl FnOnce() -> String) -> Option<Violation> {
         let is_checked = self.without & 1 << property as u16 == 0;
-        is_checked.then(|| Violation::new("replication", STATE_PROPERTIES[property as usize].0, text()))
+        is_checked.then(|| Violation::new("replication", EARLY_PROPERTIES[property as usize].0, text()))
     }
 }
 

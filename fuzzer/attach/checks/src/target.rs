@@ -4,7 +4,7 @@ use crate::Replicated;
 use crate::kit::{Replication, without};
 use crate::lenses::LENSES;
 use crate::safety::PROPERTIES;
-use crate::states::STATE_PROPERTIES;
+use crate::states::EARLY_PROPERTIES;
 use crate::whole::{GRANULARITIES, GRANULARITIES_AT_MODEL};
 use misrule_models::model_lens_name;
 use misrule_models::predicates::of_log;
@@ -52,7 +52,7 @@ fn with_kit(target: Target) -> Target {
         .lenses(&GRANULARITIES)
         .lenses_with_model(&GRANULARITIES_AT_MODEL)
         .properties(&PROPERTIES)
-        .properties(STATE_PROPERTIES)
+        .properties(EARLY_PROPERTIES)
         // States are compared in the executions that a model would follow, even if there is none.
         .cheap_model()
         .setting(without())

@@ -2,6 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::safety::{PROPERTIES, Safety, violation};
+use crate::states::States;
 use crate::{Durable, Entry, Facts, Members, Promise, Replica};
 use misrule_models::{LogRelation, NodeId, Replicas};
 
@@ -219,6 +220,36 @@ fn a_snapshot_replaces_as_many_other_entries() {
     let mut checked = Checked::all(&[leader(&[1, 2], 0, 2), follower(&[1, 1], 0), follower(&[1, 2], 0)]);
     assert_eq!(checked.shows(0, leader(&[1, 2], 2, 2)), None);
     assert_eq!(checked.shows_behind(1, follower(&[1, 2], 2), 2), None);
+}
+
+#[test]
+fn an_interrupted_step_may_lose_only_entries_that_a_leader_can_replace() {
+    for (before, after, fails) in [
+        (&[1, 3, 3][..], &[1, 3][..], false),
+        (&[1, 3, 3], &[1], true),
+        (&[1, 3], &[1, 4], true),
+        // A late append of term 2 may replace an entry that was committed in term 3.
+        (&[1], &[], false),
+    ] {
+        let mut checked = Checked::all(&[follower(before, 0), follower(&[1, 3], 0), leader(&[1, 3], 2, 3)]);
+        let mut states = States::default();
+        states.reset(3);
+        states.interrupt(0, checked.safety.last_final(&checked.cluster.nodes[0]));
+        checked.cluster.stop(0, true);
+        checked.shows(0, follower(after, 0));
+        assert_eq!(states.check_start(0, &checked.cluster.nodes[0]).is_some(), fails, "{before:?} {after:?}");
+    }
+}
+
+#[test]
+fn a_halted_node_may_forget_only_the_term_that_its_disk_refused() {
+    for (term, expected) in [(2, None), (1, Some("restart-forgets-nothing"))] {
+        let in_term = |term, halted| (Replica { term, halted, ..Replica::default() }.synced(), Vec::new());
+        let mut checked = Checked::all(&[in_term(2, false)]);
+        assert_eq!(checked.shows(0, in_term(3, true)), None);
+        checked.cluster.stop(0, false);
+        assert_eq!(checked.shows(0, in_term(term, false)), expected);
+    }
 }
 
 #[test]

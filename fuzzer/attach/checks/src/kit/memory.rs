@@ -5,6 +5,7 @@ use crate::answers::Answers;
 use crate::cluster::Cluster;
 use crate::progress::Progress;
 use crate::safety::Safety;
+use crate::silence::Silence;
 use crate::states::States;
 use misrule_models::predicates::Tracker;
 use std::any::Any;
@@ -16,6 +17,7 @@ pub(super) struct Memory {
     pub(super) safety: Safety,
     pub(super) states: States,
     pub(super) answers: Answers,
+    pub(super) silence: Option<Silence>,
     pub(super) progress: Option<Progress>,
     /// The lenses of predicates at the implementation.
     pub(super) tracker: Tracker,
@@ -33,6 +35,9 @@ impl Memory {
         self.cluster.reset(nodes);
         self.safety.reset();
         self.states.reset(nodes);
+        if let Some(silence) = &mut self.silence {
+            silence.reset(nodes);
+        }
         if let Some(progress) = &mut self.progress {
             progress.reset();
         }
@@ -57,6 +62,7 @@ impl Memory {
         self.safety.clone_from(&memory.safety);
         self.states.clone_from(&memory.states);
         self.answers = memory.answers;
+        self.silence.clone_from(&memory.silence);
         self.progress.clone_from(&memory.progress);
         self.tracker.clone_from(&memory.tracker);
         parts

@@ -6,7 +6,7 @@ use crate::answers::Answers;
 use crate::cluster::Cluster;
 use crate::lenses::Lenses;
 use crate::safety::{PROPERTIES, Safe, Safety};
-use crate::states::{STATE_PROPERTIES, States};
+use crate::states::{EARLY_PROPERTIES, States};
 use crate::whole::Wholes;
 use misrule_models::model_lens_name;
 use misrule_models::predicates::Tracker;
@@ -20,7 +20,7 @@ const ALL: &str = "all";
 /// The setting that switches properties off.
 pub(crate) fn without() -> Setting {
     let words = std::iter::once(ALL)
-        .chain(PROPERTIES.iter().chain(STATE_PROPERTIES).map(|(name, _)| *name))
+        .chain(PROPERTIES.iter().chain(EARLY_PROPERTIES).map(|(name, _)| *name))
         .collect();
     Setting::some_of(WITHOUT, words, "properties that are not checked")
 }
@@ -42,12 +42,13 @@ pub(super) fn read(setup: &Setup) -> Result<(Memory, Lenses), SetupError> {
     let safety = Safety::without(switched_off(setup, &PROPERTIES));
     // An index names one state only as long as no commit is lost.
     let has_one_log = safety.checks(Safe::CommittedLogsAgree) && !loses_synced_writes(setup);
-    let states = States::without(if has_one_log { switched_off(setup, STATE_PROPERTIES) } else { u16::MAX });
+    let states = States::without(if has_one_log { switched_off(setup, EARLY_PROPERTIES) } else { u16::MAX });
     let memory = Memory {
         cluster: Cluster::default(),
         safety,
         states,
         answers: Answers::new(),
+        silence: None,
         progress: None,
         tracker,
     };

@@ -48,6 +48,12 @@ pub trait Raft: Replicated {
     fn truncates_on_rejection(&self) -> bool {
         false
     }
+
+    /// Whether a follower never rejects an append of its leader if it has the `previous` entry, in its log or in its
+    /// snapshot. By default it may: that is safe, but can keep it from catching up.
+    fn rejects_only_mismatches(&self) -> bool {
+        false
+    }
 }
 
 impl<S: Raft> Replication<S> {

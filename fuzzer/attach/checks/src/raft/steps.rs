@@ -203,6 +203,24 @@ fn early_answer<S: Raft>(seen: &Seen<'_, S>, state: &State, node: NodeId) -> Opt
     seen.clients.iter().any(is_early).then(text)
 }
 
+/// A rejection of an append whose previous entry the node has in the model.
+fn needless_rejection<S: Raft>(seen: &Seen<'_, S>, state: &State, node: NodeId) -> Option<String> {
+    let ours = state.node(node);
+    let rejects = |(_, sent): &(NodeId, S::Message)| {
+        matches!(seen.system.message(sent), Some(Message::AppendReply { matched: None, .. }))
+    };
+    // Translating a leader's appends would allocate.
+    if ours.role == Role::Leader || !seen.sends.iter().any(rejects) {
+        return None;
+    }
+    let Message::Append { term, previous: (index, previous_term), .. } = input(seen, node)?.message else {
+        return None;
+    };
+    let entry = ours.log.entries().get((index as usize).checked_sub(1)?)?;
+    (term == ours.term && entry.term == previous_term)
+        .then(|| format!("rejection: n{} rejects an append after entry {index}, which it has", node + 1))
+}
+
 impl<S: Raft> Mapping<S> for Steps {
     type Model = model::Raft;
 
@@ -277,6 +295,8 @@ impl<S: Raft> Mapping<S> for Steps {
         let stale = self.floors.compare(seen.clients, state, node, applied);
         let theirs = self.known.get(usize::from(node)).filter(|it| it.up)?;
         let ours = state.node(node);
+        // In a batch, a rejection may answer an earlier append.
+        let checks_rejections = seen.system.rejects_only_mismatches() && !self.batches;
         // Two logs that end alike are alike, which the kit checks.
         let last = ours.log.entries().last().map_or(0, |entry| entry.term);
         differ(node, "term", &theirs.term, &ours.term.into())
@@ -287,6 +307,7 @@ impl<S: Raft> Mapping<S> for Steps {
             })
             .or_else(|| early_answer(seen, state, node))
             .or(stale)
+            .or_else(|| if checks_rejections { needless_rejection(seen, state, node) } else { None })
     }
 
     fn fork(&self) -> Option<Self> {

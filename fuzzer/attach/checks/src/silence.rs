@@ -1,0 +1,71 @@
+//! Checks that a voter campaigns when it hears nothing. A liveness phase notices one that does not only if no
+//! other node can win.
+
+use misrule_models::{NodeId, Replica};
+use misrule_world::Choice;
+
+/// The checker, and what it remembers of an execution.
+#[derive(Debug)]
+pub(crate) struct Silence {
+    timer: u8,
+    ticks_max: u32,
+    /// How often that timer has fired at each node since the node last changed or got a message.
+    ticks: Vec<u32>,
+}
+misrule_world::clone_in_place!(Silence { timer, ticks_max, ticks });
+
+impl Silence {
+    pub(crate) fn new(timer: u8, ticks_max: u32) -> Self {
+        Self { timer, ticks_max, ticks: Vec::new() }
+    }
+
+    /// Starts an execution of this many nodes.
+    pub(crate) fn reset(&mut self, nodes: usize) {
+        self.ticks.clear();
+        self.ticks.resize(nodes, 0);
+    }
+
+    /// Takes in a step of the node. Describes a wait that is too long.
+    pub(crate) fn check(
+        &mut self,
+        node: NodeId,
+        choice: Choice,
+        now: &Replica,
+        has_changed: bool,
+    ) -> Option<String> {
+        let ticks = &mut self.ticks[usize::from(node)];
+        let may_campaign = now.up && now.electable && !now.leads && !now.halted;
+        if !may_campaign || has_changed || matches!(choice, Choice::Deliver(_)) {
+            *ticks = 0;
+            return None;
+        }
+        *ticks += u32::from(choice == Choice::Timer { node, timer: self.timer });
+        (*ticks > self.ticks_max).then(|| {
+            format!("n{} has heard nothing for {ticks} ticks, and does not ask for a vote", node + 1)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Choice, Replica, Silence};
+
+    #[test]
+    fn only_a_voter_that_stays_as_it_is_waits_too_long() {
+        let voter = Replica { up: true, electable: true, ..Replica::default() };
+        for (replica, timer, has_changed, fails) in [
+            (voter, 0, false, true),
+            (voter, 0, true, false),
+            (voter, 1, false, false),
+            (Replica { leads: true, ..voter }, 0, false, false),
+            (Replica { halted: true, ..voter }, 0, false, false),
+            (Replica { electable: false, ..voter }, 0, false, false),
+        ] {
+            let mut silence = Silence::new(0, 1);
+            silence.reset(1);
+            let tick = Choice::Timer { node: 0, timer };
+            assert_eq!(silence.check(0, tick, &replica, false), None);
+            assert_eq!(silence.check(0, tick, &replica, has_changed).is_some(), fails, "{replica:?}");
+        }
+    }
+}
