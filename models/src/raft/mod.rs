@@ -92,6 +92,10 @@
 //! - Stopping removed nodes, and catching up new ones before they vote (thesis, section 4.2).
 //! - Pipelining in a bounded network, where a leader sends from the position of the last response.
 //! - Crashes in the middle of an action.
+//! - State machines and client sessions.
+//!
+//! The kit for replicated logs checks applied state, the content of snapshots, sessions, and the log after a crash
+//! inside a step, on the implementation: see `misrule::checks::EARLY_PROPERTIES`.
 
 mod configuration;
 mod deliver;

@@ -50,7 +50,8 @@
 //!   different steps are never merged.
 //! - Flexible quorums: majorities only.
 //! - The moments between two writes of one handler: a crash falls between actions. A restart always finds a
-//!   promise on disk, if only the zero ballot that the first start writes.
+//!   promise on disk, if only the zero ballot that the first start writes. The kit for replicated logs
+//!   checks that a crash between two writes keeps the decided entries (`restart-keeps-committed`).
 //! - A node that steps down without a `Prepare` ([`Action::Elect`] with another's ballot) forgets the promise
 //!   it would send again; the crate has the code but never calls it so.
 
