@@ -201,13 +201,7 @@ fn interrupted_calls_are_no_failures() {
 fn schedules_of_hard_bugs_fail_only_with_their_bug() {
     let (planted, copy) =
         (folder().join("../planted"), Path::new(env!("CARGO_TARGET_TMPDIR")).join("fixed.schedule"));
-    let experiments = [
-        include_str!("../../../benches/experiments/hard.toml"),
-        include_str!("../../../benches/experiments/unseen.toml"),
-        include_str!("../../../benches/experiments/held-out.toml"),
-        include_str!("../../../benches/experiments/blind.toml"),
-    ];
-    for line in experiments.into_iter().flat_map(str::lines) {
+    for line in include_str!("../../../benches/search/tuning.toml").lines() {
         let Some((bug, _)) = line.strip_prefix("set = { bug = \"").and_then(|rest| rest.split_once('"'))
         else {
             continue;

@@ -2,7 +2,7 @@
 
 use super::class::Class;
 use crate::keep::Keep;
-use crate::outcome::DiskOutcome;
+use crate::outcome::{DiskEvents, DiskOutcome};
 
 /// Outcomes that may wait for one call.
 pub(crate) const OUTCOMES_MAX: usize = 16;
@@ -27,8 +27,9 @@ pub(crate) struct Faults {
     refused: u32,
     struck: u32,
     struck_media: u32,
-    /// Whether one of its operations has reported an injected error.
-    erred: bool,
+    /// The outcomes that have struck, and the same before the last one.
+    events: DiskEvents,
+    events_before: DiskEvents,
 }
 
 crate::clone_in_place!(Faults {
@@ -40,7 +41,8 @@ crate::clone_in_place!(Faults {
     refused,
     struck,
     struck_media,
-    erred
+    events,
+    events_before
 });
 
 /// The faults that struck during a call.
@@ -52,6 +54,8 @@ pub(crate) struct Struck {
     pub(crate) media: u32,
     /// What the crash keeps, if the node has passed its crash point.
     pub(crate) crash: Option<Keep>,
+    /// The kinds of all these.
+    pub(crate) events: DiskEvents,
 }
 
 impl Faults {
@@ -94,7 +98,7 @@ impl Faults {
         self.refused = 0;
         self.struck = 0;
         self.struck_media = 0;
-        self.erred = false;
+        self.events = DiskEvents::default();
         // A crash point at 0 is passed before the first operation.
         self.reach();
         self.point.is_some()
@@ -113,7 +117,10 @@ impl Faults {
             // A fault names an operation of one call. In a later call it would strike something else.
             self.clear();
         }
-        Some(Struck { outcomes: self.struck, media: self.struck_media, crash })
+        if crash.is_some() {
+            self.events.insert(DiskEvents::CRASH_POINT);
+        }
+        Some(Struck { outcomes: self.struck, media: self.struck_media, crash, events: self.events })
     }
 
     pub(super) fn is_armed(&self) -> bool {
@@ -124,8 +131,11 @@ impl Faults {
         self.armed && self.struck > 0
     }
 
+    /// Whether an operation of the running call has reported an injected error.
     pub(crate) fn has_erred(&self) -> bool {
-        self.armed && self.erred
+        let errors =
+            [DiskOutcome::SyncFails, DiskOutcome::WriteError, DiskOutcome::NoSpace, DiskOutcome::ReadError];
+        self.armed && errors.into_iter().any(|error| self.events.contains(error.into()))
     }
 
     pub(super) fn has_crashed(&self) -> bool {
@@ -154,20 +164,14 @@ impl Faults {
         });
         self.struck += u32::from(found.is_some());
         self.struck_media += u32::from(found.is_some_and(DiskOutcome::is_media));
-        self.erred |= matches!(
-            found,
-            Some(
-                DiskOutcome::SyncFails
-                    | DiskOutcome::WriteError
-                    | DiskOutcome::NoSpace
-                    | DiskOutcome::ReadError
-            )
-        );
+        self.events_before = self.events;
+        self.events.insert(found.map(DiskEvents::from).unwrap_or_default());
         found
     }
 
     /// Takes back the last media fault, which changed nothing. It must not use up the contract's budget.
     pub(super) fn missed(&mut self) {
+        self.events = self.events_before;
         self.struck = self.struck.saturating_sub(1);
         self.struck_media = self.struck_media.saturating_sub(1);
     }

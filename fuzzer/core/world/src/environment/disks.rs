@@ -6,7 +6,7 @@ use crate::choice::{Choice, ChoiceKind};
 use crate::context::Turn;
 use crate::disk::{CrashStates, Disk, DiskOperation, DiskWatch};
 use crate::keep::Keep;
-use crate::outcome::DiskOutcome;
+use crate::outcome::{DiskEvents, DiskOutcome};
 use crate::panics::{Unwound, guard};
 use crate::report::{Effect, Report};
 use crate::step_goals::muted;
@@ -129,6 +129,7 @@ impl Environment {
         // Strategies place crash points by the last call that wrote, so a call that only read leaves the
         // count.
         if changes > 0 {
+            self.doing.disk_events.insert(DiskEvents::WRITE);
             self.enabled.totals.writes += u64::from(changes);
             self.enabled.changes[at] = u16::try_from(changes).unwrap_or(u16::MAX);
         }
@@ -147,6 +148,7 @@ impl Environment {
         let struck = disk.faults().end(self.enabled.cluster().is_some())?;
         self.faults[ChoiceKind::Disk as usize].applied += u64::from(struck.outcomes);
         self.enabled.media_faults += struck.media;
+        self.doing.disk_events.insert(struck.events);
         struck.crash
     }
 
