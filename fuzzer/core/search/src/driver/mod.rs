@@ -63,7 +63,7 @@ impl Driver {
         let Self { sampler, drawer, rng, .. } = self;
         match &recipe.origin {
             Origin::Start(disks) => {
-                *sampler = Some(sampler::start(&recipe.tuning, disks, drawer, enabled, rng))
+                *sampler = Some(sampler::start(&recipe.tuning, disks, drawer, enabled, rng));
             }
             Origin::Branch(_) => sampler.iter_mut().for_each(|sampler| sampler.prolong()),
         }

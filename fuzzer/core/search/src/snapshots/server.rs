@@ -17,6 +17,7 @@ use std::borrow::Cow;
 type SentLeg<'a> = (Cow<'a, Recipe>, u32, bool);
 
 #[derive(Serialize, Deserialize)]
+#[expect(clippy::large_enum_variant, reason = "one exists at a time, on the stack")]
 pub(super) enum Request<'a> {
     /// Opens a world with these lenses. The answer is `None` if the target refuses.
     Open(Combination, Cow<'a, [String]>),

@@ -81,8 +81,8 @@ struct Phase {
 pub(super) struct Phases {
     parameters: Parameters,
     tuning: Tuning,
-    /// How many follow this one.
-    phases: u32,
+    /// How many phases follow this one.
+    more: u32,
     phase: Phase,
     connections: Connections,
     /// Requests that are still to come in this burst, and when the next burst is due.
@@ -110,7 +110,7 @@ impl Phases {
         Self {
             parameters: Parameters::of(tuning),
             tuning: *tuning,
-            phases: one_of([4, 8, 16, 32], rng),
+            more: one_of([4, 8, 16, 32], rng),
             phase: Phase { servers: enabled.all_nodes(), bursts: 1, steps: PHASE_STEPS, ..Phase::default() },
             connections,
             requests: 0,
@@ -398,7 +398,7 @@ impl Sampler for Phases {
             } else if let Some(choice) = self.choose(timing, drawer, enabled, rng) {
                 return Some(self.varied(choice, timing, enabled, rng));
             } else {
-                self.phases = self.phases.checked_sub(1)?;
+                self.more = self.more.checked_sub(1)?;
                 if let Some(choice) = self.begin_phase(timing, drawer, enabled, rng) {
                     return Some(choice);
                 }
@@ -407,7 +407,7 @@ impl Sampler for Phases {
     }
 
     fn prolong(&mut self) {
-        self.phases = 1_000;
+        self.more = 1_000;
         self.script.clear();
     }
 
