@@ -20,7 +20,6 @@ A failure that the unchanged crate shows too is no kill, and the campaign runs a
 
 import argparse
 import csv
-import json
 import math
 import os
 import random
@@ -39,6 +38,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from process_tree import usage
+from registry import package_folders, patch_flag
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -61,8 +61,7 @@ Row = dict[str, str]
 
 
 def build(name: str, tree: Path) -> None:
-    metadata = subprocess.check_output(["cargo", "metadata", "--locked", "--format-version=1"], cwd=ROOT)
-    sources = {it["name"]: Path(it["manifest_path"]).parent for it in json.loads(metadata)["packages"]}
+    sources = package_folders(ROOT)
     mutate = ["cargo", "run", "--quiet", "--locked", f"--manifest-path={HERE}/Cargo.toml", f"--target-dir={OUT}/build"]
     newest = max(path.stat().st_mtime for path in [HERE / "crates.toml", *HERE.glob("src/*")])
     patches = []
@@ -72,7 +71,7 @@ def build(name: str, tree: Path) -> None:
         if not (copy.exists() and sites.exists() and sites.stat().st_mtime > newest):
             shutil.copytree(sources[crate], copy, dirs_exist_ok=True)
             sites.write_bytes(subprocess.check_output([*mutate, str(copy), *(f"src/{it}.rs" for it in plan["files"])]))
-        patches.append(f"--config=patch.crates-io.{crate}.path={json.dumps(str(copy))}")
+        patches.append(patch_flag(crate, copy))
     # Patches change the lock file.
     lock = (tree / "Cargo.lock").read_bytes()
     try:
