@@ -204,7 +204,6 @@ impl Done<'_> {
             "events": events,
             "spec": self.spec(),
             "faults": faults,
-            "faults_untested": never_happened(summary, plan),
             "sometimes": sometimes,
             "unreached": self.0.unreached,
             "goal": self.goal(),
@@ -220,6 +219,7 @@ impl Done<'_> {
             "verdict": self.0.verdict.word_and_code().0,
         });
         // The macro takes no more fields.
+        object["faults_untested"] = never_happened(summary, plan).into();
         object["requests"] = self.requests();
         object["corpus"] = self.corpus().into();
         object["varied"] = varied::as_json(&plan.search.varied, summary);
