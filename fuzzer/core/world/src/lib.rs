@@ -52,6 +52,7 @@ mod setup;
 mod simple;
 mod slab;
 mod spelling;
+mod stale;
 mod step_goals;
 mod storage;
 mod system;

@@ -77,6 +77,8 @@ impl DiskEvents {
     pub const WRITE: Self = Self(1 << DiskOutcome::ALL.len());
     /// A node passed a crash point.
     pub const CRASH_POINT: Self = Self(2 << DiskOutcome::ALL.len());
+    /// A node that has files used its disk.
+    pub(crate) const FILES: Self = Self(4 << DiskOutcome::ALL.len());
 
     /// Whether all of these happened.
     pub fn contains(self, events: Self) -> bool {

@@ -6,4 +6,5 @@ mod builder;
 mod dependencies;
 mod election;
 mod election_fixed;
+mod interrupted;
 mod vary;

@@ -135,6 +135,7 @@ impl Environment {
         }
         if disk.has_files() {
             self.enabled.files |= 1 << node;
+            self.doing.disk_events.insert(DiskEvents::FILES);
             // Correct code can fill the simulated disk, so this ends the execution without a failure.
             if disk.is_full() && !self.is_full {
                 self.is_full = true;

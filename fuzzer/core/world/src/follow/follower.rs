@@ -18,6 +18,9 @@ use std::fmt::{Debug, Display};
 /// implementation.
 const DIFFERS: &str = "the implementation differs from a model that only guides";
 
+/// The deviation after which the model follows no more of an execution.
+const STOPPED: &str = "the model objects while a node is stopped in the middle of a call";
+
 /// Checks a system against a model, and makes coverage points from the model's state.
 /// [`Target::model`](crate::Target::model) makes one. A checker can also hold its own.
 pub struct Follower<S: System, M: Mapping<S>> {
@@ -206,8 +209,20 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     /// verdict decides that failure's cause. It does nothing in an execution that runs without the model.
     #[inline]
     pub fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
-        if self.runs(seen) {
-            self.step(seen, report);
+        if !self.runs(seen) {
+            return;
+        }
+        self.ledger.tally.steps_followed += 1;
+        if self.ledger.notes.has_stopped {
+            return;
+        }
+        let is_unsure = self.ledger.notes.stale.any_after(seen) && report.violation.is_none();
+        self.step(seen, report);
+        if is_unsure && report.violation.take().is_some() {
+            report.model_property = None;
+            self.ledger.notes.has_stopped = true;
+            self.ledger.count_deviation(STOPPED);
+            self.cells.begin_step();
         }
     }
 
@@ -217,7 +232,6 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     }
 
     fn step(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
-        self.ledger.tally.steps_followed += 1;
         self.mapping.recycle(&mut self.events);
         self.mapping.events(seen, &mut self.events);
         // No action of the model describes a partial call, nor a start from the disk that it left.

@@ -1,6 +1,7 @@
 //! The part of a follower that depends on neither the system nor the model, and so is compiled once.
 
 use crate::report::{Report, Violation};
+use crate::stale::StaleViews;
 use crate::step_goals;
 use crate::tally::Tally;
 use misrule_models::{NodeId, Outcomes};
@@ -17,14 +18,25 @@ pub(super) struct Ledger {
 pub(super) struct Notes {
     /// Bit set of the nodes that stopped at a crash point and have not started again.
     cut_short: u64,
+    pub(super) stale: StaleViews,
+    /// Whether the model has objected while a view was out of date. It follows no later step.
+    pub(super) has_stopped: bool,
     /// For each `sometimes` property, whether this execution has reached it.
     pub(super) reached: Vec<bool>,
 }
-crate::clone_in_place!(Notes { cut_short, reached });
+crate::clone_in_place!(Notes { cut_short, stale, has_stopped, reached });
 
 impl Ledger {
     pub(super) fn new() -> Self {
-        Self { tally: Tally::default(), notes: Notes { cut_short: 0, reached: Vec::new() } }
+        Self {
+            tally: Tally::default(),
+            notes: Notes {
+                cut_short: 0,
+                stale: StaleViews::default(),
+                has_stopped: false,
+                reached: Vec::new(),
+            },
+        }
     }
 
     /// Adds a `sometimes` property. They are numbered in this order.
@@ -35,6 +47,8 @@ impl Ledger {
 
     pub(super) fn reset(&mut self) {
         self.notes.cut_short = 0;
+        self.notes.stale = StaleViews::default();
+        self.notes.has_stopped = false;
         self.notes.reached.fill(false);
     }
 

@@ -4,6 +4,7 @@ use crate::checker::{Checker, Seen};
 use crate::recovery::Recovers;
 use crate::report::{Report, Violation};
 use crate::setup::Setup;
+use crate::stale::StaleViews;
 use crate::system::System;
 use crate::tally::Tally;
 use crate::target::{Control, Target, target_with};
@@ -150,7 +151,8 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         let properties: Vec<_> = invariants.iter().map(|(name, _)| (*name, "")).collect();
         let checker = self.checker;
         let make = move |setup: &Setup| {
-            let checks = Checks { invariants: invariants.clone(), own: checker.clone() };
+            let checks =
+                Checks { invariants: invariants.clone(), own: checker.clone(), stale: StaleViews::default() };
             Ok((make(setup), checks))
         };
         let mut target = target_with(name, make, clone_node).properties(&properties).controls(controls);
@@ -164,6 +166,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
 struct Checks<S: System, C> {
     invariants: Vec<(&'static str, Arc<Holds<S>>)>,
     own: C,
+    stale: StaleViews,
 }
 
 impl<S: System, C> Checks<S, C> {
@@ -202,13 +205,14 @@ fn message(views: &[&dyn Fields]) -> String {
 
 impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
     fn reset(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
+        self.stale = StaleViews::default();
         self.check(seen.views, report);
         self.own.reset(seen, report);
     }
 
     fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
         // Only a step of a node changes a view.
-        if seen.node.is_some() {
+        if seen.node.is_some() && !self.stale.any_after(seen) {
             self.check(seen.views, report);
         }
         self.own.after(seen, report);
@@ -229,11 +233,14 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
     fn save(&self) -> Option<Box<dyn Any>> {
         // A checker that counts over all executions must not go back whole, so its own way comes first.
         let saved = self.own.save().map_or_else(|| Saved::Whole(self.own.clone()), Saved::Own);
-        Some(Box::new(saved))
+        Some(Box::new((saved, self.stale)))
     }
 
     fn load(&mut self, saved: &dyn Any) {
-        match saved.downcast_ref().expect("a snapshot comes from the same target") {
+        let (saved, stale) =
+            saved.downcast_ref::<(Saved<C>, StaleViews)>().expect("a snapshot comes from the same target");
+        self.stale = *stale;
+        match saved {
             Saved::Own(saved) => self.own.load(&**saved),
             Saved::Whole(saved) => self.own.clone_from(saved),
         }

@@ -1,0 +1,53 @@
+//! A crash inside a step hides that step from invariants. It must not make a sound system fail.
+
+use misrule::{Actor, Campaign, Context, cluster, names};
+
+names! { enum Message { Count(u32) } enum Timer { Tick } }
+
+/// The first node counts, and tells the second. A sound one syncs before it sends.
+#[derive(Clone, Debug)]
+struct Counter<const IS_SOUND: bool> {
+    count: u32,
+}
+
+impl<const IS_SOUND: bool> Actor for Counter<IS_SOUND> {
+    type Message = Message;
+    type Timer = Timer;
+
+    fn start(cx: &mut Context<Message>) -> Self {
+        let mut count = 0;
+        cx.disk().read(|record| count += u32::from(record == b"tick")).expect("the disk works");
+        if cx.me() == 0 {
+            cx.set(Timer::Tick);
+        }
+        Self { count }
+    }
+
+    fn timeout(&mut self, _: Timer, cx: &mut Context<Message>) {
+        self.count += 1;
+        cx.disk().append(b"tick").expect("the disk works");
+        if IS_SOUND {
+            cx.disk().sync().expect("the disk works");
+        }
+        cx.send(1, Message::Count(self.count));
+        cx.disk().append(b"sent").expect("the disk works");
+        cx.disk().sync().expect("the disk works");
+        cx.set(Timer::Tick);
+    }
+
+    fn receive(&mut self, _: u8, Message::Count(count): Message, _: &mut Context<Message>) {
+        self.count = count;
+    }
+}
+
+fn failures<const IS_SOUND: bool>() -> usize {
+    let pair = cluster::<Counter<IS_SOUND>>("pair", 2)
+        .invariant("backup-follows", |nodes| nodes[1].count <= nodes[0].count);
+    Campaign::new(pair.target()).seed(1).steps(30_000).minimize(false).run().failures().len()
+}
+
+#[test]
+fn only_a_send_before_the_sync_is_a_failure() {
+    assert_eq!(failures::<true>(), 0);
+    assert_eq!(failures::<false>(), 1);
+}
