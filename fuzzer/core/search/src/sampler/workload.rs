@@ -2,7 +2,7 @@
 
 use super::Tuning;
 use misrule_engine::draw_argument;
-use misrule_world::{Argument, Choice, Enabled, KeyedValues, NodeId, Rng};
+use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, Rng};
 
 /// A request to the node. `factor` scales the weight of each operation. The result is `None` if no operation has
 /// any weight, or if the drawn one needs a client and all clients wait.
@@ -45,4 +45,17 @@ pub(crate) fn offered(enabled: &Enabled) -> impl Iterator<Item = u8> {
 /// Whether the operation takes a key and no value.
 pub(super) fn is_read(operation: u8, enabled: &Enabled) -> bool {
     matches!(enabled.operations[usize::from(operation)].1, Argument::Keyed { values: KeyedValues::None, .. })
+}
+
+/// A read of the key that was written last, if the workload has reads and a client is free.
+pub(super) fn read_of_last_write(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    let mut read = request(node, |operation| is_read(operation, enabled).into(), enabled, rng)?;
+    if let Choice::Request { operation, argument, .. } = &mut read
+        && let (_, Argument::Keyed { keys, .. }) = enabled.operations[usize::from(*operation)]
+    {
+        // Fresh values only grow.
+        let key = (0..keys).max_by_key(|key| enabled.recent[usize::from(*key)])?;
+        *argument = Keyed { key, from: 0, value: 0 }.argument();
+    }
+    Some(read)
 }

@@ -181,10 +181,10 @@ fn long_walks_never_exceed_their_share_of_mixed() {
     let mut walked = 0;
     let mut all = 0;
     for (plan, choices) in sample("mixed", &mut *open(&small_raft(), ""), 300_000) {
-        all += choices.len() * if plan.keys { 2 } else { 1 };
+        all += choices.len();
         // Rounds end by themselves; `random` and `pct` use up their plan.
         walked += if !plan.keys && choices.len() == plan.tail as usize { choices.len() } else { 0 };
-        assert!(walked * 8 <= all + all / 100, "{walked} of {all}");
+        assert!(walked * 20 <= all + all / 100, "{walked} of {all}");
     }
-    assert!(walked * 32 > all, "{walked} of {all}");
+    assert!(walked * 64 > all, "{walked} of {all}");
 }

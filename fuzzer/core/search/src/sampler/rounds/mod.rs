@@ -13,6 +13,7 @@ mod steering;
 
 use super::connections::Connections;
 use super::tuning::Chance;
+use super::workload::read_of_last_write;
 use super::{Disks, Sampler, Steer, Tuning, arbitrary, draw_crash_point, small};
 use clients::Clients;
 use messages::Messages;
@@ -186,6 +187,9 @@ impl Rounds {
 
     /// A choice that belongs to no stage.
     fn out_of_turn(&self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if enabled.last().answered && self.parameters.read_back.hits(rng) {
+            return read_of_last_write(rng.bit_of(enabled.up)?, enabled, rng);
+        }
         if !self.parameters.arbitrary.hits(rng) {
             return None;
         }

@@ -66,6 +66,8 @@ pub(super) struct Parameters {
     pub(super) slow_client: Chance,
     /// A request uses the first key, so that reads meet recent writes.
     pub(super) hot_key: Chance,
+    /// An answer is followed at once by a read at any node, before that node can catch up.
+    pub(super) read_back: Chance,
 }
 
 /// The weight of a message against a local step, when a round picks what to deliver.
@@ -110,6 +112,7 @@ impl Parameters {
             stable: Chance(read(&seldom(24), &[64])),
             slow_client: Chance(read(&[0, 0, 48], &[])),
             hot_key: Chance(read(&[0, 60], &[])),
+            read_back: Chance(read(&[0, 0, 40], &[])),
             other_timer: Chance(read(&[0, 20], &[])),
         }
     }
