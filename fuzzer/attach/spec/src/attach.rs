@@ -40,7 +40,7 @@ pub fn attach(target: &Target, spec: Spec, options: &Options) -> Result<Target, 
     let spec = Rc::new(spec);
     let views = spec.has_view().then_some(VIEW).into_iter().chain(options.views.iter().map(String::as_str));
     let views: Vec<&str> = views.collect();
-    follower(&spec, views.iter().copied().filter(|name| !is_action(name, &spec)), false)?;
+    let follower = follower(&spec, views.iter().copied().filter(|name| !is_action(name, &spec)), false)?;
 
     let sources = spec.sources().clone();
     let table = options.table;
@@ -48,6 +48,8 @@ pub fn attach(target: &Target, spec: Spec, options: &Options) -> Result<Target, 
         Ok(observer) => Ok(Box::new(observer)),
         Err(error) => Err(SetupError(error.to_string())),
     });
+    // Each crash inside a call would leave its execution inconclusive.
+    target.has_atomic_steps |= !follower.handles_died();
     if options.alone {
         target = target.unchecked();
     }

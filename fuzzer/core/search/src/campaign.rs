@@ -1,5 +1,6 @@
 //! What a campaign is asked to do, who watches it, and how it ended.
 
+use crate::atomic::Atomic;
 use crate::found::Found;
 use crate::observed::Observed;
 use crate::recovery::RecoveryWhen;
@@ -187,7 +188,8 @@ impl Campaign<'_> {
     /// Opens their world.
     pub(crate) fn open(&self, combination: Combination) -> Result<Box<dyn Run>, SetupError> {
         let setup = self.setup_of(combination)?;
-        open(self.target, &setup).or_else(|_| self.open_what_works(setup))
+        let run = open(self.target, &setup).or_else(|_| self.open_what_works(setup))?;
+        Ok(if self.target.has_atomic_steps { Box::new(Atomic { run }) } else { run })
     }
 
     /// Leaves out the refinements that the target refuses. The archive may have recipes with these settings.

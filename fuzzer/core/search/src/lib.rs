@@ -27,6 +27,7 @@
 
 mod afl;
 mod archive;
+mod atomic;
 mod campaign;
 pub mod codec;
 mod counts;

@@ -32,7 +32,6 @@ pub(crate) struct Observed {
     pub(crate) steps: Vec<KeyedStep>,
     /// The cells that were new, each after the number of its step.
     pub(crate) new_points: Vec<(u32, Point)>,
-
     /// The cells that want it as an exemplar, by their position in the archive.
     pub(crate) exemplars: Vec<(u32, Exemplar)>,
     /// Whether lenses looked at it.

@@ -27,7 +27,7 @@ pub struct LastStep {
     pub writes: u32,
     /// A hash of the kinds of these operations, in order. Repeats of a kind count once.
     pub disk: u32,
-    /// The faults that struck inside the step.
+    /// What happened to disks inside the step.
     #[doc(hidden)]
     pub disk_events: DiskEvents,
 }

@@ -105,6 +105,8 @@ pub struct Target {
     pub former_defaults: Vec<(&'static str, &'static str)>,
     /// Whether a step takes long; see [`Target::costly_steps`].
     pub has_costly_steps: bool,
+    /// Whether campaigns keep faults out of calls that use only the record log; see [`Target::atomic_steps`].
+    pub has_atomic_steps: bool,
     system: SystemType,
     model: Option<Attached>,
     observed: Observed,
@@ -182,6 +184,7 @@ impl Target {
             has_no_checker: false,
             has_cheap_model: false,
             has_costly_steps: false,
+            has_atomic_steps: false,
             former_defaults: Vec::new(),
             system,
             model: None,
@@ -362,6 +365,14 @@ impl Target {
     #[must_use]
     pub fn costly_steps(mut self) -> Self {
         self.has_costly_steps = true;
+        self
+    }
+
+    /// Lets campaigns crash a node only between its calls, and inject no disk faults, as long as no node has files. Use it
+    /// for a checker that cannot handle [`Seen::died`](crate::Seen::died). It hides bugs in the order of writes.
+    #[must_use]
+    pub fn atomic_steps(mut self) -> Self {
+        self.has_atomic_steps = true;
         self
     }
 

@@ -1,6 +1,6 @@
 //! A crash inside a step hides that step from invariants. It must not make a sound system fail.
 
-use misrule::{Actor, Campaign, Context, cluster, names};
+use misrule::{Actor, Campaign, Context, Target, cluster, names};
 
 names! { enum Message { Count(u32) } enum Timer { Tick } }
 
@@ -40,14 +40,28 @@ impl<const IS_SOUND: bool> Actor for Counter<IS_SOUND> {
     }
 }
 
-fn failures<const IS_SOUND: bool>() -> usize {
-    let pair = cluster::<Counter<IS_SOUND>>("pair", 2)
-        .invariant("backup-follows", |nodes| nodes[1].count <= nodes[0].count);
-    Campaign::new(pair.target()).seed(1).steps(30_000).minimize(false).run().failures().len()
+fn pair<const IS_SOUND: bool>() -> Target {
+    cluster::<Counter<IS_SOUND>>("pair", 2)
+        .invariant("backup-follows", |nodes| nodes[1].count <= nodes[0].count)
+        .target()
+}
+
+fn failures(target: Target, contract: &str) -> usize {
+    Campaign::new(target).contract(contract).seed(1).steps(30_000).minimize(false).run().failures().len()
 }
 
 #[test]
 fn only_a_send_before_the_sync_is_a_failure() {
-    assert_eq!(failures::<true>(), 0);
-    assert_eq!(failures::<false>(), 1);
+    assert_eq!(failures(pair::<true>(), "explicit-sync"), 0);
+    assert_eq!(failures(pair::<false>(), "explicit-sync"), 1);
+}
+
+#[test]
+fn atomic_steps_are_never_cut_short() {
+    assert_eq!(failures(pair::<false>().atomic_steps(), "fsync-keeps"), 0);
+}
+
+#[test]
+fn a_node_that_gives_up_on_its_disk_restarts_only_if_the_contract_has_crashes() {
+    assert_eq!(failures(pair::<false>(), "fsync-keeps,no-crash"), 0);
 }

@@ -96,6 +96,11 @@ impl Follower {
         Ok(Self::starting(Rc::new(mapping)))
     }
 
+    /// Whether the mapping can follow a step that a crash has cut short.
+    pub fn handles_died(&self) -> bool {
+        self.mapping.handles_died
+    }
+
     fn starting(mapping: Rc<Mapping>) -> Self {
         Self {
             mapping,

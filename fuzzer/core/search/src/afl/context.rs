@@ -27,7 +27,6 @@ impl<'a> Context<'a> {
     pub(super) fn new(state: &'a State, settings: &'a Settings, rng: Rng) -> Result<Self, Error> {
         let archive = state.metadata()?;
         let turn: &Turn = state.metadata()?;
-
         Ok(Self { state, archive, turn, settings, rng })
     }
 

@@ -63,7 +63,6 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
             recipe =
                 Recipe { root: recipe.root, draws: recipe.draws, combination: recipe.combination, ..listed };
         }
-
         testcase.set_input(Candidate::kept(recipe));
         testcase.add_metadata(Exemplifies(observed.exemplars.clone()));
         Ok(())

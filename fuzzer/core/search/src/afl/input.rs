@@ -16,7 +16,6 @@ pub(crate) struct Candidate {
     pub(crate) is_keyed: bool,
     /// Where `rewind` has put it, relative to the step that reached the cell.
     pub(crate) place: Place,
-
     /// Bit set of the mutators that made it.
     pub(crate) mutators: u16,
 }

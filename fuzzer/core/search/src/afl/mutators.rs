@@ -47,7 +47,6 @@ impl Mutator<Candidate, State> for Marking {
             Change::Branch(mutation) => mutation(input, &mut cx),
             Change::Edit(mutate) => edit(mutate, input, &mut cx),
         };
-
         input.mutators |= u16::from(has_changed) << self.position;
         Ok(if has_changed { MutationResult::Mutated } else { MutationResult::Skipped })
     }

@@ -46,7 +46,6 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         let observed = &mut self.observed;
         observed.exemplars.clear();
         observed.new_points.clear();
-
         if !observed.is_keyed {
             return Ok(());
         }
@@ -60,7 +59,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         let mut keys = observed.keys.iter();
         for step in &observed.steps {
             let depth = step.number;
-            // Copying a state takes longer the deeper it is; without snapshots each branch replays all steps.
+            // Copying a state takes longer the deeper it is; without snapshots each of about four branches replays all steps.
             let price = if observed.has_snapshots { depth / 4 } else { depth.saturating_mul(4) };
             for key in keys.by_ref().take(step.keys as usize) {
                 if self.flooded.contains(&(key.lens, key.facet)) {
@@ -74,7 +73,6 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
                     Met::Known(cell) => cell,
                     Met::Again | Met::Beyond => continue,
                 };
-
                 if let Some(event) = step.event
                     && depth < self.depth_max
                     && archive.wants(cell, root, price)

@@ -163,7 +163,6 @@ impl Scheduler<Candidate, State> for CellScheduler {
         *self.spent.entry(facet).or_default() += u64::from(cost);
         let archive = state.metadata_mut::<Archive>()?;
         archive.charge(cell, exemplar.root, cost);
-
         Ok(())
     }
 

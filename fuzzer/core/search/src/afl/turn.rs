@@ -5,9 +5,6 @@ use crate::archive::Exemplar;
 use misrule_models::predicates::Holding;
 use misrule_world::FacetId;
 
-/// A turn runs at least this many steps, and twice its depth on top. Its branches share one snapshot, so they
-/// share the cost of the replay that makes it.
-const STEPS_MIN: u32 = 800;
 /// The longest turn, in steps.
 const STEPS_MAX: u32 = 4_800;
 
@@ -21,7 +18,6 @@ pub(super) struct Turn {
     pub(super) holding: Option<Holding>,
     /// For draws that must be the same in all branches of the turn.
     pub(super) seed: u64,
-
     cost: u32,
 }
 impl_metadata!(Turn);
@@ -40,11 +36,11 @@ impl Turn {
     /// Counts a branch that has cost so many steps.
     pub(super) fn charge(&mut self, cost: u32) {
         debug_assert!(!self.is_over(), "the scheduler starts another turn before the next branch");
-
         self.cost = self.cost.saturating_add(cost);
     }
 
     pub(super) fn is_over(&self) -> bool {
-        self.cost >= self.exemplar.point.depth.saturating_mul(2).min(STEPS_MAX - STEPS_MIN) + STEPS_MIN
+        // Its branches share one snapshot, and must pay for the replay that makes it.
+        self.cost >= (Exemplar::TURN_STEPS + 2 * self.exemplar.point.depth.min(STEPS_MAX)).min(STEPS_MAX)
     }
 }

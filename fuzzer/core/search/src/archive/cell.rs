@@ -17,6 +17,11 @@ pub(crate) struct Exemplar {
     pub(crate) spent: u32,
 }
 
+impl Exemplar {
+    /// Its branches take at least this many steps once it is picked.
+    pub(crate) const TURN_STEPS: u32 = 800;
+}
+
 /// One key in the archive.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cell {
@@ -92,10 +97,8 @@ impl Cell {
     pub(super) fn wants(&self, root: u32, price: u32) -> bool {
         /// A cell is common if more executions from the start have reached it.
         const RARE_ROOTS_MAX: u32 = 16;
-        /// An exemplar that has cost this many steps has had a turn.
-        const USED: u32 = 800;
-        let has_need =
-            self.roots.count_ones() <= RARE_ROOTS_MAX || self.exemplars.iter().all(|it| it.spent >= USED);
+        let has_need = self.roots.count_ones() <= RARE_ROOTS_MAX
+            || self.exemplars.iter().all(|it| it.spent >= Exemplar::TURN_STEPS);
         // A slightly cheaper exemplar does not pay for the exchange.
         has_need && self.slot(root, price.saturating_mul(2)).is_some()
     }

@@ -68,7 +68,6 @@ impl Archive {
             cells,
             runs: self.run - before.run,
             own: self.own,
-
             beyond: self.beyond.iter().zip(&before.beyond).map(|(now, before)| now - before).collect(),
         }
     }
@@ -77,7 +76,6 @@ impl Archive {
     /// are new.
     pub(crate) fn learn(&mut self, learned: &Learned) -> u64 {
         self.run += learned.runs;
-
         for (sum, more) in self.beyond.iter_mut().zip(&learned.beyond) {
             *sum += more;
         }

@@ -113,7 +113,6 @@ impl Driver {
         if let Some(choice) = self.scripted(enabled) {
             return Some(choice);
         }
-
         self.misses += 1;
         if self.misses > MISSES_MAX {
             return None;

@@ -68,7 +68,6 @@ impl Disks {
         if !rng.chance(operations * operations, 32) {
             return None;
         }
-
         if rng.chance(1, 2)
             && let Some(outcome) = draw_outcome(enabled, rng)
         {

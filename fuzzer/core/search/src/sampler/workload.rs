@@ -42,14 +42,24 @@ pub(crate) fn offered(enabled: &Enabled) -> impl Iterator<Item = u8> {
     (0..=u8::MAX).zip(&enabled.operations).filter(|(_, (weight, _))| *weight > 0).map(|(at, _)| at)
 }
 
-/// Whether the operation takes a key and no value.
+/// Whether the operation takes a key and no value. A delete looks the same.
 pub(super) fn is_read(operation: u8, enabled: &Enabled) -> bool {
     matches!(enabled.operations[usize::from(operation)].1, Argument::Keyed { values: KeyedValues::None, .. })
 }
 
 /// A read of the key that was written last, if the workload has reads and a client is free.
-pub(super) fn read_of_last_write(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-    let mut read = request(node, |operation| is_read(operation, enabled).into(), enabled, rng)?;
+pub(super) fn read_of_last_write(
+    node: NodeId,
+    tuning: &Tuning,
+    enabled: &Enabled,
+    rng: &mut Rng,
+) -> Option<Choice> {
+    let mut read = request(
+        node,
+        |operation| u32::from(is_read(operation, enabled)) * tuning.factor(operation),
+        enabled,
+        rng,
+    )?;
     if let Choice::Request { operation, argument, .. } = &mut read
         && let (_, Argument::Keyed { keys, .. }) = enabled.operations[usize::from(*operation)]
     {

@@ -119,7 +119,6 @@ impl Strategy for Mixed {
                 member.planned.get_or_insert_with(|| Plan { keys: false, ..strategy.plan(archive, rng) });
             }
         }
-
         let can_mutate = archive.has_recipes() && (self.members[0].share == 0 || archive.runs() >= ROOTS_MIN);
         let able = (0..).zip(&self.members).filter(|(_, it)| can_mutate || it.source != Source::Mutant);
         let now = able.min_by_key(|(_, member)| member.due()).map_or(0, |(at, _)| at);

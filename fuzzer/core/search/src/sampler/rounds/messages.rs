@@ -174,7 +174,6 @@ mod tests {
         run.reset(1, Watch::default(), &mut report);
         let mut messages = Messages::new(run.enabled());
         let mut drawer = Drawer::new(FaultProfile::Default);
-
         drawer.reset(run.enabled(), &mut rng);
         messages.slow = Some(0);
         let parameters = Parameters { local_weight: 1, ..Parameters::default() };

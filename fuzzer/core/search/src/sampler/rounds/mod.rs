@@ -78,7 +78,6 @@ pub(super) struct Rounds {
     last: NodeId,
     /// The choice that must come next: the call that a fault was just aimed at, or the restart of a reboot.
     follow_up: Option<Choice>,
-
     /// How many rounds follow this one.
     more: u32,
     stage: Stage,
@@ -188,7 +187,7 @@ impl Rounds {
     /// A choice that belongs to no stage.
     fn out_of_turn(&self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if enabled.last().answered && self.parameters.read_back.hits(rng) {
-            return read_of_last_write(rng.bit_of(enabled.up)?, enabled, rng);
+            return read_of_last_write(rng.bit_of(enabled.up)?, &self.tuning, enabled, rng);
         }
         if !self.parameters.arbitrary.hits(rng) {
             return None;
@@ -209,7 +208,6 @@ impl Rounds {
         match self.stage {
             Stage::Crash | Stage::Outage => {
                 self.more = self.more.checked_sub(1)?;
-
                 self.enter(Stage::Restart, enabled.nodes.into());
             }
             Stage::Restart => {
@@ -221,7 +219,6 @@ impl Rounds {
                 self.connect(drawer, enabled, rng);
                 self.enter_connect(enabled, rng);
             }
-
             Stage::Connect => self.enter(Stage::Draw, rng.below(2)),
             Stage::Draw => {
                 let timer = rng.bit_of(enabled.timers[usize::from(self.actor)].into());
@@ -308,7 +305,6 @@ impl Rounds {
         if !partition.strikes(fault, drawer, rng) {
             return;
         }
-
         if majority.hits(rng) {
             self.connections.majority(self.actor, self.clients.last_server, enabled, rng);
         } else {
@@ -324,7 +320,6 @@ impl Rounds {
             // Sometimes nodes stay down for another round.
             Stage::Restart => None,
             Stage::Connect => self.connections.next(self.messages.held.map(|(id, _)| id), enabled),
-
             Stage::Draw => drawer.of_kind(ChoiceKind::Draw, enabled, rng),
             // A node that counts ticks reacts only after several.
             Stage::Timer(_, before) if Activity::of(enabled) != before => None,
@@ -333,7 +328,6 @@ impl Rounds {
             Stage::Deliver | Stage::DeliverMore => {
                 self.disturb(drawer, enabled, rng).or_else(|| self.deliver(drawer, enabled, rng))
             }
-
             Stage::Request => self.disturb(drawer, enabled, rng).or_else(|| self.request(enabled, rng)),
             Stage::Outage => {
                 let node = rng.bit_of(enabled.up).filter(|node| enabled.may_crash(*node))?;

@@ -57,7 +57,6 @@ pub(super) struct Parameters {
     pub(super) stop_asking: Chance,
     /// A timer without an effect makes way for another. Without this, a round fires only one kind.
     pub(super) other_timer: Chance,
-
     /// An [arbitrary](crate::sampler::arbitrary()) choice comes before the next one of the round.
     pub(super) arbitrary: Chance,
     /// A round begins a [stable](super::Stable) period, in which the actor's side of a partition gets far ahead.
