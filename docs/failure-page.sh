@@ -12,7 +12,7 @@ cd "$scratch"
 
 # The page prints commands with the program's name.
 ln -s "$program" misrule
-./misrule fuzz omnipaxos --set trim=off --seed 5 --quiet --out run >/dev/null || [ $? -eq 1 ]
+./misrule fuzz omnipaxos --set trim=off --seed 1 --quiet --out run >/dev/null || [ $? -eq 1 ]
 pages=("$scratch"/run/failures/*/failure.html)
 
 flags=(--headless --disable-gpu --disable-quic --no-first-run --disable-background-networking --disable-component-update --disable-sync)

@@ -83,7 +83,7 @@ fn two_bugs_with_one_fingerprint_are_both_new_and_both_kept() {
         let folder = Folder::new("lookalikes");
         let kept = bugs.map(|bug| {
             let told = json(
-                &folder.run(&format!("fuzz two-phase-commit --set bug={bug} --seed 1 --steps 5e5 --json")),
+                &folder.run(&format!("fuzz two-phase-commit --set bug={bug} --seed 5 --steps 5e5 --json")),
             );
             let new = told["failures"]
                 .as_array()

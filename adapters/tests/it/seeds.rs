@@ -102,7 +102,8 @@ fn a_full_disk_is_named_and_costs_no_coverage() {
 #[test]
 fn a_seed_that_kills_its_process_is_one_failure() {
     let folder = Folder::new("seeds-fatal");
-    let fuzz = "fuzz canary-passes --set misbehaves=aborts --workers 1 --json";
+    // A campaign reads a large corpus only after it has searched without it, so the schedule must be short.
+    let fuzz = "fuzz canary-passes --set misbehaves=aborts --steps-max 1500 --workers 1 --json";
     let found = json(&folder.run(&format!("{fuzz} --seed 1")));
     let schedule =
         fs::read_to_string(folder.path().join(found["failures"][0]["path"].as_str().unwrap())).unwrap();
