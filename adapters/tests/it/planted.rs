@@ -14,7 +14,7 @@ const FOUND: [(&str, &str, &str); 9] = [
     ("kv", "snapshot-ahead", "snapshot-every=20"),
     ("kv", "snapshot-cuts-newer", "snapshot-every=20"),
     ("kv", "snapshot-without-calls", "snapshot-every=2"),
-    ("raft", "read-asked-again", "nodes=3"),
+    ("raft", "read-before-reload", "apply=later"),
 ];
 
 /// A campaign of this size may miss these, so only their schedules are tested. The benchmarks search for them.
@@ -35,7 +35,7 @@ const REPLAYED_ONLY: [&str; 23] = [
     "match-survives-snapshot",
     "parked-reads-unconfirmed",
     "promoted-snapshot-unsynced",
-    "read-before-reload",
+    "read-asked-again",
     "read-numbers-reused",
     "reads-share-an-index",
     "replay-skips-truncation",

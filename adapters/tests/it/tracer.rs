@@ -163,7 +163,7 @@ fn requests_are_deleted_although_that_changes_the_messages_that_time_waits_for()
 fn pauses_and_delays_outlast_the_timeouts_unless_faults_are_off() {
     for (faults, unreached) in [("default", 0), ("none", 2)] {
         let arguments = format!(
-            "unique-ids --set delay=100 --strategy rounds --executions 16 --steps-max 300 --faults {faults}"
+            "unique-ids --set delay=100 --strategy rounds --executions 64 --steps-max 300 --faults {faults}"
         );
         let told = fuzz(&Folder::new("pauses"), "habits.py ticks", &arguments);
         assert_eq!(told["sometimes"].as_array().unwrap().len(), 2, "{told:#}");
