@@ -134,7 +134,11 @@ fn the_model_refuses_nothing() {
             let found = outcome.failures.first().map(|failure| &failure.violation);
             assert_eq!(found, None, "{given:?} {seed}");
             let tally = outcome.summary.tally;
-            assert_eq!(tally.steps_walked, tally.steps_followed, "{given:?} {seed}");
+            // No action of the model describes a start after a crash inside a call.
+            let [(misrule_world::CRASH_POINT, starts)] = tally.deviations[..] else {
+                panic!("{given:?} {seed}: {tally:?}")
+            };
+            assert_eq!(tally.steps_walked + starts, tally.steps_followed, "{given:?} {seed}");
             assert!(tally.steps_followed >= 60_000, "{given:?} {seed}: {tally:?}");
             seen.extend(
                 tally.sometimes.iter().filter(|(_, executions)| *executions > 0).map(|(name, _)| *name),

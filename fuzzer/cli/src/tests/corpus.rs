@@ -129,7 +129,10 @@ fn a_seed_that_fails_now_is_a_failure_with_the_seeds_own_draws() {
 #[test]
 fn seeds_have_only_the_faults_of_the_campaign() {
     let sandbox = Sandbox::new();
-    sandbox.on(FIXED, "fuzz lock --lens trace --faults heavy --seed 1 --steps 3000 --corpus seeds");
+    sandbox.on(
+        FIXED,
+        "fuzz lock --strategy random --lens trace --faults heavy --seed 1 --steps 3000 --corpus seeds",
+    );
     assert!(sandbox.files("seeds").values().any(|text| text.contains("\ndrop ")));
     let told = sandbox.on(FIXED, "fuzz lock --faults none --seed 1 --steps 1 --corpus seeds --json").json();
     assert!(told["faults"].as_array().unwrap().iter().all(|fault| fault["drawn"] == 0), "{told}");

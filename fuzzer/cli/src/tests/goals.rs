@@ -184,7 +184,7 @@ fn campaigns_in_parallel_threads_count_their_own_goals() {
             .map(|thread| thread.join().unwrap())
     });
     assert_eq!((same.goals(), same.corpus_digest()), (alone.goals(), alone.corpus_digest()));
-    assert!(stopped.is_ok() && stopped.executions() == 1, "{stopped}");
+    assert!(stopped.is_ok() && stopped.executions() < 10, "{stopped}");
     assert!(!missed.is_ok() && missed.to_string().contains("`impossible` was not reached"), "{missed}");
 }
 

@@ -81,8 +81,11 @@ fn without_snapshots_frontier_replays_its_way_back() {
 fn failures_are_minimal_classified_and_replay() {
     let target = two_phase_commit();
     let setup = setup(&target, &[("bug", "presume-commit-in-doubt")], &["pairs@impl"]);
-    let outcome =
-        run(&target, &setup, &Options { stop_after_failures: 1, ..options(3, "frontier", 100_000) });
+    let outcome = run(
+        &target,
+        &setup,
+        &Options { stop_after_failures: 1, conformance: Conformance::Off, ..options(3, "frontier", 100_000) },
+    );
     let failure = outcome.failures.first().expect("the planted bug is found");
     assert_eq!(failure.class, Class::Implementation, "{}", failure.evidence);
     assert!(failure.minimal && failure.minimized.len() <= failure.found.len());

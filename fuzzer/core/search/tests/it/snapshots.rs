@@ -165,7 +165,7 @@ fn campaigns_return_by_snapshots_and_what_they_find_there_replays() {
         assert_eq!(forked.summary.steps_returning, 0, "{lens}");
         assert_eq!(forked.failures.is_empty(), bug == "none");
         for failure in &forked.failures {
-            let by_model = matches!(failure.violation.checker, "model" | "conformance");
+            let by_model = matches!(failure.violation.checker, "model" | "model-property" | "conformance");
             let only_the_model = by_model && failure.class == Class::ImplementationOrMapping;
             assert!(failure.class == Class::Implementation || only_the_model, "{}", failure.evidence);
             assert!(failure.minimal, "{}", failure.violation.message);
