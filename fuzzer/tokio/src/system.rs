@@ -188,8 +188,11 @@ impl Cluster {
         let ends = panic.is_some() || has_returned;
         server.view.update(host, panic);
         if ends && server.runtime.is_some() {
-            host.enter(|| host.machine.finish());
-            host.machine.with(State::close_sockets);
+            host.enter(|| {
+                host.machine.finish();
+                // This wakes tasks, and their runtime then writes to a descriptor that only this node has.
+                host.machine.with(State::close_sockets);
+            });
             server.kill();
         }
         server.host.process().answers.drain(..).for_each(|(call, answer)| cx.answer(call, answer));

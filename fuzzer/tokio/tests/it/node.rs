@@ -24,6 +24,21 @@ fn a_panic_that_tokio_catches_fails() {
 }
 
 #[test]
+fn tasks_that_wait_for_sockets_do_not_change_how_a_service_ends() {
+    for (panics, said) in [(true, "broken"), (false, "nothing")] {
+        let mut world = start(1, move |_| async move {
+            spawn(echo());
+            spawn(async { UdpSocket::bind("0.0.0.0:8").await?.recv_from(&mut [0]).await });
+            spawn(async { TcpStream::connect("localhost:7").await?.read_u8().await });
+            sleep(Duration::from_secs(1)).await;
+            assert!(!panics, "broken");
+        });
+        world.step(Choice::Timer { node: 0, timer: 0 });
+        assert_eq!(world.said(), said);
+    }
+}
+
+#[test]
 fn a_task_that_never_stops_writing_fails() {
     let world = start(1, |_| async {
         spawn(async {
