@@ -12,18 +12,27 @@ use misrule_world::{Rng, mix};
 pub(super) const BRANCHING: [(&str, Branching); 5] =
     [("rewind", rewind), ("extend", extend), ("retune", retune), ("interrupt", interrupt), ("act", act)];
 
-/// How many steps a branch runs past the cell's step. Later steps hardly depend on where the branch began,
-/// but restoring a snapshot costs about as much as the shortest branch.
-const LENGTHS: [u32; 8] = [32, 32, 64, 64, 128, 256, 256, 512];
+/// How many steps a branch runs past the cell's step. Short branches of one snapshot share all state that changes
+/// slowly, such as the logs, so many of them test little more than one does.
+const LENGTHS: [u32; 8] = [64, 128, 128, 256, 256, 512, 512, 1_024];
+/// The same for a branch that may interrupt a write. A bad recovery mostly shows at the restart.
+const LENGTHS_AT_WRITES: [u32; 8] = [8, 8, 8, 8, 32, 128, 256, 512];
+/// The same without snapshots, as among servers, where a whole execution has about a hundred steps.
+const LENGTHS_OF_REPLAYS: [u32; 8] = [32, 32, 64, 64, 128, 256, 256, 512];
 /// The length in `frontier-without-suffixes`.
 const ONLY_LENGTH: u32 = 128;
 
-/// Makes the input a branch from just after the cell's step, from just before it, or from 2 to 129 steps
+/// Makes the input a branch from just after the cell's step, from just before it if it writes, or from 2 to 129 steps
 /// earlier.
 fn rewind(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let (place, back) = draw_place(cx);
     let origin = Origin::Branch(cx.archive.rewound(cx.turn.exemplar.point, back));
-    let length = if cx.lacks(Part::Suffixes) { ONLY_LENGTH } else { one_of(LENGTHS, &mut cx.rng) };
+    let length = match place {
+        _ if cx.lacks(Part::Suffixes) => ONLY_LENGTH,
+        _ if !cx.settings.has_snapshots => one_of(LENGTHS_OF_REPLAYS, &mut cx.rng),
+        Place::JustBefore => one_of(LENGTHS_AT_WRITES, &mut cx.rng),
+        Place::After | Place::Earlier | Place::Onward => one_of(LENGTHS, &mut cx.rng),
+    };
     let recipe = Recipe { id: cx.rng.next(), origin, mutations: Vec::new(), ..input.recipe };
     *input = Candidate { recipe, steps: back + length, is_keyed: true, place, ..Candidate::default() };
     true
@@ -41,7 +50,7 @@ fn draw_place(cx: &Context<'_>) -> (Place, u32) {
         return (Place::Onward, 0);
     }
     // A call with many disk operations can be cut short in many places, so it gets more turns.
-    let just_before = u32::from(cx.turn.exemplar.event.writes).clamp(1, 8);
+    let just_before = u32::from(cx.turn.exemplar.event.writes).min(8);
     match rng.below(5 + just_before) {
         0..3 => (Place::After, 0),
         3..5 => (Place::Earlier, 2 + small(7, &mut rng)),

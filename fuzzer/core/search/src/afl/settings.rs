@@ -39,7 +39,7 @@ pub(crate) struct Settings {
     pub(crate) has_snapshots: bool,
     /// The facet whose cells are sizes.
     pub(crate) growth: Option<FacetId>,
-    /// The position of the lens of predicates, if moves are aimed by it.
+    /// The position of the lens of predicates, if it says which node an action hits.
     pub(crate) predicates: Option<u8>,
     pub(crate) mutants: Option<Mutants>,
     pub(crate) without: Option<Part>,
