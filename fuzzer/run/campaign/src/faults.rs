@@ -2,16 +2,12 @@
 
 use crate::plan::Plan;
 use crate::vary;
-use misrule_engine::Combination;
 use misrule_search::Summary;
 use misrule_world::{ChoiceKind, Contract, DiskEvents, DiskOutcome, FaultProfile, On, Role};
 
 /// Their words, as in the summary's other counts. `crash-point` stands for a crash inside a call.
 pub fn never_happened(summary: &Summary, plan: &Plan<'_>) -> Vec<&'static str> {
-    let varied = &plan.search.varied;
-    let drawn = std::iter::once(Combination::default()).chain(vary::probes(varied));
-    let contracts: Vec<Contract> =
-        drawn.filter_map(|it| varied.contract(plan.setup.contract, it).ok()).collect();
+    let contracts = vary::contracts(&plan.search.varied, plan.setup.contract);
     missing(summary, &contracts, plan.search.faults)
 }
 

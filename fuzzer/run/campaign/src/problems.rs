@@ -237,13 +237,8 @@ pub(crate) fn full_lenses(lenses: &[String], summary: &Summary) -> Vec<String> {
 
 /// What the campaign could do, in groups: how often it did, or why it never did.
 pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exercised> {
-    let varied = &campaign.options.varied;
-    let is_allowed = |kind| {
-        let mut drawn = std::iter::once(Combination::default()).chain(vary::probes(varied));
-        drawn.any(|it| {
-            varied.contract(campaign.setup.contract, it).is_ok_and(|contract| contract.allows(kind))
-        })
-    };
+    let contracts = vary::contracts(&campaign.options.varied, campaign.setup.contract);
+    let is_allowed = |kind| contracts.iter().any(|contract| contract.allows(kind));
     let why = |kind: ChoiceKind, drawn: u64| match drawn {
         _ if !is_allowed(kind) => "the contract excludes it".to_owned(),
         _ if !campaign.options.faults.draws(kind) => "the fault profile leaves it out".to_owned(),

@@ -204,6 +204,12 @@ pub(crate) fn probes(varied: &Varied) -> impl Iterator<Item = Combination> {
     std::iter::repeat_with(any).take(if varied.is_empty() { 0 } else { PROBES })
 }
 
+/// The usual contract, and those of the [`probes`].
+pub(crate) fn contracts(varied: &Varied, usual: Contract) -> Vec<Contract> {
+    let drawn = std::iter::once(Combination::default()).chain(probes(varied));
+    drawn.filter_map(|it| varied.contract(usual, it).ok()).collect()
+}
+
 /// The settings that decide the default lenses. All combinations share those. So if the model does not follow
 /// one of them, that one decides.
 pub(crate) fn least_modelled(target: &Target, base: &Setup, varied: &Varied) -> Settings {
