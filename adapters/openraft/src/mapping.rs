@@ -234,6 +234,11 @@ impl Mapping<Openraft> for Steps {
         }
     }
 
+    /// One step can commit entries, purge them and crash.
+    fn has_projected(&self) -> bool {
+        !self.shadows.borrow().iter().any(|shadow| shadow.has_gap)
+    }
+
     /// The model has checked what was sent, so that only the variables of the step's node are left to
     /// compare. A vote is compared with its term.
     fn compare(&self, seen: &Seen<'_, Openraft>, state: &State, full: bool) -> Option<String> {

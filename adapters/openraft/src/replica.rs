@@ -26,6 +26,8 @@ impl Replicated for Openraft {
         let is_ahead = image.applied.next_index() > image.length();
         let last = if is_ahead { image.applied } else { image.last() };
         let synced = image.durable.0.unwrap_or(NO_VOTE).leader_id;
+        // The library may purge the log before it stores the snapshot, and only that has the members.
+        let has_members = image.purged <= image.in_snapshot();
         Replica {
             role: view.role as u8,
             leads: view.role == ServerState::Leader,
@@ -35,7 +37,7 @@ impl Replicated for Openraft {
             length: last.next_index(),
             commit: image.commit(),
             members: members.members(),
-            electable: members.has_voter(view.me) && !image.members.is_wider,
+            electable: has_members && members.has_voter(view.me) && !image.members.is_wider,
             halted: view.stopped.is_some() || image.disk_failed || image.contradiction.is_some(),
             durable: Durable {
                 term: rank(synced),

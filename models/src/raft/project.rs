@@ -1,5 +1,6 @@
 //! The state of an implementation, as the model reads it.
 
+use super::configuration::Configuration;
 use super::message::LogEntry;
 use super::state::{Role, State};
 use super::step::commit;
@@ -70,7 +71,12 @@ impl State {
         disk.led = if seen.role == Role::Leader { seen.term } else { 0 };
         disk.log.follow(&ours.log);
         let reached = seen.commit.min(ours.log.len());
+        let is_news = reached > self.committed.len();
         commit(self, node, reached);
+        if is_news {
+            // The model has not seen the step that committed this, and that step may have changed the members too.
+            self.committed_in = Configuration::default();
+        }
         if seen.role == Role::Leader {
             for peer in 0..self.count() {
                 let agreed = self.node(node).log.common(&self.node(peer).disk.log);

@@ -10,6 +10,8 @@ use openraft::LogIdOptionExt;
 #[derive(Debug, Default)]
 pub(super) struct Shadow {
     log: Log<LogEntry>,
+    /// Whether a snapshot has replaced entries that the model does not know to be committed.
+    pub(super) has_gap: bool,
 }
 
 impl Shadow {
@@ -33,10 +35,11 @@ impl Shadow {
             self.log.truncate(self.log.len() - 1);
         }
         let same = self.log.len() as usize;
+        let first = image.purged.next_index().max(1) as usize;
+        self.has_gap = first - 1 > committed.len() as usize;
         if same == length as usize {
             return;
         }
-        let first = image.purged.next_index().max(1) as usize;
         let hidden = committed.entries().get(same..first - 1).unwrap_or(&[]);
         self.log.extend(hidden);
         for entry in image.entries(u64::from(self.log.len()) + 1, u64::MAX) {

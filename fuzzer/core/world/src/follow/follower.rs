@@ -18,8 +18,9 @@ use std::fmt::{Debug, Display};
 /// implementation.
 const DIFFERS: &str = "the implementation differs from a model that only guides";
 
-/// The deviation after which the model follows no more of an execution.
+/// The deviations after which the model follows no more of an execution.
 const STOPPED: &str = "the model objects while a node is stopped in the middle of a call";
+const UNREADABLE: &str = "the views do not show the state that the model must go on from";
 
 /// Checks a system against a model, and makes coverage points from the model's state.
 /// [`Target::model`](crate::Target::model) makes one. A checker can also hold its own.
@@ -220,10 +221,14 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         self.step(seen, report);
         if is_unsure && report.violation.take().is_some() {
             report.model_property = None;
-            self.ledger.notes.has_stopped = true;
-            self.ledger.count_deviation(STOPPED);
-            self.cells.begin_step();
+            self.stop(STOPPED);
         }
+    }
+
+    fn stop(&mut self, deviation: &'static str) {
+        self.ledger.notes.has_stopped = true;
+        self.ledger.count_deviation(deviation);
+        self.cells.begin_step();
     }
 
     #[inline]
@@ -253,6 +258,9 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         let lost = self.walk.lost();
         if lost {
             self.walk.resync(|state| self.mapping.project(seen, state, only));
+            if !self.mapping.has_projected() {
+                return self.stop(UNREADABLE);
+            }
             self.load_cells(seen);
         } else {
             self.ledger.tally.steps_walked += 1;

@@ -19,7 +19,7 @@ pub(super) struct Notes {
     /// Bit set of the nodes that stopped at a crash point and have not started again.
     cut_short: u64,
     pub(super) stale: StaleViews,
-    /// Whether the model has objected while a view was out of date. It follows no later step.
+    /// Whether the model has lost track of the implementation. It follows no later step.
     pub(super) has_stopped: bool,
     /// For each `sometimes` property, whether this execution has reached it.
     pub(super) reached: Vec<bool>,
