@@ -161,6 +161,8 @@ pub fn kv() -> Target {
         .setting(Setting::switch("history", true, "check what clients saw"))
         .setting(Setting::switch("model", true, "check each step against the Raft model"))
         .formerly("model", "off")
+        .setting(Setting::switch("indexes", true, "whether the model checks match and commit indexes"))
+        .formerly("indexes", "off")
         .survives("nodes", &["1", "2", "5"])
         .survives("keys", &["1", "4"])
         .survives("clients", &["1", "8"])

@@ -5,7 +5,7 @@ use crate::message::Message;
 use crate::system::Kv;
 use crate::view::View;
 use misrule_checks::raft::{self, LogEntry, Raft};
-use misrule_world::Call;
+use misrule_world::{Call, NodeId};
 
 /// The model tells entries apart by their calls.
 fn to_model(entry: &Entry) -> LogEntry {
@@ -44,6 +44,14 @@ impl Raft for Kv {
 
     fn rejects_only_mismatches(&self) -> bool {
         true
+    }
+
+    fn commits_only_matches(&self) -> bool {
+        self.checks_indexes
+    }
+
+    fn match_index(&self, view: &View, peer: NodeId) -> Option<u64> {
+        self.checks_indexes.then_some(view.matched[usize::from(peer)])
     }
 
     /// Reads go through the log too.

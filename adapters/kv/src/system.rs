@@ -26,6 +26,8 @@ pub struct Kv {
     pub(crate) is_ring: bool,
     /// Whether all that is written is durable at once.
     writes_last: bool,
+    /// Whether the model checks match indexes, and how far followers commit.
+    pub(crate) checks_indexes: bool,
 }
 
 /// What runs on a node: the service, or nothing since its disk is in trouble. It does not stop the process: a
@@ -70,6 +72,7 @@ impl Kv {
             keys,
             is_ring,
             writes_last: disk.completion == Completion::Sync,
+            checks_indexes: settings.is_on("indexes"),
         })
     }
 

@@ -4,7 +4,7 @@ use crate::disk::Trouble;
 use crate::entry::{self, KEYS_MAX, Value};
 use crate::log::Log;
 use crate::machine::Machine;
-use crate::node::{Node, Role};
+use crate::node::{NODES_MAX, Node, Role};
 use misrule_checks::Applied;
 use misrule_world::{Fields, NodeId};
 use std::fmt::{self, Display};
@@ -30,6 +30,8 @@ pub struct View {
     pub applied: u64,
     /// Index up to which a follower has the leader's log and has not said so.
     pub owed: u64,
+    /// A leader's match index for each node.
+    pub matched: [u64; NODES_MAX],
     /// Values of the keys.
     pub values: [Value; KEYS_MAX],
     /// Its state machine.
@@ -52,6 +54,7 @@ impl View {
         (self.durable, self.commit, self.applied) = (node.durable, node.commit, node.machine.at.index);
         (self.owed, self.values, self.keys) = (node.owed, node.machine.values, keys);
         self.stored = node.stored;
+        self.matched = node.matched;
         if self.hashed.is_none() || self.machine != node.machine {
             self.machine = node.machine;
             self.hashed = Some(node.machine.applied());

@@ -91,6 +91,8 @@ pub fn small_raft() -> Target {
         "whether the model only guides the search, or also fails on a step that it refuses",
     ))
     .formerly("model", "guide")
+    .setting(Setting::switch("restored-vote", true, "whether the model checks the vote after a restart"))
+    .formerly("restored-vote", "off")
     .survives("nodes", &["4", "5", "7"])
     .survives("membership", &["on"])
     .survives("reads", &["off"])

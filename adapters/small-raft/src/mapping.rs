@@ -9,7 +9,7 @@
 //! - A leader counts acknowledgements from non-members, and the model drops them. The mapping delivers the newest one again
 //!   when its sender joins, as if the network had delayed it.
 //! - A crash may keep any prefix of the unsynced records, and the model's disk keeps none. Such a restart is the deviation
-//!   [`KEPT_UNSYNCED`].
+//!   [`KEPT_UNSYNCED`]. It does not excuse a vote that nobody has asked for.
 
 mod messages;
 
@@ -56,6 +56,17 @@ struct Known {
     matched: [u32; NODES_MAX],
     /// The same for rounds of heartbeats.
     confirmed: [u32; NODES_MAX],
+    /// The highest term in which each peer has asked for its vote, even in a step that was cut short.
+    asked: [u32; NODES_MAX],
+}
+
+impl Known {
+    /// The peer that has the server's vote, if it has not asked for it.
+    fn unasked_vote(&self, node: NodeId) -> Option<NodeId> {
+        let is_unasked =
+            |peer| self.asked.get(usize::from(peer)).is_none_or(|term| *term < self.numbers.term);
+        self.numbers.vote.filter(|peer| *peer != node && is_unasked(*peer))
+    }
 }
 
 /// A read that a leader has taken and not confirmed. Its round is its number in the model.
@@ -74,13 +85,16 @@ pub(crate) struct Steps {
     reads: Vec<Read>,
     spare: Spare,
     judges: bool,
+    checks_votes: bool,
 }
 
 impl Steps {
     pub(crate) fn new(setup: &Setup) -> Self {
         // The model assumes that a sync makes writes durable.
         let judges = setup.settings.word("model") == "judge" && !setup.contract.disk.lies;
-        Self { known: Default::default(), reads: Vec::new(), spare: Spare::default(), judges }
+        let is_intact = setup.contract.disk.media.outcomes().next().is_none();
+        let checks_votes = judges && is_intact && setup.settings.is_on("restored-vote");
+        Self { known: Default::default(), reads: Vec::new(), spare: Spare::default(), judges, checks_votes }
     }
 
     fn step(&mut self, seen: &Seen<'_, SmallRaft>, node: NodeId, out: &mut Events) {
@@ -88,6 +102,10 @@ impl Steps {
         let known = &mut self.known[usize::from(node)];
         let now = view.state();
         let before = &std::mem::replace(&mut known.numbers, *now);
+        if let Some(&Input::Message { from, message: Message::RequestVote { term, .. } }) = seen.input {
+            let asked = &mut known.asked[usize::from(from)];
+            *asked = term.max(*asked);
+        }
         let syncs = matches!(seen.input, Some(Input::Local(_)));
         // A sync that is cut short counts only if other nodes can tell. The next start shows the rest.
         let is_cut_short = seen.died || now.halted;
@@ -99,7 +117,8 @@ impl Steps {
             Choice::Restart { .. } if seen.died => {}
             Choice::Restart { .. } => {
                 let differs = std::mem::replace(&mut known.disk, stored(now)) != stored(now);
-                out.push(if differs && (before.dirty || before.halted) {
+                let is_invented = self.checks_votes && known.unasked_vote(node).is_some();
+                out.push(if differs && !is_invented && (before.dirty || before.halted) {
                     Event::Deviation(KEPT_UNSYNCED)
                 } else {
                     Event::Action(Action::Restart { node, commit: now.commit })
@@ -320,6 +339,17 @@ impl Mapping<SmallRaft> for Steps {
         let (theirs, ours) = (view.state(), state.node(node));
         if theirs.halted {
             return None;
+        }
+        if self.checks_votes
+            && matches!(seen.choice, Choice::Restart { .. })
+            && let Some(peer) = self.known[usize::from(node)].unasked_vote(node)
+        {
+            return Some(format!(
+                "restored-vote: n{} starts with a vote for n{}, which has not asked it in term {}",
+                node + 1,
+                peer + 1,
+                theirs.term
+            ));
         }
         let numbers = differ(node, "term", &theirs.term, &ours.term)
             .or_else(|| differ(node, "vote", &theirs.vote, &ours.vote))

@@ -8,14 +8,16 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The folders below `checkers/` and the checker that each is about.
-const PAIRS: [(&str, &str); 54] = [
+const PAIRS: [(&str, &str); 57] = [
     ("atomicity", "atomicity"),
     ("boot", "boot"),
     ("checker", "checker"),
     ("conformance", "conformance"),
     ("durability", "durability"),
+    ("kv-commit", "conformance"),
     ("kv-disk-readable", "durability"),
     ("kv-linearizable", "history"),
+    ("kv-match-index", "conformance"),
     ("kv-rejection", "conformance"),
     ("kv-ring-intact", "history"),
     ("model", "model"),
@@ -59,6 +61,7 @@ const PAIRS: [(&str, &str); 54] = [
     ("replication-snapshots-match-state", "replication"),
     ("replication-voters-campaign", "replication"),
     ("small-raft-reads", "stale-read"),
+    ("small-raft-restored-vote", "conformance"),
     ("step-budget-disk", "step-budget"),
     ("step-budget-sends", "step-budget"),
     ("unknown-receiver", "unknown-receiver"),

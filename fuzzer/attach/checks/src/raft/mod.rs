@@ -17,7 +17,7 @@ pub use misrule_models::raft::{LogEntry, Message};
 
 use crate::{Replicated, Replication};
 use misrule_models::raft::{self as model, Rules};
-use misrule_world::{Batches, Call, Setup, SetupError};
+use misrule_world::{Batches, Call, NodeId, Setup, SetupError};
 
 /// An implementation of Raft.
 pub trait Raft: Replicated {
@@ -53,6 +53,18 @@ pub trait Raft: Replicated {
     /// snapshot. By default it may: that is safe, but can keep it from catching up.
     fn rejects_only_mismatches(&self) -> bool {
         false
+    }
+
+    /// Whether an append raises a follower's commit index at most to the append's last entry, as in figure 2 of the
+    /// paper. By default a follower may commit any entry that is committed, even if it cannot know that.
+    fn commits_only_matches(&self) -> bool {
+        false
+    }
+
+    /// A leader's match index for another node. It must not exceed what that node has acknowledged in this term, so
+    /// give it only if every acknowledgement is an [`AppendReply`](Message::AppendReply).
+    fn match_index(&self, _view: &Self::View, _peer: NodeId) -> Option<u64> {
+        None
     }
 }
 

@@ -21,6 +21,8 @@ pub(super) struct Steps {
     is_bootstrapped: bool,
     /// The node that the last deviation is about.
     deviates: Option<NodeId>,
+    /// Where this step's append ends, if the follower has committed entries after it.
+    overrun: Option<u64>,
     floors: ReadFloors,
     judges: bool,
     batches: bool,
@@ -221,6 +223,33 @@ fn needless_rejection<S: Raft>(seen: &Seen<'_, S>, state: &State, node: NodeId) 
         .then(|| format!("rejection: n{} rejects an append after entry {index}, which it has", node + 1))
 }
 
+/// The index at which the append among these events ends.
+fn append_end(events: &[Event<Action>]) -> Option<u64> {
+    events.iter().find_map(|event| {
+        let Event::Action(Action::Deliver(envelope) | Action::Hear(envelope)) = event else { return None };
+        let Message::Append { previous, entries, .. } = &envelope.message else { return None };
+        Some(u64::from(previous.0) + entries.len() as u64)
+    })
+}
+
+/// A leader's match index that is above the model's.
+fn unfounded_match<S: Raft>(seen: &Seen<'_, S>, state: &State, node: NodeId) -> Option<String> {
+    let ours = state.node(node);
+    if ours.role != Role::Leader {
+        return None;
+    }
+    (0..).zip(&ours.matched).filter(|(peer, _)| *peer != node).find_map(|(peer, &acknowledged)| {
+        let index = seen.system.match_index(&seen.views[usize::from(node)], peer)?;
+        (index > u64::from(acknowledged)).then(|| {
+            format!(
+                "match-index: n{} has {index} for n{}, which has acknowledged {acknowledged} in this term",
+                node + 1,
+                peer + 1
+            )
+        })
+    })
+}
+
 impl<S: Raft> Mapping<S> for Steps {
     type Model = model::Raft;
 
@@ -230,11 +259,13 @@ impl<S: Raft> Mapping<S> for Steps {
         self.first.clear();
         self.first.extend(self.known.iter().map(End::of).filter(|end| end.index > 0));
         self.is_bootstrapped = self.known.iter().any(|it| it.term > 0 || it.length > 0 || !it.up);
+        self.overrun = None;
         self.floors.reset();
     }
 
     fn events(&mut self, seen: &Seen<'_, S>, out: &mut Events) {
         self.deviates = None;
+        self.overrun = None;
         let Some(node) = seen.node else { return };
         let now = replica(seen, node);
         let before = std::mem::replace(&mut self.known[usize::from(node)], now);
@@ -244,6 +275,10 @@ impl<S: Raft> Mapping<S> for Steps {
             (true, false) => stopped(seen, node, out),
             (false, true) => out.push(self.started(node, &before, &now)),
             (false, false) => {}
+        }
+        // In a batch, the commit index may follow from an earlier append.
+        if now.commit > before.commit && !now.leads && !self.batches && seen.system.commits_only_matches() {
+            self.overrun = append_end(out).filter(|end| *end < now.commit);
         }
     }
 
@@ -308,6 +343,12 @@ impl<S: Raft> Mapping<S> for Steps {
             .or_else(|| early_answer(seen, state, node))
             .or(stale)
             .or_else(|| if checks_rejections { needless_rejection(seen, state, node) } else { None })
+            .or_else(|| unfounded_match(seen, state, node))
+            .or_else(|| {
+                let end = self.overrun?;
+                let commit = theirs.commit;
+                Some(format!("commit: n{} commits entry {commit} on an append that ends at {end}", node + 1))
+            })
     }
 
     fn fork(&self) -> Option<Self> {
