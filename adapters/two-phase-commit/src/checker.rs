@@ -78,6 +78,9 @@ impl Checker<TwoPhaseCommit> for TwoPhaseChecker {
     }
 
     fn after(&mut self, seen: &Seen<'_, TwoPhaseCommit>, report: &mut Report) {
+        if seen.died {
+            self.checkers.count_votes(seen, &report.sent);
+        }
         report.violation = self.checkers.check(seen);
         if let Choice::Recover { .. } = seen.choice {
             self.begun.take(seen.views);

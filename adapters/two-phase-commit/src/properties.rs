@@ -2,9 +2,9 @@
 //!
 //! An outcome counts from the moment at which the node's disk has it, which is when others are told.
 
-use crate::state::{COORDINATOR, LANES_MAX, Phase};
+use crate::state::{COORDINATOR, LANES_MAX, Message, Phase};
 use crate::system::TwoPhaseCommit;
-use misrule_world::{NodeId, Seen, Violation};
+use misrule_world::{MessageId, NodeId, Seen, Violation};
 
 /// What nodes did in the latest round of a lane, as sets of bits.
 #[derive(Clone, Copy, Debug, Default)]
@@ -33,6 +33,20 @@ impl Properties {
     pub(crate) fn reset(&mut self) {
         self.lanes = Default::default();
         self.stood.fill(Default::default());
+    }
+
+    /// Counts the votes among the messages of a step that a crash has cut short. No view shows them.
+    pub(crate) fn count_votes(&mut self, seen: &Seen<'_, TwoPhaseCommit>, sent: &[MessageId]) {
+        for id in sent {
+            let Some(Message::Vote(txn, true)) = seen.links.get(*id) else { continue };
+            let known = &mut self.lanes[usize::from(txn.lane)];
+            if txn.round > known.round {
+                *known = Outcomes { round: txn.round, ..Outcomes::default() };
+            }
+            if txn.round == known.round {
+                known.yes |= 1 << id.from;
+            }
+        }
     }
 
     /// Looks at the node that ran.
