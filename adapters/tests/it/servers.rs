@@ -99,6 +99,22 @@ fn calls_return_what_they_return_on_linux() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn each_fault_that_the_fault_model_allows_happens() {
+    // Without a `put`, nodes that share nothing are linearizable. They write as they start.
+    let store =
+        Store::new("syncs").with("nodes", &2).with("requests", &json!({ "get": { "send": "GET /{key}" } }));
+    for strategy in ["mixed", "rounds"] {
+        let summary = json(&store.fuzz(&format!("--strategy {strategy} --steps 3000 --workers 0")));
+        assert_eq!(summary["faults_untested"], json!([]), "{summary}");
+        for kind in ["crash", "cut", "clog"] {
+            let mut faults = summary["faults"].as_array().unwrap().iter();
+            assert!(faults.any(|it| it["kind"] == kind && it["applied"] != 0), "{kind}: {summary}");
+        }
+    }
+}
+
+#[test]
 fn a_node_reaches_other_nodes_and_nothing_of_the_machine() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let store = Store::new("syncs").with("nodes", &2);

@@ -147,8 +147,9 @@ impl<S: Replicated> Replication<S> {
                 machine: seen.system.applied_state(view),
                 snapshot: seen.system.stored_snapshot(view),
             };
-            if let Some(violation) =
-                states.check_start(node, cluster).or_else(|| states.check(node, &shown, safety.commit()))
+            if let Some(violation) = states
+                .check_start(node, cluster, safety.commit())
+                .or_else(|| states.check(node, &shown, safety.commit()))
             {
                 report.violation.get_or_insert(violation);
             }

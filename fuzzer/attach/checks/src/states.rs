@@ -23,7 +23,7 @@ pub const EARLY_PROPERTIES: &[(&str, &str)] = &[
     ("snapshots-match-state", "A snapshot holds the data, client sessions and members of its index."),
     ("snapshot-never-shrinks", "A running node never replaces its snapshot with an older one."),
     ("answers-match-sessions", "An acknowledged write has been applied, and a failed one has not."),
-    ("restart-keeps-committed", "A crash between two writes leaves each committed entry on a majority."),
+    ("restart-keeps-committed", "A crash between two writes loses no committed entry that was on the disk."),
     ("voters-campaign", "A voter that hears nothing starts an election."),
 ];
 
@@ -103,13 +103,20 @@ impl States {
 
     /// Checks the log of a running node, if this is its first step after such a crash.
     #[inline]
-    pub(crate) fn check_start(&mut self, node: NodeId, cluster: &Cluster) -> Option<Violation> {
+    pub(crate) fn check_start(
+        &mut self,
+        node: NodeId,
+        cluster: &Cluster,
+        committed: u64,
+    ) -> Option<Violation> {
         let owed = self.owed[usize::from(node)].take();
         let (index, hash) =
             owed.filter(|(index, hash)| !cluster.nodes[usize::from(node)].agrees(*index, *hash))?;
-        // A protocol may drop its copy of an entry once it knows that a majority of the others has one.
+        // A node may drop its log for a snapshot of later entries, which a majority has committed without it.
         let stored = cluster.storing(index, hash);
-        if bits(stored).any(|other| cluster.commits(cluster.replica(other).members, stored)) {
+        if index < committed
+            && bits(stored).any(|other| cluster.commits(cluster.replica(other).members, stored))
+        {
             return None;
         }
         self.violation(Property::RestartKeepsCommitted, || {

@@ -223,22 +223,25 @@ fn a_snapshot_replaces_as_many_other_entries() {
 }
 
 #[test]
-fn an_interrupted_step_may_lose_only_entries_that_a_leader_can_replace_or_a_majority_keeps() {
-    for (before, after, peer, fails) in [
-        (&[1, 3, 3][..], &[1, 3][..], &[1][..], false),
-        (&[1, 3, 3], &[1], &[1], true),
-        (&[1, 3, 3], &[1], &[1, 3], false),
-        (&[1, 3], &[1, 4], &[1], true),
+fn an_interrupted_step_may_lose_only_entries_that_a_leader_can_replace() {
+    for (before, after, committed, fails) in [
+        (&[1, 3, 3][..], &[1, 3][..], 2, false),
+        (&[1, 3, 3], &[1], 2, true),
+        (&[1, 3], &[1, 4], 2, true),
         // A late append of term 2 may replace an entry that was committed in term 3.
-        (&[1], &[], &[1, 3], false),
+        (&[1], &[], 2, false),
+        // The others have committed a later entry, and a snapshot of it may replace the whole log.
+        (&[1, 3], &[], 3, false),
     ] {
-        let mut checked = Checked::all(&[follower(before, 0), follower(peer, 0), leader(&[1, 3], 2, 3)]);
+        let log = &[1, 3, 3][..committed as usize];
+        let mut checked = Checked::all(&[follower(before, 0), follower(log, 0), leader(log, committed, 3)]);
         let mut states = States::default();
         states.reset(3);
         states.interrupt(0, checked.safety.last_final(&checked.cluster.nodes[0]));
         checked.cluster.stop(0, true);
         checked.shows(0, follower(after, 0));
-        assert_eq!(states.check_start(0, &checked.cluster).is_some(), fails, "{before:?} {after:?}");
+        let violation = states.check_start(0, &checked.cluster, committed);
+        assert_eq!(violation.is_some(), fails, "{before:?} {after:?}");
     }
 }
 
