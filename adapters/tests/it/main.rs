@@ -9,6 +9,7 @@ mod compat_runs;
 mod crash_points;
 mod cycles;
 mod experiment;
+mod experiment_crashes;
 mod explore;
 mod failure_files;
 mod goals;

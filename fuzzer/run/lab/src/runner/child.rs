@@ -1,6 +1,6 @@
 //! One campaign as a child process.
 
-use super::probe::{Resolved, last_line};
+use super::probe::{Resolved, is_crash, last_line, with_worker};
 use crate::experiment::row::{End, Row};
 use crate::experiment::{Budget, machine};
 use misrule_files::folder::{FAILURES, Name};
@@ -43,44 +43,28 @@ pub(crate) struct Running<'a> {
     load: Option<f64>,
     /// Whether it was told that its CPU time is over.
     is_spent: bool,
-    /// The wall time before which one core cannot have spent its CPU time.
-    next_look: Duration,
+    /// Its CPU time at the last look. A process that crashes does not say how much it had.
+    cpu_time: Option<Duration>,
+    /// The row of its first attempt, if that has crashed.
+    crashed: Option<Row>,
 }
 
 impl<'a> Running<'a> {
     /// Starts it in `folder`, which is its own and where it finds no corpus.
     pub(crate) fn start(planned: Planned<'a>, core: Option<usize>, folder: PathBuf) -> io::Result<Self> {
-        let _ = fs::remove_dir_all(&folder);
-        fs::create_dir_all(&folder)?;
-        let program = &planned.cell.program;
-        let mut command = match core {
-            Some(core) => {
-                let mut pinned = Command::new("taskset");
-                pinned.arg("--cpu-list").arg(core.to_string()).arg(program);
-                pinned
-            }
-            None => Command::new(program),
-        };
-        command
-            .args(words(&planned, true))
-            .envs(&planned.cell.cell.bug.env)
-            .args(&planned.cell.spec.run)
-            .args(["--json", "--quiet", "--out", "run"]);
-        // Files, because a pipe would need a reader while it runs.
-        command.stdin(Stdio::null()).current_dir(&folder);
-        command.stdout(File::create(folder.join("stdout"))?).stderr(File::create(folder.join("stderr"))?);
         let start = clock::utc(clock::since_1970());
         let load = machine::load();
         Ok(Self {
             planned,
             core,
-            child: command.spawn()?,
+            child: spawn(&planned, &words(&planned, true), core, &folder)?,
             folder,
             stopwatch: Stopwatch::start(),
             start,
             load,
             is_spent: false,
-            next_look: Duration::ZERO,
+            cpu_time: None,
+            crashed: None,
         })
     }
 
@@ -88,8 +72,19 @@ impl<'a> Running<'a> {
     pub(crate) fn poll(&mut self, registration: &str) -> io::Result<Option<Row>> {
         let budget = self.planned.cell.cell.bug.budget;
         let limit = in_wall_time(budget).time().map_or(TIME_MAX, |time| time + time / 2 + GRACE);
+        if self.crashed.is_none() {
+            self.cpu_time = self.cpu_time.max(clock::cpu_time_of(self.child.id()));
+        }
         let row = match self.child.try_wait()? {
-            Some(status) => self.ended(status, registration),
+            Some(status) => match self.crashed.take() {
+                Some(row) => self.explain_crash(row),
+                None if is_crash(status) && !self.is_spent => {
+                    self.crashed = Some(self.ended(status, registration));
+                    self.repeat_with_worker()?;
+                    return Ok(None);
+                }
+                None => self.ended(status, registration),
+            },
             None if self.stopwatch.elapsed() > limit => {
                 self.stop();
                 let text = format!("it did not end within {} s", limit.as_secs());
@@ -104,16 +99,31 @@ impl<'a> Running<'a> {
         Ok(Some(row))
     }
 
+    /// The target may have ended the process, which would be a find. Only a supervisor can tell, and the same seed
+    /// gives its worker the same executions.
+    fn repeat_with_worker(&mut self) -> io::Result<()> {
+        let words = with_worker(words(&self.planned, true));
+        self.child = spawn(&self.planned, &words, self.core, &self.folder)?;
+        self.stopwatch = Stopwatch::start();
+        Ok(())
+    }
+
+    /// Makes a find of the first attempt's row, at that attempt's time, if the second one blames the target.
+    fn explain_crash(&self, crashed: Row) -> Row {
+        let stdout = fs::read(self.folder.join("stdout")).unwrap_or_default();
+        let mut said: Value = serde_json::from_slice(&stdout).unwrap_or_default();
+        let mut failures = said.get_mut("failures").and_then(Value::as_array_mut).into_iter().flatten();
+        let Some(failure) = failures.find(|failure| failure["checker"] == "process") else { return crashed };
+        failure["seconds_found"] = crashed.seconds.into();
+        failure["cpu_seconds_found"] = self.cpu_time.map(|time| time.as_secs_f64()).into();
+        let row = checked(&self.planned, &said, false, crashed.clone());
+        if row.end == End::Found { row } else { crashed }
+    }
+
     /// CPU time is counted from outside, so that it works for older programs too.
     fn end_if_spent(&mut self, budget: Budget) {
         let Budget::CpuMilliseconds(time) = budget else { return };
-        if self.is_spent || self.stopwatch.elapsed() < self.next_look {
-            return;
-        }
-        let spent = clock::cpu_time_of(self.child.id()).unwrap_or_default();
-        let left = Duration::from_millis(time).saturating_sub(spent);
-        self.next_look = self.stopwatch.elapsed() + left;
-        if left.is_zero() && self.can_be_interrupted() {
+        if !self.is_spent && self.cpu_time >= Some(Duration::from_millis(time)) && self.can_be_interrupted() {
             self.is_spent = true;
             interrupt::send(&self.child);
         }
@@ -206,6 +216,30 @@ impl<'a> Running<'a> {
             command: command(planned),
         }
     }
+}
+
+/// Starts `fuzz` with these words in an empty `folder`.
+fn spawn(planned: &Planned<'_>, words: &[String], core: Option<usize>, folder: &Path) -> io::Result<Child> {
+    let _ = fs::remove_dir_all(folder);
+    fs::create_dir_all(folder)?;
+    let program = &planned.cell.program;
+    let mut command = match core {
+        Some(core) => {
+            let mut pinned = Command::new("taskset");
+            pinned.arg("--cpu-list").arg(core.to_string()).arg(program);
+            pinned
+        }
+        None => Command::new(program),
+    };
+    command
+        .args(words)
+        .envs(&planned.cell.cell.bug.env)
+        .args(&planned.cell.spec.run)
+        .args(["--json", "--quiet", "--out", "run"]);
+    // Files, because a pipe would need a reader while it runs.
+    command.stdin(Stdio::null()).current_dir(folder);
+    command.stdout(File::create(folder.join("stdout"))?).stderr(File::create(folder.join("stderr"))?);
+    command.spawn()
 }
 
 /// The budget that the campaign itself watches. It also ends one whose experiment was killed.

@@ -1,4 +1,4 @@
-//! Resolves each cell before anything runs, by asking the program that will run it for a campaign of no execution: what
+//! Resolves each cell before anything runs, by asking the program that will run it for a campaign of one execution: what
 //! it refuses is refused here, with the place in the file.
 
 use crate::experiment::Cell;
@@ -7,8 +7,9 @@ use crate::experiment::spec::Flags;
 use misrule_host::exit::{Error, UNWRITTEN, USAGE};
 use serde_json::Value;
 use std::fs;
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 
 /// A cell as its program understands it.
 pub(crate) struct Resolved<'a> {
@@ -66,6 +67,9 @@ fn one<'a>(
         words.pop();
         output = ask(&words)?;
     }
+    if is_crash(output.status) {
+        output = ask(&with_worker(words.clone()))?;
+    }
     let said: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
     if said["target_version"].is_null() {
         let text = said["error"].as_str().map_or_else(|| last_line(&output.stderr), str::to_owned);
@@ -89,6 +93,20 @@ fn one<'a>(
     let build = text("build");
     let contract = text("contract");
     Ok(Resolved { cell, program, words, spec, target_version, build, contract, lens })
+}
+
+/// Whether a signal has ended the process, as after an abort or a stack overflow. A kill comes from outside.
+pub(super) fn is_crash(status: ExitStatus) -> bool {
+    /// `SIGHUP`, `SIGINT`, `SIGKILL` and `SIGTERM`, whose numbers POSIX fixes.
+    const KILLS: [i32; 4] = [1, 2, 9, 15];
+    status.signal().is_some_and(|signal| !KILLS.contains(&signal))
+}
+
+/// The same words of `fuzz`, but with the target in a worker process.
+pub(super) fn with_worker(mut words: Vec<String>) -> Vec<String> {
+    let flag = words.iter().position(|word| word == "--workers").expect("a cell names its workers");
+    "1".clone_into(&mut words[flag + 1]);
+    words
 }
 
 /// The last line that a program wrote.

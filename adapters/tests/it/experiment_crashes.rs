@@ -1,0 +1,22 @@
+//! Experiments on a target that ends its process.
+
+#![cfg(target_os = "linux")]
+
+use crate::common::{Folder, text};
+
+#[test]
+fn an_abort_or_a_stack_overflow_of_the_target_is_a_find() {
+    for (misdeed, property) in [("aborts", "process-survives"), ("overflows-stack", "stack-bounded")] {
+        let folder = Folder::new("crashes");
+        let plan = format!(
+            "question = '?'\nseed = 1\ncampaigns = 2\ncpu-budget = '20s'\n[[arm]]\nguidance = 'rounds'\n\
+             [[bug]]\ntarget = 'canary-passes'\nset = {{ misbehaves = '{misdeed}' }}"
+        );
+        std::fs::write(folder.path().join("plan.toml"), plan).unwrap();
+        let output = folder.run("experiment plan.toml --out r");
+        assert!(text(&output.stdout).contains("found=2 censored=0 lost=0"), "{output:?}");
+        let rows = std::fs::read_to_string(folder.path().join("r/results.jsonl")).unwrap();
+        assert_eq!(rows.matches(property).count(), 2, "{rows}");
+        assert!(folder.run("report r").status.success());
+    }
+}
