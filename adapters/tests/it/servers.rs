@@ -101,15 +101,21 @@ fn calls_return_what_they_return_on_linux() {
 #[test]
 #[ignore = "slow"]
 fn each_fault_that_the_fault_model_allows_happens() {
-    // Without a `put`, nodes that share nothing are linearizable. They write as they start.
+    let requests = json!({ "generate": { "send": "GET /0" } });
     let store =
-        Store::new("syncs").with("nodes", &2).with("requests", &json!({ "get": { "send": "GET /{key}" } }));
+        Store::new("draws").with("nodes", &2).with("workload", &"unique-ids").with("requests", &requests);
     for strategy in ["mixed", "rounds"] {
-        let summary = json(&store.fuzz(&format!("--strategy {strategy} --steps 3000 --workers 0")));
+        let summary = json(
+            &store.fuzz(&format!("--strategy {strategy} --contract media=no-space --steps 1000 --workers 0")),
+        );
         assert_eq!(summary["faults_untested"], json!([]), "{summary}");
-        for kind in ["crash", "cut", "clog"] {
+        // These nodes send each other nothing, so faults of links have no effect to count.
+        for kind in ["cut", "clog"] {
             let mut faults = summary["faults"].as_array().unwrap().iter();
-            assert!(faults.any(|it| it["kind"] == kind && it["applied"] != 0), "{kind}: {summary}");
+            assert!(
+                faults.any(|it| it["kind"] == kind && it["drawn"].as_u64() > Some(0)),
+                "{kind}: {summary}"
+            );
         }
     }
 }

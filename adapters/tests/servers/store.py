@@ -17,7 +17,10 @@ listener = socket.create_server(("", 80))
 print("state: listens", flush=True)
 while True:
     with listener.accept()[0] as connection:
-        _, key, *value = connection.recv(999).decode().split()[1].split("/")
+        request = connection.recv(999)
+        while b"\r\n\r\n" not in request and (more := connection.recv(999)):
+            request += more
+        _, key, *value = request.decode().split()[1].split("/")
         for text in value:
             data = text.rjust(4).encode()
             if how == "maps":
@@ -35,6 +38,10 @@ while True:
             if text == "13":
                 sys.exit("fatal: unlucky")
         body = os.pread(files[key], 4, 0).strip(b"\0")
+        if how == "draws":
+            body = b"%d" % int.from_bytes(os.urandom(6), "big")
+            os.pwrite(files[key], body, 0)
+            os.fsync(files[key])
         status = 404 if how == "misses" and not body else 200
         connection.sendall(b"HTTP/1.0 %d X\r\n\r\n" % status)
         if how == "dawdles":
