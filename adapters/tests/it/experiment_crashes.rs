@@ -20,3 +20,14 @@ fn an_abort_or_a_stack_overflow_of_the_target_is_a_find() {
         assert!(folder.run("report r").status.success());
     }
 }
+
+#[test]
+fn a_crash_that_is_not_the_bug_loses_the_campaign() {
+    let folder = Folder::new("crashes");
+    let plan = "question = '?'\nseed = 1\ncampaigns = 2\nexecutions = 24\n[[arm]]\nguidance = 'rounds'\n\
+        [[bug]]\ntarget = 'canary-passes'\nset = { misbehaves = 'aborts' }\nuntil = 'no-panic'";
+    std::fs::write(folder.path().join("plan.toml"), plan).unwrap();
+    let output = folder.run("experiment plan.toml --out r");
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    assert!(text(&output.stdout).contains("found=0 censored=0 lost=2"), "{output:?}");
+}

@@ -23,6 +23,8 @@ const GRACE: Duration = Duration::from_secs(30);
 const CORE_SHARED_BY: u32 = 20;
 /// A campaign with a budget of executions is killed after this time.
 const TIME_MAX: Duration = Duration::from_hours(1);
+/// The unit in which Linux counts the CPU time of another process.
+const TICK: Duration = Duration::from_millis(10);
 
 /// Which campaign of which cell.
 #[derive(Clone, Copy)]
@@ -45,6 +47,8 @@ pub(crate) struct Running<'a> {
     is_spent: bool,
     /// Its CPU time at the last look. A process that crashes does not say how much it had.
     cpu_time: Option<Duration>,
+    /// The wall time of the next look.
+    next_look: Duration,
     /// The row of its first attempt, if that has crashed.
     crashed: Option<Row>,
 }
@@ -64,39 +68,58 @@ impl<'a> Running<'a> {
             load,
             is_spent: false,
             cpu_time: None,
+            next_look: Duration::ZERO,
             crashed: None,
         })
     }
 
     /// Its row once it has ended or hangs; none while it runs.
     pub(crate) fn poll(&mut self, registration: &str) -> io::Result<Option<Row>> {
+        let row = match self.crashed.clone() {
+            Some(crashed) => self.poll_repeat(crashed)?,
+            None => self.poll_first(registration)?,
+        };
+        if row.is_some() {
+            let _ = fs::remove_dir_all(&self.folder);
+        }
+        Ok(row)
+    }
+
+    fn poll_first(&mut self, registration: &str) -> io::Result<Option<Row>> {
         let budget = self.planned.cell.cell.bug.budget;
         let limit = in_wall_time(budget).time().map_or(TIME_MAX, |time| time + time / 2 + GRACE);
-        if self.crashed.is_none() {
+        let elapsed = self.stopwatch.elapsed();
+        if elapsed >= self.next_look {
             self.cpu_time = self.cpu_time.max(clock::cpu_time_of(self.child.id()));
+            // So the time of a crash or of the budget's end is off by at most 1%, or one tick.
+            self.next_look = elapsed + elapsed / 100;
         }
-        let row = match self.child.try_wait()? {
-            Some(status) => match self.crashed.take() {
-                Some(row) => self.explain_crash(row),
-                None if is_crash(status) && !self.is_spent => {
-                    self.crashed = Some(self.ended(status, registration));
-                    self.repeat_with_worker()?;
-                    return Ok(None);
-                }
-                None => self.ended(status, registration),
-            },
-            None if self.stopwatch.elapsed() > limit => {
+        match self.child.try_wait()? {
+            Some(status) if is_crash(status) && !self.is_spent => {
+                self.crashed = Some(self.ended(status, registration));
+                self.repeat_with_worker()?;
+            }
+            Some(status) => return Ok(Some(self.ended(status, registration))),
+            None if elapsed > limit => {
                 self.stop();
                 let text = format!("it did not end within {} s", limit.as_secs());
-                self.overran(registration, text)
+                return Ok(Some(self.overran(registration, text)));
             }
-            None => {
-                self.end_if_spent(budget);
-                return Ok(None);
-            }
-        };
-        let _ = fs::remove_dir_all(&self.folder);
-        Ok(Some(row))
+            None => self.end_if_spent(budget),
+        }
+        Ok(None)
+    }
+
+    fn poll_repeat(&mut self, crashed: Row) -> io::Result<Option<Row>> {
+        if self.child.try_wait()?.is_some() {
+            return Ok(Some(self.explain_crash(crashed)));
+        }
+        // By then it is far past the execution that crashed.
+        if self.stopwatch.elapsed() > 4 * Duration::from_secs_f64(crashed.seconds) + GRACE {
+            self.stop();
+            return Ok(Some(crashed));
+        }
+        Ok(None)
     }
 
     /// The target may have ended the process, which would be a find. Only a supervisor can tell, and the same seed
@@ -112,12 +135,16 @@ impl<'a> Running<'a> {
     fn explain_crash(&self, crashed: Row) -> Row {
         let stdout = fs::read(self.folder.join("stdout")).unwrap_or_default();
         let mut said: Value = serde_json::from_slice(&stdout).unwrap_or_default();
-        let mut failures = said.get_mut("failures").and_then(Value::as_array_mut).into_iter().flatten();
-        let Some(failure) = failures.find(|failure| failure["checker"] == "process") else { return crashed };
+        let mut failures = said["failures"].as_array().into_iter().flatten();
+        let Some(mut failure) = failures.find(|it| it["checker"] == "process").cloned() else {
+            return crashed;
+        };
         failure["seconds_found"] = crashed.seconds.into();
-        failure["cpu_seconds_found"] = self.cpu_time.map(|time| time.as_secs_f64()).into();
-        let row = checked(&self.planned, &said, false, crashed.clone());
-        if row.end == End::Found { row } else { crashed }
+        failure["cpu_seconds_found"] = self.cpu_time.map(|time| time.max(TICK).as_secs_f64()).into();
+        // The first attempt never got to any later failure.
+        said["failures"] = vec![failure].into();
+        let row = checked(&self.planned, &said, true, crashed.clone());
+        if row.end == End::Found || row.overran { row } else { crashed }
     }
 
     /// CPU time is counted from outside, so that it works for older programs too.
