@@ -58,6 +58,9 @@ struct Known {
     confirmed: [u32; NODES_MAX],
     /// The highest term in which each peer has asked for its vote, even in a step that was cut short.
     asked: [u32; NODES_MAX],
+    /// Candidate and term of an unasked vote that it has started with. It is kept because nothing is compared at a
+    /// start after a crash point.
+    invented: Option<(NodeId, u32)>,
 }
 
 impl Known {
@@ -117,8 +120,9 @@ impl Steps {
             Choice::Restart { .. } if seen.died => {}
             Choice::Restart { .. } => {
                 let differs = std::mem::replace(&mut known.disk, stored(now)) != stored(now);
-                let is_invented = self.checks_votes && known.unasked_vote(node).is_some();
-                out.push(if differs && !is_invented && (before.dirty || before.halted) {
+                known.invented =
+                    known.unasked_vote(node).filter(|_| self.checks_votes).map(|peer| (peer, now.term));
+                out.push(if differs && known.invented.is_none() && (before.dirty || before.halted) {
                     Event::Deviation(KEPT_UNSYNCED)
                 } else {
                     Event::Action(Action::Restart { node, commit: now.commit })
@@ -340,15 +344,11 @@ impl Mapping<SmallRaft> for Steps {
         if theirs.halted {
             return None;
         }
-        if self.checks_votes
-            && matches!(seen.choice, Choice::Restart { .. })
-            && let Some(peer) = self.known[usize::from(node)].unasked_vote(node)
-        {
+        if let Some((peer, term)) = self.known[usize::from(node)].invented {
             return Some(format!(
-                "restored-vote: n{} starts with a vote for n{}, which has not asked it in term {}",
+                "restored-vote: n{} starts with a vote for n{}, which has not asked it in term {term}",
                 node + 1,
-                peer + 1,
-                theirs.term
+                peer + 1
             ));
         }
         let numbers = differ(node, "term", &theirs.term, &ours.term)

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The folders below `checkers/` and the checker that each is about.
-const PAIRS: [(&str, &str); 57] = [
+const PAIRS: [(&str, &str); 58] = [
     ("atomicity", "atomicity"),
     ("boot", "boot"),
     ("checker", "checker"),
@@ -62,6 +62,7 @@ const PAIRS: [(&str, &str); 57] = [
     ("replication-voters-campaign", "replication"),
     ("small-raft-reads", "stale-read"),
     ("small-raft-restored-vote", "conformance"),
+    ("small-raft-restored-vote-after-crash-point", "conformance"),
     ("step-budget-disk", "step-budget"),
     ("step-budget-sends", "step-budget"),
     ("unknown-receiver", "unknown-receiver"),

@@ -75,6 +75,7 @@ impl State {
         commit(self, node, reached);
         if is_news {
             // The model has not seen the step that committed this, and that step may have changed the members too.
+            // Without members, `commit-needs-durable-quorum` holds until the next commit.
             self.committed_in = Configuration::default();
         }
         if seen.role == Role::Leader {

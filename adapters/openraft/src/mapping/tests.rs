@@ -48,6 +48,10 @@ impl Mapping<Openraft> for Twin {
         self.steps.project(seen, state, only);
     }
 
+    fn has_projected(&self) -> bool {
+        self.steps.has_projected()
+    }
+
     /// What is hidden is another entry, which is not what is to be noticed.
     fn compare(&self, seen: &Seen<'_, Openraft>, state: &State, full: bool) -> Option<String> {
         self.steps.compare(seen, state, full && !self.hides)

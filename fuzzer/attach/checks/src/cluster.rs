@@ -157,11 +157,6 @@ impl Cluster {
         node.unsure || node.replica.durable.length >= index && node.agrees(index, hash)
     }
 
-    /// Bit set of the nodes that [store](Self::stores) an entry.
-    pub(crate) fn storing(&self, index: u64, hash: u64) -> u64 {
-        self.all().filter(|node| self.stores(*node, index, hash)).fold(0, |set, node| set | 1 << node)
-    }
-
     /// All nodes.
     pub(crate) fn all(&self) -> std::ops::Range<NodeId> {
         0..self.nodes.len() as NodeId

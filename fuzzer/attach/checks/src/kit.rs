@@ -148,7 +148,7 @@ impl<S: Replicated> Replication<S> {
                 snapshot: seen.system.stored_snapshot(view),
             };
             if let Some(violation) = states
-                .check_start(node, cluster, safety.commit())
+                .check_start(node, known, safety.commit())
                 .or_else(|| states.check(node, &shown, safety.commit()))
             {
                 report.violation.get_or_insert(violation);

@@ -240,7 +240,7 @@ fn an_interrupted_step_may_lose_only_entries_that_a_leader_can_replace() {
         states.interrupt(0, checked.safety.last_final(&checked.cluster.nodes[0]));
         checked.cluster.stop(0, true);
         checked.shows(0, follower(after, 0));
-        let violation = states.check_start(0, &checked.cluster, committed);
+        let violation = states.check_start(0, &checked.cluster.nodes[0], committed);
         assert_eq!(violation.is_some(), fails, "{before:?} {after:?}");
     }
 }

@@ -5,6 +5,7 @@ use super::{LogEntry, Message, Raft};
 use misrule_models::raft::{self as model, Action, Envelope, Projection, Role, State};
 use misrule_models::{Event, NodeId, Replica};
 use misrule_world::{Answer, ClientEvent, Input, Mapping, Seen, differ};
+use std::cell::Cell;
 
 const BOOTSTRAP: &str = "nodes begin with a term or a log";
 const UNSYNCED: &str = "a node starts after it lost or failed a write";
@@ -23,6 +24,8 @@ pub(super) struct Steps {
     deviates: Option<NodeId>,
     /// Where this step's append ends, if the follower has committed entries after it.
     overrun: Option<u64>,
+    /// Whether the last projection met a snapshot of entries that no step has shown.
+    has_gap: Cell<bool>,
     floors: ReadFloors,
     judges: bool,
     batches: bool,
@@ -284,6 +287,7 @@ impl<S: Raft> Mapping<S> for Steps {
 
     fn project(&self, seen: &Seen<'_, S>, state: &mut State, only: Option<NodeId>) {
         let only = only.or(self.deviates);
+        self.has_gap.set(false);
         for (node, now) in (0..).zip(&self.known).filter(|(node, _)| only.is_none_or(|only| only == *node)) {
             // The view of a node that halts as it starts says nothing of its disk.
             if only.is_some() && !now.up {
@@ -300,6 +304,9 @@ impl<S: Raft> Mapping<S> for Steps {
             };
             // Of a snapshot that the model has never seen, only the last term is known.
             let hidden = |index| {
+                if self.first.iter().all(|end| end.index < index) {
+                    self.has_gap.set(true);
+                }
                 let mut ends = [End::of(now)].into_iter().chain(self.first.iter().copied());
                 LogEntry {
                     term: ends.find(|end| end.index == index).map_or(0, |end| end.term as u32),
@@ -307,7 +314,7 @@ impl<S: Raft> Mapping<S> for Steps {
                 }
             };
             let log: Vec<LogEntry> =
-                (1..=now.length).map(|index| at(index).unwrap_or(hidden(index))).collect();
+                (1..=now.length).map(|index| at(index).unwrap_or_else(|| hidden(index))).collect();
             let role = match (now.leads, now.vote == Some(node)) {
                 _ if !now.up => Role::Follower,
                 (true, _) => Role::Leader,
@@ -322,6 +329,10 @@ impl<S: Raft> Mapping<S> for Steps {
                 &log,
             );
         }
+    }
+
+    fn has_projected(&self) -> bool {
+        !self.has_gap.get()
     }
 
     fn compare(&self, seen: &Seen<'_, S>, state: &State, _: bool) -> Option<String> {

@@ -318,6 +318,9 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         let judges = self.mapping.judges();
         if !agrees && !judges {
             self.walk.resync(|state| self.mapping.project(seen, state, None));
+            if !self.mapping.has_projected() {
+                return self.stop(UNREADABLE);
+            }
             self.ledger.count_deviation(DIFFERS);
             self.load_cells(seen);
         } else if !agrees && let Some(difference) = difference {
