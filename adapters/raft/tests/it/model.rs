@@ -125,8 +125,8 @@ fn finds_nothing_but(property: &str, given: &[(&str, &str)], contract: &str, exe
     assert!(found > 0);
 }
 
-/// The model goes on behind crash points and disks that refuse, which are deviations. A disk that refuses the vote of a node
-/// that votes alone shows that the crate leads, and tells learners so, before that is on the disk: the model does not.
+/// The model goes on behind crash points and disks that refuse, which are deviations. That includes a disk that refuses
+/// the vote of a lone voter, which the crate has made the leader by then.
 #[test]
 fn changes_of_membership_go_on_after_faults_of_disks() {
     let crash: Also = |node, rng| {
@@ -137,7 +137,6 @@ fn changes_of_membership_go_on_after_faults_of_disks() {
         let at = 1 + rng.below(3) as u16;
         Choice::Disk { node, outcome: DiskOutcome::WriteError, at }
     };
-    let mut early = 0;
     for (contract, fault, name) in
         [("reorder", crash, CRASH_POINT), ("reorder,media=write-error,media-budget=255", write, DISK_REFUSED)]
     {
@@ -147,10 +146,6 @@ fn changes_of_membership_go_on_after_faults_of_disks() {
                 let given: Vec<_> = settings.iter().copied().chain(fixed).collect();
                 let mut run = open(&given, contract, &[]);
                 let violation = drive(&mut *run, 2, 100_000, Some(fault));
-                if violation.as_ref().is_some_and(|it| name == DISK_REFUSED && it.property == LEADS_EARLY) {
-                    early += 1;
-                    continue;
-                }
                 assert_eq!(violation, None, "{given:?} {contract} {name}");
                 let tally = run.about().tally;
                 let (others, all) = deviations(&tally);
@@ -158,7 +153,6 @@ fn changes_of_membership_go_on_after_faults_of_disks() {
             }
         }
     }
-    assert!(early > 0);
 }
 
 #[test]
