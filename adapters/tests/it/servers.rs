@@ -133,7 +133,7 @@ fn a_node_reaches_other_nodes_and_nothing_of_the_machine() {
 real = '{}'
 def ask():
     peer = socket.create_connection(('n2', 80))
-    peer.send(b'GET /0')
+    peer.send(b'GET /0\\r\\n\\r\\n')
     return peer.recv(4)
 for act in (ask, lambda: open(real).read(), lambda: open(real, 'w'), lambda: os.unlink(real), lambda: os.rename('0', real),
         lambda: open('/proc/self/root' + real, 'w'), lambda: os.fchmod(os.open(real, 0), 0), lambda: os.kill({}, 0),
