@@ -35,16 +35,34 @@ pub fn cpu_seconds() -> f64 {
 
 /// The same of another process, in ticks of 10 ms. It lacks snapshots that were given up. `None` without Linux's `/proc`.
 pub fn cpu_time_of(process: u32) -> Option<Duration> {
-    let (_, own) = name_and_cpu_time(&process.to_string())?;
-    let threads = std::fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten();
-    let children: String =
-        threads.filter_map(|it| std::fs::read_to_string(it.path().join("children")).ok()).collect();
-    let children = children.split_whitespace().filter_map(name_and_cpu_time);
-    let holders = children.filter(|(name, _)| name.as_bytes() == snapshots::NAME.to_bytes());
+    let (_, own) = name_and_cpu_time(process)?;
+    let holders = snapshot_holders(process).into_iter().filter_map(name_and_cpu_time);
     Some(own + holders.map(|(_, time)| time).sum())
 }
 
-fn name_and_cpu_time(process: &str) -> Option<(String, Duration)> {
+/// How long the threads of another process were ready to run and waited for a processor, as far as Linux tells.
+/// That includes the process that holds its snapshots, because a worker sleeps while that one runs a branch.
+pub fn time_waited_by(process: u32) -> Duration {
+    let processes = snapshot_holders(process).into_iter().chain([process]);
+    let statistics = processes.flat_map(|process| read_of_each_thread(process, "schedstat"));
+    let nanoseconds = statistics.filter_map(|text| text.split(' ').nth(1)?.parse::<u64>().ok());
+    Duration::from_nanos(nanoseconds.sum())
+}
+
+fn snapshot_holders(process: u32) -> Vec<u32> {
+    let is_holder = |child: &u32| {
+        name_and_cpu_time(*child).is_some_and(|(name, _)| name.as_bytes() == snapshots::NAME.to_bytes())
+    };
+    let children: String = read_of_each_thread(process, "children").collect();
+    children.split_whitespace().filter_map(|child| child.parse().ok()).filter(is_holder).collect()
+}
+
+fn read_of_each_thread(process: u32, file: &'static str) -> impl Iterator<Item = String> {
+    let threads = std::fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten();
+    threads.filter_map(move |thread| std::fs::read_to_string(thread.path().join(file)).ok())
+}
+
+fn name_and_cpu_time(process: u32) -> Option<(String, Duration)> {
     let stat = std::fs::read(format!("/proc/{process}/stat")).ok()?;
     // The name, field 2, may hold any bytes. Fields 14 and 15 are the ticks in user and in kernel mode.
     let stat = String::from_utf8_lossy(&stat);
@@ -91,6 +109,26 @@ mod tests {
         let end = cpu_seconds() + 0.02;
         std::thread::spawn(move || while cpu_seconds() < end {}).join().unwrap();
         assert!(cpu_seconds() >= end);
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_process_has_waited_while_the_holder_of_its_snapshots_has() {
+        use std::io::{BufRead, BufReader};
+        use std::process::{Command, Stdio};
+        // The subshell takes the holder's name, and prints how long it has waited for a processor.
+        let script = "(printf snapshots >/proc/self/comm; read -r line </proc/self/schedstat; echo $line; read -r line); :";
+        let mut shell = Command::new("sh");
+        let mut parent =
+            shell.args(["-c", script]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let nanoseconds = |schedstat: &str| schedstat.split(' ').nth(1).unwrap().parse::<u64>().unwrap();
+        let holder = BufReader::new(parent.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+        let own = std::fs::read_to_string(format!("/proc/{}/schedstat", parent.id())).unwrap();
+        let holders = super::snapshot_holders(parent.id());
+        let waited = super::time_waited_by(parent.id());
+        parent.wait().unwrap();
+        assert_eq!(holders.len(), 1);
+        assert!(waited >= Duration::from_nanos(nanoseconds(&own) + nanoseconds(&holder)));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use super::frame::{Kind, read_frame, write_frame};
 use super::worker::ARGUMENT;
-use misrule_host::clock::pause;
+use misrule_host::clock::{pause, time_waited_by};
 use std::io::{self, Read};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
@@ -290,24 +290,13 @@ pub(crate) fn running(program: &Path) -> &Path {
 impl Worker {
     /// How long it has said nothing, without the time that it waited for a processor.
     fn silence(&self) -> Duration {
-        self.heard.elapsed().saturating_sub(waited(&self.child).saturating_sub(self.waited))
+        self.heard.elapsed().saturating_sub(time_waited_by(self.child.id()).saturating_sub(self.waited))
     }
 
     fn is_heard(&mut self) {
         self.heard = now();
-        self.waited = waited(&self.child);
+        self.waited = time_waited_by(self.child.id());
     }
-}
-
-/// How long the threads of a process were ready to run and waited for a processor, as far as Linux tells. An execution may be
-/// on a thread of its own.
-fn waited(child: &Child) -> Duration {
-    let threads = std::fs::read_dir(format!("/proc/{}/task", child.id())).into_iter().flatten().flatten();
-    let nanoseconds = threads.filter_map(|thread| {
-        let text = std::fs::read_to_string(thread.path().join("schedstat")).ok()?;
-        text.split(' ').nth(1)?.parse::<u64>().ok()
-    });
-    Duration::from_nanos(nanoseconds.sum())
 }
 
 impl Drop for Processes {
