@@ -40,9 +40,7 @@ impl Properties {
         for id in sent {
             let Some(Message::Vote(txn, true)) = seen.links.get(*id) else { continue };
             let known = &mut self.lanes[usize::from(txn.lane)];
-            if txn.round > known.round {
-                *known = Outcomes { round: txn.round, ..Outcomes::default() };
-            }
+            known.advance_to(txn.round);
             if txn.round == known.round {
                 known.yes |= 1 << id.from;
             }
@@ -80,8 +78,8 @@ impl Properties {
                 *stood = (lane.round, lane.phase);
             }
             let known = &mut self.lanes[at];
-            if lane.round > known.round && (lane.phase != Phase::Idle || lane.voted) {
-                *known = Outcomes { round: lane.round, ..Outcomes::default() };
+            if lane.phase != Phase::Idle || lane.voted {
+                known.advance_to(lane.round);
             }
             if lane.round != known.round {
                 continue;
@@ -104,6 +102,13 @@ impl Properties {
 }
 
 impl Outcomes {
+    /// Forgets the votes and outcomes so far, if `round` is a later transaction.
+    fn advance_to(&mut self, round: u32) {
+        if round > self.round {
+            *self = Self { round, ..Self::default() };
+        }
+    }
+
     fn check(&self, at: usize, everyone: u16) -> Option<Violation> {
         let txn = || format!("t{}.{}", at + 1, self.round);
         if self.committed != 0 && self.aborted != 0 {

@@ -257,11 +257,9 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         }
         let lost = self.walk.lost();
         if lost {
-            self.walk.resync(|state| self.mapping.project(seen, state, only));
-            if !self.mapping.has_projected() {
-                return self.stop(UNREADABLE);
+            if !self.project(seen, only) {
+                return;
             }
-            self.load_cells(seen);
         } else {
             self.ledger.tally.steps_walked += 1;
         }
@@ -271,6 +269,18 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     }
 
     /// Lets the predicates read a state that did not come from actions.
+    /// Rebuilds the model's state from the views. If they do not show enough, stops and returns false.
+    fn project(&mut self, seen: &Seen<'_, S>, only: Option<NodeId>) -> bool {
+        self.walk.resync(|state| self.mapping.project(seen, state, only));
+        let has_projected = self.mapping.has_projected();
+        if has_projected {
+            self.load_cells(seen);
+        } else {
+            self.stop(UNREADABLE);
+        }
+        has_projected
+    }
+
     fn load_cells(&mut self, seen: &Seen<'_, S>) {
         if let Some(state) = self.walk.state().filter(|_| seen.watch.keys) {
             self.cells.load(state);
@@ -317,12 +327,10 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         });
         let judges = self.mapping.judges();
         if !agrees && !judges {
-            self.walk.resync(|state| self.mapping.project(seen, state, None));
-            if !self.mapping.has_projected() {
-                return self.stop(UNREADABLE);
+            if !self.project(seen, None) {
+                return;
             }
             self.ledger.count_deviation(DIFFERS);
-            self.load_cells(seen);
         } else if !agrees && let Some(difference) = difference {
             return ledger::report_difference(&difference, report);
         }
