@@ -58,12 +58,11 @@ fn draw_place(cx: &Context<'_>) -> (Place, u32) {
     }
 }
 
-/// Makes a branch half as long as the path to it, so that a size can grow or the replay of that path pays
-/// off.
+/// Without snapshots, makes a branch half as long as the path to it, so that at most two thirds of all steps are
+/// replays. With snapshots, longer branches find bugs no sooner, not even those that need long logs.
 fn extend(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let longer = input.recipe.depth() / 2;
-    let pays = input.place == Place::Onward || !cx.settings.has_snapshots;
-    let extends = pays && longer > input.steps && !cx.lacks(Part::Extension);
+    let extends = !cx.settings.has_snapshots && longer > input.steps && !cx.lacks(Part::Extension);
     if extends {
         input.steps = longer;
     }

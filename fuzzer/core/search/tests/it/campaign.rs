@@ -61,11 +61,10 @@ fn most_executions_of_frontier_are_mutants_and_each_mutator_finds_cells() {
     let summary = run(&target, &setup, &Options { steps_max: 1_000, ..options(1, "frontier", 400) }).summary;
     assert!(summary.kept > 100 && summary.cells.iter().all(|cells| *cells > 20), "{summary:?}");
     assert!(summary.mutators[0].executions * 4 > summary.executions * 3, "{:?}", summary.mutators);
-    assert!(
-        summary.mutators.iter().all(|row| row.executions > 0 && row.new_cells > 0),
-        "{:?}",
-        summary.mutators
-    );
+    for row in &summary.mutators {
+        // `extend` is for targets without snapshots.
+        assert_eq!(row.executions > 0 && row.new_cells > 0, row.name != "extend", "{row:?}");
+    }
 }
 
 #[test]
