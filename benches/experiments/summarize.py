@@ -1,4 +1,4 @@
-"""Prints the figures in docs/benchmarks.md that `misrule report` lacks: summarize.py verdicts FOLDER
+"""Prints the figures in docs/evidence/benchmarks.md that `misrule report` lacks: summarize.py verdicts FOLDER
 
 FOLDER is the `--out` of the experiment with that name. Needs Python 3.11.
 """

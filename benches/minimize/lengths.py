@@ -11,7 +11,7 @@ Each schedule comes from one campaign of 6 s: for the bugs of benches/ladder.tom
 schedules in adapters/tests, under `clock=within-10%`, or on tokio-kv. Some campaigns find nothing, and the
 bugs of older releases are not run. tuned.txt lists the bugs that the minimizer was tuned on.
 
-results/after.csv has the figures of docs/benchmarks.md. It comes from a release build. The other files come from
+results/after.csv has the figures of docs/evidence/benchmarks.md. It comes from a release build. The other files come from
 other minimizers and builds, and supply short schedules for `summary results/*.csv`.
 
 A ratio divides a minimized length by the shortest known one for that bug and property, with any settings.

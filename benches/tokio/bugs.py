@@ -6,7 +6,7 @@ usage: bugs.py SIDE MISRULE TOKIO_REGISTER
 SIDE names the build in the rows. A campaign is killed as soon as it has saved a failure, so the time
 includes its start, but not the explanation. A campaign that finds nothing in 10^6 steps has `found` false.
 
-docs/benchmarks.md gives the side `after`: medians of 20 campaigns. On the side `before`, clients do not wait for
+docs/evidence/benchmarks.md gives the side `after`: medians of 20 campaigns. On the side `before`, clients do not wait for
 answers. We tuned the clients on both targets and on openraft's example, with other seeds.
 answers.csv counts the answered calls of `fuzz --steps N --seed S --stop-after 0 --recovery never`.
 """

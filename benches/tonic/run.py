@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs one tonic service under misrule, turmoil and madsim. docs/benchmarks.md has the results.
+"""Runs one tonic service under misrule, turmoil and madsim. docs/evidence/benchmarks.md has the results.
 
     run.py prepare              copy the service into the packages of turmoil and madsim, and patch it
     run.py measure TOOL PROGRAM print a row of JSON for each campaign

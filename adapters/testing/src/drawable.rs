@@ -8,7 +8,7 @@ use misrule_world::{
 };
 use std::path::{Path, PathBuf};
 
-const FOLDERS: [&str; 4] = ["adapters/tests/planted", "adapters/tests/checkers", "corpus", "docs/trophies"];
+const FOLDERS: [&str; 4] = ["adapters/tests/planted", "adapters/tests/checkers", "corpus", "trophies"];
 /// A crash point late in a long call has a chance of about one in 100,000.
 const DRAWS_MAX: u32 = 3_000_000;
 

@@ -172,7 +172,7 @@ fn saves_its_results_on_sigterm(shell: &str, script: &str) {
 
 /// The shell script in the manifest.
 fn kubernetes_script() -> String {
-    let (_, script) = include_str!("../../../docs/campaign-job.yaml").split_once("- |\n").unwrap();
+    let (_, script) = include_str!("../../../docs/assets/campaign-job.yaml").split_once("- |\n").unwrap();
     script.split_once("env:").unwrap().0.to_owned()
 }
 
@@ -185,7 +185,7 @@ fn the_kubernetes_job_saves_its_results_on_sigterm() {
 #[test]
 #[ignore = "needs redis-server"]
 fn the_slurm_job_saves_its_results_on_sigterm() {
-    saves_its_results_on_sigterm("bash", include_str!("../../../docs/campaign.sbatch"));
+    saves_its_results_on_sigterm("bash", include_str!("../../../docs/assets/campaign.sbatch"));
 }
 
 #[test]

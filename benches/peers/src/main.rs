@@ -1,4 +1,4 @@
-//! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule: docs/benchmarks.md.
+//! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule: docs/evidence/benchmarks.md.
 //!
 //! ```sh
 //! cargo run --release                                   # 21 seeds a bug and tool, and the table

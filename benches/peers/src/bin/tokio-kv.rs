@@ -1,4 +1,4 @@
-//! The service of `adapters/tokio-kv` under turmoil: docs/benchmarks.md. It looks for one bug until it finds it. A step is a request that
+//! The service of `adapters/tokio-kv` under turmoil: docs/evidence/benchmarks.md. It looks for one bug until it finds it. A step is a request that
 //! was answered.
 //!
 //! ```sh

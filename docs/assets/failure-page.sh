@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Draws docs/failure-page.png, the README's picture: the page of the README's failure. It needs Chromium.
+# Draws docs/assets/failure-page.png, the README's picture: the page of the README's failure. It needs Chromium.
 #
-#   docs/failure-page.sh [PROGRAM]    PROGRAM is `misrule` by default
+#   docs/assets/failure-page.sh [PROGRAM]    PROGRAM is `misrule` by default
 set -euo pipefail
 
 program=$(realpath "$(command -v "${1:-misrule}")")
