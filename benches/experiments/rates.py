@@ -3,7 +3,7 @@
     rates.py servers ARM    the strategies of benches/servers against ARM
     rates.py pairs results/settings.csv    each bug with varied settings against the same with its setting given
 
-The ratio of two arms is the Mantel-Haenszel estimate with one stratum per bug, as in docs/experiments.md.
+The ratio of two arms is the Mantel-Haenszel estimate with one stratum per bug, as in docs/reference/experiments.md.
 Unlike there, its 95% interval is bootstrapped only over the campaigns of each bug.
 """
 

@@ -1,4 +1,4 @@
-//! The code on docs/models.md is code that runs. `sessions` runs the page's commands.
+//! The code on docs/tutorials/model.md is code that runs. `sessions` runs the page's commands.
 
 #[path = "../../examples/token-lock/src/main.rs"]
 #[expect(dead_code, reason = "the `main` in it is the program's")]
@@ -6,7 +6,7 @@ mod program;
 
 use program::token_lock;
 
-const PAGE: &str = include_str!("../../../docs/models.md");
+const PAGE: &str = include_str!("../../../docs/tutorials/model.md");
 const EXAMPLE: &str = include_str!("../../examples/token-lock/src/main.rs");
 
 #[test]

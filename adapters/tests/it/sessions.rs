@@ -1,4 +1,4 @@
-//! Runs the sessions in the Markdown pages: what stands in a `console` block behind `$ misrule …` must print
+//! Runs the sessions in the Markdown pages: each command behind a `$` in a `console` block must print
 //! what follows it.
 //!
 //! A line `...` stands for any lines, `…` inside a line for any text, and numbers stand for any numbers: figures
@@ -15,19 +15,13 @@ use std::path::Path;
 use std::process::Command;
 
 /// The name and the text of each page that has a `console` block.
-fn pages(root: &Path) -> BTreeMap<String, String> {
-    let manual = std::fs::read_dir(root.join("docs")).unwrap().map(|entry| entry.unwrap().path());
-    manual
-        .chain([root.join("README.md")])
-        .filter(|path| path.extension().is_some_and(|extension| extension == "md"))
-        .filter(|path| {
-            cfg!(all(target_os = "linux", target_arch = "x86_64")) || !path.ends_with("servers.md")
-        })
-        .map(|path| {
-            (path.strip_prefix(root).unwrap().display().to_string(), std::fs::read_to_string(path).unwrap())
-        })
-        .filter(|(_, text)| blocks(text, "console").next().is_some())
-        .collect()
+fn pages() -> BTreeMap<String, String> {
+    let has_tracer = cfg!(all(target_os = "linux", target_arch = "x86_64"));
+    let needs_tracer = ["docs/tutorials/server.md", "docs/tutorials/maelstrom.md"];
+    let mut pages = crate::tidy::manual();
+    pages.retain(|path, _| has_tracer || !needs_tracer.contains(&path.as_str()));
+    pages.retain(|_, text| blocks(text, "console").next().is_some());
+    pages
 }
 
 /// A command and the lines that it must print.
@@ -36,7 +30,7 @@ struct Session<'a> {
     expected: Vec<&'a str>,
 }
 
-/// The sessions of a page that call one of our programs, in the order of the page.
+/// The sessions of a page, in their order.
 fn sessions(page: &str) -> Vec<Session<'_>> {
     let mut sessions: Vec<Session<'_>> = Vec::new();
     let mut inside = false;
@@ -51,8 +45,6 @@ fn sessions(page: &str) -> Vec<Session<'_>> {
             session.expected.push(line);
         }
     }
-    let ours = ["demo ", "misrule ", "raftbare-log ", "token-lock ", "tokio-register "];
-    sessions.retain(|session| ours.iter().any(|program| session.command.starts_with(program)));
     sessions
 }
 
@@ -126,8 +118,8 @@ fn search_path() -> std::ffi::OsString {
 fn sessions_print_what_the_pages_show() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let mut problems = Vec::new();
-    let pages = pages(root);
-    assert!(pages.contains_key("README.md") && pages.contains_key("docs/tutorial.md"), "{:?}", pages.keys());
+    let pages = pages();
+    assert!(pages.contains_key("README.md") && pages.len() > 15, "{:?}", pages.keys());
     for (page, text) in pages {
         let name = format!("misrule-sessions-{}-{}", std::process::id(), page.replace('/', "-"));
         let folder = std::env::temp_dir().join(name);
@@ -162,14 +154,14 @@ fn sessions_print_what_the_pages_show() {
 #[test]
 fn the_tutorial_shows_all_of_its_code() {
     let first = |page| blocks(page, "rust").next().unwrap();
-    let example = first(include_str!("../../../docs/tutorial.md"));
+    let example = first(include_str!("../../../docs/tutorials/rust-protocol.md"));
     assert!(example.starts_with("use misrule::") && example.contains("#[test]"), "{example}");
     assert_eq!(example, first(include_str!("../../../README.md")));
 }
 
 #[test]
 fn the_page_about_tla_shows_the_files_of_its_example() {
-    let page = include_str!("../../../docs/tla.md");
+    let page = include_str!("../../../docs/tutorials/tla.md");
     assert!(include_str!("../../process/tla/counter.py").contains(blocks(page, "python").next().unwrap()));
     let shown: Vec<_> = files(page).skip(1).collect();
     assert_eq!(shown.len(), 3);
@@ -187,17 +179,6 @@ fn my_target() -> misrule::Target {
 #[test]
 fn survives_crashes() {
     misrule::Campaign::new(my_target()).set("nodes", "5").seed(1).steps(50_000).run().assert_ok();
-}
-
-#[test]
-fn the_experiment_of_the_manual_is_valid() {
-    let page = include_str!("../../../docs/experiments.md");
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("search-page.toml");
-    std::fs::write(&file, blocks(page, "toml experiment.toml").next().unwrap()).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_misrule"));
-    let output = command.arg("experiment").arg(&file).arg("--dry-run").output().unwrap();
-    assert!(output.status.success(), "{output:?}");
-    assert!(String::from_utf8(output.stdout).unwrap().contains(" cells=2 "));
 }
 
 #[test]

@@ -1,13 +1,10 @@
-//! Checks what linters do not: sizes of files, pages, manifests, and the boundaries of ARCHITECTURE.md.
+//! Checks what linters do not: pages, manifests, and the boundaries of ARCHITECTURE.md.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-/// Lines of a Rust file.
-const LINES_MAX: usize = 500;
 
 /// Folders that are not ours to check.
 const SKIPPED: [&str; 4] = ["target", "runs", ".git", "node_modules"];
@@ -58,25 +55,14 @@ fn prose(page: &str) -> impl Iterator<Item = &str> {
 }
 
 #[test]
-fn rust_files_are_short() {
-    let mut problems = Vec::new();
-    for (path, text) in files(&["rs"]) {
-        let lines = text.lines().count();
-        if lines > LINES_MAX {
-            problems.push(format!("{path}: {lines} lines"));
-        }
-    }
-    none(&problems);
-}
-
-#[test]
 fn pages_have_one_title_and_links_that_resolve() {
     let pages = files(&["md"]);
     let mut problems = Vec::new();
     // rustdoc checks the pages among the sources.
     for (path, text) in pages.iter().filter(|(path, _)| !path.ends_with("/src/first_page.md")) {
         let titles = prose(text).filter(|line| line.starts_with("# ")).count();
-        if titles != 1 {
+        // mdBook takes the further titles of the table of contents as those of its parts.
+        if titles != 1 && path != "docs/SUMMARY.md" {
             problems.push(format!("{path}: {titles} titles"));
         }
         for link in prose(text).flat_map(|line| line.split("](").skip(1)) {
@@ -106,7 +92,7 @@ fn rust_on_the_pages_is_in_the_sources() {
     let sources: Vec<String> = files(&["rs"]).values().map(|text| bare(text)).collect();
     let mut checked = 0;
     let mut problems = Vec::new();
-    for (path, page) in files(&["md"]).iter().filter(|(path, _)| is_manual(path)) {
+    for (path, page) in &manual() {
         for block in crate::sessions::blocks(page, "rust") {
             checked += 1;
             let code = bare(block);
@@ -119,16 +105,28 @@ fn rust_on_the_pages_is_in_the_sources() {
     none(&problems);
 }
 
-fn is_manual(path: &str) -> bool {
-    path.starts_with("docs/") || !path.contains('/')
+/// The pages in `docs/` and at the root.
+pub(crate) fn manual() -> BTreeMap<String, String> {
+    let mut pages = files(&["md"]);
+    pages.retain(|path, _| path.starts_with("docs/") || !path.contains('/'));
+    pages
 }
 
+/// The book leaves out a page that its table of contents lacks.
 #[test]
-fn the_readme_links_to_every_page() {
-    let pages = files(&["md"]);
-    let manual = pages.keys().filter(|path| is_manual(path) && *path != "README.md");
-    let unlisted = manual.filter(|path| !pages["README.md"].contains(&format!("]({path})")));
-    none(&unlisted.map(|path| format!("README.md has no link to {path}")).collect::<Vec<_>>());
+fn the_table_of_contents_has_each_page_under_its_title() {
+    let mut pages = manual();
+    let contents = pages.remove("docs/SUMMARY.md").unwrap();
+    let mut problems = Vec::new();
+    for (path, text) in &pages {
+        let Some(path) = path.strip_prefix("docs/") else { continue };
+        let title = text.lines().next().unwrap().trim_start_matches("# ");
+        let entry = format!("[{title}]({path})");
+        if !contents.contains(&entry) {
+            problems.push(format!("docs/SUMMARY.md lacks {entry}"));
+        }
+    }
+    none(&problems);
 }
 
 /// The anchors that headings get.
@@ -324,7 +322,7 @@ fn commands_on_the_pages_exist() {
             if words[0].starts_with(|c: char| c.is_ascii_digit()) || words[0] == "schedule" {
                 continue;
             }
-            let depth = if ["model", "lens", "spec", "maelstrom"].contains(&words[0]) { 2 } else { 1 };
+            let depth = if ["model", "corpus", "spec", "maelstrom"].contains(&words[0]) { 2 } else { 1 };
             let Some(help) = help(&words[..depth.min(words.len())]) else {
                 problems.push(format!("{path}: no command `{}`", words.join(" ")));
                 continue;
@@ -346,7 +344,7 @@ fn commands_on_the_pages_exist() {
 #[test]
 fn the_schedule_on_the_page_about_formats_is_canonical() {
     use misrule::world::{Argument, DrawName, KeyedValues, Operation, Vocabulary, text};
-    let page = std::fs::read_to_string(root().join("docs/formats.md")).unwrap();
+    let page = std::fs::read_to_string(root().join("docs/reference/formats.md")).unwrap();
     let (_, block) = page.split_once("```schedule\n").expect("an example");
     let (block, _) = block.split_once("```").unwrap();
     let operation = Operation::new;

@@ -1,4 +1,4 @@
-//! A target over the published crate `raftbare`, for docs/tutorial.md. The crate takes messages and timeouts, and says what
+//! A target over the published crate `raftbare`, for docs/tutorials/published-crate.md. The crate takes messages and timeouts, and says what
 //! to save and send. This adapter connects that to misrule.
 //!
 //! If your crate writes its own log through a trait, see the example `raft-io-log`.

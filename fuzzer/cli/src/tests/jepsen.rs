@@ -216,7 +216,7 @@ fn a_sequential_check_blames_the_operation_that_does_not_fit() {
 
 #[test]
 fn the_examples_of_the_manual_hold() {
-    let page = include_str!("../../../../docs/histories.md").replace("\r\n", "\n");
+    let page = include_str!("../../../../docs/guides/histories.md").replace("\r\n", "\n");
     let block =
         |language: &str| page.split(&format!("```{language}\n")).nth(1).unwrap().split("```").next().unwrap();
     expect(block("json"), "cas-register", 0, "");

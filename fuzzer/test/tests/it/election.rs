@@ -73,7 +73,7 @@ fn it_fails_with_a_report_and_replays_the_failure_next_time() {
     std::env::set_current_dir(directory.path()).unwrap();
     let report = || *std::panic::catch_unwind(at_most_one_leader).unwrap_err().downcast::<String>().unwrap();
     let first = report();
-    let tutorial = include_str!("../../../../docs/tutorial.md");
+    let tutorial = include_str!("../../../../docs/tutorials/rust-protocol.md");
     let shown = tutorial.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
     assert!(shown.starts_with("FAILED  one-leader"), "{shown}");
     assert!(shown.split("...\n").all(|part| first.contains(part)), "{first}");

@@ -1,4 +1,4 @@
-//! Campaigns on the project that docs/tutorial.md makes.
+//! Campaigns on the project that docs/tutorials/published-crate.md makes.
 
 #[path = "../../src/main.rs"]
 #[expect(dead_code, reason = "the program's `main`")]

@@ -26,13 +26,13 @@ use trace::Trace;
 /// The signals that exist, with one sentence each. Any target has them.
 pub const SIGNALS: [(&str, &str); 8] = [
     (SHAPE, "the kinds of a step's input, messages and disk operations; how many requests were answered"),
-    (EDGES, "the code edges that a step ran; for a program built to count them (docs/search.md)"),
+    (EDGES, "the code edges that a step ran; for a program built to count them (docs/reference/search.md)"),
     (
         "happens-before",
         "an event, the one before it at its node, the one that sent its message, and the one before that",
     ),
     ("trace", "the last three events of the execution, in order"),
-    (GOALS, "the goals that a step reached, alone and in pairs (docs/goals.md)"),
+    (GOALS, "the goals that a step reached, alone and in pairs (docs/guides/coverage.md)"),
     (CELL_ORDER, "a coverage point of another lens, and the one before it at its node"),
     (
         ALL_PREDICATES,

@@ -1,4 +1,4 @@
-//! Strategies decide what runs next. Each has its own file, and `docs/search.md` describes them.
+//! Strategies decide what runs next. Each has its own file, and `docs/reference/search.md` describes them.
 
 mod baselines;
 mod division;

@@ -130,7 +130,7 @@ fn every_word_is_explained() {
 
 #[test]
 fn every_word_has_a_row_in_the_manual() {
-    let docs = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs");
+    let docs = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs/reference");
     let pages =
         ["faults.md", "formats.md"].map(|page| std::fs::read_to_string(docs.join(page)).unwrap_or_default());
     let first_cells = pages

@@ -1,4 +1,4 @@
-//! The text form of schedules, formats 2 and 3 (`docs/formats.md`): made to be read, written and reviewed by
+//! The text form of schedules, formats 2 and 3 (`docs/reference/formats.md`): made to be read, written and reviewed by
 //! people.
 //!
 //! The words of choices depend on the target and its settings, so text is read in two stages:

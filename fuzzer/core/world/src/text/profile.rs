@@ -1,4 +1,4 @@
-//! Reads fault profiles: a word of a schedule's tail, or a file of them (`docs/formats.md`).
+//! Reads fault profiles: a word of a schedule's tail, or a file of them (`docs/reference/formats.md`).
 
 use super::TEXT_BYTES_MAX;
 use super::error::ParseError;

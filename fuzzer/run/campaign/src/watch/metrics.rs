@@ -135,8 +135,8 @@ mod tests {
     fn the_dashboard_and_the_page_name_metrics_that_exist() {
         let text = metrics(&status());
         let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs");
-        let dashboard = std::fs::read_to_string(format!("{docs}/grafana.json")).unwrap();
-        let page = std::fs::read_to_string(format!("{docs}/campaigns.md")).unwrap();
+        let dashboard = std::fs::read_to_string(format!("{docs}/assets/grafana.json")).unwrap();
+        let page = std::fs::read_to_string(format!("{docs}/guides/long-campaigns.md")).unwrap();
         serde_json::from_str::<serde_json::Value>(&dashboard).unwrap();
         assert!(names(&dashboard).len() >= 8, "{:?}", names(&dashboard));
         for name in names(&dashboard).union(&names(&page)) {

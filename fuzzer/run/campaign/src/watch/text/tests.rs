@@ -136,7 +136,7 @@ warnings   3, the last: long\\u{1b}[2J\\nlong\\u{1b}[2J\\nlong\\u{1b}[2J\\nlong\
     ] {
         assert_eq!(block(&status, 80, false).join("\n"), expected);
     }
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/campaigns.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/guides/long-campaigns.md");
     assert!(std::fs::read_to_string(page).unwrap().contains(&block(&failing(), 80, false).join("\n")));
 }
 
