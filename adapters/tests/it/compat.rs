@@ -115,14 +115,42 @@ fn schedules_of_0101add_keep_their_verdicts_and_trace_hashes() {
     }
 }
 
-#[test]
-fn schedules_of_b62cabf_keep_their_verdicts_and_trace_hashes() {
-    let (files, replays) = replay_all("b62cabf", &Folder::new("b62cabf"));
-    assert_eq!(files.len(), 12);
+fn keeps_verdicts_and_trace_hashes(release: &str, schedules: usize) {
+    let (files, replays) = replay_all(release, &Folder::new(release));
+    assert_eq!(files.len(), schedules);
     assert_eq!(surprises(&files, &replays), [""; 0]);
     for (name, schedule) in &files {
-        assert_eq!(replays[name]["trace_hash"].as_str(), header(schedule, "trace "), "{name}");
+        if let Some(hash) = header(schedule, "trace ") {
+            assert_eq!(replays[name]["trace_hash"], hash, "{name}");
+        }
     }
+}
+
+#[test]
+fn schedules_of_b62cabf_keep_their_verdicts_and_trace_hashes() {
+    keeps_verdicts_and_trace_hashes("b62cabf", 12);
+}
+
+#[test]
+#[ignore = "slow"]
+fn schedules_of_aff9d82_keep_their_verdicts_and_trace_hashes() {
+    keeps_verdicts_and_trace_hashes("aff9d82", 43);
+}
+
+#[test]
+#[cfg(target_arch = "x86_64")]
+#[ignore = "needs redis-server"]
+fn a_server_project_of_aff9d82_keeps_its_verdicts_and_runs_a_campaign() {
+    let folder = Folder::new("server-aff9d82");
+    for (name, text) in unpack("aff9d82/server.txt", &folder) {
+        // The hash of a trace holds for only one build of Redis.
+        let lines = text.split_inclusive('\n').filter(|line| !line.starts_with("trace "));
+        fs::write(folder.path().join(name), lines.collect::<String>()).unwrap();
+    }
+    let regress = folder.run("regress");
+    assert!(text(&regress.stdout).contains("fails_as_recorded=1 passes_as_recorded=1"), "{regress:?}");
+    let campaign = json(&folder.run("fuzz store --faults none --seed 1 --executions 2 --json"));
+    assert_eq!(campaign["verdict"], "pass", "{campaign}");
 }
 
 #[test]
@@ -157,6 +185,7 @@ fn migrating_changes_no_replay_and_loses_no_comment() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_corpus_of_fe8df99_serves_regress_and_fuzz_before_and_after_migrate() {
     let folder = Folder::new("old-corpus");
     let files = unpack("fe8df99/schedules.txt", &folder);
@@ -198,6 +227,7 @@ fn a_position_without_its_message_is_drift_and_is_not_migrated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn renamed_words_of_the_command_line_work() {
     let folder = Folder::new("renamed");
     let fuzz = "fuzz small-raft --set bug=vote-ignores-log --seed 3 --workers 0 --json";

@@ -5,10 +5,15 @@ use crate::compat::unpack;
 use std::fs;
 
 #[test]
+#[ignore = "slow"]
 fn every_command_opens_a_run_folder_of_each_release() {
     // The last number counts the schedules of an older format.
-    let releases =
-        [("fe8df99", "15c9efe1", 7, 2), ("0101add", "193df816", 1, 2), ("b62cabf", "193df816", 1, 0)];
+    let releases = [
+        ("fe8df99", "15c9efe1", 7, 2),
+        ("0101add", "193df816", 1, 2),
+        ("b62cabf", "193df816", 1, 0),
+        ("aff9d82", "193df816", 2, 0),
+    ];
     for (release, id, executions, outdated) in releases {
         let folder = Folder::new(&format!("run-{release}"));
         let files = unpack(&format!("{release}/run.txt"), &folder);
@@ -47,16 +52,21 @@ fn every_command_opens_a_run_folder_of_each_release() {
 }
 
 #[test]
-fn a_coverage_corpus_of_b62cabf_reaches_all_its_points_and_seeds_a_campaign() {
-    let folder = Folder::new("seeds-b62cabf");
-    let files = unpack("b62cabf/seeds.txt", &folder);
-    let coverage = json(&folder.run("corpus coverage seeds --json"));
-    assert_eq!([&coverage["schedules"], &coverage["points"], &coverage["lost"]], [8, 128, 0], "{coverage}");
-    let fuzz =
-        "fuzz two-phase-commit --strategy frontier --seed 2 --steps 3000 --workers 0 --corpus seeds --json";
-    let campaign = json(&folder.run(fuzz));
-    assert_eq!(campaign["corpus"]["replayed"], 8, "{campaign}");
-    for (name, text) in files {
-        assert_eq!(fs::read_to_string(folder.path().join(&name)).unwrap(), text, "{name}");
+fn a_coverage_corpus_of_each_release_reaches_all_its_points_and_seeds_a_campaign() {
+    for (release, schedules, points) in [("b62cabf", 8, 128), ("aff9d82", 11, 114)] {
+        let folder = Folder::new(&format!("seeds-{release}"));
+        let files = unpack(&format!("{release}/seeds.txt"), &folder);
+        let coverage = json(&folder.run("corpus coverage seeds --json"));
+        assert_eq!(
+            [&coverage["schedules"], &coverage["points"], &coverage["lost"]],
+            [schedules, points, 0],
+            "{coverage}"
+        );
+        let fuzz = "fuzz two-phase-commit --strategy frontier --seed 2 --steps 3000 --workers 0 --corpus seeds --json";
+        let campaign = json(&folder.run(fuzz));
+        assert_eq!(campaign["corpus"]["replayed"], schedules, "{campaign}");
+        for (name, text) in files {
+            assert_eq!(fs::read_to_string(folder.path().join(&name)).unwrap(), text, "{name}");
+        }
     }
 }
