@@ -43,7 +43,7 @@
 //!
 //! # What is left out
 //!
-//! There is no model, so nothing is compared with one. Left out of the protocol: changes of membership, leases,
+//! The protocol leaves out changes of membership, leases,
 //! leadership transfer, a pre-vote, and flow control: a leader sends three entries at a time and sends them again
 //! with each heartbeat until they are answered.
 //!

@@ -147,7 +147,9 @@ fn predicates(target: &Target, out: &mut String) {
 
 /// What `--until` can name.
 fn properties(target: &Target) -> Vec<String> {
-    resolve::properties(target).into_iter().map(str::to_owned).chain(goals::invariants(target)).collect()
+    let declared = resolve::properties(target);
+    let in_code = goals::invariants(target).into_iter().filter(|name| !declared.contains(&name.as_str()));
+    declared.iter().map(|name| (*name).to_owned()).chain(in_code).collect()
 }
 
 fn default_lenses(target: &Target) -> Vec<String> {

@@ -18,8 +18,9 @@ use std::time::Duration;
 
 /// Searches schedules for one that breaks the target, and minimizes what it finds
 ///
-/// First replays the schedules in corpus/TARGET: one that behaves differently from its header is a failure, and
-/// failures recorded there are marked as known. Without a budget the campaign runs until a failure or Ctrl-C.
+/// First replays the schedules in corpus/TARGET: one whose verdict differs from its header is a failure, and
+/// failures recorded there are marked as known. Only `regress` reports schedules that have drifted.
+/// Without a budget the campaign runs until a failure or Ctrl-C.
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "switches of the command line, each read alone")]
 #[command(group(ArgGroup::new("served").args(["web", "metrics"]).multiple(true)))]

@@ -89,8 +89,8 @@ fn recovery_words(summary: &Summary) -> String {
     let others = recovery.executions - recovery.progressed - recovery.stalled - recovery.inconclusive;
     let others = unless_zero(others, "without a verdict");
     format!(
-        "recovery   {} executions ended in one: {} progressed, {} stalled{inconclusive}{others}; {} steps besides\n",
-        grouped(recovery.executions),
+        "recovery   {}: {} progressed, {} stalled{inconclusive}{others}; {} steps outside the budget\n",
+        counted(recovery.executions, "liveness phase"),
         grouped(recovery.progressed),
         grouped(recovery.stalled),
         grouped(recovery.steps)
@@ -379,7 +379,12 @@ impl Done<'_> {
         }
         let cells: Vec<String> = self.cells().iter().map(|(lens, count)| format!("{lens} {count}")).collect();
         if !cells.is_empty() {
-            let _ = writeln!(out, "cells      {}; {} schedules kept", cells.join(", "), summary.kept);
+            let _ = writeln!(
+                out,
+                "cells      {}; {} kept",
+                cells.join(", "),
+                counted(summary.kept as u64, "schedule")
+            );
         }
         out.push_str(&misrule_campaign::lenses::in_words(summary));
         out.push_str(&misrule_campaign::vary::covered(&self.0.plan.search.varied, summary));
