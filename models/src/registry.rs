@@ -241,7 +241,8 @@ mod tests {
     ];
 
     #[test]
-    fn every_model_holds_at_its_smallest_size_and_default() {
+    #[ignore = "slow"]
+    fn nightly_every_model_holds_at_its_smallest_size_and_default() {
         for entry in models() {
             let About { name, description, sizes } = *entry.about();
             assert!(!description.is_empty() && (sizes.min..=sizes.max).contains(&sizes.default));

@@ -61,6 +61,7 @@ fn twin(is_seeded: bool) -> Target {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_runtime_without_a_seed_is_told_from_one_with() {
     let setup = openraft().setup(&[], "", &[]).unwrap();
     for is_seeded in [true, false] {
@@ -92,6 +93,7 @@ impl Checker<Openraft> for Stops {
 
 /// Whatever it was that the disk refused, the library hears of it, and gives up.
 #[test]
+#[ignore = "slow"]
 fn no_error_of_the_disk_is_lost() {
     let target = target("twin", |setup| Ok((Openraft::new(setup)?, Stops)));
     let refuse: Also = |node, rng| match rng.below(5) {

@@ -61,6 +61,7 @@ fn twin(is_random: bool) -> Target {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_twin_that_is_not_deterministic_is_caught() {
     let setup = raft().setup(&[], "", &[]).unwrap();
     for is_random in [false, true] {

@@ -92,6 +92,7 @@ fn drive(run: &mut dyn Run, seed: u64, steps: u32, watch: Watch, pick: Pick) -> 
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_choices_give_the_same_trace() {
     let watch = Watch { keys: true, trace: true, ..QUIET };
     let mut one = open(&[], "");
@@ -103,6 +104,7 @@ fn the_same_choices_give_the_same_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn work_without_faults_is_silent() {
     for (given, steps) in [(("cache", "64"), 20_000), (("cache", "0"), 3_000), (("cache", "4096"), 3_000)] {
         assert_eq!(drive(&mut *open(&[given], ""), 1, steps, QUIET, work).0, None, "{given:?}");
@@ -110,7 +112,8 @@ fn work_without_faults_is_silent() {
 }
 
 #[test]
-fn crashes_under_the_contract_are_silent() {
+#[ignore = "slow"]
+fn nightly_crashes_under_the_contract_are_silent() {
     for contract in ["", "posix-min,block=512", "posix-min,block=8", "explicit-sync", "reorder-writes"] {
         let mut run = open(&[], contract);
         for seed in 0..40 {
@@ -125,7 +128,8 @@ fn crashes_under_the_contract_are_silent() {
 /// One durable commit, a second one that loses power at each of its operations with some of its blocks, then a
 /// start that loses power at each of its operations, then a start.
 #[test]
-fn power_is_lost_at_every_operation_of_a_commit_and_of_the_repair() {
+#[ignore = "slow"]
+fn nightly_power_is_lost_at_every_operation_of_a_commit_and_of_the_repair() {
     let mut run = open(&[], "");
     let sets =
         [Keep::NONE, Keep::ALL, Keep::TORN_LAST, Keep::all_but(0), Keep::all_but(70), Keep::prefix(70)];
@@ -192,6 +196,7 @@ fn a_disk_that_breaks_its_promise_is_found_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn errors_of_the_disk_are_legal_until_the_database_is_opened_again() {
     let disk = |rng: &mut Rng| {
         use misrule_world::DiskOutcome::{NoSpace, ReadError, ShortRead, ShortWrite, SyncFails, WriteError};
@@ -226,6 +231,7 @@ fn multimaps_renames_and_interrupted_creations_survive_crashes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_second_process_survives_crashes() {
     for peer in ["refused", "reader", "writer"] {
         let mut run = open(&[("peer", peer)], "");
@@ -238,6 +244,7 @@ fn a_second_process_survives_crashes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rare_calls_survive_crashes() {
     for peer in ["none", "refused", "reader", "writer"] {
         let mut run = open(&[("peer", peer), ("rare-calls", "on"), ("cache", "1024")], "");

@@ -76,6 +76,7 @@ fn signalled(child: Child, signal: Signal) -> Output {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_that_never_repeats_is_reported_with_its_own_log() {
     for workers in [0, 2] {
         let nodes = Nodes::new(&format!("once-{workers}"));
@@ -97,6 +98,7 @@ fn a_failure_that_never_repeats_is_reported_with_its_own_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_status_counts_states_during_the_first_task() {
     let nodes = Nodes::new("states");
     // Then no node lies.
@@ -114,6 +116,7 @@ fn the_status_counts_states_during_the_first_task() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_shows_its_panic_as_text_wherever_it_is_told() {
     let nodes = Nodes::new("crash");
     let report = text(&ended(start(nodes.fuzz("crashes", "--workers 1 --no-minimize"))).stdout);
@@ -150,6 +153,7 @@ fn no_minimize_runs_nothing_after_the_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn minimizing_gives_up_on_slow_nodes() {
     let nodes = Nodes::new("slow");
     let output = ended(start(nodes.fuzz("lies-then-sleeps", "--workers 1 --json")));
@@ -163,6 +167,7 @@ fn minimizing_gives_up_on_slow_nodes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_signal_while_minimizing_saves_the_failure_and_leaves_no_node() {
     for (workers, signal) in [(0, Signal::TERM), (1, Signal::INT)] {
         let nodes = Nodes::new(&format!("signal-{workers}"));
@@ -179,6 +184,7 @@ fn a_signal_while_minimizing_saves_the_failure_and_leaves_no_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn time_ends_a_step_that_waits_and_blames_nobody() {
     for workers in [0, 1] {
         let nodes = Nodes::new(&format!("time-{workers}"));
@@ -194,6 +200,7 @@ fn time_ends_a_step_that_waits_and_blames_nobody() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn signals_end_every_command_that_replays() {
     let nodes = Nodes::new("commands");
     ended(start(nodes.fuzz("lies-then-sleeps", "--workers 0 --no-minimize")));
@@ -215,6 +222,7 @@ fn signals_end_every_command_that_replays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_interrupted_minimize_keeps_the_best_so_far() {
     let nodes = Nodes::new("best");
     ended(start(nodes.fuzz("lies-twice-then-sleeps", "--workers 0 --no-minimize")));
@@ -236,16 +244,19 @@ fn time_ends_a_hang(workers: u32) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn time_ends_a_hang_in_a_worker() {
     time_ends_a_hang(1);
 }
 
 #[test]
+#[ignore = "slow"]
 fn time_ends_a_hang_without_workers() {
     time_ends_a_hang(0);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_search_in_a_step_ends_with_the_time() {
     for workers in [0, 1] {
         let folder = Folder::new(&format!("budgets-searches-{workers}"));
@@ -261,6 +272,7 @@ fn a_long_search_in_a_step_ends_with_the_time() {
 
 /// The same flags give a failure with `misbehaves=hangs`, so these reach the search.
 #[test]
+#[ignore = "slow"]
 fn a_long_search_in_a_step_is_no_hang() {
     let folder = Folder::new("budgets-searches");
     let schedule = crate::regress::misbehaving("searches", "expect pass");

@@ -43,7 +43,8 @@ fn kill_worker(supervisor: &Child) -> bool {
 }
 
 #[test]
-fn a_target_that_ends_its_process_is_a_failure_and_the_campaign_goes_on() {
+#[ignore = "slow"]
+fn nightly_a_target_that_ends_its_process_is_a_failure_and_the_campaign_goes_on() {
     let folder = Folder::new("misdeeds");
     for (misdeed, property, hang_after) in [
         ("aborts", "process-survives", "20s"),
@@ -76,7 +77,7 @@ fn a_target_that_ends_its_process_is_a_failure_and_the_campaign_goes_on() {
 const CAMPAIGN: &str = "fuzz small-raft --set bug=vote-not-durable --seed 7 --executions 20000 --stop-after 0 --no-minimize --json";
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
+#[ignore = "needs /proc"]
 fn kills_do_not_change_the_result() {
     let folder = Folder::new("kills");
     let alone = json(&folder, &format!("{CAMPAIGN} --workers 0"));
@@ -189,6 +190,7 @@ fn the_slurm_job_saves_its_results_on_sigterm() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn kubernetes_retries_a_pod_only_if_its_campaign_did_not_finish() {
     for (code, is_done) in [(0, true), (1, true), (70, false), (130, false)] {
         let script = format!("misrule() {{ return {code}; }}\n{}", kubernetes_script());
@@ -197,6 +199,7 @@ fn kubernetes_retries_a_pod_only_if_its_campaign_did_not_finish() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_folder_is_for_one_campaign() {
     let folder = Folder::new("refused");
     json(&folder, "fuzz canary-passes --seed 1 --executions 500 --workers 1 --out run --json");

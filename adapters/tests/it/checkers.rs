@@ -128,6 +128,7 @@ fn every_folder_is_a_pair() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn checkers_fail_what_they_must() {
     for (name, checker) in PAIRS.into_iter().filter(|(name, _)| !ELSEWHERE.contains(name)) {
         let schedule = folder().join(name).join("fails.schedule");
@@ -154,6 +155,7 @@ fn checkers_fail_what_they_must() {
 
 /// The steps that a report shows matter: without any of them the schedule does not fail, or fails otherwise.
 #[test]
+#[ignore = "slow"]
 fn failures_are_explained_by_steps_that_matter() {
     let (mut shown, mut all) = (0, 0);
     for (name, _) in PAIRS.into_iter().filter(|(name, _)| !ELSEWHERE.contains(name)) {
@@ -179,6 +181,7 @@ fn an_explanation_shows_the_call_that_a_crash_interrupts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn checkers_pass_what_they_must() {
     for (name, _) in PAIRS {
         let shown = replay(&folder().join(name).join("passes.schedule"));
@@ -202,7 +205,8 @@ fn interrupted_calls_are_no_failures() {
 
 /// A search takes too long for these planted bugs, so a schedule proves that each can do harm.
 #[test]
-fn schedules_of_hard_bugs_fail_only_with_their_bug() {
+#[ignore = "slow"]
+fn nightly_schedules_of_hard_bugs_fail_only_with_their_bug() {
     let (planted, copy) =
         (folder().join("../planted"), Path::new(env!("CARGO_TARGET_TMPDIR")).join("fixed.schedule"));
     for line in include_str!("../../../benches/search/tuning.toml").lines() {

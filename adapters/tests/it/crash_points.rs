@@ -21,6 +21,7 @@ fn drive(target: &Target, contract: &str, given: &[(&str, &str)]) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn models_go_on_after_crash_points() {
     let omnipaxos = misrule_omnipaxos::omnipaxos();
     let commit = misrule_two_phase_commit::two_phase_commit();

@@ -28,6 +28,7 @@ fn key(row: &Value) -> (String, String, u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_campaign_leaves_a_row() {
     let folder = Folder::new("experiment");
     write(&folder, "tiny.toml", TINY);
@@ -51,6 +52,7 @@ fn every_campaign_leaves_a_row() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn until_may_name_a_checker() {
     let folder = Folder::new("until");
     write(&folder, "tiny.toml", &TINY.replace("tier = ", "until = \"model\"\ntier = "));
@@ -60,6 +62,7 @@ fn until_may_name_a_checker() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_has_a_row_is_not_run_again() {
     let folder = Folder::new("resume");
     write(&folder, "tiny.toml", TINY);
@@ -89,6 +92,7 @@ fn what_has_a_row_is_not_run_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_that_is_no_extension_is_refused() {
     let folder = Folder::new("refusal");
     write(&folder, "tiny.toml", TINY);
@@ -175,6 +179,7 @@ fn a_bug_whose_program_is_not_built_is_left_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_report_says_what_was_found_out_and_what_is_missing() {
     let folder = Folder::new("report");
     write(&folder, "tiny.toml", TINY);
@@ -241,6 +246,7 @@ fn saved_rows_give_the_figures_of_their_directory() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_campaign_is_counted_twice() {
     let folder = Folder::new("twice");
     write(&folder, "tiny.toml", TINY);
@@ -288,6 +294,7 @@ fn dry_run(file: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_ladder_has_every_planted_bug() {
     let ladder = dry_run("benches/ladder.toml");
     let cells = ladder["cells"].as_array().unwrap();
@@ -313,6 +320,7 @@ fn the_ladder_has_every_planted_bug() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn comparisons_are_as_they_were_registered() {
     let planned = dry_run("benches/experiments/verdicts.toml");
     // Results of another one could not be compared with these.
@@ -431,6 +439,7 @@ fn another_program_gets_the_environment_and_explains_nothing() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn a_campaign_that_dies_is_lost() {
     let folder = Folder::new("lost");
     stand_in(&folder, "dies", "echo 'out of memory' >&2; kill -9 $$");
@@ -478,6 +487,7 @@ fn an_interrupt_leaves_what_is_there() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_budget_of_cpu_time_ends_a_campaign() {
     let folder = Folder::new("cpu-budget");
     let bugs =

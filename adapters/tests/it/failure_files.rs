@@ -39,6 +39,7 @@ fn assert_agree(folder: &Folder, schedule: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn equal_seeds_and_budgets_give_equal_files_for_any_number_of_workers() {
     for (number, line) in [SEVERAL, &SEVERAL.replace("--stop-after 0", "")].into_iter().enumerate() {
         let [alone, crowd] = [0, 4].map(|workers| {
@@ -56,6 +57,7 @@ fn equal_seeds_and_budgets_give_equal_files_for_any_number_of_workers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_printed_command_replays_its_own_failure() {
     let folder = Folder::new("printed");
     let out = text(&folder.run(&format!("{SEVERAL} --workers 2")).stdout);

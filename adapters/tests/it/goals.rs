@@ -32,6 +32,7 @@ fn a_sometimes_property_of_the_model_is_a_goal() {
 
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
 #[test]
+#[ignore = "slow"]
 fn a_process_declares_the_names_that_goal_and_until_accept() {
     let folder = Folder::new("goal-process");
     let node = concat!("node=python3 ", env!("CARGO_MANIFEST_DIR"), "/../fuzzer/process/tests/goals.py");

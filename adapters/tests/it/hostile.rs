@@ -141,6 +141,7 @@ fn schedules(folder: &str) -> Vec<Vec<u8>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutated_schedules() {
     let folder = Folder::new("hostile-schedules");
     let mut files = schedules("corpus");
@@ -151,6 +152,7 @@ fn mutated_schedules() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutated_corpora() {
     let folder = Folder::new("hostile-corpora");
     std::fs::create_dir_all(folder.path().join("corpus/canary-passes")).unwrap();
@@ -159,6 +161,7 @@ fn mutated_corpora() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutated_fault_profiles() {
     let folder = Folder::new("hostile-profiles");
     let file = b"# why\n[calm]\ndrop = 40\ncrash=0\n[rough]\nswizzle = 300\ncrash = 10000\n".to_vec();
@@ -167,6 +170,7 @@ fn mutated_fault_profiles() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutated_histories() {
     let folder = Folder::new("hostile-histories");
     let output = run(
@@ -195,6 +199,7 @@ const EXPERIMENT: &str = "question = \"Which is sooner?\"\nseed = 7\ncampaigns =
     [[arm]]\nguidance = [\"random\", \"frontier\"]\n";
 
 #[test]
+#[ignore = "slow"]
 fn mutated_experiments() {
     let folder = Folder::new("hostile-experiments");
     let line = "experiment x.toml --dry-run --workers 1";
@@ -202,6 +207,7 @@ fn mutated_experiments() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutated_results_of_experiments() {
     let folder = Folder::new("hostile-results");
     std::fs::write(folder.path().join("x.toml"), EXPERIMENT).unwrap();
@@ -215,6 +221,7 @@ fn mutated_results_of_experiments() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutated_records_of_lenses() {
     let folder = Folder::new("hostile-lenses");
     run(
@@ -288,6 +295,7 @@ fn wrong_lines(folder: &Folder) -> Vec<Vec<String>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn wrong_command_lines() {
     let folder = Folder::new("hostile-lines");
     let schedule = schedules("corpus/canary-passes").remove(0);

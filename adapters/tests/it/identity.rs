@@ -42,6 +42,7 @@ fn assert_refused(output: &Output, part: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_is_not_resumed_with_a_changed_node_program() {
     let folder = project("changed-node");
     assert_eq!(fuzz(&folder, "node.py", "--out r").status.code(), Some(0));
@@ -55,6 +56,7 @@ fn a_campaign_is_not_resumed_with_a_changed_node_program() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrapper_hides_no_change_and_a_log_is_none() {
     let folder = project("wrapped-node");
     let at = |path: &str| folder.path().join(path);
@@ -107,6 +109,7 @@ fn write_schedule(folder: &Folder, path: &str, node: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_strangers_schedule_runs_its_command_only_with_consent() {
     let folder = project("consent");
     assert_eq!(fuzz(&folder, "other.py", "--out own").status.code(), Some(0));
@@ -134,6 +137,7 @@ fn a_strangers_schedule_runs_its_command_only_with_consent() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_runs_only_the_node_that_it_names() {
     let folder = project("only-node");
     write_schedule(&folder, "corpus/echo/a.schedule", "other.py");

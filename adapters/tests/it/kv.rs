@@ -41,6 +41,7 @@ fn points(after_operations: &[u64]) -> Vec<u64> {
 /// `adapters/kv/tests/it/storage.rs` adds up the bytes: a promise and an entry without a value take 1, a put takes 2, a
 /// snapshot of two keys and the first record of a log that has one put take 3.
 #[test]
+#[ignore = "slow"]
 fn crash_states_are_as_counted_by_hand() {
     let waiting = |blocks: u32| 1_u64 << blocks;
     let (promise, noop, put, snapshot, opening) = (1, 1, 2, 3, 3);
@@ -92,6 +93,7 @@ fn crash_states_are_as_counted_by_hand() {
 
 /// Of the bugs that one crash of one node shows. The whole matrix is in `adapters/kv/tests/it/matrix.rs`.
 #[test]
+#[ignore = "slow"]
 fn crash_states_have_a_bugs_state_where_the_contract_permits_it() {
     let folder = folder("bugs");
     for (bug, permitted) in [
@@ -118,6 +120,7 @@ fn crash_states_have_a_bugs_state_where_the_contract_permits_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_history_of_a_failure_is_checked_alone() {
     let folder = folder("history");
     let fuzz = "fuzz kv --set bug=stale-read --set model=off --contract explicit-sync --seed 1 --steps 1e6";
@@ -146,6 +149,7 @@ fn the_history_of_a_failure_is_checked_alone() {
 
 /// Each record fills a block, so with large blocks a few late entries grow the disks by much.
 #[test]
+#[ignore = "slow"]
 fn large_blocks_do_not_count_as_unbounded_growth() {
     let line =
         "fuzz kv --contract block=65536 --recovery always --steps 30000 --seed 1 --workers 0 --no-minimize";

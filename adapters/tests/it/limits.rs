@@ -35,6 +35,7 @@ fn a_long_log_in_large_blocks_passes() {
 
 /// Six followers catch up at once, each with 256 appends on their way.
 #[test]
+#[ignore = "slow"]
 fn full_windows_are_no_flood_of_messages() {
     let mut lines = vec![
         "misrule schedule 2\ntarget raft 0.7.0\nset nodes=7\nset in-flight=256\nset small-messages=on"

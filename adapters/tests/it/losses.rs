@@ -3,6 +3,7 @@
 use crate::common::{Folder, json, text};
 
 #[test]
+#[ignore = "slow"]
 fn a_broken_build_does_not_minimize_a_corpus_unless_it_is_forced() {
     let folder = Folder::new("broken-build");
     let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/maelstrom/echoes-unless-broken.py");

@@ -52,6 +52,7 @@ fn a_bad_temporary_directory_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_the_machine_cannot_start_is_no_failure() {
     let folder = Folder::new("unstarted");
     for (script, code, says) in [
@@ -89,7 +90,7 @@ fn a_target_is_blamed_for_its_memory_only_if_it_got_what_it_was_promised() {
 
 #[test]
 #[ignore = "slow"]
-fn a_limit_on_descriptors_fails_no_sound_target() {
+fn nightly_a_limit_on_descriptors_fails_no_sound_target() {
     let folder = Folder::new("descriptors");
     // As a version manager's shim does, it waits for a child that must be watched too.
     std::fs::write(folder.path().join("shim"), "sh -c 'sleep 0; :'; exec \"$@\"\n").unwrap();

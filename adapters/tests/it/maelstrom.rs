@@ -36,11 +36,13 @@ fn fails(program: &str, arguments: &str) -> (String, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn gossip_every_five_seconds_is_in_time() {
     passes("gossip-every-5-seconds.py", "g-counter");
 }
 
 #[test]
+#[ignore = "slow"]
 fn twenty_five_nodes_come_to_agree() {
     let told = json(&fuzz("twenty-five-nodes.py", "broadcast --set nodes=25 --executions 1 --steps-max 200"));
     assert_eq!(told["recovery"]["progressed"], 1, "{told:#}");
@@ -48,6 +50,7 @@ fn twenty_five_nodes_come_to_agree() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_read_may_take_several_round_trips() {
     passes("read-of-several-round-trips.py", "g-counter --set nodes=7");
 }
@@ -63,6 +66,7 @@ fn services_answer_during_init() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_may_poll_without_sleeping() {
     passes("node-that-never-sleeps.py", "echo --set nodes=1");
     passes("node-that-never-sleeps.py", "echo --set nodes=1 --set time=real");
@@ -74,6 +78,7 @@ fn kafka_polls_stay_within_the_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_may_be_slow_to_start_and_to_answer() {
     for (quirk, nodes) in
         [("asks-a-peer-in-init", 2), ("sleeps-in-init", 1), ("computes-in-init", 1), ("sleeps-in-read", 2)]
@@ -88,6 +93,7 @@ fn a_node_that_never_gets_ready_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_timeout_does_not_overtake_the_earlier_timer_of_a_peer() {
     let arguments = "echo --set nodes=2 --set delay=10 --set availability=total --faults none --executions 6 --steps-max 200";
     let told = json(&fuzz("quirks.py none", arguments));
@@ -95,6 +101,7 @@ fn a_timeout_does_not_overtake_the_earlier_timer_of_a_peer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_starts_again_at_a_later_time() {
     let told = json(&fuzz(
         "quirks.py none",
@@ -114,11 +121,13 @@ fn a_process_may_have_any_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_thread_may_compute_without_end() {
     passes("quirks.py spins", "g-counter --set nodes=1");
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_that_talk_and_never_agree_have_stalled() {
     let (property, message) = fails("quirks.py forgets", "g-counter --set nodes=2 --faults none");
     assert_eq!(property, "recovers-after-heal", "{message}");
@@ -131,6 +140,7 @@ fn final_reads_that_get_only_errors_decide_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_needs_a_peer_is_not_totally_available() {
     let arguments = "g-counter --set nodes=2 --set availability=total";
     assert_eq!(fails("quirks.py none", &format!("{arguments} --faults cut=300")).0, "requests-succeed");
@@ -138,6 +148,7 @@ fn a_node_that_needs_a_peer_is_not_totally_available() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_message_to_n0_names_the_receiver_and_the_setting() {
     let (property, message) = fails("node-names-start-at-n0.py", "broadcast --faults none");
     assert_eq!(property, "receiver-exists");

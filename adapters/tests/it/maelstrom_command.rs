@@ -17,6 +17,7 @@ fn test(folder: &Folder, flags: &str, mode: &str) -> Output {
 }
 
 #[test]
+#[ignore = "slow"]
 fn published_commands_are_accepted() {
     let folder = Folder::new("command-commands");
     for line in include_str!("../maelstrom/commands.txt").lines().filter(|line| !line.starts_with('#')) {
@@ -39,6 +40,7 @@ fn other_commands_say_what_to_do_instead() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_steady_execution_is_measured_and_reports_use_the_nodes_names() {
     let folder = Folder::new("command-steady");
     let output = test(&folder, "--time-limit 100 --rate 0.3 --availability 0.9 --log-stderr", "stays");
@@ -75,6 +77,7 @@ fn the_steady_execution_is_measured_and_reports_use_the_nodes_names() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_that_only_the_steady_execution_has_is_saved_too() {
     let folder = Folder::new("command-alone");
     let output = test(&folder, "--time-limit 100", "ends");
@@ -119,6 +122,7 @@ request 2 get k0 client=1
 ";
 
 #[test]
+#[ignore = "slow"]
 fn an_old_schedule_replays_by_its_own_rules() {
     let folder = Folder::new("command-old");
     let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();

@@ -58,7 +58,7 @@ fn each_schedule_of_kv_and_raft_is_listed() {
 
 #[test]
 #[ignore = "slow"]
-fn each_bug_is_found_and_its_schedule_fails_only_with_it() {
+fn nightly_each_bug_is_found_and_its_schedule_fails_only_with_it() {
     let folder = Folder::new("planted");
     for (target, bug, setting) in FOUND {
         let line = format!(

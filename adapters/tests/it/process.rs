@@ -48,11 +48,13 @@ fn c_believes_others_about_its_own_count() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn python_stops_repeating_too_early() {
     finds("broadcast", &format!("python3 {}", program("broadcast.py").display()), "recovers-after-heal");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_project_has_a_corpus_and_a_bug() {
     let folder = Folder::new("new");
     assert!(folder.run("new My-Nodes --kind process").status.success());

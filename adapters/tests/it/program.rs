@@ -23,6 +23,7 @@ fn the_harness_tells_the_canaries_apart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_target_is_the_same_in_a_fresh_process() {
     let folder = Folder::new("check");
     let targets = json(&folder.run("list --json"));
@@ -114,6 +115,7 @@ fn line_with(stream: impl Read, part: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_can_be_watched_in_a_browser_and_leaves_its_page_if_killed() {
     let folder = Folder::new("web");
     let mut child = folder
@@ -211,6 +213,7 @@ fn outputs_are_checked_before_the_work() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn full_links_are_no_failure_of_a_sound_target() {
     let folder = Folder::new("capacity");
     for target in ["kv", "omnipaxos", "raft", "two-phase-commit"] {

@@ -21,6 +21,7 @@ pub(crate) fn misbehaving(misdeed: &str, expect: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_schedule_that_kills_its_process_is_one_result() {
     let folder = Folder::new("regress");
     let corpus = folder.path().join("corpus");

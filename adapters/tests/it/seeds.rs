@@ -18,6 +18,7 @@ fn names(folder: &Folder, directory: &str) -> BTreeSet<OsString> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workers_and_resuming_change_neither_results_nor_files() {
     let folder = Folder::new("seeds-workers");
     let grown = |name: &str, flags: &str| {
@@ -119,6 +120,7 @@ fn a_seed_that_kills_its_process_is_one_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_large_corpus_does_not_delay_a_shallow_bug() {
     let folder = Folder::new("seeds-scout");
     let fuzz = "fuzz two-phase-commit --no-explain --json";

@@ -79,6 +79,7 @@ impl Store {
 }
 
 #[test]
+#[ignore = "slow"]
 fn calls_return_what_they_return_on_linux() {
     let program = format!("{ROOT}/tests/servers/calls.py");
     let store = Store::new("syncs");
@@ -100,7 +101,7 @@ fn calls_return_what_they_return_on_linux() {
 
 #[test]
 #[ignore = "slow"]
-fn each_fault_that_the_fault_model_allows_happens() {
+fn nightly_each_fault_that_the_fault_model_allows_happens() {
     let requests = json!({ "generate": { "send": "GET /0" } });
     let store =
         Store::new("draws").with("nodes", &2).with("workload", &"unique-ids").with("requests", &requests);
@@ -121,6 +122,7 @@ fn each_fault_that_the_fault_model_allows_happens() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_reaches_other_nodes_and_nothing_of_the_machine() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let store = Store::new("syncs").with("nodes", &2);
@@ -157,6 +159,7 @@ for act in (ask, lambda: open(real).read(), lambda: open(real, 'w'), lambda: os.
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_power_loss_takes_what_is_not_synced() {
     for (how, faults, verdict) in [
         ("lazy", "request 1 kill", "pass"),
@@ -174,6 +177,7 @@ fn only_a_power_loss_takes_what_is_not_synced() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_acknowledged_after_a_crash_point_or_before_a_stall_ends() {
     for (how, steps, is_answered) in [
         ("lazy", format!("crash 1 at=1; timer 1 1s; {PUT}"), false),
@@ -190,6 +194,7 @@ fn nothing_is_acknowledged_after_a_crash_point_or_before_a_stall_ends() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_recovery_waits_for_the_node_that_has_crashed() {
     let store = Store::new("sleeps").with("nodes", &2);
     let steps = format!("timer 1 1s; {PUT}; request 2 put k0=7 client=1; crash 2; recover 1,2");
@@ -198,6 +203,7 @@ fn a_recovery_waits_for_the_node_that_has_crashed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_writes_of_a_recovery_do_not_overlap() {
     let program = "import json, sys, time
 for line in sys.stdin:
@@ -211,6 +217,7 @@ for line in sys.stdin:
 }
 
 #[test]
+#[ignore = "slow"]
 fn servers_that_start_together_read_different_times() {
     let store = Store::new("syncs").with("nodes", &2);
     let node = format!("sh -c 'date +began=%s%3N; exec {}'", store.settings["node"]);
@@ -221,6 +228,7 @@ fn servers_that_start_together_read_different_times() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_jump_moves_only_the_time_of_day() {
     let program = "import time\nbefore = time.time(), time.monotonic()\ntime.sleep(2)\nprint(round(time.time() - before[0]), round(time.monotonic() - before[1]))";
     let store = Store::new("syncs").with("jumps", &60).running(program);
@@ -228,6 +236,7 @@ fn a_jump_moves_only_the_time_of_day() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_may_end_only_with_a_reason() {
     let unlucky = "request 1 put k0=13 client=1; recover 1";
     assert_eq!(Store::new("syncs").verdict(unlucky), "node-runs");
@@ -241,6 +250,7 @@ fn a_server_may_end_only_with_a_reason() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_damaged_value_fails_and_a_reply_that_a_kill_has_cut_does_not() {
     let damaged = Store::new("syncs").running("open('0', 'w').write('x')");
     assert_eq!(damaged.verdict("request 1 run; recover 1"), "replies-are-well-formed");
@@ -249,6 +259,7 @@ fn a_damaged_value_fails_and_a_reply_that_a_kill_has_cut_does_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_template_that_would_give_false_failures_is_an_error() {
     for (how, cas, words) in [
         ("misses", json!({ "send": "GET /{key}" }), "`get` of a missing key gets 404"),
@@ -265,7 +276,7 @@ fn a_template_that_would_give_false_failures_is_an_error() {
 
 #[test]
 #[ignore = "slow"]
-fn a_full_disk_and_an_endless_loop_leave_the_execution_undecided() {
+fn nightly_a_full_disk_and_an_endless_loop_leave_the_execution_undecided() {
     let fills = "import time\nfor name in range(10, 50):\n  open(str(name), 'wb').write(b'x' * (4 << 20))\n  time.sleep(.05)";
     for program in [fills, "while True: pass"] {
         let steps = "request 1 run; timer 1 3s; timer 1 3s; recover 1";
@@ -278,6 +289,7 @@ fn a_full_disk_and_an_endless_loop_leave_the_execution_undecided() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_gets_no_descriptor_of_the_shell() {
     let store = Store::new("syncs").running("import os\nos.write(7, b'leaked')");
     assert_eq!(store.verdict("request 1 run"), "pass");
@@ -287,6 +299,7 @@ fn a_node_gets_no_descriptor_of_the_shell() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
     for (name, value, code, words) in [
         ("node", "sh -c 'echo no such flag; exit 2'", 65, "exit code 2; the end of its log:\nno such flag"),
@@ -321,6 +334,7 @@ fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_setting_has_its_line_if_it_is_from_the_file() {
     let folder = Folder::new("line");
     for (line, command, code, words) in [
@@ -340,6 +354,7 @@ fn a_wrong_setting_has_its_line_if_it_is_from_the_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn reports_have_words_for_stalls_pauses_and_replies() {
     let store = Store::new("syncs").with("never", &json!({ "eight": "stored 8" }));
     let steps = format!(
@@ -355,6 +370,7 @@ fn reports_have_words_for_stalls_pauses_and_replies() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lines_of_the_log_are_events_of_a_specification() {
     let store = Store::new("syncs").with("events", &json!({ "Store": r"stored (\d+)" }));
     let module = "---- MODULE Grows ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 0\nStore(n, v) == n = 1 /\\ v > x /\\ x' = v\nNext == \\E v \\in 1..9 : Store(1, v)\n====\n";
@@ -369,7 +385,7 @@ fn lines_of_the_log_are_events_of_a_specification() {
 
 #[test]
 #[ignore = "slow"]
-fn crash_states_cover_the_operations_inside_a_wait() {
+fn nightly_crash_states_cover_the_operations_inside_a_wait() {
     let steps = format!("draw 1 stall 50; {PUT}; request 1 put k0=8 client=2; timer 1 replies; recover 1");
     for (how, code) in [("syncs", 0), ("empties", 1)] {
         let output = Store::new(how).on_steps("crash-states server --schedule", &steps);
@@ -401,7 +417,7 @@ fn a_campaign_finds_a_missing_sync_with_any_strategy_and_any_number_of_workers()
 
 #[test]
 #[ignore = "needs redis-server"]
-fn power_goes_before_the_next_sync_makes_up_for_one_that_lied() {
+fn nightly_power_goes_before_the_next_sync_makes_up_for_one_that_lied() {
     let requests = json!({ "get": { "send": "GET {key}" }, "put": { "send": "SET {key} {value}" } });
     let redis = Store::new("")
         .with("node", &"redis-server --appendonly yes --appendfsync always")

@@ -177,6 +177,7 @@ fn my_target() -> misrule::Target {
 
 /// The test on the page about campaigns.
 #[test]
+#[ignore = "slow"]
 fn survives_crashes() {
     misrule::Campaign::new(my_target()).set("nodes", "5").seed(1).steps(50_000).run().assert_ok();
 }

@@ -3,6 +3,7 @@
 use crate::common::{Folder, json, text};
 
 #[test]
+#[ignore = "slow"]
 fn the_published_crates_get_snapshots_that_equal_their_replays() {
     let folder = Folder::new("snapshots");
     for target in ["raft --vary all --steps 6000", "redb --steps-max 100 --steps 600"] {
@@ -23,6 +24,7 @@ fn the_published_crates_get_snapshots_that_equal_their_replays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_resumes_with_another_use_of_snapshots() {
     let folder = Folder::new("snapshots-resumed");
     let fuzz = "fuzz raft --strategy frontier --seed 1 --workers 1 --json";
@@ -36,6 +38,7 @@ fn a_campaign_resumes_with_another_use_of_snapshots() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_granularity_adapts_alike_with_workers_and_across_a_resume() {
     let folder = Folder::new("granularity");
     let fuzz = "fuzz two-phase-commit --strategy frontier --contract fifo,no-crash --steps-max 40 --shards 2 --seed 1";

@@ -120,6 +120,7 @@ fn a_schedule_finds_its_specification_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kept_refusal_is_a_regression_test_in_a_moved_checkout() {
     let first = project("kept", 1);
     says(&first.run(&format!("keep {} --name second-crash", refusal(&first, ""))), 0, &[]);
@@ -192,6 +193,7 @@ fn the_summary_says_what_was_followed_and_workers_agree() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_checks_safety_and_does_not_pass_over_liveness() {
     let folder = project("properties", 1000);
     let config = read(&folder, "tla/Map.cfg");

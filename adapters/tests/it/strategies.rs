@@ -25,7 +25,8 @@ fn names(list: &Value, of: &str, name: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_strategy_runs_on_every_target_and_is_the_same_twice() {
+#[ignore = "slow"]
+fn nightly_every_strategy_runs_on_every_target_and_is_the_same_twice() {
     let folder = Folder(std::env::temp_dir().join(format!("misrule-strategies-{}", std::process::id())));
     std::fs::create_dir_all(&folder.0).unwrap();
     let mut list = json(&folder, "list --json");

@@ -313,6 +313,7 @@ fn commands(page: &str) -> Vec<Vec<&str>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_on_the_pages_exist() {
     let mut problems = Vec::new();
     let mut checked = 0;

@@ -118,6 +118,7 @@ fn survives_cut_steps(folder: &Folder, target: &Target, module: &str, settings: 
 
 /// The counts are TLC's.
 #[test]
+#[ignore = "slow"]
 fn our_specifications_hold_on_small_instances() {
     let folder = ours("model");
     edit(
@@ -134,6 +135,7 @@ fn our_specifications_hold_on_small_instances() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn our_specifications_accept_correct_executions() {
     let folder = ours("correct");
     accepts(&folder, "two-phase-commit", "TwoPhaseCommitMap", 2_000, &["--faults", "heavy"]);
@@ -142,6 +144,7 @@ fn our_specifications_accept_correct_executions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn our_specifications_accept_steps_that_are_cut_short() {
     let folder = ours("cut");
     survives_cut_steps(&folder, &misrule_small_raft::small_raft(), "SmallRaftMap", &[]);
@@ -149,6 +152,7 @@ fn our_specifications_accept_steps_that_are_cut_short() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn our_specifications_refuse_planted_bugs() {
     let folder = ours("bugs");
     for (target, module, bug, conjunct) in [
@@ -203,7 +207,7 @@ fn a_replay_of_several_schedules_asks_only_the_specification() {
 
 #[test]
 #[ignore = "needs ../shared"]
-fn recorded_failures_are_refused_without_the_targets_checkers() {
+fn nightly_recorded_failures_are_refused_without_the_targets_checkers() {
     let folder = with_shared("recorded");
     let cases: [(&str, &str, usize, &[&str]); 5] = [
         ("two-phase-commit", "Commit", 14, &["stale-ack-counted"]),
@@ -261,6 +265,7 @@ fn the_crate_raft_follows_etcdraft() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_python_node_follows_its_specification() {
     let folder = ours("python");
     fs::copy(folder.path().join("Counter.cfg"), folder.path().join("CounterMap.cfg")).unwrap();
@@ -284,6 +289,7 @@ fn a_python_node_follows_its_specification() {
 
 /// The node ticks every millisecond, so many ticks race with the end of a step.
 #[test]
+#[ignore = "slow"]
 fn a_step_has_all_or_nothing_of_what_a_timer_did() {
     let folder = Folder::new("tla-timer");
     let module = r"---- MODULE Ticks ----

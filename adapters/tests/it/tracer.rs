@@ -42,6 +42,7 @@ fn assert_replays(folder: &Folder, told: &Value) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_of_random_timeouts_replays() {
     let folder = Folder::new("random");
     let arguments = "echo --set delay=300 --faults none --executions 200 --steps-max 40";
@@ -51,6 +52,7 @@ fn a_failure_of_random_timeouts_replays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn handlers_race_and_that_replays() {
     let folder = Folder::new("race");
     let told = fuzz(&folder, "handlers-race.py", "unique-ids --set nodes=1 --executions 200 --steps-max 60");
@@ -59,7 +61,8 @@ fn handlers_race_and_that_replays() {
 }
 
 #[test]
-fn handlers_do_not_race_if_requests_do_not_overlap() {
+#[ignore = "slow"]
+fn nightly_handlers_do_not_race_if_requests_do_not_overlap() {
     let arguments = "unique-ids --set nodes=1 --set overlap=off --executions 200 --steps-max 30";
     let told = fuzz(&Folder::new("overlap"), "handlers-race.py", arguments);
     assert_eq!(told["verdict"], "pass", "{told:#}");
@@ -67,6 +70,7 @@ fn handlers_do_not_race_if_requests_do_not_overlap() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_overlap_a_lost_request_times_out_and_final_reads_wait_their_turn() {
     let folder = Folder::new("serial");
     let header = format!(
@@ -83,6 +87,7 @@ fn without_overlap_a_lost_request_times_out_and_final_reads_wait_their_turn() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_timer_races_with_a_handler() {
     let folder = Folder::new("timer-race");
     let told =
@@ -92,6 +97,7 @@ fn a_timer_races_with_a_handler() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn requests_to_a_service_overtake_each_other_unless_links_are_in_order() {
     for (contract, verdict) in [("reorder", "fail"), ("fifo", "pass")] {
         let arguments = format!(
@@ -103,6 +109,7 @@ fn requests_to_a_service_overtake_each_other_unless_links_are_in_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_with_a_budget_is_the_same_with_any_number_of_workers_and_ends_minimal() {
     let [one, three] = [1, 3].map(|workers| {
         let folder = Folder::new("workers");
@@ -129,6 +136,7 @@ fn a_campaign_with_a_budget_is_the_same_with_any_number_of_workers_and_ends_mini
 }
 
 #[test]
+#[ignore = "slow"]
 fn most_executions_fail_over_whatever_the_timeouts_are() {
     for second in ["0.05", "1"] {
         let arguments = "lin-kv --strategy rounds --executions 8 --steps-max 500";
@@ -144,6 +152,7 @@ fn most_executions_fail_over_whatever_the_timeouts_are() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn requests_are_deleted_although_that_changes_the_messages_that_time_waits_for() {
     let folder = Folder::new("paced");
     let mut lines = vec![format!(
@@ -160,7 +169,8 @@ fn requests_are_deleted_although_that_changes_the_messages_that_time_waits_for()
 }
 
 #[test]
-fn pauses_and_delays_outlast_the_timeouts_unless_faults_are_off() {
+#[ignore = "slow"]
+fn nightly_pauses_and_delays_outlast_the_timeouts_unless_faults_are_off() {
     for (faults, unreached) in [("default", 0), ("none", 2)] {
         let arguments = format!(
             "unique-ids --set delay=100 --strategy rounds --executions 64 --steps-max 300 --faults {faults}"
@@ -172,6 +182,7 @@ fn pauses_and_delays_outlast_the_timeouts_unless_faults_are_off() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_start_once_for_a_seed_unless_one_changes_a_file() {
     for (habit, start, starts) in [("starts", "copy", 2), ("starts", "fresh", 6), ("writes", "copy", 6)] {
         let arguments = format!(
@@ -184,6 +195,7 @@ fn nodes_start_once_for_a_seed_unless_one_changes_a_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
     let folder = Folder::new("connects");
     // On a restricted machine, a lesser reason comes first.
@@ -208,6 +220,7 @@ fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_client_counts_its_requests_unless_the_schedule_is_old() {
     let folder = Folder::new("numbers");
     let verdict = |rules: &str| {
@@ -223,6 +236,7 @@ fn each_client_counts_its_requests_unless_the_schedule_is_old() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_see_each_client_ask_only_one_of_them() {
     for names in ["n0", "n1"] {
         let arguments = format!("unique-ids --set nodes=2 --set names={names} --executions 2 --steps-max 60");
@@ -233,6 +247,7 @@ fn nodes_see_each_client_ask_only_one_of_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn standard_error_is_a_pipe() {
     for time in ["simulated", "real"] {
         let arguments = format!("echo --set nodes=1 --set time={time} --executions 1 --steps-max 20");
@@ -242,6 +257,7 @@ fn standard_error_is_a_pipe() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_report_of_a_lost_update_has_both_writes() {
     let folder = Folder::new("lost");
     let header =
@@ -257,6 +273,7 @@ fn the_report_of_a_lost_update_has_both_writes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_check_names_the_call_whose_result_differs() {
     let check = |program: &str| {
         let folder = Folder::new("check");
@@ -273,6 +290,7 @@ fn a_check_names_the_call_whose_result_differs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_restricted_machine_loses_only_the_addresses() {
     let folder = Folder::new("confined");
     let mut command = confined(&folder);

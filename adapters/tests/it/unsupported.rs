@@ -72,6 +72,7 @@ fn a_click_that_leads_to_an_unsupported_call_ends_explore() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn check_names_the_step_that_hangs() {
     let folder = Folder::new("check-hangs");
     let line = "check canary-passes --set misbehaves=hangs --faults none --steps 20000 --hang-after 500ms";

@@ -13,6 +13,7 @@ fn read(folder: &Folder, path: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workers_and_resuming_change_nothing() {
     let folder = Folder::new("vary-workers");
     let alone = json(&folder.run(&format!("{FUZZ} --shards 2 --steps 60000 --workers 0")));
@@ -98,6 +99,7 @@ fn a_corpus_keeps_the_settings_of_each_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn both_schedules_of_a_failure_replay_with_their_own_settings() {
     let folder = Folder::new("vary-failure");
     let fuzz = "fuzz two-phase-commit --set bug=duplicate-vote-counts-twice --vary all,contract=fifo/reorder+dup --json";
@@ -182,6 +184,7 @@ fn an_execution_that_kills_its_worker_keeps_its_settings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_setting_that_only_turns_the_model_off_is_not_needed() {
     let folder = Folder::new("vary-class");
     let fuzz = "fuzz raft --set pre-vote=on --set priorities=on --vary group-commit=on/off --until no-panic --workers 0";

@@ -23,7 +23,8 @@ fn run(bug: &str, contract: &str, steps: u64, recovery: RecoveryWhen) -> Outcome
 }
 
 #[test]
-fn nothing_is_found_without_a_bug() {
+#[ignore = "slow"]
+fn nightly_nothing_is_found_without_a_bug() {
     for contract in ["", "clock=within-10%"] {
         let outcome = run("none", contract, 100_000, RecoveryWhen::Sampled);
         assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None, "{contract}");
@@ -34,13 +35,15 @@ fn nothing_is_found_without_a_bug() {
 }
 
 #[test]
-fn every_recovery_answers_clients() {
+#[ignore = "slow"]
+fn nightly_every_recovery_answers_clients() {
     let outcome = run("none", "", 50_000, RecoveryWhen::Always);
     assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
 }
 
 /// Bugs with a schedule in `adapters/tests/planted/` need a longer campaign. `adapters/tests/it/checkers.rs` replays them.
 #[test]
+#[ignore = "slow"]
 fn each_bug_is_found() {
     let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
     for (bug, _) in BUGS {
@@ -54,7 +57,8 @@ fn each_bug_is_found() {
 }
 
 #[test]
-fn two_executions_are_equal() {
+#[ignore = "slow"]
+fn nightly_two_executions_are_equal() {
     let (target, setup) = (tokio_kv(), tokio_kv().setup(&[], "", &[]).unwrap());
     let (mut one, mut other) = (target.open(&setup).unwrap(), target.open(&setup).unwrap());
     let checked = check(one.as_mut(), other.as_mut(), 1, 50, 300, FaultProfile::Heavy);

@@ -46,6 +46,7 @@ fn a_message_arrives_when_a_choice_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_a_node_does_wrong_is_told_with_its_words() {
     for (misdeed, property, words) in [
         ("dies", "node-runs", "exit code 1; the last line of its log: KeyError: 'x'"),
@@ -75,6 +76,7 @@ fn files_survive_a_crash_and_no_execution() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_in_parallel_threads_keep_their_own_processes_and_files() {
     std::thread::scope(|threads| {
         for resets in 1..=3 {
@@ -93,6 +95,7 @@ fn runs_in_parallel_threads_keep_their_own_processes_and_files() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn lines_on_standard_error_declare_and_reach_goals_and_break_invariants() {
     let (mut run, mut report) = self::run("echo", "tests/goals.py", "");
     assert_eq!(run.about().tally.sometimes, [("second echo", 0), ("impossible", 0)]);

@@ -78,6 +78,7 @@ mod tests {
     use crate::{Model, Step};
 
     #[test]
+    #[ignore = "slow"]
     fn rules_are_safe_and_their_states_are_counted() {
         let (paper, crate_0_9) = (Rules::paper(), Rules { batch: 1, ..Rules::openraft_0_9() });
         let one = (owned_term(1, Some(1)), 0, 0);

@@ -27,7 +27,8 @@ pub(super) fn sound(name: &str, model: &Raft) -> Exploration<Action> {
 }
 
 #[test]
-fn states_of_small_clusters() {
+#[ignore = "slow"]
+fn nightly_states_of_small_clusters() {
     for (nodes, rules, bounds, counts) in COUNTS {
         let found = explored(nodes, rules, bounds);
         assert_eq!((found.bound, violated(&found)), (None, vec![]), "{nodes} {bounds:?}");
@@ -145,7 +146,8 @@ fn figure_8() {
 }
 
 #[test]
-fn broken_rules_break_properties() {
+#[ignore = "slow"]
+fn nightly_broken_rules_break_properties() {
     let votes_twice = Rules { votes_once: false, ..Rules::paper() };
     let unsynced = Rules { persist_before_reply: false, ..Rules::lagging() };
     for (nodes, rules, bounds, property) in
@@ -228,7 +230,8 @@ fn lenses_see_what_they_are_for() {
 
 /// Every rule beyond the paper, alone, and then nearly all at once.
 #[test]
-fn every_rule_is_safe() {
+#[ignore = "slow"]
+fn nightly_every_rule_is_safe() {
     let paper = Rules::paper();
     let mut counts = Vec::new();
     for (name, rules, bounds) in [

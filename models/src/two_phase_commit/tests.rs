@@ -30,6 +30,7 @@ fn taken(model: TwoPhaseCommit, actions: &[Action]) -> State {
 
 /// What TLC reports for the published module, distinct states and states generated.
 #[test]
+#[ignore = "slow"]
 fn published_counts() {
     for (size, states, transitions) in [(3, 288, 1_146), (5, 8_832, 58_146), (7, 296_448, 2_744_706)] {
         let found = explored(size, Switches::default());

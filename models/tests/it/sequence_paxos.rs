@@ -70,6 +70,7 @@ fn the_paper_is_safe_over_fifo_links() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_crate_is_safe_over_fifo_links() {
     let found = check(2, Rules::crate_0_2(), Network::Fifo, bounds(1, 2, 1));
     assert_eq!((found.states, found.transitions), (37_312, 84_398));

@@ -481,18 +481,21 @@ fn compare(servers: usize, fifo: bool, bounds: (u32, u32, u8), expected: (usize,
 }
 
 #[test]
-fn two_nodes() {
+#[ignore = "slow"]
+fn nightly_two_nodes() {
     compare(2, true, (1, 1, 0), (174, true));
     compare(2, true, (1, 2, 1), (8_653, true));
     compare(2, true, (2, 2, 1), (174_854, true));
 }
 
 #[test]
-fn three_nodes() {
+#[ignore = "slow"]
+fn nightly_three_nodes() {
     compare(3, true, (1, 1, 0), (204_238, true));
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_nodes_without_order() {
     compare(2, false, (1, 2, 0), (6_456, false));
     compare(2, false, (1, 1, 1), (12_010, true));

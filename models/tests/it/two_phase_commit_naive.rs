@@ -167,6 +167,7 @@ fn the_same_as_published() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_with_faults() {
     for managers in 1..=4 {
         assert_same(managers, true);

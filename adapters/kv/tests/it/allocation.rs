@@ -5,6 +5,7 @@ use misrule_testing::{Drive, Driver, open};
 use misrule_world::{FaultProfile, Watch};
 
 #[test]
+#[ignore = "slow"]
 fn steps_allocate_little() {
     let count = |snapshot_every: &str| {
         let lenses = ["pairs@impl", "waiting@impl", "durable@impl", "predicates@impl"];

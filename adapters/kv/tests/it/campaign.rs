@@ -9,7 +9,8 @@ use misrule_world::{ChoiceKind, DiskOutcome, DiskPreset, FaultProfile};
 const LENSES: [&str; 3] = ["pairs@impl", "waiting@impl", "durable@impl"];
 
 #[test]
-fn nothing_is_found_without_a_bug() {
+#[ignore = "slow"]
+fn nightly_nothing_is_found_without_a_bug() {
     let presets = DiskPreset::ALL.into_iter().filter(|(preset, _)| *preset != DiskPreset::LyingDisk);
     for (preset, disk) in presets {
         for (guidance, given) in
@@ -36,6 +37,7 @@ fn nothing_is_found_without_a_bug() {
 
 /// Errors that a disk reports are survived: the node stops, and starts again.
 #[test]
+#[ignore = "slow"]
 fn reported_errors_are_survived() {
     let media = "fsyncgate,media=write-error+no-space+short-write+read-error+short-read,media-budget=200";
     let outcome = run(&setup(&[], media, &[]), &options("random", 200_000));
@@ -45,6 +47,7 @@ fn reported_errors_are_survived() {
 
 /// A disk that lies loses what it had promised to keep, and no implementation can help that.
 #[test]
+#[ignore = "slow"]
 fn a_disk_that_lies_is_found_out() {
     let outcome = run(&setup(&[], "lying-disk", &[]), &options("random", 500_000));
     assert_eq!(outcome.failures.len(), 1);
@@ -52,6 +55,7 @@ fn a_disk_that_lies_is_found_out() {
 
 /// Recoveries make progress, whatever happened before.
 #[test]
+#[ignore = "slow"]
 fn every_recovery_makes_progress() {
     for disk in ["posix-min", "fsyncgate", "posix-min,clock=within-10%,delay=5"] {
         let options = Options { recovery: RecoveryWhen::Always, ..options("random", 50_000) };
@@ -63,7 +67,8 @@ fn every_recovery_makes_progress() {
 }
 
 #[test]
-fn large_values_do_not_count_as_a_disk_that_keeps_growing() {
+#[ignore = "slow"]
+fn nightly_large_values_do_not_count_as_a_disk_that_keeps_growing() {
     let options = Options { recovery: RecoveryWhen::Always, ..options("rounds", 100_000) };
     let outcome = run(&setup(&[("value", "8192"), ("snapshot-every", "1000")], "tcp", &[]), &options);
     assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
@@ -96,6 +101,7 @@ const FOUND: [(&str, &str, u64, &[&str]); 11] = [
 
 /// `adapters/tests/it/planted.rs` has the campaigns for bugs with a schedule in `adapters/tests/planted/`.
 #[test]
+#[ignore = "slow"]
 fn no_bug_is_without_a_test() {
     let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
     for (_, bug, _) in BUGS {
@@ -105,7 +111,8 @@ fn no_bug_is_without_a_test() {
 }
 
 #[test]
-fn each_bug_is_found() {
+#[ignore = "slow"]
+fn nightly_each_bug_is_found() {
     for (bug, disk, steps, properties) in FOUND {
         let mut given = vec![("bug", bug)];
         match bug {
@@ -124,6 +131,7 @@ fn each_bug_is_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_choices_give_the_same_trace() {
     let target = kv();
     for disk in ["posix-min", "no-powersafe-overwrite", "fsyncgate"] {

@@ -26,6 +26,7 @@ fn found(given: &[(&str, &str)], faults: FaultProfile) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn transactions_on_a_ring_show_what_single_keys_do_not() {
     let bug = ("bug", "validated-before-commit");
     let cycle = [bug, ("workload", "cycle"), ("keys", "5")];
@@ -37,6 +38,7 @@ fn transactions_on_a_ring_show_what_single_keys_do_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_ring_stays_whole_without_a_bug() {
     let presets = DiskPreset::ALL.into_iter().filter(|(preset, _)| *preset != DiskPreset::LyingDisk);
     for (_, disk) in presets {

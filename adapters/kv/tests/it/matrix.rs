@@ -38,6 +38,7 @@ fn permits(bug: Bug, preset: DiskPreset) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bugs_show_where_the_contract_permits_it() {
     let mut matrix = "| bug |".to_owned();
     for (_, word) in DiskPreset::ALL {

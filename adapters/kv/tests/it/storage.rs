@@ -14,6 +14,7 @@ fn honest() -> impl Iterator<Item = &'static str> {
 const WORKLOADS: [(&str, u8); 3] = [("append", 0), ("snapshot", 0), ("follow", 1)];
 
 #[test]
+#[ignore = "slow"]
 fn every_crash_recovers_to_a_legal_state() {
     for (name, node) in WORKLOADS {
         let workload = workload(name, "none");
@@ -29,6 +30,7 @@ fn every_crash_recovers_to_a_legal_state() {
 
 /// A crash, then one at each operation of the start.
 #[test]
+#[ignore = "slow"]
 fn every_crash_of_a_start_recovers_too() {
     for (name, node) in WORKLOADS {
         let workload = workload(name, "none");

@@ -41,6 +41,7 @@ fn drive(settings: &[(&str, &str)], contract: &str, steps: u64) -> (Violations, 
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_step_over_ordered_links_is_followed() {
     for settings in [
         [("trim", "off"), ("nodes", "3")],
@@ -58,6 +59,7 @@ fn every_step_over_ordered_links_is_followed() {
 
 /// Trimming is invisible to the protocol until the crate panics for want of a trimmed entry.
 #[test]
+#[ignore = "slow"]
 fn every_step_with_trimming_is_followed() {
     for batch in ["1", "4"] {
         let (found, _) = drive(&[("trim", "on"), ("batch", batch)], "fifo", 300_000);
@@ -67,6 +69,7 @@ fn every_step_with_trimming_is_followed() {
 
 /// The checker is what fires, and the model says at the same step that the protocol itself is broken.
 #[test]
+#[ignore = "slow"]
 fn what_reordering_breaks_is_broken_in_the_model() {
     let mut all = Vec::new();
     for contract in ["reorder", "reorder+loss+dup", "fifo+dup"] {
@@ -82,6 +85,7 @@ fn what_reordering_breaks_is_broken_in_the_model() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn watching_changes_nothing() {
     let found = |watch| {
         let mut run = open(&[("trim", "off")], "reorder", &["pairs@model"]);

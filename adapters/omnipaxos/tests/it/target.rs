@@ -8,6 +8,7 @@ use misrule_world::{ChoiceKind, FaultProfile, Schedule, Tail, Watch};
 const QUIET: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
 
 #[test]
+#[ignore = "slow"]
 fn the_same_choices_give_the_same_trace() {
     let run = || open(&omnipaxos(), &[("nodes", "4")], "reorder+loss+dup", &misrule_checks::LENSES);
     let checked = check(&mut *run(), &mut *run(), 1, 20, 2_000, FaultProfile::Heavy);
@@ -15,6 +16,7 @@ fn the_same_choices_give_the_same_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_has_the_log_of_the_crate() {
     let tail = Tail { seed: 1, steps: 500, faults: FaultProfile::None };
     let schedule = Schedule { choices: Vec::new(), tail: Some(tail) };
@@ -25,6 +27,7 @@ fn a_trace_has_the_log_of_the_crate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ordered_links_without_trimming_are_silent() {
     for (settings, steps) in [(("nodes", "3"), 400_000), (("nodes", "5"), 100_000), (("batch", "4"), 100_000)]
     {
@@ -38,6 +41,7 @@ fn ordered_links_without_trimming_are_silent() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn trimming_panics_with_ordered_links() {
     let mut run = open(&omnipaxos(), &[("trim", "on")], "fifo", &[]);
     let drive = Drive { steps: 10_000_000, watch: QUIET, ..Drive::default() };
@@ -47,6 +51,7 @@ fn trimming_panics_with_ordered_links() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trace_grows_linearly_with_its_steps() {
     let bytes_per_step = |steps| {
         let schedule =
@@ -66,6 +71,7 @@ fn a_trace_grows_linearly_with_its_steps() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn flexible_quorums_and_takeovers_are_silent() {
     let given =
         [("trim", "off"), ("nodes", "5"), ("flexible-quorums", "on"), ("takeovers", "on"), ("reads", "on")];

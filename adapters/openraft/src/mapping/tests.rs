@@ -89,7 +89,8 @@ fn found(hides: bool, seed: u64) -> Option<Violation> {
 
 /// Whether the library first needs a majority of votes or one that has an entry is up to the seed.
 #[test]
-fn a_commit_by_another_configuration_is_refused() {
+#[ignore = "slow"]
+fn nightly_a_commit_by_another_configuration_is_refused() {
     let mut refused = BTreeSet::new();
     for seed in 1..=10 {
         assert_eq!(found(false, seed), None, "{seed}");

@@ -44,7 +44,8 @@ fn options(guidance: &str, steps: u64) -> Options {
 }
 
 #[test]
-fn nothing_is_found_without_a_bug() {
+#[ignore = "slow"]
+fn nightly_nothing_is_found_without_a_bug() {
     for given in SETTINGS {
         for guidance in ["random", "frontier"] {
             let outcome = run(&setup(given, "explicit-sync", &LENSES), &options(guidance, 25_000));
@@ -58,7 +59,8 @@ fn nothing_is_found_without_a_bug() {
 
 /// Disks that keep more than what was synced, and disks that report errors: a node gives up then, and starts again.
 #[test]
-fn other_disks_are_survived() {
+#[ignore = "slow"]
+fn nightly_other_disks_are_survived() {
     for disk in ["immediate", "ordered", "posix-min", "fsyncgate"] {
         let faults = FaultProfile::Heavy;
         let outcome = run(&setup(&[], disk, &[]), &Options { faults, ..options("random", 60_000) });
@@ -67,7 +69,8 @@ fn other_disks_are_survived() {
 }
 
 #[test]
-fn every_recovery_makes_progress() {
+#[ignore = "slow"]
+fn nightly_every_recovery_makes_progress() {
     for given in &SETTINGS[..4] {
         let options = Options { recovery: RecoveryWhen::Always, ..options("random", 20_000) };
         let outcome = run(&setup(given, "explicit-sync", &[]), &options);
@@ -78,7 +81,8 @@ fn every_recovery_makes_progress() {
 }
 
 #[test]
-fn each_bug_is_found() {
+#[ignore = "slow"]
+fn nightly_each_bug_is_found() {
     let bugs = [
         ("early-flush", "promises-are-durable"),
         ("vote-not-synced", "promises-are-durable"),
@@ -104,7 +108,8 @@ fn each_bug_is_found() {
 }
 
 #[test]
-fn the_same_choices_give_the_same_trace() {
+#[ignore = "slow"]
+fn nightly_the_same_choices_give_the_same_trace() {
     let target = openraft();
     for given in SETTINGS {
         let setup = setup(given, "explicit-sync", &LENSES);
@@ -116,7 +121,8 @@ fn the_same_choices_give_the_same_trace() {
 
 /// The model follows every step, and sees all that it speaks of.
 #[test]
-fn the_model_refuses_nothing() {
+#[ignore = "slow"]
+fn nightly_the_model_refuses_nothing() {
     let settings = [
         &[][..],
         &[("nodes", "5"), ("tasks", "fifo")],
@@ -154,6 +160,7 @@ fn the_model_refuses_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tasks_that_wait_for_each_other_are_told_with_what_they_wait_for() {
     let given = [("bug", "flush-forgotten"), ("flush", "late"), ("snapshots", "off")];
     let outcome = run(&setup(&given, "explicit-sync", &[]), &options("random", 500_000));
@@ -165,6 +172,7 @@ fn tasks_that_wait_for_each_other_are_told_with_what_they_wait_for() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn settings_that_cannot_be_are_refused_before_anything_runs() {
     let target = openraft();
     for (name, value) in [("nodes", "2"), ("nodes", "8"), ("learners", "3"), ("keys", "0"), ("flush", "soon")]

@@ -37,7 +37,8 @@ const SETTINGS: [&[(&str, &str)]; 4] = [
 ];
 
 #[test]
-fn every_step_is_followed() {
+#[ignore = "slow"]
+fn nightly_every_step_is_followed() {
     for nodes in ["3", "5", "7"] {
         for contract in ["fifo", "reorder+loss+dup", "reorder,immediate", "reorder,ordered"] {
             for settings in SETTINGS {
@@ -98,7 +99,8 @@ fn follow_changes(fixed: [(&str, &str); 2], seed: u64, steps: u64) -> [u64; 2] {
 
 /// The membership changes, and the model goes by the same one as the node after each step.
 #[test]
-fn changes_of_membership_are_followed() {
+#[ignore = "slow"]
+fn nightly_changes_of_membership_are_followed() {
     // Changes are rare where each write waits for a choice, and more nodes have to be heard: one seed in four sees no
     // joint membership there, and others follow then.
     for (nodes, flush, steps) in
@@ -124,7 +126,8 @@ const EITHER: Also = |node, rng| match rng.below(3) {
 
 /// A node starts with the membership that its disk has, also where it stopped in the middle of a change.
 #[test]
-fn changes_of_membership_go_on_after_crash_points() {
+#[ignore = "slow"]
+fn nightly_changes_of_membership_go_on_after_crash_points() {
     for flush in ["now", "late"] {
         for settings in CHANGES {
             let given: Vec<_> = settings.iter().copied().chain([("flush", flush)]).collect();
@@ -146,7 +149,8 @@ fn changes_of_membership_go_on_after_crash_points() {
 
 /// The model takes over the state of a node that starts after a crash point. What the node commits in that step is not on its disk yet.
 #[test]
-fn a_commit_during_a_start_may_be_lost() {
+#[ignore = "slow"]
+fn nightly_a_commit_during_a_start_may_be_lost() {
     let mut run = open(&[("membership", "joint"), ("tasks", "fifo")], "reorder+dup,ordered", &[]);
     assert_eq!(drive(&mut *run, 2, 40_000, Some(EITHER)), None);
 }
@@ -154,7 +158,8 @@ fn a_commit_during_a_start_may_be_lost() {
 /// The same with late flushes. A start is a deviation only where the crash has kept what was never synced: always on a disk
 /// where writes are durable at once, sometimes where a crash keeps some of them, and never on others.
 #[test]
-fn every_step_is_followed_with_late_flushes() {
+#[ignore = "slow"]
+fn nightly_every_step_is_followed_with_late_flushes() {
     for nodes in ["3", "5", "7"] {
         for contract in ["fifo", "reorder+loss+dup", "reorder,immediate", "reorder,ordered"] {
             for settings in SETTINGS {
@@ -192,7 +197,8 @@ fn every_step_is_followed_with_late_flushes() {
 
 /// Nodes with late flushes that stop in the middle of a step, or whose disks refuse an operation.
 #[test]
-fn it_goes_on_with_late_flushes() {
+#[ignore = "slow"]
+fn nightly_it_goes_on_with_late_flushes() {
     let crash: Also = |node, rng: &mut Rng| {
         let keep = Keep::prefix(rng.below(4) as u16);
         Choice::CrashAt { node, at: rng.below(5) as u16, keep }
@@ -226,6 +232,7 @@ fn it_goes_on_with_late_flushes() {
 
 /// What a bug of the storage lets out before the sync, the model refuses to let out. The kit's properties would speak first.
 #[test]
+#[ignore = "slow"]
 fn what_leaves_before_its_sync_is_refused() {
     for bug in ["early-flush", "vote-not-synced"] {
         let mut run = open(&[("flush", "late"), ("bug", bug), ("without", "all")], "reorder", &[]);
@@ -235,7 +242,8 @@ fn what_leaves_before_its_sync_is_refused() {
 }
 
 #[test]
-fn it_goes_on_after_crash_points() {
+#[ignore = "slow"]
+fn nightly_it_goes_on_after_crash_points() {
     for contract in ["reorder", "fifo,immediate", "reorder+dup,ordered"] {
         for settings in SETTINGS {
             let mut run = open(settings, contract, &[]);
@@ -254,7 +262,8 @@ fn it_goes_on_after_crash_points() {
 }
 
 #[test]
-fn it_goes_on_after_a_disk_that_refuses() {
+#[ignore = "slow"]
+fn nightly_it_goes_on_after_a_disk_that_refuses() {
     for outcome in [DiskOutcome::SyncFails, DiskOutcome::WriteError] {
         let mut run = open(&[], "reorder,fsyncgate,media=write-error,media-budget=255", &[]);
         let refuse: Also = match outcome {
@@ -276,6 +285,7 @@ fn it_goes_on_after_a_disk_that_refuses() {
 /// A disk that says it has synced and has not is what no protocol survives: the model must say so, or a checker that
 /// looks at the same step.
 #[test]
+#[ignore = "slow"]
 fn a_disk_that_lies_is_noticed() {
     for flush in ["now", "late"] {
         let mut run = open(&[("flush", flush)], "reorder,lying-disk", &[]);
@@ -286,6 +296,7 @@ fn a_disk_that_lies_is_noticed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_lens_at_the_model_makes_keys() {
     let watch = Watch { keys: true, ..FOLLOWED };
     for flush in ["now", "late"] {

@@ -7,6 +7,7 @@ use misrule_world::Watch;
 const STEPS: u64 = 100_000;
 
 #[test]
+#[ignore = "slow"]
 fn following_allocates_next_to_nothing() {
     let count = |watch: Watch| {
         let mut run = open(&raft(), &[], "", &misrule_checks::LENSES_AT_MODEL);

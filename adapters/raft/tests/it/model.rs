@@ -46,7 +46,8 @@ const SETTINGS: [&[(&str, &str)]; 8] = [
 ];
 
 #[test]
-fn every_step_is_followed() {
+#[ignore = "slow"]
+fn nightly_every_step_is_followed() {
     for nodes in ["3", "5", "7"] {
         for contract in ["fifo", "reorder", "reorder+loss+dup", "reorder,immediate", "reorder,ordered"] {
             for settings in SETTINGS {
@@ -82,7 +83,8 @@ const CHANGES: [&[(&str, &str)]; 8] = [
 ];
 
 #[test]
-fn changes_of_membership_are_followed() {
+#[ignore = "slow"]
+fn nightly_changes_of_membership_are_followed() {
     for nodes in ["3", "5"] {
         for membership in ["single", "joint"] {
             for contract in ["fifo", "reorder", "reorder+loss+dup", "reorder,ordered"] {
@@ -107,6 +109,7 @@ fn changes_of_membership_are_followed() {
 /// Where the disk is synced later in all cases, a node that votes alone leads, and tells learners so, before its vote is on
 /// its disk. The model does not let it.
 #[test]
+#[ignore = "slow"]
 fn a_node_that_votes_alone_leads_too_early() {
     let given = [("membership", "single"), ("flush", "always-later"), ("snapshots", "off")];
     finds_nothing_but(LEADS_EARLY, &given, "reorder", 40);
@@ -128,7 +131,8 @@ fn finds_nothing_but(property: &str, given: &[(&str, &str)], contract: &str, exe
 /// The model goes on behind crash points and disks that refuse, which are deviations. That includes a disk that refuses
 /// the vote of a lone voter, which the crate has made the leader by then.
 #[test]
-fn changes_of_membership_go_on_after_faults_of_disks() {
+#[ignore = "slow"]
+fn nightly_changes_of_membership_go_on_after_faults_of_disks() {
     let crash: Also = |node, rng| {
         let keep = Keep::prefix(rng.below(4) as u16);
         Choice::CrashAt { node, at: rng.below(5) as u16, keep }
@@ -156,7 +160,8 @@ fn changes_of_membership_go_on_after_faults_of_disks() {
 }
 
 #[test]
-fn it_goes_on_after_crash_points() {
+#[ignore = "slow"]
+fn nightly_it_goes_on_after_crash_points() {
     for contract in ["reorder", "fifo,immediate", "reorder+dup,ordered"] {
         for settings in SETTINGS {
             let mut run = open(settings, contract, &[]);
@@ -176,7 +181,8 @@ fn it_goes_on_after_crash_points() {
 
 /// A sync that fails, or a write: what a leader sent before its disk refused the entries, others have.
 #[test]
-fn it_goes_on_after_a_disk_that_refuses() {
+#[ignore = "slow"]
+fn nightly_it_goes_on_after_a_disk_that_refuses() {
     let sync: Also = |node, rng| {
         let at = 1 + rng.below(2) as u16;
         Choice::Disk { node, outcome: DiskOutcome::SyncFails, at }
@@ -205,6 +211,7 @@ fn it_goes_on_after_a_disk_that_refuses() {
 /// A lease of the crate lasts for longer than others wait for the leader, even where clocks agree. The steps are those of the
 /// model: it is the property that does not hold.
 #[test]
+#[ignore = "slow"]
 fn a_read_by_lease_is_stale() {
     let mut stale = 0;
     for contract in ["fifo,clock=within-0%", "reorder"] {
@@ -225,6 +232,7 @@ fn a_read_by_lease_is_stale() {
 
 /// A leader that votes no more confirms reads without asking the one node that votes.
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_votes_no_more_confirms_reads() {
     let given = [("membership", "single"), ("leaver-steps-down", "off"), ("history", "off")];
     finds_nothing_but(UNASKED, &given, "fifo", 200);
@@ -232,6 +240,7 @@ fn a_leader_that_votes_no_more_confirms_reads() {
 
 /// A disk that says it has synced and has not is what no protocol survives: the model must say so.
 #[test]
+#[ignore = "slow"]
 fn a_disk_that_lies_is_noticed() {
     let mut run = open(&[], "reorder,lying-disk", &[]);
     let lie: Also = |node, _| Choice::Disk { node, outcome: DiskOutcome::SyncLies, at: 1 };
@@ -253,6 +262,7 @@ const FOUND: [(&str, &str, &str); 5] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn bugs_are_found() {
     for (bug, checker, property) in FOUND {
         let mut run = open(&[("bug", bug), ("without", "all")], "reorder", &[]);
@@ -263,6 +273,7 @@ fn bugs_are_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_lens_at_the_model_makes_keys() {
     let watch = Watch { keys: true, ..FOLLOWED };
     for lens in misrule_checks::LENSES_AT_MODEL {
@@ -277,6 +288,7 @@ fn every_lens_at_the_model_makes_keys() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_steps_are_followed_twice_alike() {
     let tally = || {
         let mut run = open(&[("nodes", "5")], "reorder+loss+dup", &misrule_checks::LENSES_AT_MODEL);
@@ -289,6 +301,7 @@ fn the_same_steps_are_followed_twice_alike() {
 
 /// Where the disk is synced later even in cases in which the crate then panics, the model follows up to there.
 #[test]
+#[ignore = "slow"]
 fn always_later_is_followed_up_to_the_panics_of_the_crate() {
     let (mut steps, mut panics) = (0, 0);
     for nodes in ["3", "5"] {

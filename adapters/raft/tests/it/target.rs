@@ -51,7 +51,8 @@ const SILENT: [&[(&str, &str)]; 10] = [
 ];
 
 #[test]
-fn nothing_is_found_without_a_bug() {
+#[ignore = "slow"]
+fn nightly_nothing_is_found_without_a_bug() {
     for given in SILENT {
         for contract in ["fifo", "reorder", "reorder+loss+dup", "reorder,ordered"] {
             for guidance in ["random", "frontier"] {
@@ -66,6 +67,7 @@ fn nothing_is_found_without_a_bug() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_election_timeouts_are_no_stall() {
     let given = [("election-ticks", "20"), ("nodes", "7"), ("flush", "later")];
     let options = Options { recovery: RecoveryWhen::Always, ..options("rounds", 200_000) };
@@ -74,6 +76,7 @@ fn long_election_timeouts_are_no_stall() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn everything_is_seen_sometimes() {
     let given = [("membership", "joint")];
     // The model counts what it sees only in executions that it follows.
@@ -93,7 +96,8 @@ fn everything_is_seen_sometimes() {
 
 /// Recoveries make progress, whatever happened before.
 #[test]
-fn every_recovery_makes_progress() {
+#[ignore = "slow"]
+fn nightly_every_recovery_makes_progress() {
     for given in [
         [("nodes", "3"), ("flush", "at-once"), ("pre-vote", "off"), ("check-quorum", "off")],
         [("nodes", "5"), ("flush", "later"), ("pre-vote", "off"), ("check-quorum", "off")],
@@ -118,7 +122,8 @@ const PANICS: [(&[(&str, &str)], &str); 3] = [
 ];
 
 #[test]
-fn known_panics_of_the_crate_are_found() {
+#[ignore = "slow"]
+fn nightly_known_panics_of_the_crate_are_found() {
     for (given, place) in PANICS {
         let panics = |violation: &Violation| violation.property == "no-panic" && violation.detail == place;
         // The last one needs luck: a campaign of so many steps misses it now and then.
@@ -134,6 +139,7 @@ fn known_panics_of_the_crate_are_found() {
 
 /// A leader that was made a learner goes on, and where one other node votes it answers reads without asking it.
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_votes_no_more_reads_what_is_stale() {
     let given = [("membership", "single"), ("leaver-steps-down", "off")];
     let options = Options { until: vec!["linearizable".to_owned()], ..options("frontier", 3_000_000) };
@@ -155,6 +161,7 @@ const FOUND: [(&str, u64, &str); 8] = [
 
 /// `adapters/tests/it/planted.rs` has the campaigns for bugs with a schedule in `adapters/tests/planted/`.
 #[test]
+#[ignore = "slow"]
 fn no_bug_is_without_a_test() {
     let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
     for (bug, _) in BUGS {
@@ -164,7 +171,8 @@ fn no_bug_is_without_a_test() {
 }
 
 #[test]
-fn each_bug_is_found() {
+#[ignore = "slow"]
+fn nightly_each_bug_is_found() {
     for (bug, steps, property) in FOUND {
         let options = Options { until: vec![property.to_owned()], ..options("random", steps) };
         let outcome = run(&setup(&[("bug", bug)], "reorder", &[]), &options);
@@ -174,7 +182,8 @@ fn each_bug_is_found() {
 }
 
 #[test]
-fn the_same_choices_give_the_same_trace() {
+#[ignore = "slow"]
+fn nightly_the_same_choices_give_the_same_trace() {
     let target = raft();
     for nodes in ["3", "5"] {
         for contract in ["reorder", "reorder+loss+dup,ordered"] {
@@ -188,6 +197,7 @@ fn the_same_choices_give_the_same_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_lens_makes_keys() {
     for lens in LENSES {
         let outcome = run(&setup(&[], "reorder+dup", &[lens]), &options("random", 20_000));
@@ -196,6 +206,7 @@ fn every_lens_makes_keys() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_the_crate_forbids_is_an_error_before_the_campaign() {
     let opened = |given: &[(&str, &str)]| raft().open(&setup(given, "reorder", &[])).err();
     assert_eq!(opened(&[("nodes", "4")]).unwrap().0, "raft runs with nodes=3, 5 or 7");

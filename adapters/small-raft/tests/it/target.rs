@@ -28,7 +28,8 @@ fn options(guidance: &str, faults: FaultProfile, steps: u64) -> Options {
 }
 
 #[test]
-fn nothing_is_found_without_a_bug() {
+#[ignore = "slow"]
+fn nightly_nothing_is_found_without_a_bug() {
     for nodes in ["3", "4", "5", "7"] {
         for membership in ["off", "on"] {
             for contract in ["reorder", "reorder+loss+dup", "fifo", "reorder,ordered"] {
@@ -62,6 +63,7 @@ const FOUND: [(&str, &str); 6] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn shallow_bugs_are_found() {
     for (bug, property) in FOUND {
         // Another property may fail first.
@@ -122,6 +124,7 @@ fn every_bug_can_be_named_and_each_is_another() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn steady_state_allocates_nothing() {
     let mut run = small_raft().open(&setup(&[("membership", "on")], "", &small_raft().lenses)).unwrap();
     let drive = Drive {

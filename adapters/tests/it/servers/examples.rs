@@ -82,7 +82,7 @@ fn after_removal(folder: &Folder) -> impl Fn(&str) -> String {
 
 #[test]
 #[ignore = "needs etcd and etcdctl"]
-fn a_member_of_etcd_rejoins_despite_faults() {
+fn nightly_a_member_of_etcd_rejoins_despite_faults() {
     let folder = Folder::new("rejoin");
     let replay = after_removal(&folder);
     let loss = |operation| format!("crash 3 keep=none at={operation}; {WAIT}");
@@ -137,7 +137,7 @@ fn nats_keeps_its_messages_without_faults() {
 
 #[test]
 #[ignore = "needs nats-server and pip"]
-fn nats_loses_a_message_at_its_default_sync_interval() {
+fn nightly_nats_loses_a_message_at_its_default_sync_interval() {
     assert!(
         example_fails(
             &with_library_of_nats("nats-loses"),

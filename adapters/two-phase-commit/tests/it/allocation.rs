@@ -5,7 +5,8 @@ use misrule_two_phase_commit::two_phase_commit;
 use misrule_world::Watch;
 
 #[test]
-fn steady_state_allocates_nothing() {
+#[ignore = "slow"]
+fn nightly_steady_state_allocates_nothing() {
     let target = two_phase_commit();
     let mut run = open(&target, &[], "", &target.lenses);
     let drive = Drive { seed: 3, watch: Watch { keys: true, ..FOLLOWED }, ..Drive::default() };

@@ -28,6 +28,7 @@ impl Checker<TwoPhaseCommit> for Projecting {
 }
 
 #[test]
+#[ignore = "slow"]
 fn projection_agrees_with_the_views() {
     for (managers, transactions) in [(2, 1), (3, 2), (5, 4)] {
         let mut states = Vec::new();

@@ -8,7 +8,8 @@ const LENSES: [&str; 5] = ["pairs@model", "pairs@impl", "waiting@model", "waitin
 
 /// Two million steps over contracts and sizes, with the model and conformance always on.
 #[test]
-fn without_a_bug_the_model_follows_every_step() {
+#[ignore = "slow"]
+fn nightly_without_a_bug_the_model_follows_every_step() {
     let contracts = [
         "",
         "reorder+loss+dup,explicit-sync",
@@ -54,7 +55,8 @@ const FOUND_WITHIN: [(&str, u64); 12] = [
 ];
 
 #[test]
-fn random_finds_planted_bugs() {
+#[ignore = "slow"]
+fn nightly_random_finds_planted_bugs() {
     for (bug, steps_max) in FOUND_WITHIN {
         for seed in 11..14 {
             let mut run = open(&[("bug", bug)], "", &[]);
@@ -93,6 +95,7 @@ fn random_finds_planted_bugs_without_the_model() {
 /// Whatever happened before: once nodes run and links deliver, every transaction ends. Timers are set as long as
 /// one is open, so that nothing left to choose means that all have ended.
 #[test]
+#[ignore = "slow"]
 fn everything_ends() {
     for seed in 0..300 {
         let mut run = open(&[("transactions", "3")], "", &[]);

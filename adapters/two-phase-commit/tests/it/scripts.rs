@@ -163,6 +163,7 @@ fn keys_are_stable() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_choices_give_the_same_trace() {
     let run = || open(&[], "", &["pairs@model", "delivery@impl"]);
     let checked = check(&mut *run(), &mut *run(), 1, 20, 1_000, FaultProfile::Heavy);

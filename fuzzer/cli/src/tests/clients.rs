@@ -64,6 +64,7 @@ fn the_command_that_checks_the_history_is_shown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_client_alone_sees_nothing_and_without_the_bug_nobody_does() {
     let sandbox = Sandbox::new();
     for (number, settings) in
@@ -83,6 +84,7 @@ fn one_client_alone_sees_nothing_and_without_the_bug_nobody_does() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_the_checker_could_not_decide_is_said_and_strict_campaigns_do_not_pass() {
     let sandbox = Sandbox::new();
     let line =

@@ -230,7 +230,8 @@ fn no_output_has_the_password() {
 }
 
 #[test]
-fn mutated_files_are_refused_with_a_position_or_printed_as_they_are_read() {
+#[ignore = "slow"]
+fn nightly_mutated_files_are_refused_with_a_position_or_printed_as_they_are_read() {
     let sandbox = Sandbox::new();
     let mut rng = Rng::new(1);
     let mut read = 0;

@@ -82,6 +82,7 @@ fn json_is_one_object_with_the_documented_fields() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_digest_depends_on_the_seed_only() {
     let sandbox = Sandbox::new();
     let digest = |line: &str| {
@@ -174,6 +175,7 @@ fn a_campaign_ends_with_the_failure_that_is_asked_for() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn coverage_is_told_over_time() {
     let ran = Sandbox::new()
         .run("fuzz toy --seed 1 --set safe=on --executions 5000 --steps-max 100 --out r --json");

@@ -4,7 +4,8 @@ use super::Sandbox;
 use serde_json::json;
 
 #[test]
-fn a_run_tells_what_its_lenses_were_worth() {
+#[ignore = "slow"]
+fn nightly_a_run_tells_what_its_lenses_were_worth() {
     let sandbox = Sandbox::new();
     let fuzz = "fuzz toy --set safe=on --seed 1 --steps 1100000 --stop-after 0 --recovery never --quiet";
     let ran = sandbox.run(&format!("{fuzz} --lens pairs,trace --out r --json"));

@@ -60,6 +60,7 @@ fn a_saved_schedule_that_passes_is_a_guard_and_a_damaged_one_an_error() {
 
 #[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
 #[test]
+#[ignore = "slow"]
 fn a_result_says_whether_snapshots_were_used() {
     use crate::SnapshotUse::{Off, On};
     let sandbox = Sandbox::new();

@@ -126,6 +126,7 @@ fn a_setting_that_is_gone_is_left_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_complete_search_makes_a_guard() {
     let sandbox = kept(FIRST);
     let ran = sandbox.on(fixed(FIRST), "regress --repair --update --time 1ms");

@@ -39,6 +39,7 @@ fn planted_bugs_are_found_and_nothing_else() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn executions_repeat() {
     let output = example().args(["check", "two-tasks", "--executions", "200"]).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();

@@ -43,6 +43,7 @@ fn started(program: &str, seed: u64) -> (Traced, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_wait_ends_at_its_simulated_deadline() {
     assert!(misrule_warp::is_available().unwrap());
     for flags in [&[][..], &["-static"]] {
@@ -110,7 +111,8 @@ fn a_thread_that_spins_is_paused_and_then_nothing_is_exact() {
 }
 
 #[test]
-fn a_loop_of_calls_is_paused_exactly_and_hangs_only_after_its_time() {
+#[ignore = "slow"]
+fn nightly_a_loop_of_calls_is_paused_exactly_and_hangs_only_after_its_time() {
     let program = built("chance", "loops", &[]);
     for letter in ["y", "r"] {
         let (mut traced, _) = started(&program, 1);
@@ -128,7 +130,8 @@ fn a_step_ends_though_each_nap_starts_another_thread() {
 }
 
 #[test]
-fn only_a_thread_that_polls_rests_longer_after_a_silence() {
+#[ignore = "slow"]
+fn nightly_only_a_thread_that_polls_rests_longer_after_a_silence() {
     let program = built("chance", "rests", &[]);
     for (letter, polls_steadily, is_urgent, milliseconds) in
         [("y", false, false, 50), ("y", true, false, 10), ("y", false, true, 10), ("r", false, false, 10)]

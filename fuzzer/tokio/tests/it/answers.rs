@@ -41,7 +41,8 @@ async fn serve(node: Node) -> io::Result<()> {
 }
 
 #[test]
-fn at_least_half_of_all_calls_are_answered() {
+#[ignore = "slow"]
+fn nightly_at_least_half_of_all_calls_are_answered() {
     let ask = |request: misrule_tokio::Request| async move {
         call(&request.node, CLIENT).await.map(|_| Answer::Nothing)
     };
@@ -56,7 +57,8 @@ fn at_least_half_of_all_calls_are_answered() {
 }
 
 #[test]
-fn an_error_finishes_its_own_request_and_no_other() {
+#[ignore = "slow"]
+fn nightly_an_error_finishes_its_own_request_and_no_other() {
     // A `cas` errs everywhere but on n1, where it waits forever. So does a `get` on every node, if it `hangs`.
     for (hangs, expected) in [(false, None), (true, Some("get"))] {
         let ask = move |request: misrule_tokio::Request| async move {
@@ -85,6 +87,7 @@ fn an_error_finishes_its_own_request_and_no_other() {
 
 /// A second trial with timeouts that do not grow would let the clocks outrun the messages.
 #[test]
+#[ignore = "slow"]
 fn a_service_keeps_pace_with_growing_timeouts() {
     let ask = |_: misrule_tokio::Request| async { Ok(Answer::Nothing) };
     let target = Service::new("leader", 3, serve).clients(1, &["get"], ask).target();

@@ -57,7 +57,8 @@ async fn serve(_: Node) -> io::Result<()> {
 }
 
 #[test]
-fn branches_of_a_service_with_threads_equal_their_replays() {
+#[ignore = "slow"]
+fn nightly_branches_of_a_service_with_threads_equal_their_replays() {
     let ask = |request: Request| async move {
         TcpStream::connect((&*request.node, 7000)).await?.read_u8().await.map(|_| Answer::Nothing)
     };

@@ -191,7 +191,8 @@ fn lenses_see_who_does_not_vote() {
 }
 
 #[test]
-fn membership_is_safe_and_its_states_are_counted() {
+#[ignore = "slow"]
+fn nightly_membership_is_safe_and_its_states_are_counted() {
     let paper = Rules { membership: Membership::Single, ..Rules::paper() };
     let joint = Rules { membership: Membership::Joint, ..paper };
     let applied = Rules { applied_configuration: true, change_in_own_term: false, ..paper };

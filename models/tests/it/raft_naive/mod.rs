@@ -312,7 +312,8 @@ const CASES: &[Case] = &[
 ];
 
 #[test]
-fn both_versions_have_the_same_states() {
+#[ignore = "slow"]
+fn nightly_both_versions_have_the_same_states() {
     same(CASES, false);
 }
 
@@ -327,7 +328,8 @@ const READS: &[Case] = &[
 ];
 
 #[test]
-fn both_versions_read_alike() {
+#[ignore = "slow"]
+fn nightly_both_versions_read_alike() {
     same(READS, false);
 }
 
@@ -340,6 +342,7 @@ const CHANGES: &[Case] = &[
 ];
 
 #[test]
-fn both_versions_change_the_configuration_alike() {
+#[ignore = "slow"]
+fn nightly_both_versions_change_the_configuration_alike() {
     same(CHANGES, true);
 }

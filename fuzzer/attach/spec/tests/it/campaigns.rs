@@ -59,6 +59,7 @@ fn every_execution_with_new_coverage_is_followed() {
 
 /// Without workers no mark outlives a task.
 #[test]
+#[ignore = "slow"]
 fn marks_change_no_count_and_no_verdict() {
     let options = Options {
         guidance: "frontier".to_owned(),
@@ -120,6 +121,7 @@ fn an_error_of_the_mapping_ends_the_campaign() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workers_snapshots_and_the_table_do_not_change_a_campaign() {
     let sources = sources(BY_EVENTS, "VIEW Order");
     let options = Options {

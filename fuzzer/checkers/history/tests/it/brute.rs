@@ -95,26 +95,31 @@ fn no_disagreement(named: Named) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn registers_agree_with_all_orders() {
     no_disagreement(Named::Register);
 }
 
 #[test]
+#[ignore = "slow"]
 fn cas_registers_agree_with_all_orders() {
     no_disagreement(Named::CasRegister);
 }
 
 #[test]
+#[ignore = "slow"]
 fn key_value_stores_agree_with_all_orders() {
     no_disagreement(Named::KeyValue);
 }
 
 #[test]
+#[ignore = "slow"]
 fn queues_agree_with_all_orders() {
     no_disagreement(Named::Queue);
 }
 
 #[test]
+#[ignore = "slow"]
 fn logs_agree_with_all_orders() {
     no_disagreement(Named::Log);
 }

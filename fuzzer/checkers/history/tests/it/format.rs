@@ -33,6 +33,7 @@ fn lines_are_the_numbers_of_events() {
 
 /// Whatever the text, the reader answers; where a line was cut, it says which.
 #[test]
+#[ignore = "slow"]
 fn damaged_texts_are_refused_without_a_panic() {
     let shape = Shape { clients: 3, operations: 12, keys: 2, values: Some(3), abandoned: 4 };
     let text = print(&execution(&mut Draw::new(3), Named::KeyValue, &shape));

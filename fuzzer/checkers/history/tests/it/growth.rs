@@ -57,6 +57,7 @@ fn ok(value: impl Into<Value>) -> Outcome {
 }
 
 #[test]
+#[ignore = "slow"]
 fn concurrent_clients_with_unknown_outcomes() {
     for (spec, values) in [
         (Named::Register, None),
@@ -69,6 +70,7 @@ fn concurrent_clients_with_unknown_outcomes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sequential_consistency_of_a_linearizable_history() {
     let check =
         |history: &History, limits: Limits<'_>| Named::Register.check(history, Order::PerClient, limits);
@@ -76,6 +78,7 @@ fn sequential_consistency_of_a_linearizable_history() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_late_failure() {
     let history = |size: i64| {
         let real = concurrent(Named::Register, None, size);
@@ -86,6 +89,7 @@ fn a_late_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_states() {
     let log = |size: i64| {
         let all: Vec<Value> = (0..size).map(Value::from).collect();
@@ -110,6 +114,7 @@ fn long_states() {
 
 /// Each `cas` of unknown outcome waits for a value that never comes. The first operation took effect only at the end.
 #[test]
+#[ignore = "slow"]
 fn unknown_outcomes_that_never_fit() {
     let cas = |from: i64, to: i64| Value::from(vec![from.into(), to.into()]);
     let waiting = move |size: i64| {
@@ -131,6 +136,7 @@ fn unknown_outcomes_that_never_fit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn locks_and_transactions() {
     let outcome = |n: i64| if n % 47 == 0 { Outcome::Unknown } else { ok(Value::Nil) };
     let lock = |size: i64| {

@@ -37,6 +37,7 @@ fn broken(history: &History) -> History {
 }
 
 #[test]
+#[ignore = "slow"]
 fn registers_with_unique_values_are_decided() {
     for seed in 0..5 {
         let shape = Shape { clients: 50, operations: 1_000, keys: 1, values: None, abandoned: 100 };
@@ -120,6 +121,7 @@ fn shape(abandoned: u64) -> Shape {
 const STEPS_MAX: u64 = 200_000;
 
 #[test]
+#[ignore = "slow"]
 fn queues_are_decided() {
     for seed in 0..5 {
         for abandoned in [0, 100, 10] {
@@ -146,6 +148,7 @@ fn queues_are_decided() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn logs_are_decided() {
     for seed in 0..2 {
         for abandoned in [0, 100, 10] {

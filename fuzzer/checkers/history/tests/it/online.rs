@@ -95,26 +95,31 @@ fn agrees_everywhere<S: Specification>(specification: S, named: Named) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn registers_are_checked_as_the_check_checks_them() {
     agrees_everywhere(Cell::register(), Named::Register);
 }
 
 #[test]
+#[ignore = "slow"]
 fn cas_registers_are_checked_as_the_check_checks_them() {
     agrees_everywhere(Cell::cas_register(), Named::CasRegister);
 }
 
 #[test]
+#[ignore = "slow"]
 fn key_value_stores_are_checked_as_the_check_checks_them() {
     agrees_everywhere(Cell::key_value(), Named::KeyValue);
 }
 
 #[test]
+#[ignore = "slow"]
 fn queues_are_checked_as_the_check_checks_them() {
     agrees_everywhere(Queue, Named::Queue);
 }
 
 #[test]
+#[ignore = "slow"]
 fn logs_are_checked_as_the_check_checks_them() {
     agrees_everywhere(AppendLog, Named::Log);
 }

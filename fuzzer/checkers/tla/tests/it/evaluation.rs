@@ -156,6 +156,7 @@ fn a_value_that_doubles_is_an_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_memory_of_an_evaluation_is_bounded() {
     let body = r"ASSUME <<>> # [i \in 1..1000000 |-> i..(i + 999999)]";
     check_errors(ErrorKind::Limit, "", &[(body, "i..", "more than 16 million parts")]);

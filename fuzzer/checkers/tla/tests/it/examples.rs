@@ -50,7 +50,7 @@ fn small_models_have_tlcs_counts() {
 /// Slow.
 #[test]
 #[ignore = "needs ../shared"]
-fn larger_models_have_tlcs_counts() {
+fn nightly_larger_models_have_tlcs_counts() {
     counts_are_tlcs(5..18);
 }
 

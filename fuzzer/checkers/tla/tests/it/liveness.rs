@@ -106,6 +106,7 @@ fn any_lasso(next: &Action, states: &[usize], wanted: &dyn Fn(&Lasso<'_>) -> boo
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_property_is_violated_exactly_if_a_fair_behavior_breaks_it() {
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(1);
     let all: Action = (0..STATES * STATES).map(|pair| (pair / STATES, pair % STATES)).collect();

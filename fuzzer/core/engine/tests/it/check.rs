@@ -85,6 +85,7 @@ fn plain(target: &Target) -> Setup {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_deterministic_target_does_not_differ() {
     for (target, setup) in [
         (two_phase_commit(), setup(&two_phase_commit(), &[], &["pairs@model", "waiting@impl"])),

@@ -135,6 +135,7 @@ fn a_set_of_many_units_becomes_the_one_that_matters() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_found_where_they_do_not() {
     for contract in ["explicit-sync", "ordered,block=8", "torn-prefix,block=8", "reorder-writes,block=8"] {
         assert_eq!(random(contract).0, None, "{contract}");
@@ -142,6 +143,7 @@ fn nothing_is_found_where_they_do_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_fault_of_the_contract_is_drawn_and_met() {
     let (failure, counts) = random("torn-prefix,block=8,sync-fail=drops,media=no-space+write-error");
     assert_eq!(failure, None);
@@ -218,6 +220,7 @@ fn an_exploration_that_is_cut_short_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_audit_shows_what_each_contract_hides() {
     let contracts =
         ["immediate,block=8", "explicit-sync,block=8", "torn-prefix,block=8", "posix-min,block=8"];

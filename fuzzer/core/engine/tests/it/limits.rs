@@ -189,6 +189,7 @@ fn a_stall_is_described_as_it_was_at_the_step_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_that_grow_over_many_steps_end_the_execution_undecided() {
     let mut run = world(48 << 20, false, Promise { goal: NEVER, rounds_max: 10, tells: Tells::Nothing });
     let full = replayed(&mut run, &[TICK, TICK, TICK, TICK, Choice::Recover { core: 1 }]);

@@ -50,6 +50,7 @@ fn tails_of_every_profile_replay() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn executions_of_a_swarm_have_different_faults() {
     let target = crate::common::two_phase_commit();
     let mut run = open(&target, "reorder+loss+dup");
@@ -137,6 +138,7 @@ fn elections(contract: &str, faults: FaultProfile) -> (usize, usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn leaders_change_less_often_where_clocks_and_delays_are_bounded() {
     let bounded = "fifo,clock=within-10%,delay=3";
     let ((free, few), (stable, many)) =

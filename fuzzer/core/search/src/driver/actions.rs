@@ -205,6 +205,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn predicates_name_the_node_of_which_they_hold() {
         for (target, lens) in [
             (misrule_kv::kv(), "predicates@impl"),

@@ -191,7 +191,11 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
 pub const VARIANTS: [StrategyEntry; 10] = [
     frontier("directed", "another name for `frontier`", None),
     frontier("frontier-without-picking", "returns to any cell, not to rare ones", Some(Part::Picking)),
-    frontier("frontier-without-extension", "never lengthens a branch that begins with a replay", Some(Part::Extension)),
+    frontier(
+        "frontier-without-extension",
+        "never lengthens a branch that begins with a replay",
+        Some(Part::Extension),
+    ),
     frontier("frontier-without-random", "hardly runs from the start", Some(Part::Random)),
     frontier(
         "frontier-without-mutants",

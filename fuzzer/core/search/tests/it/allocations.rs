@@ -128,7 +128,8 @@ fn counted(target: &Target, setup: &Setup, conformance: bool, guidance: &str) {
 }
 
 #[test]
-fn two_phase_commit_with_model_and_default_lenses() {
+#[ignore = "slow"]
+fn nightly_two_phase_commit_with_model_and_default_lenses() {
     let target = two_phase_commit();
     let setup = setup(&target, &[], &["pairs@model", "waiting@impl"]);
     counted(&target, &setup, true, "rounds");
@@ -136,6 +137,7 @@ fn two_phase_commit_with_model_and_default_lenses() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_phase_commit_with_every_lens() {
     let target = two_phase_commit();
     let lenses = target.lenses.clone();
@@ -169,6 +171,7 @@ fn unarchived(bench: &mut Bench, rng: &mut Rng) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_strategy_and_no_signal_allocates_step_by_step() {
     let target = two_phase_commit();
     // The others draw from recipes, with the sampler of `rounds`.

@@ -17,7 +17,8 @@ fn options(seed: u64, guidance: &str, executions: u64) -> Options {
 }
 
 #[test]
-fn equal_seeds_give_equal_campaigns_and_other_seeds_others() {
+#[ignore = "slow"]
+fn nightly_equal_seeds_give_equal_campaigns_and_other_seeds_others() {
     let target = two_phase_commit();
     for guidance in STRATEGIES.iter().map(|strategy| strategy.name) {
         let lenses = if guidance == "random" { vec![] } else { vec!["pairs@model", "waiting@impl", "trace"] };
@@ -33,7 +34,8 @@ fn equal_seeds_give_equal_campaigns_and_other_seeds_others() {
 }
 
 #[test]
-fn no_strategy_draws_faults_that_the_profile_leaves_out() {
+#[ignore = "slow"]
+fn nightly_no_strategy_draws_faults_that_the_profile_leaves_out() {
     let target = two_phase_commit();
     let none = FaultProfile::None.weights(&mut Rng::new(0));
     let single = FaultKind::all().map(|kind| FaultProfile::of(none.with(kind, 100)));
@@ -55,6 +57,7 @@ fn no_strategy_draws_faults_that_the_profile_leaves_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn most_executions_of_frontier_are_mutants_and_each_mutator_finds_cells() {
     let target = misrule_kv::kv();
     let setup = setup(&target, &[], &["delivery@impl", "shape"]);

@@ -72,7 +72,8 @@ fn writers(contract: &str, down: u32) -> Target {
 }
 
 #[test]
-fn no_strategy_lets_more_nodes_crash_than_the_contract() {
+#[ignore = "slow"]
+fn nightly_no_strategy_lets_more_nodes_crash_than_the_contract() {
     for strategy in STRATEGIES {
         for (contract, down) in [("no-crash", 0), ("posix-min,down=1", 1), ("posix-min,down=2", 2)] {
             let target = writers(contract, down);
@@ -116,6 +117,7 @@ impl Checker<Writers> for Distinct {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mutants_never_use_a_fresh_value_twice() {
     let target = target("writers", |_| Ok((Writers::new(), Distinct::default())));
     for guidance in ["frontier", "corpus"] {

@@ -115,7 +115,8 @@ fn each_schedule_runs_once() {
 }
 
 #[test]
-fn a_planted_bug_within_the_scope_is_found() {
+#[ignore = "slow"]
+fn nightly_a_planted_bug_within_the_scope_is_found() {
     let target = two_phase_commit();
     let setup = setup(&target, &[("bug", "presume-commit-in-doubt")], &[]);
     let options = options(FaultProfile::Default, 1);

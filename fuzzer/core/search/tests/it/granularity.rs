@@ -41,7 +41,8 @@ fn a_signal_with_nothing_to_read_is_refused() {
 }
 
 #[test]
-fn snapshots_of_both_kinds_follow_a_change_of_lenses() {
+#[ignore = "slow"]
+fn nightly_snapshots_of_both_kinds_follow_a_change_of_lenses() {
     for target in [two_phase_commit(), misrule_omnipaxos::omnipaxos()] {
         // Few nodes and short executions have few shapes, so coverage soon stalls.
         let setup = target.setup(&[], "fifo,no-crash", &["shape"]).unwrap();

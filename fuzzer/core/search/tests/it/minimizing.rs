@@ -59,6 +59,7 @@ fn watched(stop_after: Option<u64>) -> (Watching, Failure) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_is_shown_before_it_is_minimized() {
     let (watching, failure) = watched(None);
     assert!(failure.minimal && watching.lengths.len() as u64 >= failure.executions_minimize);

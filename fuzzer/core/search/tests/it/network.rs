@@ -157,7 +157,8 @@ fn the_minimizer_takes_a_swizzle_apart() {
 }
 
 #[test]
-fn failures_under_bounded_distances_are_minimized_within_them() {
+#[ignore = "slow"]
+fn nightly_failures_under_bounded_distances_are_minimized_within_them() {
     let target = crate::common::two_phase_commit();
     let mut setup = setup(&target, &[("bug", "stale-vote-counted")], &[]);
     setup.contract = setup.contract.overridden("reorder=2+loss+dup=1").unwrap();

@@ -20,6 +20,7 @@ fn campaign(target: &Target, recovery: RecoveryWhen) -> Summary {
 }
 
 #[test]
+#[ignore = "slow"]
 fn recoveries_change_nothing_else() {
     let target = two_phase_commit();
     let [never, sampled, always] = [RecoveryWhen::Never, RecoveryWhen::Sampled, RecoveryWhen::Always]
@@ -37,6 +38,7 @@ fn recoveries_change_nothing_else() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn campaigns_with_recoveries_are_reproducible() {
     let target = two_phase_commit();
     let [first, second] = [(); 2].map(|()| campaign(&target, RecoveryWhen::Always));
@@ -50,6 +52,7 @@ fn targets_without_a_policy_have_no_recoveries() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn targets_of_this_repository_recover() {
     let omnipaxos = misrule_omnipaxos::omnipaxos;
     for (target, settings, contract) in [

@@ -29,6 +29,7 @@ fn results(outcome: &Outcome) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_is_the_same_with_and_without_snapshots() {
     for (target, settings, lens, has_forks) in [
         (misrule_kv::kv(), &[][..], "predicates@model", true),

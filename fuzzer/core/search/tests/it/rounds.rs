@@ -142,6 +142,7 @@ fn crash_points_hit_the_calls_that_write_including_the_first() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rounds_keep_to_the_contract_and_use_what_it_allows() {
     use ChoiceKind::{Clog, Drop, Jump};
     for (contract, expected) in [
@@ -163,6 +164,7 @@ fn rounds_keep_to_the_contract_and_use_what_it_allows() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_reboot_between_deliveries_and_crash_together() {
     use ChoiceKind::{Crash, Deliver, Restart};
     let count = |target: Target, pattern: &[ChoiceKind]| {
@@ -177,6 +179,7 @@ fn nodes_reboot_between_deliveries_and_crash_together() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_walks_never_exceed_their_share_of_mixed() {
     let mut walked = 0;
     let mut all = 0;

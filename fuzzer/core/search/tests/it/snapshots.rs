@@ -60,7 +60,8 @@ fn opened(target: &Target, setup: &Setup, watch: Watch) -> Box<dyn Run> {
 }
 
 #[test]
-fn two_phase_commit_goes_on_from_snapshots() {
+#[ignore = "slow"]
+fn nightly_two_phase_commit_goes_on_from_snapshots() {
     let target = two_phase_commit();
     for bug in ["none", "reordered-abort-after-restart", "forget-vote-on-restart", "ignore-no-vote"] {
         goes_on(&target, &setup(&target, &[("bug", bug)], &LENSES));
@@ -68,7 +69,8 @@ fn two_phase_commit_goes_on_from_snapshots() {
 }
 
 #[test]
-fn small_raft_goes_on_from_snapshots() {
+#[ignore = "slow"]
+fn nightly_small_raft_goes_on_from_snapshots() {
     let target = misrule_small_raft::small_raft();
     for (bug, nodes, membership) in [
         ("none", "3", "on"),
@@ -83,6 +85,7 @@ fn small_raft_goes_on_from_snapshots() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn kv_and_its_history_checker_go_on_from_snapshots() {
     let target = misrule_kv::kv();
     for bug in ["none", "stale-read"] {
@@ -127,6 +130,7 @@ fn replays_alike(target: &Target, setup: &Setup, watch: Watch, seed: u64, before
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_that_lacks_what_is_watched_changes_nothing() {
     let target = two_phase_commit();
     let setup = setup(&target, &[], &LENSES);
@@ -148,7 +152,8 @@ fn a_snapshot_that_lacks_what_is_watched_changes_nothing() {
 }
 
 #[test]
-fn campaigns_return_by_snapshots_and_what_they_find_there_replays() {
+#[ignore = "slow"]
+fn nightly_campaigns_return_by_snapshots_and_what_they_find_there_replays() {
     let target = two_phase_commit();
     let options = Options {
         seed: 5,

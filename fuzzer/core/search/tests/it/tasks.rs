@@ -84,6 +84,7 @@ fn failing(target: &Target) -> Setup {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workers_and_kills_do_not_change_the_result() {
     let target = two_phase_commit();
     let setup = failing(&target);
@@ -119,6 +120,7 @@ fn totals_count_tasks_that_end_out_of_order_or_are_stopped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn workers_do_not_change_a_guided_campaign_with_or_without_snapshots() {
     let target = misrule_kv::kv();
     let setup = setup(&target, &[], &["delivery@impl", "shape"]);

@@ -39,6 +39,7 @@ fn find<'a>(asked: &'a Value, call: &str, text: &str) -> &'a Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn most_sources_are_fixed() {
     for (source, call, text) in [
         ("hash-map", "HashMap", "collect::<HashMap"),
@@ -67,6 +68,7 @@ fn seeded_generators_are_fixed() {
 
 /// These are the same in each execution, since they fail.
 #[test]
+#[ignore = "slow"]
 fn threads_processes_and_the_network_are_refused() {
     for (source, call, text) in [
         ("thread", "thread::spawn", "thread::spawn("),
@@ -90,6 +92,7 @@ fn what_differs_is_named_with_its_call() {
 
 /// The machine or the moment decides whether these differ here.
 #[test]
+#[ignore = "slow"]
 fn what_may_differ_elsewhere_is_named() {
     for (source, call, text) in [
         ("file-time", "fs::metadata", "fs::metadata("),

@@ -58,11 +58,13 @@ fn compare(sequence: Sequence) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sockets_agree_with_linux() {
     compare(sockets::sequence);
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_agree_with_linux() {
     compare(files::sequence);
 }

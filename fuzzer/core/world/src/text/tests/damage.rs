@@ -47,7 +47,8 @@ fn damage(bytes: &mut Vec<u8>, rng: &mut Rng) {
 }
 
 #[test]
-fn damaged_text_is_refused_in_good_order() {
+#[ignore = "slow"]
+fn nightly_damaged_text_is_refused_in_good_order() {
     let vocabulary = vocabulary();
     let mut rng = Rng::new(2);
     let mut refused = 0;

@@ -32,7 +32,8 @@ fn the_example_of_the_documentation_is_canonical() {
     let page = include_str!("../../../../../../docs/reference/formats.md").replace("\r\n", "\n");
     let (_, rest) = page.split_once("```schedule\n").unwrap();
     let (example, _) = rest.split_once("```").unwrap();
-    let file = parse(example, &vocabulary()).unwrap_or_else(|error| panic!("docs/reference/formats.md: {error}"));
+    let file =
+        parse(example, &vocabulary()).unwrap_or_else(|error| panic!("docs/reference/formats.md: {error}"));
     assert_eq!(print(&file, &vocabulary()), example);
 }
 

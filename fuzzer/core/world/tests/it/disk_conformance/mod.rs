@@ -142,8 +142,9 @@ fn permits(design: Design, preset: DiskPreset) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 #[expect(clippy::print_stderr, reason = "the matrix is for people")]
-fn designs_fail_where_the_contract_permits_it() {
+fn nightly_designs_fail_where_the_contract_permits_it() {
     let mut matrix = format!("{:<20}", "");
     for (_, word) in DiskPreset::ALL {
         let _ = write!(matrix, " {:>13}", word.chars().take(13).collect::<String>());
@@ -169,6 +170,7 @@ fn designs_fail_where_the_contract_permits_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn single_fields_decide() {
     // Bytes outside a write are what sharing blocks risks.
     assert_eq!(violations(Design::LogShared, "no-powersafe-overwrite,collateral=none", EXECUTIONS), 0);

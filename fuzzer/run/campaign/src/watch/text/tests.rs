@@ -234,6 +234,7 @@ impl Random {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_line_fits() {
     let mut random = Random(0);
     // Wide enough to show a line that is too long, and to tell how long it is.
