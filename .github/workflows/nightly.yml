@@ -1,0 +1,39 @@
+# Each nightly part of `.ci/run` in a job of its own, and the check of the dependencies.
+name: nightly
+on:
+  schedule:
+    - cron: "23 2 * * *"
+  workflow_dispatch:
+  workflow_call:
+permissions:
+  contents: read
+jobs:
+  list:
+    runs-on: ubuntu-24.04
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v6
+      - id: list
+        run: echo "parts=$(.ci/run --list | sed -e '1,/^nightly:/d' -e 's/=.*//' | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+  part:
+    needs: list
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
+    steps:
+      - uses: actions/checkout@v6
+      - uses: taiki-e/install-action@nextest
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run "$PART"
+        env:
+          PART: ${{ matrix.part }}
+  deny:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v6
+      - uses: taiki-e/install-action@cargo-deny
+      - run: cargo deny --workspace check

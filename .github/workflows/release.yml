@@ -1,0 +1,24 @@
+# A tag such as v0.1.0 drafts a release with the archive, once all tests have passed.
+name: release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+  nightly:
+    uses: ./.github/workflows/nightly.yml
+  archive:
+    needs: [ci, nightly]
+    # The binary needs at least the glibc that it was built with, so this is the oldest runner.
+    runs-on: ubuntu-22.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v6
+      - run: .ci/archive dist
+      - run: gh release create "$GITHUB_REF_NAME" --draft --notes "See CHANGELOG.md." dist/*
+        env:
+          GH_TOKEN: ${{ github.token }}
