@@ -26,7 +26,7 @@ pub trait Raft: Replicated {
     fn message(&self, message: &Self::Message) -> Option<Message>;
 
     /// A number for the content of the entry at an index, the same as in [`message`](Self::message). By
-    /// default, the model sees only the terms of entries.
+    /// default, the model sees only the terms of entries. Return 0 for an entry that a snapshot has replaced.
     fn value(&self, _view: &Self::View, _index: u64) -> u32 {
         0
     }
@@ -62,7 +62,8 @@ pub trait Raft: Replicated {
     }
 
     /// A leader's match index for another node. It must not exceed what that node has acknowledged in this term, so
-    /// give it only if every acknowledgement is an [`AppendReply`](Message::AppendReply).
+    /// give it only if it rises to nothing but the `matched` of an [`AppendReply`](Message::AppendReply). Leave it
+    /// out if the leader infers a match from a follower's last position.
     fn match_index(&self, _view: &Self::View, _peer: NodeId) -> Option<u64> {
         None
     }

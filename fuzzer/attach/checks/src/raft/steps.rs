@@ -4,7 +4,7 @@ use super::floors::ReadFloors;
 use super::{LogEntry, Message, Raft};
 use misrule_models::raft::{self as model, Action, Envelope, Projection, Role, State};
 use misrule_models::{Event, NodeId, Replica};
-use misrule_world::{Answer, ClientEvent, Input, Mapping, Seen, differ};
+use misrule_world::{Answer, Call, ClientEvent, Input, Mapping, Seen, differ};
 use std::cell::Cell;
 
 const BOOTSTRAP: &str = "nodes begin with a term or a log";
@@ -26,6 +26,8 @@ pub(super) struct Steps {
     overrun: Option<u64>,
     /// Whether the last projection met a snapshot of entries that no step has shown.
     has_gap: Cell<bool>,
+    /// The values of calls whose entries a snapshot may have replaced before any view showed them.
+    unseen: Vec<u32>,
     floors: ReadFloors,
     judges: bool,
     batches: bool,
@@ -63,6 +65,16 @@ fn input<S: Raft>(seen: &Seen<'_, S>, to: NodeId) -> Option<Envelope> {
 impl Steps {
     pub(super) fn new(judges: bool, batches: bool) -> Self {
         Self { judges, batches, ..Self::default() }
+    }
+
+    /// A lone voter can append, commit and compact an entry in one step, which hides the entry's value.
+    fn note_unseen<S: Raft>(&mut self, seen: &Seen<'_, S>, node: NodeId, before: &Replica, now: &Replica) {
+        let is_hidden = |index| entry(seen, node, index).is_none_or(|entry| entry.value == 0);
+        if seen.views.len() == 1 && (before.length + 1..=now.commit).any(is_hidden) {
+            let asked = if let Some(Input::Request { call, .. }) = seen.input { *call } else { None };
+            let calls = asked.into_iter().chain(answered(seen.clients));
+            self.unseen.extend(calls.filter_map(|call| seen.system.value_of_call(call)));
+        }
     }
 
     fn started(&mut self, node: NodeId, before: &Replica, now: &Replica) -> Event<Action> {
@@ -195,17 +207,21 @@ fn ran<S: Raft>(
     }
 }
 
+/// The calls that get a result.
+fn answered(events: &[ClientEvent]) -> impl Iterator<Item = Call> {
+    events.iter().filter_map(|event| match *event {
+        ClientEvent::Answered { call, answer } if answer != Answer::Failed => Some(call),
+        _ => None,
+    })
+}
+
 /// A result whose entry the model has not committed.
-fn early_answer<S: Raft>(seen: &Seen<'_, S>, state: &State, node: NodeId) -> Option<String> {
-    let is_early = |event: &ClientEvent| match *event {
-        ClientEvent::Answered { call, answer } if answer != Answer::Failed => {
-            let lacks = |value| state.committed().entries().iter().rev().all(|entry| entry.value != value);
-            seen.system.value_of_call(call).is_some_and(lacks)
-        }
-        _ => false,
+fn early_answer<S: Raft>(seen: &Seen<'_, S>, state: &State, node: NodeId, unseen: &[u32]) -> Option<String> {
+    let lacks = |value| {
+        state.committed().entries().iter().rev().all(|entry| entry.value != value) && !unseen.contains(&value)
     };
     let text = || format!("answer: n{} answers a call whose entry is not committed", node + 1);
-    seen.clients.iter().any(is_early).then(text)
+    answered(seen.clients).filter_map(|call| seen.system.value_of_call(call)).any(lacks).then(text)
 }
 
 /// A rejection of an append whose previous entry the node has in the model.
@@ -263,6 +279,7 @@ impl<S: Raft> Mapping<S> for Steps {
         self.first.extend(self.known.iter().map(End::of).filter(|end| end.index > 0));
         self.is_bootstrapped = self.known.iter().any(|it| it.term > 0 || it.length > 0 || !it.up);
         self.overrun = None;
+        self.unseen.clear();
         self.floors.reset();
     }
 
@@ -279,6 +296,7 @@ impl<S: Raft> Mapping<S> for Steps {
             (false, true) => out.push(self.started(node, &before, &now)),
             (false, false) => {}
         }
+        self.note_unseen(seen, node, &before, &now);
         // In a batch, the commit index may follow from an earlier append.
         if now.commit > before.commit && !now.leads && !self.batches && seen.system.commits_only_matches() {
             self.overrun = append_end(out).filter(|end| *end < now.commit);
@@ -351,7 +369,7 @@ impl<S: Raft> Mapping<S> for Steps {
                 let model = End { index: ours.log.len().into(), term: last.into() };
                 differ(node, "log", &End::of(theirs), &model)
             })
-            .or_else(|| early_answer(seen, state, node))
+            .or_else(|| early_answer(seen, state, node, &self.unseen))
             .or(stale)
             .or_else(|| if checks_rejections { needless_rejection(seen, state, node) } else { None })
             .or_else(|| unfounded_match(seen, state, node))

@@ -1,9 +1,12 @@
-//! Correct steps that few implementations take. In term 2, n1 leads and probes n2, whose only entry is of term 1.
+//! Correct steps that few implementations take.
 
 use super::{Message, Raft};
 use crate::{Durable, Entry, Facts, Replica, Replicated, Replication, replicated};
 use misrule_models::fields;
-use misrule_world::{BootError, Choice, Context, Input, MessageId, Report, System, Vocabulary, Watch};
+use misrule_world::{
+    Answer, Argument, BootError, Call, Choice, Context, Input, MessageId, Operation, Report, System,
+    Vocabulary, Watch,
+};
 
 #[derive(Clone, Default)]
 struct Node {
@@ -13,6 +16,7 @@ struct Node {
 
 fields!(Node { last });
 
+/// In term 2, n1 leads and probes n2, whose only entry is of term 1.
 struct Pair {
     vocabulary: Vocabulary,
     declares_cut: bool,
@@ -103,6 +107,95 @@ fn a_declared_cut_and_a_first_snapshot_are_followed() {
         }
         let id: MessageId = report.sent[0];
         run.step(Choice::Deliver(id), &mut report);
+        assert_eq!(report.violation.map(|it| it.property).as_deref(), refused);
+    }
+}
+
+/// A lone voter that elects itself at its first request. It answers at once, and keeps no committed entry.
+struct Lone {
+    vocabulary: Vocabulary,
+    appends: bool,
+}
+
+#[derive(Clone, Default)]
+struct Compacted {
+    leads: bool,
+    length: u64,
+}
+
+fields!(Compacted { leads, length });
+
+impl System for Lone {
+    type Node = Compacted;
+    type Message = ();
+    type View = Compacted;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.vocabulary
+    }
+
+    fn boot(&self, _: &mut Context<()>) -> Result<Compacted, BootError> {
+        Ok(Compacted::default())
+    }
+
+    fn handle(&self, node: &mut Compacted, input: Input<()>, cx: &mut Context<()>) {
+        if let Input::Request { call: Some(call), .. } = input {
+            node.leads = true;
+            node.length += u64::from(self.appends);
+            cx.answer(call, Answer::Nothing);
+        }
+    }
+
+    fn view(&self, node: &Compacted, out: &mut Compacted) {
+        out.clone_from(node);
+    }
+
+    fn kind(&self, (): &()) -> u8 {
+        0
+    }
+}
+
+impl Replicated for Lone {
+    fn replica(&self, &Compacted { leads, length }: &Compacted) -> Replica {
+        let term = u64::from(leads);
+        let vote = leads.then_some(0);
+        Replica { term, vote, leads, length, commit: length, log_term: length.min(1), ..Replica::default() }
+            .synced()
+    }
+
+    fn entry(&self, _: &Compacted, _: u64) -> Option<Entry> {
+        None
+    }
+
+    fn facts(&self, (): &()) -> Facts {
+        Facts::default()
+    }
+}
+
+impl Raft for Lone {
+    fn message(&self, (): &()) -> Option<Message> {
+        None
+    }
+
+    fn value_of_call(&self, call: Call) -> Option<u32> {
+        Some(call.number())
+    }
+}
+
+#[test]
+fn an_answer_may_rest_on_an_entry_that_no_view_has_shown() {
+    for (appends, refused) in [(true, None), (false, Some("answer"))] {
+        let target = replicated("lone", move |setup| {
+            let operations = vec![Operation::new("put", Argument::None)];
+            let vocabulary = Vocabulary { nodes: 1, clients: 1, operations, ..Vocabulary::default() };
+            let lone = Lone { vocabulary, appends };
+            let checker = Replication::new(setup)?.follows_raft(setup, &lone)?;
+            Ok((lone, checker))
+        });
+        let mut run = target.open(&target.setup(&[], "", &[]).unwrap()).unwrap();
+        let mut report = Report::default();
+        run.reset(1, Watch { model: true, ..Watch::default() }, &mut report);
+        run.step(Choice::Request { node: 0, operation: 0, argument: 0, client: 0 }, &mut report);
         assert_eq!(report.violation.map(|it| it.property).as_deref(), refused);
     }
 }
