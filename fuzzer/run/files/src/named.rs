@@ -59,6 +59,9 @@ fn find(session: &Session<'_>, wanted: &str) -> Result<PathBuf, Error> {
     let matching = all.iter().filter(|(_, name, _)| is_wanted(name) && ids.insert(&name.id));
     match matching.map(|(.., path)| path).collect::<Vec<_>>()[..] {
         [path] => Ok(path.clone()),
+        [] if all.is_empty() => Err(Error::Usage(format!(
+            "unknown failure `{wanted}`; no run in runs/TARGET/ has a failure, so give the path of a schedule"
+        ))),
         [] => {
             let known: BTreeSet<String> = all.iter().map(|(_, name, _)| name.to_string()).collect();
             Err(Error::unknown("failure", wanted, known.iter().map(String::as_str)))

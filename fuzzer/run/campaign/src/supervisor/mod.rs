@@ -321,7 +321,7 @@ impl<'m, 's> Supervisor<'m, 's> {
             let path = self.ledger.keep(&found)?;
             let steps = grouped(found.choices.len() as u64);
             self.view.note(&format!(
-                "{} fails after {steps} steps, saved as {}",
+                "{} fails after {steps} steps; until it is minimized, it is saved as {}",
                 found.violation.property,
                 path.display()
             ))?;
