@@ -7,7 +7,7 @@
 use crate::execute::{Misfit, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
-use misrule_world::{Choice, Keep, NodeId, Run, Violation, Watch};
+use misrule_world::{Choice, DiskEvents, Keep, NodeId, Run, Violation, Watch};
 use std::collections::BTreeSet;
 
 /// Bounds of an exploration.
@@ -152,10 +152,17 @@ impl Explorer<'_> {
             // A checker ended the execution, so the states of this point stay unknown.
             self.report.counts.complete &= holds;
             let dies = holds && self.run.enabled().up & (1 << node) == 0;
+            let has_sent_early = self.run.enabled().last().disk_events.contains(DiskEvents::EARLY_SEND);
             if dies {
                 self.states(before, node, start, &point, rest, crashes);
             }
             before.truncate(start);
+            // The disk is that of the point before, but somebody has been told of its writes.
+            if dies && has_sent_early && !self.stopped {
+                before.extend([Choice::CrashAt { node, at: at - 1, keep: Keep::SENT }, call]);
+                self.recovers(before, node, rest);
+                before.truncate(start);
+            }
             if !dies || self.stopped {
                 break;
             }
@@ -184,19 +191,13 @@ impl Explorer<'_> {
         counts.points += 1;
         counts.sets += found.sets as u64;
         counts.complete &= found.complete;
-        let length = choices.len();
         for state in found.states {
             if self.stopped {
                 break;
             }
             self.images.insert((node, state.image));
-            self.report.counts.states += 1;
             choices[crash] = point(state.keep);
-            choices.push(Choice::Restart { node });
-            choices.extend_from_slice(rest);
-            let holds = self.execute(choices);
-            self.report.counts.failing += u64::from(!holds);
-            choices.truncate(length);
+            let holds = self.recovers(choices, node, rest);
             // A restart repairs the disk, so a crash in the middle of it leaves states of its own.
             if crashes > 1 && holds {
                 self.call(choices, Choice::Restart { node }, rest, crashes - 1);
@@ -204,6 +205,15 @@ impl Explorer<'_> {
         }
         self.stopped |= !(self.go_on)(&self.report.counts);
         self.report.counts.complete &= !self.stopped;
+    }
+
+    /// Restarts the node that `choices` leave down, and runs the rest of the workload. Returns whether every
+    /// checker held.
+    fn recovers(&mut self, choices: &[Choice], node: NodeId, rest: &[Choice]) -> bool {
+        let holds = self.execute(&[choices, &[Choice::Restart { node }], rest].concat());
+        self.report.counts.states += 1;
+        self.report.counts.failing += u64::from(!holds);
+        holds
     }
 
     /// Executes and notes a violation. Returns whether every checker held.

@@ -117,7 +117,7 @@ pub enum Choice {
         /// The number of disk operations before the crash point, not counting reads. If the call does fewer,
         /// the node does not crash.
         at: u16,
-        /// Which unsynced units of its disk survive.
+        /// Which unsynced units of its disk survive. With [`Keep::SENT`], the call needs one more operation.
         keep: Keep,
     },
     /// Decide how a disk operation of a node's next call ends.

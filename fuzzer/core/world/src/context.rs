@@ -121,6 +121,7 @@ impl<M> Context<M> {
         if self.turn.outbox.len() >= SENDS_MAX {
             panics::exceed(Budget::Sends);
         }
+        disk::note_send();
         let number = self.contents.insert(message);
         self.turn.outbox.push((to, number));
     }
@@ -209,6 +210,7 @@ impl Turn {
         if self.answers.len() >= SENDS_MAX {
             panics::exceed(Budget::Sends);
         }
+        disk::note_send();
         self.answers.push((call, answer));
     }
 

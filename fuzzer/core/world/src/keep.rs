@@ -9,8 +9,8 @@ use std::fmt;
 use std::str::FromStr;
 
 /// Which units survive a crash. Text form: `3` (the first three), `all`, `none`, `[0,2-4,7]`, `all-but-2`,
-/// `torn-last`, `all-but-last-[0,3]` (counted from the end). A unit survives only if it exists and the
-/// contract permits it.
+/// `torn-last`, `all-but-last-[0,3]` (counted from the end), [`sent`](Keep::SENT). A unit survives only if it
+/// exists and the contract permits it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "u32", into = "u32")]
 pub struct Keep(u32);
@@ -41,6 +41,7 @@ const ALL_BUT: u32 = 2 << 16;
 const ONLY: u32 = 3 << 16;
 const TORN_LAST: u32 = 4 << 16;
 const ALL_BUT_LAST: u32 = 5 << 16;
+const SENT: u32 = 6 << 16;
 
 /// What stands before a list of units that are counted from the end and lost.
 const LAST: &str = "all-but-last-";
@@ -52,6 +53,9 @@ impl Keep {
     pub const ALL: Self = Self(ALL);
     /// Everything survives, but the last write is cut in the middle.
     pub const TORN_LAST: Self = Self(TORN_LAST);
+    /// No unit survives, as with [`NONE`](Self::NONE), but a crash point waits for the start of the next disk
+    /// operation. What the node sends until then leaves it, such as a reply between a write and its sync.
+    pub const SENT: Self = Self(SENT);
     /// How many units a set can name freely; longer lists are named by shape.
     pub const BITS: u16 = 31;
 
@@ -88,7 +92,7 @@ impl Keep {
         match self.0 {
             bits if bits & BITS != 0 => KeepShape::Bits(bits & !BITS),
             other => match other & !0xffff {
-                0 => KeepShape::Prefix(number),
+                0 | SENT => KeepShape::Prefix(number),
                 ALL => KeepShape::All,
                 ALL_BUT => KeepShape::AllBut(number),
                 ONLY => KeepShape::Only(number),
@@ -181,7 +185,7 @@ impl TryFrom<u32> for Keep {
         let known = match code & !0xffff {
             bits if bits & BITS != 0 => Self::bits(code).0 == code,
             0 | ALL_BUT => true,
-            ALL | TORN_LAST => code as u16 == 0,
+            ALL | TORN_LAST | SENT => code as u16 == 0,
             ONLY => code as u16 >= Self::BITS,
             ALL_BUT_LAST => code as u16 != 0,
             _ => false,
@@ -198,6 +202,7 @@ pub struct KeepError;
 impl fmt::Display for Keep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bits = match self.shape() {
+            _ if *self == Self::SENT => return f.write_str("sent"),
             KeepShape::Prefix(0) => return f.write_str("none"),
             KeepShape::Prefix(count) => return write!(f, "{count}"),
             KeepShape::All => return f.write_str("all"),
@@ -232,6 +237,7 @@ impl FromStr for Keep {
     fn from_str(text: &str) -> Result<Self, KeepError> {
         match text {
             "none" => return Ok(Self::NONE),
+            "sent" => return Ok(Self::SENT),
             "all" => return Ok(Self::ALL),
             "torn-last" => return Ok(Self::TORN_LAST),
             _ => {}
@@ -287,7 +293,7 @@ mod tests {
                 0 => Keep::prefix(number),
                 1 => Keep::all_but(number),
                 2 => Keep::only(number % 64),
-                3 => [Keep::ALL, Keep::NONE, Keep::TORN_LAST][usize::from(number % 3)],
+                3 => [Keep::ALL, Keep::NONE, Keep::TORN_LAST, Keep::SENT][usize::from(number % 4)],
                 4 => Keep::bits(1 << rng.below(32) | 1 << rng.below(32)),
                 _ => Keep::bits(rng.next() as u32),
             };

@@ -79,6 +79,9 @@ impl DiskEvents {
     pub const CRASH_POINT: Self = Self(2 << DiskOutcome::ALL.len());
     /// A node that has files used its disk.
     pub(crate) const FILES: Self = Self(4 << DiskOutcome::ALL.len());
+    /// A node sent a message or an answer, and its next disk operation in that call made something durable.
+    /// Only a crash point with [`Keep::SENT`](crate::Keep::SENT) falls between the two.
+    pub const EARLY_SEND: Self = Self(8 << DiskOutcome::ALL.len());
 
     /// Whether all of these happened.
     pub fn contains(self, events: Self) -> bool {

@@ -6,7 +6,7 @@ mod detect;
 mod tests;
 
 use misrule_search::LIBAFL_VERSION;
-use misrule_world::text::FORMAT_WITH_SPEC;
+use misrule_world::text::FORMAT_WITH_SENT;
 use std::path::Path;
 use std::sync::{LazyLock, OnceLock};
 
@@ -65,7 +65,7 @@ pub fn version() -> String {
 /// What `--version` prints after the name.
 pub static LONG: LazyLock<String> = LazyLock::new(|| {
     format!(
-        "{} ({}, libafl {LIBAFL_VERSION}, schedule format {FORMAT_WITH_SPEC})",
+        "{} ({}, libafl {LIBAFL_VERSION}, schedule format {FORMAT_WITH_SENT})",
         env!("CARGO_PKG_VERSION"),
         commit()
     )

@@ -30,7 +30,7 @@ pub fn named(choice: Choice, sent_at: Option<u32>, vocabulary: &Vocabulary) -> N
         Choice::Crash { node, keep } => {
             Named::Crash { node, keep: (keep != Keep::NONE).then(|| keep.to_string()) }
         }
-        Choice::CrashAt { node, at, .. } => Named::CrashAt { node, at },
+        Choice::CrashAt { node, at, keep } => Named::CrashAt { node, at, is_late: keep == Keep::SENT },
         Choice::Restart { node } => Named::Restart { node },
         Choice::Cut { from, to } => Named::Cut(Link { from, to }),
         Choice::Heal { from, to } => Named::Heal(Link { from, to }),

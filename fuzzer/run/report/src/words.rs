@@ -28,6 +28,9 @@ pub fn event(step: &Step) -> String {
         Choice::Abandon { client: by } => format!("{} gives up", client(*by)),
         Choice::Crash { keep: None, .. } => "crashes".to_owned(),
         Choice::Crash { keep: Some(keep), .. } => format!("crashes, keep={keep}"),
+        Choice::CrashAt { at, is_late: true, .. } => {
+            format!("will crash just before disk operation {}", u32::from(*at) + 1)
+        }
         Choice::CrashAt { at: 1, .. } => "will crash after 1 disk operation".to_owned(),
         Choice::CrashAt { at, .. } => format!("will crash after {at} disk operations"),
         Choice::Restart { .. } => "starts again".to_owned(),

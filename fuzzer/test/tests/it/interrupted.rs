@@ -65,3 +65,51 @@ fn atomic_steps_are_never_cut_short() {
 fn a_node_that_gives_up_on_its_disk_restarts_only_if_the_contract_has_crashes() {
     assert_eq!(failures(pair::<false>(), "fsync-keeps,no-crash"), 0);
 }
+
+/// The same, but it sends after `SENDS_AFTER` of its two disk operations, a write and a sync.
+#[derive(Clone, Debug)]
+struct Eager<const SENDS_AFTER: u8> {
+    count: u32,
+}
+
+impl<const SENDS_AFTER: u8> Actor for Eager<SENDS_AFTER> {
+    type Message = Message;
+    type Timer = Timer;
+
+    fn start(cx: &mut Context<Message>) -> Self {
+        Self { count: Counter::<true>::start(cx).count }
+    }
+
+    fn timeout(&mut self, _: Timer, cx: &mut Context<Message>) {
+        self.count += 1;
+        for done in 0..3 {
+            if done == SENDS_AFTER {
+                cx.send(1, Message::Count(self.count));
+            }
+            match done {
+                0 => cx.disk().append(b"tick").expect("the disk works"),
+                1 => cx.disk().sync().expect("the disk works"),
+                _ => cx.set(Timer::Tick),
+            }
+        }
+    }
+
+    fn receive(&mut self, _: u8, Message::Count(count): Message, _: &mut Context<Message>) {
+        self.count = count;
+    }
+}
+
+fn eager<const SENDS_AFTER: u8>() -> Target {
+    cluster::<Eager<SENDS_AFTER>>("eager", 2)
+        .invariant("backup-follows", |nodes| nodes[1].count <= nodes[0].count)
+        .target()
+}
+
+#[test]
+fn a_crash_falls_between_a_send_and_whatever_makes_its_write_durable() {
+    for (disk, expected) in [("immediate", [1, 0, 0]), ("explicit-sync", [1, 1, 0]), ("posix-min", [1, 1, 0])]
+    {
+        let found = [eager::<0>(), eager::<1>(), eager::<2>()].map(|target| failures(target, disk));
+        assert_eq!(found, expected, "{disk}");
+    }
+}

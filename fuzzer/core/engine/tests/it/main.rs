@@ -4,6 +4,7 @@ mod check;
 mod clients;
 mod common;
 mod disk;
+mod early_send;
 mod explain;
 mod jumps;
 mod limits;

@@ -9,7 +9,7 @@
 
 use crate::step::input_kind;
 use misrule_engine::{draw_keep, draw_outcome};
-use misrule_world::{Choice, Enabled, Keep, NodeId, Rng};
+use misrule_world::{Choice, DiskEvents, Enabled, Keep, NodeId, Rng};
 use serde::{Deserialize, Serialize};
 
 /// What the sampler has learned about disks.
@@ -18,6 +18,8 @@ pub(crate) struct Disks {
     /// The [kinds of calls](input_kind) that have written, each with the disk operations of the last one that
     /// did.
     operations: Vec<(u16, u16)>,
+    /// The kinds of calls that have [sent early](DiskEvents::EARLY_SEND).
+    early_senders: Vec<u16>,
     /// The running call: its kind, and the world's count of disk operations before it.
     running: Option<(u16, u64)>,
 }
@@ -42,6 +44,11 @@ impl Disks {
             match self.operations.iter_mut().find(|(known, _)| *known == kind) {
                 Some(known) => known.1 = operations,
                 None => self.operations.push((kind, operations)),
+            }
+            if enabled.last().disk_events.contains(DiskEvents::EARLY_SEND)
+                && !self.early_senders.contains(&kind)
+            {
+                self.early_senders.push(kind);
             }
         }
     }
@@ -73,7 +80,14 @@ impl Disks {
         {
             return Some(Choice::Disk { node, outcome, at: draw_failing_operation(operations, rng) });
         }
-        may_stop(node, enabled).then(|| draw_crash_point(node, operations, enabled, rng))
+        if !may_stop(node, enabled) {
+            return None;
+        }
+        // In any other call, an ordinary crash point leads to the same state.
+        if self.early_senders.contains(&input_kind(call)) && rng.chance(1, 2) {
+            return Some(Choice::CrashAt { node, at: rng.below(operations) as u16, keep: Keep::SENT });
+        }
+        Some(draw_crash_point(node, operations, enabled, rng))
     }
 }
 

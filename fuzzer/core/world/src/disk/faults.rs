@@ -186,7 +186,17 @@ impl Faults {
         }
     }
 
+    /// An operation begins. A crash point that has waited for it is passed now.
+    pub(super) fn will_do(&mut self, class: Class) {
+        self.crashed |= !class.is_read() && self.due() == Some(Keep::SENT);
+    }
+
     fn reach(&mut self) {
-        self.crashed = self.point.is_some_and(|(at, _)| self.done >= u32::from(at));
+        self.crashed = self.due().is_some_and(|keep| keep != Keep::SENT);
+    }
+
+    /// What the crash keeps, if all operations before its point are done.
+    fn due(&self) -> Option<Keep> {
+        self.point.filter(|(at, _)| self.done >= u32::from(*at)).map(|(_, keep)| keep)
     }
 }

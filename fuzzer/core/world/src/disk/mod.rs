@@ -65,6 +65,10 @@ pub(crate) struct Disk {
     changes: u32,
     /// A hash of their kinds in order; the lowest four bits are the last kind.
     shape: u32,
+    /// Whether the node has sent something in this step, and has only read the disk since.
+    has_sent: bool,
+    /// Whether this step has an [early send](crate::outcome::DiskEvents::EARLY_SEND).
+    has_sent_early: bool,
     /// The size that files may reach in this step.
     quota: usize,
     watch: DiskWatch,
@@ -83,6 +87,8 @@ crate::clone_in_place!(Disk {
     count,
     changes,
     shape,
+    has_sent,
+    has_sent_early,
     quota,
     watch
 });
@@ -176,6 +182,17 @@ pub(crate) fn has_crashed() -> bool {
     // The disk is borrowed while a read calls back into the node, and no read succeeds after the crash point.
     let has_crashed = |disk: &Option<Box<Disk>>| disk.as_ref().is_some_and(|disk| disk.faults.has_crashed());
     CURRENT.with(|current| current.try_borrow().is_ok_and(|disk| has_crashed(&disk)))
+}
+
+/// Notes that the node that runs sends a message or an answer.
+#[inline]
+pub(crate) fn note_send() {
+    CURRENT.with(|current| {
+        // The disk is borrowed while a read calls back into the node.
+        if let Ok(Some(disk)) = current.try_borrow_mut().as_deref_mut() {
+            disk.has_sent = true;
+        }
+    });
 }
 
 /// A handle to the disk of the node that runs. You may copy it and keep it anywhere.
@@ -272,6 +289,10 @@ impl Disk {
     fn begin_operation(&mut self, class: Class) -> Result<Option<DiskOutcome>, DiskError> {
         self.count += 1;
         self.changes += u32::from(!class.is_read());
+        if self.has_sent && !class.is_read() {
+            self.has_sent = false;
+            self.has_sent_early |= self.keeps_all() || (class == Class::Sync && self.pending() > 0);
+        }
         if self.count > OPERATIONS_MAX {
             panics::exceed(Budget::DiskOperations);
         }
@@ -283,6 +304,7 @@ impl Disk {
 
     #[cold]
     fn strike(&mut self, class: Class) -> Result<Option<DiskOutcome>, DiskError> {
+        self.faults.will_do(class);
         if self.faults.has_crashed() {
             // An error lets most code return by itself. Code that retries forever must be unwound.
             if self.faults.refuse_again() {
@@ -312,6 +334,8 @@ impl Disk {
             count: 0,
             changes: 0,
             shape: 0,
+            has_sent: false,
+            has_sent_early: false,
             quota: DISK_BYTES_MAX,
             watch: DiskWatch::Nothing,
         }
@@ -375,6 +399,7 @@ impl Disk {
     #[inline]
     pub(crate) fn start_step(&mut self, watch: DiskWatch) {
         self.watch = watch;
+        self.has_sent = false;
         self.quota = self.files.bytes() + DISK_BYTES_MAX;
         // Only operations record anything, and most steps have none.
         if self.count > 0 {
@@ -389,6 +414,11 @@ impl Disk {
         self.count = 0;
         self.changes = 0;
         self.shape = 0;
+        self.has_sent_early = false;
+    }
+
+    pub(crate) fn has_sent_early(&self) -> bool {
+        self.has_sent_early
     }
 
     /// A hash of the kinds of operations since the step began.

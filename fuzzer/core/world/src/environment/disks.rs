@@ -94,17 +94,17 @@ impl Environment {
         }
     }
 
-    /// Whether a call ended in a panic or a [`BootError`] after the node's record log had reported an error.
-    /// Stopping is a correct answer to that, so it counts as a crash. Code with files handles its own I/O, and
-    /// that handling is under test.
+    /// Whether a call ended in a panic or a [`BootError`] after the node's disk had reported an error. Stopping is
+    /// a correct answer to that, so it counts as a crash. But code with files handles its own I/O, and that
+    /// handling is under test, so it must return the error and may not panic.
     #[cold]
     pub(super) fn gives_up(&mut self, node: NodeId, unwound: &Unwound) -> bool {
+        let Some(disk) = self.disk_mut(node) else { return false };
         let is_deliberate = match unwound {
-            Unwound::Panicked(_) => true,
+            Unwound::Panicked(_) => !disk.has_files(),
             Unwound::Thrown(payload) => payload.is::<BootError>(),
         };
-        is_deliberate
-            && self.disk_mut(node).is_some_and(|disk| !disk.has_files() && disk.faults().has_erred())
+        is_deliberate && disk.faults().has_erred()
     }
 
     /// Notes what a call did to its disk. If the node passed a crash point, returns what the crash keeps.
@@ -132,6 +132,9 @@ impl Environment {
             self.doing.disk_events.insert(DiskEvents::WRITE);
             self.enabled.totals.writes += u64::from(changes);
             self.enabled.changes[at] = u16::try_from(changes).unwrap_or(u16::MAX);
+        }
+        if disk.has_sent_early() {
+            self.doing.disk_events.insert(DiskEvents::EARLY_SEND);
         }
         if disk.has_files() {
             self.enabled.files |= 1 << node;

@@ -3,7 +3,7 @@
 use super::error::{ParseError, ParseErrorKind};
 use super::format_1::Dialect;
 use super::scan::{Content, Line, Lines, Word, Words, is_digits};
-use super::{FORMAT, FORMAT_WITH_SPEC, LIMITS, Limits};
+use super::{FORMAT, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, LIMITS, Limits};
 use crate::contract::{Contract, ContractError};
 use crate::schedule::{Comment, CommentPlace, Expectation, Header};
 use crate::spelling::plain;
@@ -94,7 +94,12 @@ pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header,
     }
     version.text.clone_into(&mut header.version);
     reader.end(words)?;
-    let spec = if format == FORMAT_WITH_SPEC { Some(spec_lines(&mut reader)?) } else { None };
+    let spec = match format {
+        FORMAT_WITH_SPEC => Some(reader.line("spec")?),
+        FORMAT_WITH_SENT => reader.optional("spec"),
+        _ => None,
+    };
+    let spec = spec.map(|words| spec_lines(words, &mut reader)).transpose()?;
     header_lines.contract = settings(&mut reader, &mut header, &mut header_lines)?;
     let mut words = reader.line("seed")?;
     header.seed = words.need("a seed")?.number(0, u64::MAX, "a seed")?;
@@ -131,17 +136,16 @@ fn format_line(words: &mut Words<'_>) -> Result<u64, ParseError> {
     }
     // A number beyond 64 bits counts as a newer format too.
     let number = format.text.parse().unwrap_or(u64::MAX);
-    if number > FORMAT_WITH_SPEC {
+    if number > FORMAT_WITH_SENT {
         return Err(
-            format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {FORMAT_WITH_SPEC}"))
+            format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {FORMAT_WITH_SENT}"))
         );
     }
-    format.number(1, FORMAT_WITH_SPEC, "a format")
+    format.number(1, FORMAT_WITH_SENT, "a format")
 }
 
-/// Reads `spec`, `spec-config` and `checkers`, and returns the number of the first line too.
-fn spec_lines(reader: &mut Reader<'_>) -> Result<(SpecLines, usize), ParseError> {
-    let mut words = reader.line("spec")?;
+/// Reads the rest of `spec`, then `spec-config` and `checkers`, and returns the number of the first line too.
+fn spec_lines(mut words: Words<'_>, reader: &mut Reader<'_>) -> Result<(SpecLines, usize), ParseError> {
     let digits = hash(words.need("the hash of the specification")?)?;
     let mut spec = SpecLines {
         hash: u64::from_str_radix(&digits, 16).unwrap_or_default(),

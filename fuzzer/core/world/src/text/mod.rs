@@ -1,5 +1,5 @@
-//! The text form of schedules, formats 2 and 3 (`docs/reference/formats.md`): made to be read, written and reviewed by
-//! people.
+//! The text form of schedules, formats 2 to 4 (`docs/reference/formats.md`): made to be read, written and
+//! reviewed by people.
 //!
 //! The words of choices depend on the target and its settings, so text is read in two stages:
 //! [`parse_header`] needs nothing, its caller opens the target that the header names, and [`parse_body`]
@@ -32,12 +32,15 @@ pub use print::{print, print_with_spec};
 pub use profile::{parse_faults, parse_profiles};
 pub use scan::utf8;
 
-/// The format that this build writes, unless a schedule names a specification. It reads all earlier ones too.
+/// The format that this build writes, unless a schedule needs a later one. It reads all earlier ones too.
 pub const FORMAT: u64 = 2;
 
-/// The format of a schedule that names a specification: [`FORMAT`] with [`SpecLines`]. It is the newest that
-/// this build reads.
+/// The format of a schedule that names a specification: [`FORMAT`] with [`SpecLines`].
 pub const FORMAT_WITH_SPEC: u64 = 3;
+
+/// The format of a schedule that has a crash with [`Keep::SENT`](crate::Keep::SENT). It may have [`SpecLines`],
+/// and is the newest that this build reads.
+pub const FORMAT_WITH_SENT: u64 = 4;
 
 /// The longest text that is read, in bytes: 64 MiB.
 pub const TEXT_BYTES_MAX: usize = 64 << 20;

@@ -1,8 +1,9 @@
 //! Writes schedules.
 
 use super::choices::choice_line;
-use super::{FORMAT, FORMAT_WITH_SPEC, SpecLines};
+use super::{FORMAT, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, SpecLines};
 use crate::choice::Choice;
+use crate::keep::Keep;
 use crate::schedule::{Comment, CommentPlace, Expectation, Header, ScheduleFile, Tail};
 use crate::vocabulary::Vocabulary;
 use std::fmt::Write as _;
@@ -16,11 +17,11 @@ pub fn print(file: &ScheduleFile, vocabulary: &Vocabulary) -> String {
     print_with_spec(file, None, vocabulary)
 }
 
-/// Like [`print()`]; with a specification, in [`FORMAT_WITH_SPEC`]. Its paths read back if each is one line,
+/// Like [`print()`], with the lines of a specification. Its paths read back if each is one line,
 /// without white space at its ends.
 pub fn print_with_spec(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary: &Vocabulary) -> String {
     let mut out = String::new();
-    write_header(&mut out, &file.header, spec);
+    write_header(&mut out, oldest_format(file, spec), &file.header, spec);
     let mut comments: Vec<&Comment> = file.comments.iter().collect();
     comments.sort_by_key(|comment| (comment.after, comment.place));
     let mut comments = comments.into_iter().peekable();
@@ -57,12 +58,24 @@ pub fn print_with_spec(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary
     out
 }
 
-fn write_header(out: &mut String, header: &Header, spec: Option<&SpecLines>) {
+/// The oldest format that can hold the file, so that earlier releases read all that they can replay.
+fn oldest_format(file: &ScheduleFile, spec: Option<&SpecLines>) -> u64 {
+    let keeps_sent = |choice: &Choice| {
+        matches!(choice, Choice::Crash { keep: Keep::SENT, .. } | Choice::CrashAt { keep: Keep::SENT, .. })
+    };
+    match spec {
+        _ if file.schedule.choices.iter().any(keeps_sent) => FORMAT_WITH_SENT,
+        Some(_) => FORMAT_WITH_SPEC,
+        None => FORMAT,
+    }
+}
+
+fn write_header(out: &mut String, format: u64, header: &Header, spec: Option<&SpecLines>) {
     let mut line = |line: std::fmt::Arguments<'_>| {
         // Writing to a string cannot fail.
         let _ = writeln!(out, "{line}");
     };
-    line(format_args!("misrule schedule {}", if spec.is_some() { FORMAT_WITH_SPEC } else { FORMAT }));
+    line(format_args!("misrule schedule {format}"));
     line(format_args!("target {} {}", header.target, header.version));
     if let Some(SpecLines { hash, module, config, only }) = spec {
         line(format_args!("spec {hash:016x} {module}"));

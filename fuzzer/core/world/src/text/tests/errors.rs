@@ -38,14 +38,14 @@ fn first_lines() {
             "line 1, column 20: expected the end of the line, found `2`",
         ),
         (
-            "misrule schedule 4\nnew stuff",
-            newer(4),
-            "line 1, column 18: format 4 is newer than this build, which reads format 3",
+            "misrule schedule 5\nnew stuff",
+            newer(5),
+            "line 1, column 18: format 5 is newer than this build, which reads format 4",
         ),
         (
             "misrule schedule 99999999999999999999999\n",
             newer(u64::MAX),
-            "line 1, column 18: format 99999999999999999999999 is newer than this build, which reads format 3",
+            "line 1, column 18: format 99999999999999999999999 is newer than this build, which reads format 4",
         ),
         (
             "{\"failure\": 1}\n",
@@ -245,11 +245,11 @@ const CHOICES: &[(&str, &str)] = &[
     ("crash 1 1", "9: expected `keep=…`, found `1`"),
     (
         "crash 1 keep=65536",
-        "14: expected a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, `none`, `all-but-2`, `all-but-last-[0,2]` or `torn-last`, found `65536`",
+        "14: expected a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, `none`, `all-but-2`, `all-but-last-[0,2]`, `torn-last` or `sent`, found `65536`",
     ),
     (
         "crash 1 keep=[1,31]",
-        "14: expected a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, `none`, `all-but-2`, `all-but-last-[0,2]` or `torn-last`, found `[1,31]`",
+        "14: expected a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, `none`, `all-but-2`, `all-but-last-[0,2]`, `torn-last` or `sent`, found `[1,31]`",
     ),
     ("crash 1 keep=1 2", "16: expected `at=…`, found `2`"),
     ("crash 1 at=1 keep=1", "14: expected the end of the line, found `keep=1`"),

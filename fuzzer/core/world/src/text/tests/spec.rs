@@ -1,7 +1,8 @@
-//! Format 3: a header that names a specification.
+//! Formats 3 and 4: a header that names a specification, and crashes that keep what was sent.
 
 use super::{SAMPLE, vocabulary};
 use crate::text::{SpecLines, parse, parse_header, print, print_with_spec};
+use crate::{Choice, Keep};
 
 fn with(lines: &str) -> String {
     SAMPLE.replacen("schedule 2", "schedule 3", 1).replacen("set nodes", &format!("{lines}set nodes"), 1)
@@ -17,6 +18,21 @@ fn the_lines_of_a_specification_read_back() {
         let file = parse(&text, &vocabulary()).unwrap();
         assert_eq!(print_with_spec(&file, Some(&spec), &vocabulary()), text);
         assert_eq!(print(&file, &vocabulary()), SAMPLE);
+    }
+}
+
+#[test]
+fn a_crash_that_keeps_what_was_sent_needs_format_4_with_or_without_a_specification() {
+    let mut file = parse(SAMPLE, &vocabulary()).unwrap();
+    file.schedule.choices[0] = Choice::CrashAt { node: 1, at: 1, keep: Keep::SENT };
+    for spec in [None, Some(SpecLines { module: "Map.tla".to_owned(), ..SpecLines::default() })] {
+        let text = print_with_spec(&file, spec.as_ref(), &vocabulary());
+        assert!(
+            text.starts_with("misrule schedule 4\n") && text.contains("crash 2 keep=sent at=1"),
+            "{text}"
+        );
+        assert_eq!(parse(&text, &vocabulary()).unwrap().schedule, file.schedule);
+        assert_eq!(parse_header(&text).unwrap().1.spec().map(|(lines, _)| lines), spec.as_ref());
     }
 }
 
