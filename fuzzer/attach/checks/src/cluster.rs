@@ -44,6 +44,8 @@ pub(crate) struct Changed {
     /// Whether it has started, and whether the log that was on its disk then is still there.
     pub(crate) started: bool,
     pub(crate) kept: bool,
+    /// Whether it shows the effects of an earlier step that was cut short.
+    pub(crate) resumed: bool,
 }
 
 impl Cluster {
@@ -99,11 +101,12 @@ impl Cluster {
         let started = !before.up;
         let last_durable = known.at(before.durable.length);
         let from = if same_end { now.length + 1 } else { known.mirror(now.length, entry) };
+        let resumed = started && known.unsure;
         let kept = known.unsure || known.agrees(before.durable.length, last_durable);
         known.unsure = now.halted || (known.unsure && !started);
         // A crash may bring back an entry that a committed one had replaced.
         known.settled = known.settled.min(from - 1).max(now.commit);
-        Some(Changed { node, before, from, started, kept })
+        Some(Changed { node, before, from, started, kept, resumed })
     }
 
     /// Says which part of a message's promise is not on its sender's disk. If the sender stopped in the same

@@ -196,12 +196,12 @@ impl Safety {
     }
 
     /// Looks at a commit that nobody knew of. Only the leader says by which members it has committed; where
-    /// it stopped before it could, nobody does.
+    /// it stopped before it could, nobody does, even if it starts as the leader again.
     fn quorum(&self, cluster: &Cluster, changed: &Changed) -> Option<Broken> {
         let before = &changed.before;
         let now = cluster.replica(changed.node);
         let led = before.up && before.leads;
-        if !now.leads && !led {
+        if changed.resumed || (!now.leads && !led) {
             return None;
         }
         let index = self.committed.len() as u64;
