@@ -1,6 +1,7 @@
 //! A failure for terminals: what broke, the steps that matter, what should have happened, the cause, and what to do
 //! next. No line is longer than 79 characters, unless a word or a command is.
 
+use crate::choice::Choice;
 use crate::clauses;
 use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
@@ -132,13 +133,17 @@ fn effect(step: &Step, failure: &Failure, matter: &[&Step]) -> String {
     clean(&told.join(", "))
 }
 
-/// The messages that a step sent to other steps that matter: `sends Vote to n1, n3`.
+/// The messages that a step sent to other steps that matter: `sends Vote to n1, n3`. Before a late crash
+/// point, a message matters even if nobody gets it.
 fn sends(step: &Step, matter: &[&Step]) -> Vec<String> {
+    let previous = matter.iter().rfind(|it| it.number < step.number && it.node == step.node);
+    let crashes_late =
+        previous.is_some_and(|it| matches!(it.typed, Some(Choice::CrashAt { is_late: true, .. })));
     let mut told: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for sent in &step.sent {
-        if let Some(taker) = matter.iter().find(|taker| taker.taken.is_some_and(|(taken, _)| taken == *sent))
-        {
-            let kind = taker.message().map_or("a message", |sent| &sent.kind);
+        let taker = matter.iter().find(|taker| taker.taken.is_some_and(|(taken, _)| taken == *sent));
+        if taker.is_some() || crashes_late {
+            let kind = taker.and_then(|taker| taker.message()).map_or("a message", |sent| &sent.kind);
             told.entry(kind).or_default().push(step.name_of(sent.to));
         }
     }
