@@ -138,7 +138,7 @@ fn schedules_of_aff9d82_keep_their_verdicts_and_trace_hashes() {
 }
 
 #[test]
-#[cfg(target_arch = "x86_64")]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[ignore = "needs redis-server"]
 fn a_server_project_of_aff9d82_keeps_its_verdicts_and_runs_a_campaign() {
     let folder = Folder::new("server-aff9d82");

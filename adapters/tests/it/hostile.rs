@@ -2,7 +2,7 @@
 //! code that says whose fault it is, in one clear error with a position, and never by a panic, a hang, all memory, or an
 //! escape sequence on the terminal.
 //!
-//! `MISRULE_MUTANTS=10000 cargo nextest run -p misrule-adapters --test hostile` tries 10,000 files and not some hundred.
+//! `MISRULE_MUTANTS=10000 cargo nextest run -p misrule-adapters --run-ignored all hostile` tries 10,000 files and not some hundred.
 
 #![cfg(unix)]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]

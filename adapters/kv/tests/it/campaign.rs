@@ -101,7 +101,6 @@ const FOUND: [(&str, &str, u64, &[&str]); 11] = [
 
 /// `adapters/tests/it/planted.rs` has the campaigns for bugs with a schedule in `adapters/tests/planted/`.
 #[test]
-#[ignore = "slow"]
 fn no_bug_is_without_a_test() {
     let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
     for (_, bug, _) in BUGS {

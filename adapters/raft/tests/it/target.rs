@@ -161,7 +161,6 @@ const FOUND: [(&str, u64, &str); 8] = [
 
 /// `adapters/tests/it/planted.rs` has the campaigns for bugs with a schedule in `adapters/tests/planted/`.
 #[test]
-#[ignore = "slow"]
 fn no_bug_is_without_a_test() {
     let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
     for (bug, _) in BUGS {

@@ -106,6 +106,7 @@ fn eager<const SENDS_AFTER: u8>() -> Target {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_falls_between_a_send_and_whatever_makes_its_write_durable() {
     for (disk, expected) in [("immediate", [1, 0, 0]), ("explicit-sync", [1, 1, 0]), ("posix-min", [1, 1, 0])]
     {

@@ -268,7 +268,6 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         self.inspect(seen, moved, is_described, report);
     }
 
-    /// Lets the predicates read a state that did not come from actions.
     /// Rebuilds the model's state from the views. If they do not show enough, stops and returns false.
     fn project(&mut self, seen: &Seen<'_, S>, only: Option<NodeId>) -> bool {
         self.walk.resync(|state| self.mapping.project(seen, state, only));
@@ -281,6 +280,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         has_projected
     }
 
+    /// Lets the predicates read a state that did not come from actions.
     fn load_cells(&mut self, seen: &Seen<'_, S>) {
         if let Some(state) = self.walk.state().filter(|_| seen.watch.keys) {
             self.cells.load(state);
