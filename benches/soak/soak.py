@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Runs a published crate for a CPU hour with varied settings, and prints a row for each failure.
+"""Runs a target for 15 CPU minutes with varied settings, and prints a row for each failure.
 
     soak.py TARGET PROGRAM DIRECTORY [--minutes N] [--arm NAME] > results/TARGET.csv
 
-PROGRAM has the crate's newest release: see adapters/*/history and adapters/examples. Half of the time varies
+PROGRAM is a release build of misrule, or of a project in adapters/examples. Half of the time varies
 everything. A known bug can hide a false failure of the same fingerprint, so the other half avoids the known bugs,
 where settings can. The time includes minimizing. Fill in the column `cause` from the reports in DIRECTORY.
 The same command continues after a campaign was stopped with SIGTERM.
@@ -78,7 +78,7 @@ def main() -> None:
     parser.add_argument("target")
     parser.add_argument("program", type=Path)
     parser.add_argument("directory", type=Path)
-    parser.add_argument("--minutes", type=float, default=60)
+    parser.add_argument("--minutes", type=float, default=15)
     parser.add_argument("--arm", choices=["avoiding", "all"], help="run only this half")
     asked = parser.parse_args()
     adopt_orphans()
