@@ -120,7 +120,7 @@ impl<S: Replicated> Replication<S> {
             let before = self.memory.cluster.replica(node);
             let known = &self.memory.cluster.nodes[usize::from(node)];
             if seen.died && !known.unsure {
-                self.memory.states.interrupt(node, self.memory.safety.last_final(known));
+                self.memory.states.interrupt(node, known, &self.memory.safety);
             }
             self.memory.cluster.stop(node, seen.died);
             return Some(before);
@@ -149,6 +149,7 @@ impl<S: Replicated> Replication<S> {
             };
             if let Some(violation) = states
                 .check_start(node, known, safety.commit())
+                .or_else(|| states.check_commit(node, cluster, safety.commit()))
                 .or_else(|| states.check(node, &shown, safety.commit()))
             {
                 report.violation.get_or_insert(violation);

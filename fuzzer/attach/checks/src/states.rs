@@ -3,9 +3,13 @@
 //! A state machine is a function of the committed log. So the first state
 //! that any node shows at an index is the model for all later ones, and nobody has to say what entries mean.
 
+mod lost;
+
 use crate::applied::{Applied, PARTS};
-use crate::cluster::Node;
+use crate::cluster::{Cluster, Node};
+use crate::safety::Safety;
 use crate::words::entries;
+use lost::LostEntries;
 use misrule_models::NodeId;
 use misrule_world::Violation;
 use std::num::NonZeroU64;
@@ -71,10 +75,11 @@ pub(crate) struct States {
     shown: Vec<Option<Shown>>,
     /// For each node that has crashed inside a step, index and hash of an entry that it must start with.
     owed: Vec<Option<(u64, u64)>>,
+    lost: LostEntries,
     /// For each index from 0, the first witness of each part.
     first: Vec<[Option<Witness>; PARTS.len()]>,
 }
-misrule_world::clone_in_place!(States { without, shown, owed, first });
+misrule_world::clone_in_place!(States { without, shown, owed, lost, first });
 
 impl States {
     /// Checks all properties but those of a bit set.
@@ -88,6 +93,7 @@ impl States {
         self.shown.resize(nodes, None);
         self.owed.clear();
         self.owed.resize(nodes, None);
+        self.lost.reset();
         self.first.clear();
     }
 
@@ -96,14 +102,18 @@ impl States {
         self.shown[usize::from(node)] = None;
     }
 
-    /// The node has crashed inside a step, which may have changed anything on its disk but the log up to `entry`.
-    pub(crate) fn interrupt(&mut self, node: NodeId, entry: Option<(u64, u64)>) {
-        self.owed[usize::from(node)] = entry;
+    /// The node has crashed inside a step, which may have changed anything on its disk but committed entries.
+    pub(crate) fn interrupt(&mut self, node: NodeId, known: &Node, safety: &Safety) {
+        self.owed[usize::from(node)] = safety.last_final(known);
+        self.lost.interrupt(node, known, safety.commit());
     }
 
     /// Checks the log of a running node, if this is its first step after such a crash.
     #[inline]
     pub(crate) fn check_start(&mut self, node: NodeId, known: &Node, committed: u64) -> Option<Violation> {
+        if self.shown[usize::from(node)].is_none() {
+            self.lost.start(node, known);
+        }
         let owed = self.owed[usize::from(node)].take();
         // A node that lags may drop its whole log to make room for a snapshot. A majority has committed later entries
         // without it, and so has this one too.
@@ -113,6 +123,20 @@ impl States {
                 "n{} had the committed entry {index} on its disk, and starts with a log that lacks it",
                 node + 1
             )
+        })
+    }
+
+    /// Checks a commit that the running node is the first to show against earlier crashes inside a step.
+    #[inline]
+    pub(crate) fn check_commit(
+        &mut self,
+        node: NodeId,
+        cluster: &Cluster,
+        committed: u64,
+    ) -> Option<Violation> {
+        let loser = self.lost.loser(cluster, node, committed)? + 1;
+        self.violation(Property::RestartKeepsCommitted, || {
+            format!("n{loser} had the committed entry {committed} on its disk, and has restarted without it")
         })
     }
 

@@ -237,11 +237,34 @@ fn an_interrupted_step_may_lose_only_entries_that_a_leader_can_replace() {
         let mut checked = Checked::all(&[follower(before, 0), follower(log, 0), leader(log, committed, 3)]);
         let mut states = States::default();
         states.reset(3);
-        states.interrupt(0, checked.safety.last_final(&checked.cluster.nodes[0]));
+        states.interrupt(0, &checked.cluster.nodes[0], &checked.safety);
         checked.cluster.stop(0, true);
         checked.shows(0, follower(after, 0));
         let violation = states.check_start(0, &checked.cluster.nodes[0], committed);
         assert_eq!(violation.is_some(), fails, "{before:?} {after:?}");
+    }
+}
+
+#[test]
+fn a_commit_inside_an_interrupted_step_is_checked_when_a_follower_shows_it() {
+    for (restarted, witness, third, fails) in [
+        (&[][..], &[1][..], &[][..], true),
+        (&[1], &[1], &[], false),
+        // The other two disks are a quorum.
+        (&[], &[1], &[1], false),
+        // A later leader has committed the entry, and one before that may have removed it from n1.
+        (&[], &[1, 3], &[], false),
+    ] {
+        let mut checked = Checked::all(&[leader(&[1, 1], 0, 1), follower(witness, 0), follower(third, 0)]);
+        let mut states = States::default();
+        states.reset(3);
+        states.interrupt(0, &checked.cluster.nodes[0], &checked.safety);
+        checked.cluster.stop(0, true);
+        checked.shows(0, follower(restarted, 0));
+        assert!(states.check_start(0, &checked.cluster.nodes[0], 0).is_none());
+        checked.shows(1, follower(witness, 1));
+        let violation = states.check_commit(1, &checked.cluster, 1);
+        assert_eq!(violation.is_some(), fails, "{restarted:?} {witness:?} {third:?}");
     }
 }
 

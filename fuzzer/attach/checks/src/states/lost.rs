@@ -1,0 +1,62 @@
+//! Entries that a crash between two writes has removed before anybody showed them to be committed.
+//!
+//! A leader may commit an entry, tell its followers, and crash while it trims its log, all in one step. The
+//! checker learns of that commit only from a follower, after the leader may have restarted.
+
+use crate::cluster::{Cluster, Node};
+use misrule_models::{NodeId, Replicas};
+
+/// An uncommitted entry on the disk of a node that then crashed inside a step.
+#[derive(Clone, Copy, Debug)]
+struct Held {
+    node: NodeId,
+    index: u64,
+    hash: u64,
+    /// The term on that disk. No leader of an earlier term can have replaced the entry.
+    term: u64,
+}
+
+/// All such entries whose index is not yet committed.
+#[derive(Debug, Default)]
+pub(super) struct LostEntries {
+    held: Vec<Held>,
+}
+misrule_world::clone_in_place!(LostEntries { held });
+
+impl LostEntries {
+    pub(super) fn reset(&mut self) {
+        self.held.clear();
+    }
+
+    /// Remembers the durable entries after the index `committed` of a node that has crashed inside a step.
+    pub(super) fn interrupt(&mut self, node: NodeId, known: &Node, committed: u64) {
+        let disk = &known.replica.durable;
+        let held = |index| Held { node, index, hash: known.at(index), term: disk.term };
+        self.held.extend((committed + 1..=disk.length).map(held));
+    }
+
+    /// Forgets the entries that a node still has when it starts.
+    pub(super) fn start(&mut self, node: NodeId, known: &Node) {
+        self.held.retain(|held| held.node != node || !known.agrees(held.index, held.hash));
+    }
+
+    /// The node whose loss leaves the newest committed entry without a quorum. `witness` has just run.
+    #[inline]
+    pub(super) fn loser(&mut self, cluster: &Cluster, witness: NodeId, committed: u64) -> Option<NodeId> {
+        if self.held.iter().all(|held| held.index > committed) {
+            return None;
+        }
+        let replica = cluster.replica(witness);
+        let hash = cluster.nodes[usize::from(witness)].at(committed);
+        let stored = cluster.all().filter(|node| cluster.stores(*node, committed, hash));
+        let stored = stored.fold(0, |set, node| set | 1 << node);
+        let lacks_quorum = replica.commit == committed && !cluster.commits(replica.members, stored);
+        let loser = self.held.iter().find(|held| {
+            let was_final = held.index == committed && held.hash == hash && held.term >= replica.term;
+            lacks_quorum && hash != 0 && was_final && stored & 1 << held.node == 0
+        });
+        let loser = loser.map(|held| held.node);
+        self.held.retain(|held| held.index > committed);
+        loser
+    }
+}
