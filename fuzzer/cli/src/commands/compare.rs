@@ -122,7 +122,7 @@ fn read<'a>(
     if let Some(drift) = loaded.first_drift(&checked.replay) {
         session.warn(&drift)?;
     }
-    let steps = shown::steps(&checked.replay.trace, loaded.run.vocabulary());
+    let steps = shown::steps(&checked.replay.trace, loaded.target, loaded.run.vocabulary());
     let last = steps.len().saturating_sub(1);
     let end = match &checked.replay.violation {
         Some(violation) => {

@@ -94,7 +94,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         session.warn(note)?;
     }
     let vocabulary = loaded.run.vocabulary();
-    let steps = shown::steps(&checked.replay.trace, vocabulary);
+    let steps = shown::steps(&checked.replay.trace, loaded.target, vocabulary);
     let violation = checked.replay.violation.as_ref();
     let violation =
         violation.map(|violation| format!("{}: {}", violation.property, shown::headline(violation)));

@@ -195,7 +195,7 @@ fn as_json(target: &Target) -> Value {
         "target": target.name,
         "version": target.version,
         "description": target.description,
-        "processes": target.processes,
+        "processes": target.capabilities().starts_programs,
         "has_model": target.has_model(),
         "contract": target.contract.to_string(),
         "contract_words": contract_words,

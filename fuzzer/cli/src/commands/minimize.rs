@@ -64,7 +64,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if loaded.ends_process() && session.program.is_some() {
         return ends_process(arguments, session, &mut loaded, &out);
     }
-    let checked = loaded.replay(loaded.target.processes, &mut |_, _| {}).evaluated()?;
+    let checked = loaded.replay(!loaded.target.capabilities().replays_exactly, &mut |_, _| {}).evaluated()?;
     for note in &checked.notes {
         session.warn(note)?;
     }
@@ -95,18 +95,19 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let smallest = shrunk::setup(target, &loaded.setup, &failure.shrunk)?;
     failure.shrunk = Shrunk::between(&as_found, &smallest.settings);
     let mut run = open(&braked, &smallest)?;
-    brake.arm(target.processes.then_some(EXPLAIN_FOR));
+    brake.arm(target.capabilities().is_slow.then_some(EXPLAIN_FOR));
     let fingerprint = failure.fingerprint.to_string();
     let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
     let replay = replay_recorded(&mut *run, seed, &schedule, Some(&fingerprint), true, &mut |_, _| {});
     let same = (!brake.has_cut()).then(|| replay.fingerprint() == Some(failure.fingerprint));
-    let is_timed = target.processes || arguments.time.is_some();
+    let is_timed = target.capabilities().is_slow || arguments.time.is_some();
     brake.arm(is_timed.then_some(Duration::MAX));
     let is_replaced = is_in_place && failures::replace(session, &loaded, &failure, &smallest, &brake)?;
     (loaded.setup, loaded.run) = (smallest.clone(), open(&loaded.attached, &smallest)?);
     if !is_replaced {
-        let hash =
-            target.recorded_of(&*run, &replay.trace_hash).filter(|_| same == Some(true) || !target.processes);
+        let hash = target
+            .recorded_of(&*run, &replay.trace_hash)
+            .filter(|_| same == Some(true) || target.capabilities().replays_exactly);
         folder::write(&path, &text(&loaded, &as_found, &failure.minimized, hash))?;
     }
     if is_in_place {

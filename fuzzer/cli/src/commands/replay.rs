@@ -150,7 +150,11 @@ fn evaluated(
 ) -> Result<Checked, Error> {
     let is_error = checked.replay.violation.as_ref().and_then(error_of).is_some();
     if is_error && arguments.log && !arguments.json {
-        write!(session.out, "{}", log_lines(&shown::steps(&checked.replay.trace, loaded.run.vocabulary())))?;
+        write!(
+            session.out,
+            "{}",
+            log_lines(&shown::steps(&checked.replay.trace, loaded.target, loaded.run.vocabulary()))
+        )?;
     }
     checked.evaluated()
 }
@@ -222,7 +226,7 @@ fn trace(
         writeln!(session.out)?;
         return Ok(());
     }
-    let all = shown::steps(&replay.trace, loaded.run.vocabulary());
+    let all = shown::steps(&replay.trace, loaded.target, loaded.run.vocabulary());
     let until = arguments.until.map_or(all.len(), |step| step as usize + 1);
     let steps = &all[..all.len().min(until)];
     let violates = replay.violation.as_ref().and(all.last()).map(|step| step.number);

@@ -45,7 +45,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         session.warn(note)?;
     }
     let replay = &checked.replay;
-    let all = shown::steps(&replay.trace, loaded.run.vocabulary());
+    let all = shown::steps(&replay.trace, loaded.target, loaded.run.vocabulary());
     let last = all.len().saturating_sub(1);
     let violates = replay.violation.as_ref().map(|_| last);
     let steps = match arguments.why {

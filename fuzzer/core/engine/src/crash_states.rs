@@ -128,7 +128,7 @@ impl Explorer<'_> {
     /// it was.
     fn call(&mut self, before: &mut Vec<Choice>, call: Choice, rest: &[Choice], crashes: u32) {
         // All servers run in a timer's step.
-        let is_wait = self.run.vocabulary().is_of_servers() && matches!(call, Choice::Timer { .. });
+        let is_wait = self.run.enabled().cluster().is_some() && matches!(call, Choice::Timer { .. });
         for node in (0..self.run.enabled().nodes).filter(|node| is_wait || call.caller() == Some(*node)) {
             self.call_of(node, before, call, rest, crashes);
         }

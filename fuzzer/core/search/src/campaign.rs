@@ -211,7 +211,7 @@ impl Campaign<'_> {
     /// budget waits for earlier ones: it must be the same with any number of workers.
     pub fn counts_on_arrival(&self) -> bool {
         let budget = self.options.stop_after_executions.or(self.options.stop_after_steps);
-        self.target.processes && budget.is_none()
+        self.target.capabilities().is_slow && budget.is_none()
     }
 
     /// Whether the regression corpus records a failure with this fingerprint.
@@ -222,7 +222,7 @@ impl Campaign<'_> {
     /// Whether the regression corpus records this failure: its fingerprint, and the faults that it needs. Only a
     /// minimal schedule tells those. For processes, each fingerprint is one failure.
     pub(crate) fn has_kept(&self, failure: &Failure) -> bool {
-        let is_comparable = failure.minimal && !self.target.processes;
+        let is_comparable = failure.minimal && self.target.capabilities().replays_exactly;
         let needs_the_same = |entry: &Entry| {
             entry.schedule.tail.is_some() || Failure::faults_in(&entry.schedule.choices) == failure.needs()
         };

@@ -59,7 +59,7 @@ impl Following {
             _ if !campaign.target.has_observer() => Self::Never,
             Conformance::Off if guides => Self::Keyed,
             Conformance::Off => Self::Never,
-            Conformance::Sampled if !guides && !campaign.target.processes => Self::Sampled,
+            Conformance::Sampled if !guides && !campaign.target.capabilities().is_slow => Self::Sampled,
             Conformance::Sampled | Conformance::Always => Self::Always,
         }
     }

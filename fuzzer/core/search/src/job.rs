@@ -74,7 +74,7 @@ fn minimize(
     found: Found,
     observer: &mut dyn Observer,
 ) -> Result<Failure, CampaignError> {
-    let is_capped = campaign.target.processes && campaign.goes_on_after(&found);
+    let is_capped = campaign.target.capabilities().is_slow && campaign.goes_on_after(&found);
     let Found { violation, choices, captured, seed: own_seed, combination, .. } = found;
     let setup = campaign.setup_of(combination)?;
     let mut run = open(campaign.target, &setup)?;

@@ -31,8 +31,8 @@ fn strategy(
     enabled: &Enabled,
 ) -> Box<dyn Strategy> {
     let Campaign { target, options, .. } = campaign;
-    let is_costly = target.has_costly_steps || target.processes || enabled.has_long_calls();
-    let generation = if target.processes {
+    let is_costly = target.has_costly_steps || target.capabilities().is_slow || enabled.has_long_calls();
+    let generation = if !target.capabilities().has_snapshots {
         // A branch of processes replays its whole parent, so guidance keeps its first share.
         2
     } else {
@@ -152,7 +152,7 @@ impl Running<'_> {
             running.replay_seeds(seeds.take(most))?;
         } else {
             // Tasks of processes take long, so one that finds a failure frees its worker to report it.
-            let frees_worker = campaign.target.processes && entry.division != Division::Whole;
+            let frees_worker = campaign.target.capabilities().is_slow && entry.division != Division::Whole;
             let failures = if frees_worker { 1 } else { task.stop_after_failures };
             running.fuzz(task.executions, task.steps, failures)?;
         }
@@ -219,7 +219,11 @@ impl Running<'_> {
         let fits_profile = choices.iter().all(|choice| self.campaign.options.faults.draws(choice.kind()));
         if has_same_setup && fits_profile && !setup.lenses.is_empty() {
             // With another seed, processes would have other timeouts.
-            self.fuzz.feed(choices, combination, target.processes.then_some(entry.seed))?;
+            self.fuzz.feed(
+                choices,
+                combination,
+                target.capabilities().starts_programs.then_some(entry.seed),
+            )?;
             self.is_cut();
         }
         Ok(())

@@ -115,6 +115,8 @@ pub use storage::{
 };
 pub use system::{BootError, Input, System};
 pub use tally::{Repeats, Tally};
+#[doc(hidden)]
+pub use target::Capabilities;
 pub use target::{Control, MakeModel, Target, target};
 #[doc(hidden)]
 pub use timing::{Cluster, Standstill, Timing};

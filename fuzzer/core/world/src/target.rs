@@ -1,5 +1,6 @@
 //! A target is a system with its checker, settings, contract and lenses, under a name.
 
+mod capabilities;
 mod model;
 mod observer;
 mod open;
@@ -11,6 +12,7 @@ use crate::settings::{Setting, Settings};
 use crate::setup::{Setup, SetupError};
 use crate::system::System;
 use crate::world::CloneNode;
+pub use capabilities::Capabilities;
 use misrule_history::specifications::Named;
 use misrule_interpose::snapshots;
 use misrule_models::has_model_lens;
@@ -107,6 +109,7 @@ pub struct Target {
     pub has_costly_steps: bool,
     /// Whether campaigns keep faults out of calls that use only the record log; see [`Target::atomic_steps`].
     pub has_atomic_steps: bool,
+    capabilities: Option<Capabilities>,
     system: SystemType,
     model: Option<Attached>,
     observed: Observed,
@@ -186,6 +189,7 @@ impl Target {
             has_costly_steps: false,
             has_atomic_steps: false,
             former_defaults: Vec::new(),
+            capabilities: None,
             system,
             model: None,
             observed: Observed::default(),
@@ -385,19 +389,29 @@ impl Target {
 
     /// The trace hash for a schedule's header. `None` if replays may differ.
     pub fn recorded(&self, trace_hash: &str) -> Option<String> {
-        (!self.processes).then(|| trace_hash.to_owned())
+        self.capabilities().replays_exactly.then(|| trace_hash.to_owned())
     }
 
     /// The same for the execution that `run` has just made. Processes have one if they ran under the tracer's full control.
     #[doc(hidden)]
     pub fn recorded_of(&self, run: &dyn Run, trace_hash: &str) -> Option<String> {
-        (run.enabled().is_exact() || !self.processes).then(|| trace_hash.to_owned())
+        (run.enabled().is_exact() || self.capabilities().replays_exactly).then(|| trace_hash.to_owned())
     }
 
-    /// Whether it is the target for servers.
+    /// Declares how the target runs its nodes, in more detail than [`processes`](Self::processes) does.
     #[doc(hidden)]
-    pub fn is_of_servers(&self) -> bool {
-        self.processes && self.name == "server"
+    #[must_use]
+    pub fn with_capabilities(mut self, capabilities: Capabilities) -> Self {
+        self.processes = capabilities.starts_programs;
+        self.capabilities = Some(capabilities);
+        self
+    }
+
+    /// How the target runs its nodes.
+    #[doc(hidden)]
+    pub fn capabilities(&self) -> &Capabilities {
+        let implied = if self.processes { &Capabilities::PROCESSES } else { &Capabilities::IN_PROCESS };
+        self.capabilities.as_ref().unwrap_or(implied)
     }
 
     /// Makes a setup. `settings` are names with values, `contract` overrides the target's default, and

@@ -1,7 +1,6 @@
 //! The names that a system uses, so that choices can be small numbers and text can be words.
 
 use crate::kinds;
-use crate::timing::Cluster;
 use misrule_models::NodeId;
 
 /// The most timers, and the most local steps, that a node can have.
@@ -53,12 +52,6 @@ impl Vocabulary {
     /// The name of a message kind. `None` if it has none, or if this process has not met it.
     pub fn kind_name(&self, kind: u8) -> Option<&'static str> {
         if self.open_kinds { kinds::name(kind) } else { self.kinds.get(usize::from(kind)).copied() }
-    }
-
-    /// Whether the nodes are [servers](Cluster). For misrule's other crates; it may change in any release.
-    #[doc(hidden)]
-    pub fn is_of_servers(&self) -> bool {
-        self.open_kinds && self.timers == Cluster::WAITS.map(|(name, _)| name)
     }
 
     /// How many message kinds there can be.

@@ -19,7 +19,7 @@ mod template;
 
 use checker::{LENS, Watcher};
 use misrule_history::specifications::Named;
-use misrule_world::{Control, SetupError, Target, outside, target};
+use misrule_world::{Capabilities, Control, SetupError, Target, outside, target};
 use plan::Plan;
 use system::Servers;
 
@@ -37,7 +37,12 @@ pub(crate) fn server() -> Target {
     })
     .version("0.1.0")
     .description("An unmodified server keeps the promises of a workload.")
-    .processes()
+    .with_capabilities(Capabilities {
+        inert_settings: &["ready", "requests", "may-exit", "goals", "never", "view", "events"],
+        has_cluster_timers: true,
+        has_configured_requests: true,
+        ..Capabilities::PROCESSES
+    })
     // A power loss on ext4 keeps at least this.
     .contract("tcp,ordered,names=journalled")
     .specification(Named::KeyValue)

@@ -255,10 +255,11 @@ impl<'a> Plan<'a> {
         let changed = resolve::stated(self.target, &self.setup.settings);
         let varies = |name: &str| search.varied.axes.iter().any(|axis| axis.name() == name);
         let is_shown = |it: &&(String, String)| {
-            !varies(&it.0) && (!self.target.processes || it.0 == "nodes" || changed.contains(it))
+            !varies(&it.0)
+                && (!self.target.capabilities().starts_programs || it.0 == "nodes" || changed.contains(it))
         };
         let shown = |(name, value): &(String, String)| {
-            let is_table = self.target.processes && value.starts_with('{');
+            let is_table = self.target.capabilities().starts_programs && value.starts_with('{');
             format!("{name}={}", if is_table { "{...}" } else { value })
         };
         let settings: Vec<String> = options.set.iter().filter(is_shown).map(shown).collect();

@@ -111,10 +111,12 @@ pub(crate) fn never_succeeded<'a>(traffic: impl Iterator<Item = &'a Traffic>) ->
 pub(crate) fn decided_nothing(summary: &Summary, target: &Target, traffic: &[&Traffic]) -> Option<String> {
     let recovery = summary.recovery;
     // Among servers that is a wrong request of the user's. Other targets have always passed with a warning.
-    let never = never_succeeded(traffic.iter().copied()).pop().filter(|_| target.is_of_servers());
+    let never = never_succeeded(traffic.iter().copied())
+        .pop()
+        .filter(|_| target.capabilities().has_configured_requests);
     let why = if summary.executions == 0 {
         "no execution finished; give the campaign more time"
-    } else if target.processes && recovery.inconclusive > 0 && recovery.progressed == 0 {
+    } else if target.capabilities().is_slow && recovery.inconclusive > 0 && recovery.progressed == 0 {
         "no progress check finished"
     } else if let Some(never) = &never {
         never

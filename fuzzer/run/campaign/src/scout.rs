@@ -83,7 +83,7 @@ impl Size {
             options.stop_after == 1 && options.until.is_empty() && options.goal.is_none() && !knows_failures;
         let has_short_generations = StrategyEntry::named(&plan.search.guidance)
             .is_some_and(StrategyEntry::can_adapt)
-            && !plan.target.processes;
+            && !plan.target.capabilities().is_slow;
         let directory =
             options.corpus.as_ref().filter(|_| is_new && ends_at_any_failure && has_short_generations)?;
         let mut size = Self { open: vec![std::fs::read_dir(session.at(directory)).ok()?], bytes: 0 };

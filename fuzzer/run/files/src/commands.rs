@@ -7,12 +7,12 @@ use misrule_host::session::Session;
 use misrule_world::{SettingKind, Target};
 use std::path::Path;
 
-/// The texts of servers that misrule only matches or sends. They tell clusters apart, but need no warning.
-const NOT_RUN: [&str; 7] = ["ready", "requests", "may-exit", "goals", "never", "view", "events"];
-
 /// The commands among these settings: the text settings of a target whose nodes are processes.
 pub fn of<'a>(target: &Target, settings: &'a [(String, String)]) -> Vec<&'a str> {
-    let texts = target.settings.iter().filter(|known| target.processes && known.kind == SettingKind::Text);
+    let texts = target
+        .settings
+        .iter()
+        .filter(|known| target.capabilities().starts_programs && known.kind == SettingKind::Text);
     let given = texts.filter_map(|known| settings.iter().find(|(name, _)| name == known.name));
     given.map(|(_, value)| value.trim()).filter(|value| !value.is_empty()).collect()
 }
@@ -25,7 +25,7 @@ fn foreign(
     path: &Path,
 ) -> Option<String> {
     let mut settings = settings.to_vec();
-    settings.retain(|(name, _)| !target.is_of_servers() || !NOT_RUN.contains(&name.as_str()));
+    settings.retain(|(name, _)| !target.capabilities().inert_settings.contains(&name.as_str()));
     let commands = of(target, &settings);
     (!commands.is_empty() && !is_own(session, path)).then(|| commands.join("` and `"))
 }

@@ -122,7 +122,9 @@ pub fn header_of(bytes: &[u8]) -> Option<Header> {
 /// Whether the nodes of a schedule's target are processes; false if the file cannot be read.
 pub fn has_processes(session: &Session<'_>, path: &Path) -> bool {
     let header = folder::read(session, path).ok().and_then(|bytes| header_of(&bytes));
-    header.is_some_and(|header| session.target(&header.target).is_ok_and(|target| target.processes))
+    header.is_some_and(|header| {
+        session.target(&header.target).is_ok_and(|target| target.capabilities().starts_programs)
+    })
 }
 
 /// Reads a schedule from text that stands in `shown`, whose target `find` finds by its name. `spec` follows it, whatever the header
@@ -329,7 +331,7 @@ impl Loaded<'_> {
         if let Some(recorded) = recorded {
             notes.push(format!("the trace hash is {}, the header records {recorded}", replay.trace_hash));
             // A program has no version that its author could raise, and any edit may change its messages.
-            if as_expected && !drifts && !other_version && !self.target.processes {
+            if as_expected && !drifts && !other_version && self.target.capabilities().replays_exactly {
                 verdict = "diverged";
                 code = DIVERGED;
                 notes.push(format!(

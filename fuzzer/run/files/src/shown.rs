@@ -10,26 +10,29 @@ use misrule_world::text::choice_line;
 use misrule_world::{Change, Choice, MessageId, Numbering, Run, Setup, Target, Violation, Vocabulary};
 
 /// The steps of a trace, the start first.
-pub fn steps(trace: &Trace, vocabulary: &Vocabulary) -> Vec<Step> {
-    trace.steps.iter().enumerate().map(|(number, step)| one(number, step, vocabulary)).collect()
+pub fn steps(trace: &Trace, target: &Target, vocabulary: &Vocabulary) -> Vec<Step> {
+    trace.steps.iter().enumerate().map(|(number, step)| one(number, step, target, vocabulary)).collect()
 }
 
 /// One step.
-pub fn one(number: usize, step: &misrule_engine::Step, vocabulary: &Vocabulary) -> Step {
+pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabulary: &Vocabulary) -> Step {
+    let has_cluster_timers = target.capabilities().has_cluster_timers;
     let told = &step.told;
     let numbering = vocabulary.numbering();
     let changes = match told.node {
         // Their fields name their nodes.
-        _ if vocabulary.is_of_servers() => told.changes.iter().map(|change| field(None, change)).collect(),
+        _ if has_cluster_timers => told.changes.iter().map(|change| field(None, change)).collect(),
         Some(node) => told.changes.iter().map(|change| field(Some(numbering.name(node)), change)).collect(),
         None => start(&told.changes, numbering),
     };
-    let is_wait = vocabulary.is_of_servers() && matches!(step.choice, Some(Choice::Timer { .. }));
+    let is_wait = has_cluster_timers && matches!(step.choice, Some(Choice::Timer { .. }));
     Step {
         number,
         node: told.node.or(step.choice.and_then(|choice| choice.node())).filter(|_| !is_wait),
         choice: step.choice.map_or_else(|| "start".to_owned(), |made| choice(made, step.sent_at, vocabulary)),
-        typed: step.choice.map(|made| misrule_host::choices::named(made, step.sent_at, vocabulary)),
+        typed: step
+            .choice
+            .map(|made| misrule_host::choices::named(made, step.sent_at, target.capabilities(), vocabulary)),
         label: None,
         effects: told.effects.clone(),
         changes,
@@ -117,7 +120,7 @@ pub fn replayed(
     seed: u64,
     replay: &Replay,
 ) -> report::Failure {
-    let steps = steps(&replay.trace, run.vocabulary());
+    let steps = steps(&replay.trace, target, run.vocabulary());
     let violation = replay.violation.as_ref();
     let text = |of: fn(&Violation) -> &str| violation.map_or_else(String::new, |found| of(found).to_owned());
     report::Failure {
@@ -125,7 +128,7 @@ pub fn replayed(
         property: text(|violation| &violation.property),
         message: text(headline),
         reasons: violation.map(reasons).unwrap_or_default(),
-        has_processes: target.processes,
+        has_processes: target.capabilities().starts_programs,
         target: format!("{} {}", target.name, target.version),
         contract: setup.contract.to_string(),
         settings: setup.settings.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
@@ -141,7 +144,7 @@ pub fn replayed(
 pub fn failure(loaded: &mut Loaded<'_>, replay: &Replay, program: &str) -> Option<report::Failure> {
     let violation = replay.violation.as_ref()?;
     let brake = Brake::for_processes(loaded.target, EXPLAIN_FOR);
-    let mut run = brake.hold(&mut *loaded.run, loaded.target.processes);
+    let mut run = brake.hold(&mut *loaded.run, loaded.target.capabilities().is_slow);
     let verdict = classify(&mut run, loaded.file.header.seed, violation, &replay.choices);
     classified(loaded, replay, verdict, program, &brake)
 }
@@ -157,12 +160,12 @@ pub fn classified(
     let violation = replay.violation.as_ref()?;
     let seed = loaded.file.header.seed;
     let shown = replayed(&loaded.attached, &loaded.setup, &*loaded.run, seed, replay);
-    let mut run = brake.hold(&mut *loaded.run, loaded.target.processes);
+    let mut run = brake.hold(&mut *loaded.run, loaded.target.capabilities().is_slow);
     Some(report::Failure {
         meaning: meaning(&loaded.attached, &violation.property).to_owned(),
         class: class.name().to_owned(),
         evidence,
-        explanation: explanation(&mut run, seed, replay, &shown.steps),
+        explanation: explanation(loaded.target, &mut run, seed, replay, &shown.steps),
         commands: vec![("all steps".to_owned(), format!("{program} show {}", quoted(&loaded.path)))],
         ..shown
     })
@@ -174,7 +177,13 @@ pub fn meaning(target: &Target, property: &str) -> &'static str {
 }
 
 /// Why the failure that a replay shows happened.
-pub fn explanation(run: &mut dyn Run, seed: u64, replay: &Replay, shown: &[Step]) -> report::Explanation {
+pub fn explanation(
+    target: &Target,
+    run: &mut dyn Run,
+    seed: u64,
+    replay: &Replay,
+    shown: &[Step],
+) -> report::Explanation {
     let found = explain::explain(run, seed, replay);
     let late = found.late.map(|late| report::Late {
         names: [late.taken, late.newer_taken].map(|step| words::message(&shown[step])),
@@ -186,7 +195,7 @@ pub fn explanation(run: &mut dyn Run, seed: u64, replay: &Replay, shown: &[Step]
     let vocabulary = run.vocabulary();
     let passing = found.passing.map(|passing| report::Passing {
         change: differs(passing.change, shown),
-        steps: steps(&passing.trace, vocabulary).split_off(passing.change.first()),
+        steps: steps(&passing.trace, target, vocabulary).split_off(passing.change.first()),
     });
     report::Explanation {
         steps: found.steps,

@@ -26,7 +26,8 @@ const FIRST_OF_PROCESSES: (&str, [(&str, &str); 2]) = ("0.1.0", [("rules", "1"),
 pub fn former_settings(target: &Target, header: &Header) -> Option<[(&'static str, &'static str); 2]> {
     let (version, settings) = FIRST_OF_PROCESSES;
     let is_known = |(name, _): &(&str, &str)| target.settings.iter().any(|known| known.name == *name);
-    let is_former = target.processes && header.version == version && target.version != version;
+    let is_former =
+        target.capabilities().starts_programs && header.version == version && target.version != version;
     (is_former && settings.iter().all(is_known)).then_some(settings)
 }
 
@@ -93,14 +94,18 @@ pub fn upgrade(target: &Target, setup: Setup, run: Box<dyn Run>, written: &Writt
     let dialect = written.dialect;
     let recorded = &written.file.header;
     // Nodes that are processes came after positions. Such a schedule starts programs, so it is never executed here.
-    let dialect = if target.processes && written.positions.is_empty() { Dialect::Counts } else { dialect };
+    let dialect = if target.capabilities().starts_programs && written.positions.is_empty() {
+        Dialect::Counts
+    } else {
+        dialect
+    };
     let origin = Origin { format, dialect, trace_hash: None, unnamed: Vec::new(), changes: Vec::new() };
     let mut upgraded = Upgraded { setup, run, file: written.file.clone(), origin };
     // Callers look settings up by their exact names.
     if recorded.settings.iter().any(|(name, _)| target.settings.iter().all(|known| known.name != name)) {
         upgraded.file.header.settings = resolve::stated(target, &upgraded.setup.settings);
     }
-    if dialect != Dialect::Counts && !target.processes {
+    if dialect != Dialect::Counts && !target.capabilities().starts_programs {
         upgraded.convert(target, written);
         // The hash covers the text of every step and view, and the early files of format 1 had other texts.
         upgraded.origin.trace_hash = upgraded.file.header.trace_hash.take();

@@ -41,7 +41,7 @@ impl Brake {
     /// A brake that is armed if the target's nodes are processes. Reports on other targets must not depend on the clock.
     pub fn for_processes(target: &Target, time: Duration) -> Self {
         let brake = Self::default();
-        brake.arm(target.processes.then_some(time));
+        brake.arm(target.capabilities().is_slow.then_some(time));
         brake
     }
 
@@ -80,7 +80,7 @@ impl Brake {
     /// The target, all of whose runs it holds.
     pub fn on(&self, target: &Target) -> Target {
         let brake = self.clone();
-        let has_processes = target.processes;
+        let has_processes = target.capabilities().is_slow;
         target.supervised(move |run, _| Ok(Box::new(brake.hold(run, has_processes))))
     }
 

@@ -1,10 +1,18 @@
 //! Converts the simulator's choices into those of reports, which have names in place of numbers.
 
 use misrule_report::{Choice as Named, Link, Sent};
-use misrule_world::{Argument, Choice, Cluster, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, Vocabulary};
+use misrule_world::{
+    Argument, Capabilities, Choice, Cluster, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, Vocabulary,
+};
 
 /// The choice with the target's names. `sent_at` is the step that sent its message, if it has one.
-pub fn named(choice: Choice, sent_at: Option<u32>, vocabulary: &Vocabulary) -> Named {
+pub fn named(
+    choice: Choice,
+    sent_at: Option<u32>,
+    capabilities: &Capabilities,
+    vocabulary: &Vocabulary,
+) -> Named {
+    let has_cluster_timers = capabilities.has_cluster_timers;
     let sent = |id: MessageId| Sent {
         link: Link { from: id.from, to: id.to },
         kind: or_number(vocabulary.kind_name(id.kind), id.kind),
@@ -15,7 +23,7 @@ pub fn named(choice: Choice, sent_at: Option<u32>, vocabulary: &Vocabulary) -> N
         Choice::Deliver(id) => Named::Deliver(sent(id)),
         Choice::Drop(id) => Named::Drop(sent(id)),
         Choice::Duplicate(id) => Named::Duplicate(sent(id)),
-        Choice::Timer { timer, .. } if vocabulary.is_of_servers() => {
+        Choice::Timer { timer, .. } if has_cluster_timers => {
             Named::Wait { time: (timer > 0).then(|| among(&vocabulary.timers, timer)) }
         }
         Choice::Timer { node, timer } => Named::Timer { node, name: among(&vocabulary.timers, timer) },
@@ -37,7 +45,7 @@ pub fn named(choice: Choice, sent_at: Option<u32>, vocabulary: &Vocabulary) -> N
         Choice::Clog { from, to } => Named::Clog(Link { from, to }),
         Choice::Unclog { from, to } => Named::Unclog(Link { from, to }),
         Choice::Disk { node, outcome, at } => Named::Disk { node, outcome: outcome.word().to_owned(), at },
-        Choice::Draw { node, name: Cluster::STALL, value } if vocabulary.is_of_servers() => {
+        Choice::Draw { node, name: Cluster::STALL, value } if has_cluster_timers => {
             Named::Stall { node, milliseconds: value }
         }
         Choice::Draw { node, name, value } => {
@@ -153,7 +161,10 @@ mod tests {
             ),
         ];
         for (choice, event, sentence) in rows {
-            let step = Step { typed: Some(named(choice, Some(8), &vocabulary())), ..Step::default() };
+            let step = Step {
+                typed: Some(named(choice, Some(8), &Capabilities::IN_PROCESS, &vocabulary())),
+                ..Step::default()
+            };
             assert_eq!([words::event(&step), words::sentence(&step)], [event, sentence]);
         }
         assert_eq!(rows.iter().map(|row| row.0.kind()).collect::<BTreeSet<_>>().len(), ChoiceKind::COUNT);

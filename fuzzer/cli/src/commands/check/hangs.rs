@@ -67,7 +67,7 @@ impl Hangs {
                 }
             }
         };
-        if session.program.is_some() && !target.processes {
+        if session.program.is_some() && !target.capabilities().starts_programs {
             // Without the thread, the check still runs.
             let _ = std::thread::Builder::new().spawn(watch);
         }

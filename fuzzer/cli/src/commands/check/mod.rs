@@ -74,11 +74,11 @@ pub(super) struct Arguments {
 
 impl Arguments {
     fn executions(&self, target: &Target) -> u64 {
-        self.executions.unwrap_or(if target.is_of_servers() { 5 } else { 100 })
+        self.executions.unwrap_or(if target.capabilities().has_cluster_timers { 5 } else { 100 })
     }
 
     fn steps(&self, target: &Target) -> u32 {
-        self.steps.unwrap_or(if target.is_of_servers() { 60 } else { 1_000 })
+        self.steps.unwrap_or(if target.capabilities().has_cluster_timers { 60 } else { 1_000 })
     }
 }
 
@@ -169,7 +169,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let differs = differs?.map(|(between, found)| {
         let suspects = sources::suspects(&mut *one, seed, &found);
-        let hint = if target.processes {
+        let hint = if !target.capabilities().replays_exactly {
             calls::cause(target, &setup, seed, &found)
         } else {
             sources::hint(&found.first, &found.second).to_owned()

@@ -79,7 +79,7 @@ impl Exploration {
             sender.told.effects.iter().filter(|line| line.starts_with("sent ")).nth(at)
         };
         let step = |choice: &Choice| Step {
-            typed: Some(named(*choice, sent_at(choice), vocabulary)),
+            typed: Some(named(*choice, sent_at(choice), self.target.capabilities(), vocabulary)),
             choice: shown::choice(*choice, sent_at(choice), vocabulary),
             from_n0: vocabulary.numbering() == misrule_world::Numbering::FromZero,
             ..Step::default()

@@ -322,7 +322,8 @@ impl Done<'_> {
         const SYMPTOMS: [&str; 4] =
             ["node-starts", "node-runs", "requests-are-answered", "recovers-after-heal"];
         let plan = &self.0.plan;
-        let is_from_n1 = plan.target.processes && plan.setup.settings.iter().any(|it| it == ("names", "n1"));
+        let is_from_n1 = plan.target.capabilities().starts_programs
+            && plan.setup.settings.iter().any(|it| it == ("names", "n1"));
         let may_be_why = self.0.saved.iter().map(|saved| &saved.record).any(|record| {
             let needs_a_fault = record.minimal && !record.faults.is_empty();
             SYMPTOMS.contains(&record.property.as_str()) && !needs_a_fault

@@ -17,7 +17,7 @@ const DELAY_MAX: u64 = 600_000;
 
 /// Whether a target is one of Maelstrom's workloads.
 pub(super) fn is_workload(target: &Target) -> bool {
-    target.processes && has_setting(target, "load")
+    target.capabilities().starts_programs && has_setting(target, "load")
 }
 
 fn has_setting(target: &Target, name: &str) -> bool {

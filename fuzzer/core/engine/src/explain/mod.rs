@@ -49,7 +49,7 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let Some(violation) = &replay.violation else { return Explanation::default() };
     let trace = &replay.trace;
     let Some(last) = trace.steps.len().checked_sub(1) else { return Explanation::default() };
-    if run.vocabulary().is_of_servers() {
+    if run.enabled().cluster().is_some() {
         // Each wait joins all nodes, so the causes of a step are all that came before.
         let steps = (1..=last).filter(|at| !trace.steps[*at].recovery || *at == last).collect();
         return Explanation { steps, needs: needs::needs(run, seed, replay), ..Explanation::default() };

@@ -10,7 +10,7 @@ impl Search<'_> {
     /// go.
     pub(super) fn reduce_processes(&mut self) -> bool {
         self.widen_core();
-        if self.run.vocabulary().is_of_servers() {
+        if self.run.enabled().cluster().is_some() {
             self.delete_episodes();
         } else {
             self.keep_end();

@@ -29,7 +29,9 @@ fn code(id: u64) -> u64 {
 /// Whether the signal can report anything: the code has goals, the nodes are processes, or one of these
 /// lenses runs the model.
 pub fn has_goals(target: &Target, lenses: &[String]) -> bool {
-    target.processes || has_model_lens(lenses) || !goals::catalog(target, Kind::Sometimes).is_empty()
+    target.capabilities().announces_goals
+        || has_model_lens(lenses)
+        || !goals::catalog(target, Kind::Sometimes).is_empty()
 }
 
 /// Whether a key of the signal `goals` is about the goal with this name, alone or in a pair. `key.lens` is

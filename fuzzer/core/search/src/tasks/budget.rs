@@ -29,7 +29,7 @@ impl Tasks<'_> {
     /// The budget of a task of this generation, unless the campaign's limit cuts it.
     fn length(&self, generation: u32) -> u64 {
         let division = self.division();
-        let (executions_max, steps_max) = division.longest(self.campaign.target.processes);
+        let (executions_max, steps_max) = division.longest(self.campaign.target.capabilities().is_slow);
         if self.counts_executions() {
             division.executions(generation).min(executions_max)
         } else {

@@ -52,7 +52,7 @@ impl Tasks<'_> {
         // Another one pays only if it can be compared with minimal schedules, and starts no processes.
         alike.all(|known| {
             let is_minimal = self.minimized.get(&known.key).is_some_and(|failure| failure.minimal);
-            !self.campaign.target.processes && is_minimal
+            self.campaign.target.capabilities().replays_exactly && is_minimal
         })
     }
 
@@ -69,7 +69,7 @@ impl Tasks<'_> {
     pub(super) fn count_lookalikes(&mut self) -> bool {
         while let Some(found) = self.front.found.get(self.front.compared) {
             let at = self.front.compared;
-            if self.campaign.knows(found.fingerprint) && !self.campaign.target.processes {
+            if self.campaign.knows(found.fingerprint) && self.campaign.target.capabilities().replays_exactly {
                 if self.is_unsettled(at, found) {
                     return false;
                 }

@@ -87,7 +87,7 @@ impl<'a> Tasks<'a> {
             is_ended: false,
             elapsed: Duration::ZERO,
             stopped: BTreeMap::new(),
-            batches: batches(&campaign.options.seeds, campaign.target.processes),
+            batches: batches(&campaign.options.seeds, campaign.target.capabilities().is_slow),
             finds: Vec::new(),
         };
         // Without a regression corpus and seeds, generation 0 is finished already.

@@ -16,6 +16,8 @@ use std::collections::BTreeSet;
 /// runs.
 pub fn catalog(target: &Target, kind: Kind) -> Vec<&'static str> {
     let sites = misrule_goals::internal::catalog(target.name);
-    let names = sites.filter(|site| site.kind == kind && !target.processes).map(|site| site.name);
+    let names = sites
+        .filter(|site| site.kind == kind && !target.capabilities().announces_goals)
+        .map(|site| site.name);
     names.collect::<BTreeSet<_>>().into_iter().collect()
 }

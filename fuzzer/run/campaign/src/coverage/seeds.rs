@@ -87,7 +87,7 @@ pub(super) fn read(
     let (file, written) = match parse_foreign(header, body, own) {
         Ok(read) => read,
         // It names messages by position, and is converted by running it. No such file has nodes that are processes.
-        Err(_) if format == 1 && !target.processes => {
+        Err(_) if format == 1 && !target.capabilities().starts_programs => {
             (schedules::parse_of(shown, &bytes, target, None)?.file, own.clone())
         }
         Err(error) => return Err(Error::parse(&shown, &error)),

@@ -155,7 +155,7 @@ impl Search<'_, '_> {
         let has_record = record.is_some();
         let mut best = 0;
         let mut found = None;
-        let mut more = if self.loaded.target.processes { 1 } else { RIVALS };
+        let mut more = if self.loaded.target.capabilities().is_slow { 1 } else { RIVALS };
         self.near(FULL, (NEAR_STEPS, self.time), false, &mut |candidate| {
             let execution = candidate.execution;
             if execution.violation.is_some() {

@@ -67,7 +67,7 @@ impl Recorder {
     /// With the lens of states that the default search uses, or with the views of nodes. Processes show no state but
     /// their messages, so a record would not survive a new name.
     pub(super) fn usual(loaded: &Loaded<'_>) -> Option<Self> {
-        let mut lenses = lenses(loaded, None).filter(|_| !loaded.target.processes)?;
+        let mut lenses = lenses(loaded, None).filter(|_| !loaded.target.capabilities().starts_programs)?;
         lenses.retain(|lens| SIGNALS.iter().all(|(signal, _)| signal != lens));
         Self::new(loaded, lenses)
     }

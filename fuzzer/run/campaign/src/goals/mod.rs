@@ -54,7 +54,7 @@ impl Unreached {
 /// What `--until` can call the failures of `always!` in the target's code.
 pub fn invariants(target: &Target) -> Vec<String> {
     let mut names: Vec<String> = catalog(target, Kind::Always).into_iter().map(property).collect();
-    if target.processes || !names.is_empty() {
+    if target.capabilities().announces_goals || !names.is_empty() {
         names.push(ALWAYS.to_owned());
     }
     names
@@ -82,7 +82,7 @@ pub(crate) fn check(
     let mut properties = invariants(target);
     properties.extend(options.goal.clone());
     let until = |known: &[String]| resolve::until(target, &options.until, known);
-    if target.processes && (options.goal.is_some() || until(&properties).is_err()) {
+    if target.capabilities().announces_goals && (options.goal.is_some() || until(&properties).is_err()) {
         let mut declare = |_, step: &Step| {
             let lines = step.told.log.iter().filter_map(|line| Line::parse(line)?.ok());
             properties.extend(lines.filter(|line| line.kind == Kind::Always).map(|line| property(line.name)));
@@ -94,7 +94,7 @@ pub(crate) fn check(
     }
     let known = counted(target, &run.about().tally);
     if let Some(goal) = options.goal.as_ref().filter(|goal| known.iter().all(|(name, _)| name != goal)) {
-        let hint = if target.processes {
+        let hint = if target.capabilities().announces_goals {
             ". A node declares a goal when it starts: `misrule: sometimes NAME false` on standard error"
         } else if resolve::is_unfollowed(target, &setup.settings) {
             ". The model does not follow these settings"

@@ -67,7 +67,7 @@ impl Worker<'_> {
         supervisor: &mut dyn Supervision,
     ) -> Result<Answer, Error> {
         let brake = self.brake;
-        let has_processes = self.campaign.target.processes;
+        let has_processes = self.campaign.target.capabilities().is_slow;
         let left = supervisor.time_left();
         // Other targets are examined in whole executions, so that their reports never depend on the clock.
         brake.arm(match &order {
@@ -294,7 +294,7 @@ impl Process<'_, '_> {
                 let loaded = schedules::parse("attempt".to_owned(), schedule.as_bytes(), spec, |name| {
                     session.target(name)
                 })?;
-                self.confine(loaded.target.processes)?;
+                self.confine(loaded.target.capabilities().starts_programs)?;
                 let run = journaled(&loaded.attached, journal.into(), |_| Combination::default())
                     .open(&loaded.setup);
                 let mut run = run.map_err(|error| Error::Internal(error.to_string()))?;
@@ -305,7 +305,7 @@ impl Process<'_, '_> {
             }
             Order::Run { .. } | Order::Save(..) | Order::Witness(_) => {
                 let worker = worker.ok_or_else(wrong_order)?;
-                self.confine(worker.campaign.target.processes)?;
+                self.confine(worker.campaign.target.capabilities().starts_programs)?;
                 worker.obey(order, snapshots, self)
             }
         }

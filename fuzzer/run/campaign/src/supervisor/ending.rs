@@ -89,7 +89,7 @@ impl Supervisor<'_, '_> {
             // A task that runs again after a death gets some time to reach it.
             Asked::Job(Work::Task(place), _) => self.is_done_minimizing() || self.tasks.is_needless(*place),
             Asked::Save(failure, _) if failure.capture().is_none() => self.is_done_replaying(),
-            Asked::Job(Work::Minimize(_), _) if self.campaign.target.processes => {
+            Asked::Job(Work::Minimize(_), _) if self.campaign.target.capabilities().is_slow => {
                 self.must_end(GRACE_OF_PROCESSES)
             }
             Asked::Job(Work::Minimize(_), _) | Asked::Save(..) | Asked::Witness(_) => {
@@ -126,7 +126,7 @@ impl Supervisor<'_, '_> {
                 let mut result = TaskResult::abandoned(progress);
                 match attempt {
                     _ if self.tasks.is_needless(place) => {}
-                    Attempt::First if is_stuck && !self.campaign.target.processes => self.doubt(
+                    Attempt::First if is_stuck && !self.campaign.target.capabilities().is_slow => self.doubt(
                         "a step was still running at the end, and may hang; to find out, leave more time than twice --hang-after",
                     ),
                     Attempt::First => {}

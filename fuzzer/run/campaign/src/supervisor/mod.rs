@@ -362,7 +362,7 @@ impl Supervision for Supervisor<'_, '_> {
     fn time_left(&self) -> Duration {
         match self.asked.get(&0) {
             Some(Asked::Job(Work::Task(_), _)) => self.time_to_search(),
-            _ if !self.campaign.target.processes => self.time_until(ending::CUT_AFTER),
+            _ if !self.campaign.target.capabilities().is_slow => self.time_until(ending::CUT_AFTER),
             Some(Asked::Job(Work::Minimize(_), _)) => self.time_until(ending::GRACE_OF_PROCESSES),
             _ => self.time_until(ending::GRACE),
         }

@@ -112,7 +112,7 @@ impl Supervisor<'_, '_> {
         };
         self.asked.insert(worker, asked);
         if let Some(pool) = &mut self.pool {
-            pool.expect_processes(worker, self.campaign.target.processes);
+            pool.expect_processes(worker, self.campaign.target.capabilities().starts_programs);
             return pool.start(worker, &order);
         }
         let mut snapshots = std::mem::take(&mut self.snapshots);
@@ -202,7 +202,9 @@ impl Supervisor<'_, '_> {
             Some(Asked::Job(Work::Minimize(key), _)) => {
                 self.end_minimizing(key, shortest, false);
             }
-            Some(Asked::Job(work, _)) if self.campaign.target.processes && was_silent(&violation) => {
+            Some(Asked::Job(work, _))
+                if self.campaign.target.capabilities().is_slow && was_silent(&violation) =>
+            {
                 self.doubt("a task was given up: one of its steps took too long for --hang-after");
                 self.take(work, Done::Task(Box::default()), true);
             }

@@ -141,7 +141,8 @@ pub fn minimize(session: &Session<'_>, survey: &Survey, limits: Limits) -> Resul
         let (current, stale): (Vec<_>, Vec<_>) = kept.iter().partition(|kept| kept.is_current());
         let mut unchanged: Vec<&Member> =
             fixed.into_iter().chain(current.iter().map(|kept| kept.member)).collect();
-        let has_processes = vec![session.target(&reach.group.target)?.processes; stale.len()];
+        let has_processes =
+            vec![session.target(&reach.group.target)?.capabilities().starts_programs; stale.len()];
         let job =
             |at: usize| FileJob::measure(&reach.how, &stale[at].member.path, Some(stale[at].records.clone()));
         run_file_jobs(session, limits, &has_processes, &job, &mut |at, outcome, _| {

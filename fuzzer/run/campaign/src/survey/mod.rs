@@ -140,26 +140,33 @@ impl Survey {
         let mut numbers = BTreeMap::new();
         let mut members = BTreeMap::new();
         let job = |at: usize| FileJob::measure(&how, &paths[at], None);
-        run_file_jobs(session, limits, &vec![target.processes; paths.len()], &job, &mut |at, outcome, _| {
-            let path = &paths[at];
-            match outcome {
-                Ok(Outcome::Measured(Ok(mut measured))) => {
-                    let mut number = |point| {
-                        let next = numbers.len() as u32;
-                        *numbers.entry(point).or_insert(next)
-                    };
-                    let reached = std::mem::take(&mut measured.reached);
-                    let reached = reached.into_iter().map(|(step, point)| (step, number(point))).collect();
-                    members.insert(at, Member { path: path.clone(), reached, measured });
+        run_file_jobs(
+            session,
+            limits,
+            &vec![target.capabilities().starts_programs; paths.len()],
+            &job,
+            &mut |at, outcome, _| {
+                let path = &paths[at];
+                match outcome {
+                    Ok(Outcome::Measured(Ok(mut measured))) => {
+                        let mut number = |point| {
+                            let next = numbers.len() as u32;
+                            *numbers.entry(point).or_insert(next)
+                        };
+                        let reached = std::mem::take(&mut measured.reached);
+                        let reached =
+                            reached.into_iter().map(|(step, point)| (step, number(point))).collect();
+                        members.insert(at, Member { path: path.clone(), reached, measured });
+                    }
+                    Ok(Outcome::Measured(Err(problem))) => self.unused.push(problem),
+                    Ok(Outcome::Tested(_)) => {
+                        return Err(Error::Internal("a measurement has no result".to_owned()));
+                    }
+                    Err(death) => self.failing.push(format!("{} fails: {}", path.display(), death.message)),
                 }
-                Ok(Outcome::Measured(Err(problem))) => self.unused.push(problem),
-                Ok(Outcome::Tested(_)) => {
-                    return Err(Error::Internal("a measurement has no result".to_owned()));
-                }
-                Err(death) => self.failing.push(format!("{} fails: {}", path.display(), death.message)),
-            }
-            Ok(())
-        })?;
+                Ok(())
+            },
+        )?;
         let members: Vec<Member> = members.into_values().collect();
         for Member { path, measured, .. } in members.iter().filter(|member| !member.measured.is_test) {
             self.failing

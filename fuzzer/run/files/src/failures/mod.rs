@@ -238,7 +238,7 @@ impl Saver<'_> {
         let as_found = self.origin(&failure.violation)?;
         let mut origin = as_found.shrunk(failure)?;
         let seed = origin.header.seed;
-        let run = &mut brake.hold(origin.open()?, self.target.processes);
+        let run = &mut brake.hold(origin.open()?, self.target.capabilities().is_slow);
         let Some(Replayed { shown: replay, counts: replayed, repeated, inexact }) =
             self.replay(failure, run, seed, brake)
         else {
@@ -262,7 +262,7 @@ impl Saver<'_> {
         let mut report = report::Failure {
             name: name.to_string(),
             replayed,
-            explanation: shown::explanation(&mut *run, seed, &replay, &shown.steps),
+            explanation: shown::explanation(self.target, &mut *run, seed, &replay, &shown.steps),
             commands: self.commands(minimal, &name, slot, specification),
             minimal,
             ..self.told(failure, shown)
@@ -310,7 +310,7 @@ impl Saver<'_> {
         brake.limit(EXPLAIN_FOR);
         // Values in messages of a process may differ, such as random ids, and the failure be the same.
         let is_same = |replay: &Replay| {
-            (self.target.processes || replay.trace_hash == first.trace_hash)
+            (!self.target.capabilities().replays_exactly || replay.trace_hash == first.trace_hash)
                 && replay.fingerprint().is_some_and(|shown| wanted.is_none() || shown == failure.fingerprint)
         };
         let others = std::iter::from_fn(|| replay(false)).map(|replay| is_same(&replay));
@@ -350,7 +350,7 @@ impl Saver<'_> {
         let command = |title: &str, word: &str| (title.to_owned(), format!("{program} {word} {source}"));
         let mut commands = vec![command("replay", "replay"), command("all steps", "show")];
         commands.extend((!is_minimal).then(|| command("minimize", "minimize")));
-        commands.extend(self.target.processes.then(|| ("log".to_owned(), file(LOG))));
+        commands.extend(self.target.capabilities().starts_programs.then(|| ("log".to_owned(), file(LOG))));
         commands.push(page);
         let check = |named: Named| format!("{program} history {} --spec {}", file(HISTORY), named.name());
         commands.extend(specification.map(|named| ("history".to_owned(), check(named))));

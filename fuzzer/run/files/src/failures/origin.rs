@@ -50,7 +50,8 @@ impl<'a> Origin<'a> {
     ) -> Vec<(&'static str, String)> {
         let vocabulary = run.vocabulary();
         // The capture has the names of messages, so it is read first.
-        let log = captured.map(|captured| log_lines(&shown::steps(captured.trace(vocabulary), vocabulary)));
+        let log = captured
+            .map(|captured| log_lines(&shown::steps(captured.trace(vocabulary), self.target, vocabulary)));
         [(AS_FOUND, self.text(run, choices))].into_iter().chain(log.map(|log| (LOG_AS_FOUND, log))).collect()
     }
 
