@@ -9,14 +9,14 @@ use std::time::Duration;
 #[derive(Clone, Debug)]
 pub(crate) enum Clock {
     /// Nodes read this clock, and their sleeps end when misrule says so.
-    Simulated(misrule_warp::Clock),
+    Simulated(misrule_tracer::Clock),
     /// Nodes live in real time. This counts only what misrule has waited, so a busy machine does not use up a node's time.
     Real(Rc<Cell<Duration>>),
 }
 
 impl Clock {
     pub(crate) fn new(is_simulated: bool, seed: u64) -> io::Result<Self> {
-        if is_simulated { misrule_warp::Clock::new(seed).map(Self::Simulated) } else { Ok(Self::default()) }
+        if is_simulated { misrule_tracer::Clock::new(seed).map(Self::Simulated) } else { Ok(Self::default()) }
     }
 
     pub(crate) fn is_simulated(&self) -> bool {
@@ -31,7 +31,7 @@ impl Clock {
     }
 
     /// All that decides what a node reads next; `None` in real time.
-    pub(crate) fn state(&self) -> Option<misrule_warp::Reading> {
+    pub(crate) fn state(&self) -> Option<misrule_tracer::Reading> {
         let Self::Simulated(clock) = self else { return None };
         Some(clock.reading())
     }

@@ -8,7 +8,7 @@ use crate::repeats::Repeated;
 use crate::services::Services;
 use crate::settings::has_third_rules;
 use crate::workloads::{Asked, Entry, Reply, Workload, wrong_type};
-use misrule_warp::Inexact;
+use misrule_tracer::Inexact;
 use misrule_world::{Answer, NodeId, Settings, Violation};
 use serde_json::Value;
 use std::collections::BTreeMap;

@@ -86,7 +86,7 @@ impl Program {
     pub(crate) fn command(&self, is_traced: bool) -> Command {
         let behind = self.behind.get().map(PathBuf::as_path).zip(self.shim);
         let (program, first) = behind.unwrap_or((Path::new(&self.words[0]), 1));
-        let mut command = if is_traced { misrule_warp::command(program) } else { Command::new(program) };
+        let mut command = if is_traced { misrule_tracer::command(program) } else { Command::new(program) };
         command.args(&self.words[first..]);
         command.envs(FIXED.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()));
         command

@@ -7,7 +7,7 @@ use crate::guard::{Guard, unwritable};
 use crate::process::{Process, Race, Slice};
 use crate::program::Program;
 use crate::settings::{NODES_MAX, has_third_rules};
-use misrule_warp::{Identity, Image};
+use misrule_tracer::{Identity, Image};
 use misrule_world::{NodeId, Settings, mix};
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;

@@ -24,7 +24,7 @@ pub fn assert_passes(target: Target, schedule: &str) {
     let replay =
         loaded.replay(true, &mut |_, _| {}).evaluated().unwrap_or_else(|error| panic!("{error}")).replay;
     if let Some(violation) = &replay.violation {
-        let steps = shown::steps(&replay.trace, loaded.run.vocabulary());
+        let steps = shown::steps(&replay.trace, loaded.target, loaded.run.vocabulary());
         let violates = steps.last().map(|step| step.number);
         let table = terminal::steps(&steps, violates, Detail::Short, Style::Plain);
         let message = clean(shown::headline(violation));

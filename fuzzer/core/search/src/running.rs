@@ -32,12 +32,12 @@ fn strategy(
 ) -> Box<dyn Strategy> {
     let Campaign { target, options, .. } = campaign;
     let is_costly = target.has_costly_steps || target.capabilities().is_slow || enabled.has_long_calls();
-    let generation = if !target.capabilities().has_snapshots {
-        // A branch of processes replays its whole parent, so guidance keeps its first share.
-        2
-    } else {
+    let generation = if target.capabilities().has_snapshots {
         // With seeds there is something to return to at once.
         generation + u32::from(is_costly || !options.seeds.is_empty())
+    } else {
+        // A branch replays its whole parent, so guidance keeps its first share.
+        2
     };
     // Only executions from the start try other settings, so guidance must see them.
     entry.make(options.faults, options.steps_max, generation, is_costly || !options.varied.is_empty())

@@ -54,7 +54,7 @@ impl Nodes {
         }
         if cx.me() == 0 && !cx.restarts() {
             let is_wanted = self.settings.word("time") == "simulated";
-            let is_simulated = if is_wanted { misrule_warp::is_available() } else { Ok(false) };
+            let is_simulated = if is_wanted { misrule_tracer::is_available() } else { Ok(false) };
             let clock = is_simulated.and_then(|is_simulated| Clock::new(is_simulated, cx.seed()));
             let clock =
                 clock.unwrap_or_else(|error| machine::fails(format_args!("no clock for the nodes: {error}")));

@@ -3,7 +3,7 @@
 use super::{Message, Nodes};
 use crate::process::Race;
 use crate::settings::has_third_rules;
-use misrule_warp::Inexact;
+use misrule_tracer::Inexact;
 use misrule_world::observe::is_followed;
 use misrule_world::{Context, Timing};
 use std::time::Duration;

@@ -13,7 +13,7 @@ pub(crate) use step::{Race, Slice};
 
 use crate::clock::Clock;
 use crate::platform;
-use misrule_warp::{Cause, End, Identity, Image, Inexact};
+use misrule_tracer::{Cause, End, Identity, Image, Inexact};
 use misrule_world::observe::is_followed;
 use rustix::process::Pid;
 use std::fs;
@@ -55,7 +55,7 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// On a simulated clock, the command must be one of [`misrule_warp::command`].
+    /// On a simulated clock, the command must be one of [`misrule_tracer::command`].
     pub(crate) fn start(
         command: Command,
         clock: &Clock,
@@ -63,13 +63,13 @@ impl Process {
         slice: &Slice,
     ) -> io::Result<Self> {
         if let Clock::Simulated(simulated) = clock {
-            return Ok(Self::of(misrule_warp::Traced::start(command, simulated, identity)?, clock, slice));
+            return Ok(Self::of(misrule_tracer::Traced::start(command, simulated, identity)?, clock, slice));
         }
         let watched = Watched::start(command, slice)?;
         Ok(Self::new(watched.id(), Runner::Watched(watched), clock))
     }
 
-    pub(crate) fn of(program: misrule_warp::Traced, clock: &Clock, slice: &Slice) -> Self {
+    pub(crate) fn of(program: misrule_tracer::Traced, clock: &Clock, slice: &Slice) -> Self {
         Self::new(program.id(), Runner::Traced(Traced::new(program, slice)), clock)
     }
 

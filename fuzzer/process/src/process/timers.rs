@@ -3,7 +3,7 @@
 use super::watched::rest;
 use super::{Fault, Process, Race, Runner};
 use misrule_models::stable_hash;
-use misrule_warp::{Cause, POLL_INTERVAL};
+use misrule_tracer::{Cause, POLL_INTERVAL};
 use std::time::Duration;
 
 /// A timer that is further off is no timeout of a protocol. Go's monitor thread sleeps for a minute.

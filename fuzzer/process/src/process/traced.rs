@@ -2,7 +2,7 @@
 
 use super::fault::{Fault, busy_max};
 use super::step::{Race, Slice, Written};
-use misrule_warp::{Cause, End, Inexact, POLL_INTERVAL, Step, Stepped};
+use misrule_tracer::{Cause, End, Inexact, POLL_INTERVAL, Step, Stepped};
 use misrule_world::{cancel, outside};
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ const SLICE: Duration = Duration::from_secs(1);
 
 pub(super) struct Traced {
     /// `None` once it is killed.
-    pub(super) program: Option<misrule_warp::Traced>,
+    pub(super) program: Option<misrule_tracer::Traced>,
     /// Its last step, without what it wrote.
     pub(super) last: Stepped,
     slice: Slice,
@@ -21,7 +21,7 @@ pub(super) struct Traced {
 }
 
 impl Traced {
-    pub(super) fn new(program: misrule_warp::Traced, slice: &Slice) -> Self {
+    pub(super) fn new(program: misrule_tracer::Traced, slice: &Slice) -> Self {
         Self {
             program: Some(program),
             last: Stepped::default(),

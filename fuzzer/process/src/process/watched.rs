@@ -4,7 +4,7 @@
 use super::fault::{DEAF_MAX, Fault, busy_max};
 use super::step::{Slice, Written};
 use super::threads::Threads;
-use misrule_warp::BYTES_MAX;
+use misrule_tracer::BYTES_MAX;
 use misrule_world::cancel;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{OFlags, fcntl_setfl};

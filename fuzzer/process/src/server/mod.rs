@@ -26,7 +26,7 @@ use system::Servers;
 pub(crate) fn server() -> Target {
     let mut target = target("server", |setup| {
         let plan = Plan::read(setup)?;
-        if !outside(misrule_warp::is_available).unwrap_or(true) {
+        if !outside(misrule_tracer::is_available).unwrap_or(true) {
             return Err(SetupError(
                 "servers need `ptrace`, which this machine or a debugger forbids".to_owned(),
             ));

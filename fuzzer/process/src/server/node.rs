@@ -9,7 +9,7 @@ use crate::process::excerpt;
 use crate::process::fault::ending;
 use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
-use misrule_warp::{Clock, Identity};
+use misrule_tracer::{Clock, Identity};
 use misrule_world::{Context, Effect, NodeId, Timing, Violation, log, machine, mix};
 use std::fmt;
 use std::process::ExitStatus;
@@ -54,7 +54,7 @@ pub(super) struct Node {
     /// By role.
     pub(super) programs: [Option<Running>; 3],
     pub(super) machine: Arc<Machine>,
-    pub(super) locks: misrule_guest::Locks,
+    pub(super) locks: misrule_syscalls::Locks,
     pub(super) clock: Clock,
     pub(super) connections: Connections,
     pub(super) fields: Vec<String>,
@@ -193,7 +193,7 @@ impl Turn<'_> {
         };
         running.guest().stalled_until = self.node.stalled_until;
         let written = match running.step(now, order) {
-            Err(error) if misrule_warp::is_shortage(&error) => {
+            Err(error) if misrule_tracer::is_shortage(&error) => {
                 machine::fails(format_args!("a node cannot be watched: {error}"))
             }
             written => written.ok(),

@@ -187,7 +187,7 @@ impl Reader<'_> {
             ));
         }
         let is_own = |word: &str| {
-            word.starts_with(misrule_guest::DATA)
+            word.starts_with(misrule_syscalls::DATA)
                 || matches!(word, "." | "./")
                 || files.contains_key(word.trim_start_matches("./"))
         };

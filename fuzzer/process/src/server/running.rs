@@ -3,10 +3,10 @@
 use crate::lines::Lines;
 use crate::process::excerpt;
 use crate::program::Program;
-use misrule_guest::{Guest, Locks};
 use misrule_interpose::kernel::Kernel;
 use misrule_kernel::Machine;
-use misrule_warp::{Cause, Clock, End, Identity, Step, Stepped, Traced};
+use misrule_syscalls::{Guest, Locks};
+use misrule_tracer::{Cause, Clock, End, Identity, Step, Stepped, Traced};
 use misrule_world::{cancel, outside};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use std::collections::VecDeque;
@@ -119,7 +119,7 @@ impl Running {
     pub(super) fn step(&mut self, now: Duration, order: Option<u64>) -> io::Result<Written> {
         let cause = if self.input.is_empty() { Cause::Time } else { Cause::Input(take(&mut self.input)) };
         // Once it has spun, replay is not exact anyway.
-        let slice = Duration::from_millis(if self.last.inexact >= Some(misrule_warp::Inexact::Spin) {
+        let slice = Duration::from_millis(if self.last.inexact >= Some(misrule_tracer::Inexact::Spin) {
             10
         } else {
             1_000

@@ -7,7 +7,7 @@ use crate::workloads::{Asked, Workload};
 use misrule_kernel::Machine;
 use misrule_kernel::labels::Labels;
 use misrule_models::stable_hash;
-use misrule_warp::Inexact;
+use misrule_tracer::Inexact;
 use misrule_world::{Call, NodeId, Violation, log, observe};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -77,7 +77,7 @@ pub(super) struct Session {
     pub(super) waits: u32,
     /// Whether the choice that runs is an inner one.
     pub(super) is_inner: bool,
-    pub(super) series: Option<misrule_warp::Series>,
+    pub(super) series: Option<misrule_tracer::Series>,
     pub(super) seats: Vec<Seat>,
     pub(super) open: BTreeMap<u64, Open>,
     pub(super) last_id: u64,

@@ -8,7 +8,7 @@ use crate::counts::Counts;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_models::stable_hash;
-use misrule_warp::{Inexact, Series};
+use misrule_tracer::{Inexact, Series};
 use misrule_world::observe::Datum;
 use misrule_world::{
     BootError, Choice, Cluster, Context, Enabled, Fields, Input, Messages, NodeId, System, Timing,

@@ -1,7 +1,7 @@
 //! Texts with names in braces. Other braces, as in JSON or in `${HOME}`, stay as they are.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use misrule_guest::DATA;
+use misrule_syscalls::DATA;
 use misrule_world::NodeId;
 
 /// `None` for a name that it does not know.

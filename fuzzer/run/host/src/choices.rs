@@ -162,7 +162,7 @@ mod tests {
         ];
         for (choice, event, sentence) in rows {
             let step = Step {
-                typed: Some(named(choice, Some(8), &Capabilities::IN_PROCESS, &vocabulary())),
+                typed: Some(named(choice, Some(8), &misrule_world::Capabilities::IN_PROCESS, &vocabulary())),
                 ..Step::default()
             };
             assert_eq!([words::event(&step), words::sentence(&step)], [event, sentence]);

@@ -1,6 +1,6 @@
 //! `new`: makes a project with a target to start from.
 
-mod process;
+mod programs;
 mod source;
 mod template;
 
@@ -94,7 +94,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         (template.name, "cargo run --release -- fuzz".to_owned())
     } else {
         let source = if arguments.misrule.is_some() { Some(source?) } else { source.ok() };
-        let project = if is_server { process::SERVER } else { process::NODES };
+        let project = if is_server { programs::SERVER } else { programs::NODES };
         create(arguments, session, |folder| project.write(source.as_ref(), folder))?;
         (project.campaign, format!("misrule fuzz {}", project.campaign))
     };

@@ -4,7 +4,7 @@ use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::{Guest, Kind};
 use libc::{O_NONBLOCK, c_int};
 use misrule_interpose::kernel::{self, Fd, OnDescriptor, OnSocket};
-use misrule_warp::Outcome;
+use misrule_tracer::Outcome;
 use syscalls::Sysno as S;
 
 /// `FIONREAD` counts up to this many bytes.

@@ -5,7 +5,7 @@ use crate::guest::{Guest, Kind};
 use crate::layout;
 use libc::{EAGAIN, EALREADY, EINPROGRESS, SOCK_NONBLOCK, c_int};
 use misrule_interpose::kernel::{self, Fd, OnSocket};
-use misrule_warp::{OnSignal, Outcome};
+use misrule_tracer::{OnSignal, Outcome};
 use std::net::SocketAddr;
 use std::time::Duration;
 use syscalls::Sysno as S;

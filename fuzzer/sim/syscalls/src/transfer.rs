@@ -6,7 +6,7 @@ use crate::sockets::address_at;
 use crate::{layout, netlink};
 use libc::{EAGAIN, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int};
 use misrule_interpose::kernel::{Fd, OnDescriptor, OnSocket};
-use misrule_warp::Outcome;
+use misrule_tracer::Outcome;
 use syscalls::Sysno as S;
 
 /// One call takes at most this much from a socket. Any datagram is shorter.

@@ -4,10 +4,10 @@
 //! and `node` has a file for each order in which a ready must be processed.
 
 #[cfg(feature = "since-0-6")]
-#[path = "compat/since_0_6.rs"]
+#[path = "since_0_6.rs"]
 mod release;
 #[cfg(not(feature = "since-0-6"))]
-#[path = "compat/until_0_5.rs"]
+#[path = "until_0_5.rs"]
 mod release;
 
 pub(crate) use release::{

@@ -3,7 +3,7 @@
 mod stable;
 
 use crate::workloads::Entry;
-use misrule_warp::Inexact;
+use misrule_tracer::Inexact;
 use misrule_world::{Requests, Tally, Traffic};
 use serde_json::Value;
 use stable::Stable;

@@ -6,7 +6,7 @@ use crate::layout::NOBODY;
 use crate::made_up;
 use libc::c_int;
 use misrule_interpose::kernel::Kernel;
-use misrule_warp::{Host, Memory, Outcome, Stopped};
+use misrule_tracer::{Host, Memory, Outcome, Stopped};
 use misrule_world::DiskHandle;
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};

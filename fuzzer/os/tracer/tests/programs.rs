@@ -3,7 +3,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use misrule_warp::{Cause, Clock, End, Identity, Inexact, Step, Stepped, Traced};
+use misrule_tracer::{Cause, Clock, End, Identity, Inexact, Step, Stepped, Traced};
 use std::collections::BTreeSet;
 use std::process::Command;
 use std::time::Duration;
@@ -36,7 +36,7 @@ fn run(traced: &mut Traced, step: Step) -> (String, Stepped) {
 fn started(program: &str, seed: u64) -> (Traced, String) {
     let identity = Identity { seed, number: seed as u32, ..Identity::default() };
     let mut traced =
-        Traced::start(misrule_warp::command(program), &Clock::new(seed).unwrap(), identity).unwrap();
+        Traced::start(misrule_tracer::command(program), &Clock::new(seed).unwrap(), identity).unwrap();
     let (text, stepped) = run(&mut traced, input(""));
     assert_eq!((stepped.end, stepped.inexact), (None, None), "{text}");
     (traced, text)
@@ -45,13 +45,13 @@ fn started(program: &str, seed: u64) -> (Traced, String) {
 #[test]
 #[ignore = "slow"]
 fn every_wait_ends_at_its_simulated_deadline() {
-    assert!(misrule_warp::is_available().unwrap());
+    assert!(misrule_tracer::is_available().unwrap());
     for flags in [&[][..], &["-static"]] {
         let program = built("waits", "waits", flags);
         for order in [None, Some(0), Some(1), Some(2)] {
             let clock = Clock::new(0).unwrap();
             let mut traced =
-                Traced::start(misrule_warp::command(&program), &clock, Identity::default()).unwrap();
+                Traced::start(misrule_tracer::command(&program), &clock, Identity::default()).unwrap();
             let (mut text, mut stepped) = run(&mut traced, input(""));
             while let Some(due) = stepped.due {
                 clock.advance_to(due);
@@ -138,7 +138,7 @@ fn nightly_only_a_thread_that_polls_rests_longer_after_a_silence() {
     {
         let clock = Clock::new(0).unwrap();
         let identity = Identity { polls_steadily, ..Identity::default() };
-        let mut traced = Traced::start(misrule_warp::command(&program), &clock, identity).unwrap();
+        let mut traced = Traced::start(misrule_tracer::command(&program), &clock, identity).unwrap();
         run(&mut traced, input(letter));
         clock.advance_to(clock.now() + Duration::from_secs(10));
         let (_, stepped) = run(&mut traced, Step { is_urgent, ..Step::of(Cause::Time) });
@@ -160,7 +160,7 @@ fn story(mut traced: Traced, clock: &Clock, order: Option<u64>, between: impl Fn
 fn a_copy_does_what_a_fresh_start_does() {
     let program = built("copied", "copies", &[]);
     let identity = Identity::default();
-    let start = |clock: &Clock| Traced::start(misrule_warp::command(&program), clock, identity).unwrap();
+    let start = |clock: &Clock| Traced::start(misrule_tracer::command(&program), clock, identity).unwrap();
     let clocks = || [(); 2].map(|()| Clock::new(1).unwrap());
     let mut image = None;
     let [one, other] = clocks();
@@ -197,7 +197,7 @@ fn a_program_that_cannot_be_copied_goes_on_as_it_would() {
         "reaper",
     ] {
         let [asked, unasked] = [true, false].map(|asks| {
-            let mut command = misrule_warp::command(&program);
+            let mut command = misrule_tracer::command(&program);
             command.arg(how);
             let clock = Clock::new(1).unwrap();
             let traced = Traced::start(command, &clock, Identity::default()).unwrap();

@@ -2,7 +2,7 @@
 
 use libc::{EFAULT, c_int};
 use misrule_interpose::kernel;
-use misrule_warp::{Asked, Outcome, Stopped};
+use misrule_tracer::{Asked, Outcome, Stopped};
 use std::io;
 use std::ops::Deref;
 use syscalls::Sysno;

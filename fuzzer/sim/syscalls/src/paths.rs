@@ -6,7 +6,7 @@ use crate::layout;
 use libc::{ENOENT, EROFS, O_ACCMODE, O_CREAT, O_TRUNC, O_WRONLY, c_int};
 use misrule_interpose::kernel::{self, Fd, OnDescriptor, OnPath, Place, Status};
 use misrule_kernel::files::is_directory;
-use misrule_warp::Outcome;
+use misrule_tracer::Outcome;
 use std::ffi::OsString;
 use std::fs;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};

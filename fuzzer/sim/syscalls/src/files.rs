@@ -8,7 +8,7 @@ use libc::{EAGAIN, EINVAL, c_int};
 use misrule_interpose::kernel::{self, Fd, OnDescriptor};
 use misrule_kernel::State;
 use misrule_kernel::files::is_directory;
-use misrule_warp::{OnSignal, Outcome, POLL_INTERVAL};
+use misrule_tracer::{OnSignal, Outcome, POLL_INTERVAL};
 use misrule_world::DISK_BYTES_MAX;
 use syscalls::Sysno as S;
 

@@ -6,7 +6,7 @@ use crate::guest::{Guest, Kind};
 use crate::layout::record;
 use libc::{EINVAL, POLLERR, POLLHUP, POLLIN, POLLOUT, POLLPRI, c_int};
 use misrule_interpose::kernel::{self, Event, Fd, Polled};
-use misrule_warp::{OnSignal, Outcome};
+use misrule_tracer::{OnSignal, Outcome};
 use std::time::Duration;
 use syscalls::Sysno as S;
 

@@ -4,7 +4,7 @@ use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::Guest;
 use libc::c_int;
 use misrule_interpose::kernel;
-use misrule_warp::Outcome;
+use misrule_tracer::Outcome;
 use misrule_world::mix;
 use std::fmt::Write as _;
 use std::io::Write;
