@@ -169,7 +169,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let differs = differs?.map(|(between, found)| {
         let suspects = sources::suspects(&mut *one, seed, &found);
-        let hint = if !target.capabilities().replays_exactly {
+        let hint = if target.capabilities().starts_programs {
             calls::cause(target, &setup, seed, &found)
         } else {
             sources::hint(&found.first, &found.second).to_owned()
