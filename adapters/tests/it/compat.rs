@@ -94,8 +94,6 @@ fn schedules_of_fe8df99_keep_their_verdicts() {
 #[test]
 #[ignore = "slow"]
 fn schedules_of_0101add_keep_their_verdicts_and_trace_hashes() {
-    let (files, replays) = replay_all("0101add", &Folder::new("0101add"));
-    assert_eq!(files.len(), 149);
     // As at 0101add: one header is wrong on purpose, and the others need an older release of their crate.
     let expected = [
         "omnipaxos-decided-index-lowered/fails: pass",
@@ -104,37 +102,34 @@ fn schedules_of_0101add_keep_their_verdicts_and_trace_hashes() {
         "redb-commits-rolled-back-by-repair/fails: pass",
         "regression/fails: pass",
     ];
-    assert_eq!(surprises(&files, &replays), expected);
+    keeps_verdicts_and_trace_hashes("0101add", 149, &expected);
+}
+
+fn keeps_verdicts_and_trace_hashes(release: &str, schedules: usize, known_surprises: &[&str]) {
+    let (files, replays) = replay_all(release, &Folder::new(release));
+    assert_eq!(files.len(), schedules);
+    assert_eq!(surprises(&files, &replays), known_surprises);
     for (name, schedule) in &files {
         let replay = &replays[name];
+        // A trace hash holds only for the release of the target that recorded it.
+        let is_same_target = replay["version"] == replay["version_recorded"];
         if let Some(hash) =
-            header(schedule, "trace ").filter(|_| replay["version"] == replay["version_recorded"])
+            header(schedule, "trace ").filter(|_| is_same_target || known_surprises.is_empty())
         {
             assert_eq!(replay["trace_hash"], hash, "{name}");
         }
     }
 }
 
-fn keeps_verdicts_and_trace_hashes(release: &str, schedules: usize) {
-    let (files, replays) = replay_all(release, &Folder::new(release));
-    assert_eq!(files.len(), schedules);
-    assert_eq!(surprises(&files, &replays), [""; 0]);
-    for (name, schedule) in &files {
-        if let Some(hash) = header(schedule, "trace ") {
-            assert_eq!(replays[name]["trace_hash"], hash, "{name}");
-        }
-    }
-}
-
 #[test]
 fn schedules_of_b62cabf_keep_their_verdicts_and_trace_hashes() {
-    keeps_verdicts_and_trace_hashes("b62cabf", 12);
+    keeps_verdicts_and_trace_hashes("b62cabf", 12, &[]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn schedules_of_aff9d82_keep_their_verdicts_and_trace_hashes() {
-    keeps_verdicts_and_trace_hashes("aff9d82", 43);
+    keeps_verdicts_and_trace_hashes("aff9d82", 43, &[]);
 }
 
 #[test]
