@@ -13,7 +13,8 @@ impl Answers {
         Self([0; CLIENTS_MAX as usize])
     }
 
-    /// Takes in the events of a node's step. Describes an answer that its sessions contradict.
+    /// Records the client events of a node's step. Describes the first answer that the node's sessions
+    /// contradict.
     pub(crate) fn check(
         &mut self,
         node: NodeId,

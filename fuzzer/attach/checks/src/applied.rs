@@ -7,7 +7,7 @@ use std::num::NonZeroU64;
 /// The parts of an [`Applied`], as failures name them.
 pub(crate) const PARTS: [&str; 3] = ["data", "client sessions", "members"];
 
-/// The state that the entries up to an index have made, in a state machine or in a snapshot.
+/// The state that results from applying the log up to an index, in a state machine or in a snapshot.
 ///
 /// Include only what the entries determine: no caches, clocks or node IDs. For a large state, pass a running
 /// checksum.
@@ -22,12 +22,12 @@ pub(crate) const PARTS: [&str; 3] = ["data", "client sessions", "members"];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Applied {
     pub(crate) index: u64,
-    /// The hash of each of [`PARTS`]. One that is left out agrees with any.
+    /// The hash of each of [`PARTS`]. A missing part is not compared.
     pub(crate) parts: [Option<NonZeroU64>; PARTS.len()],
 }
 
 impl Applied {
-    /// The first `index` entries have made this data.
+    /// The state in which `data` results from applying the first `index` entries.
     pub fn new(index: u64, data: &(impl Hash + ?Sized)) -> Self {
         Self { index, parts: [hash(data), None, None] }
     }

@@ -1,11 +1,11 @@
-//! What is remembered of all nodes, in one form for every target.
+//! The last known state of all nodes, in one form for every target.
 
 use crate::words::entries;
 use crate::{Entry, Facts, Promise};
 use misrule_models::presets::{Delivered, Inbox, LastDelivery, Members, WaitingMessage, WaitingSet};
 use misrule_models::{LogRelation, NodeId, Replica, Replicas};
 
-/// Stands for an entry that nobody knows: a snapshot hides it. It agrees with every entry.
+/// A placeholder for an unknown entry that a snapshot has replaced. It matches every entry.
 const HIDDEN: Entry = Entry { term: 0, hash: 0 };
 
 /// A cluster as checkers and lenses see it.
@@ -22,12 +22,13 @@ misrule_world::clone_in_place!(Cluster { nodes, delivered, commit_quorum });
 #[derive(Debug, Default)]
 pub(crate) struct Node {
     pub(crate) replica: Replica,
-    /// Its log in memory, or the last that it had there.
+    /// The node's log in memory, or the last one that it had before it stopped.
     log: Vec<Entry>,
-    /// How much of the log it has known to be committed: that stays when a snapshot hides it.
+    /// The length of the prefix that the node has known to be committed. `log` keeps these entries when a
+    /// snapshot replaces them.
     settled: u64,
-    /// What is on its disk is not known before it starts again: it stopped in the middle of a step, or its
-    /// disk has failed.
+    /// Whether the contents of the node's disk are unknown until it restarts, because it crashed in the
+    /// middle of a step or its disk has failed.
     pub(crate) unsure: bool,
     pub(crate) waiting: WaitingSet,
 }
@@ -39,9 +40,9 @@ pub(crate) struct Changed {
     pub(crate) node: NodeId,
     /// The node before the step.
     pub(crate) before: Replica,
-    /// Its entries from here on are new.
+    /// The first index of its log that has changed.
     pub(crate) from: u64,
-    /// Whether it has started, and whether the log that was on its disk then is still there.
+    /// Whether the node started in this step. `kept` says whether it still has the log that was on its disk.
     pub(crate) started: bool,
     pub(crate) kept: bool,
     /// Whether it shows the effects of an earlier step that was cut short.
@@ -49,7 +50,7 @@ pub(crate) struct Changed {
 }
 
 impl Cluster {
-    /// A new execution.
+    /// Begins an execution.
     pub(crate) fn reset(&mut self, count: usize) {
         self.nodes.resize_with(count, Node::default);
         for node in &mut self.nodes {
@@ -64,14 +65,14 @@ impl Cluster {
         self.commit_quorum.map_or_else(|| members.is_quorum(set), |nodes| set.count_ones() >= nodes)
     }
 
-    /// The node has stopped; `cut_short` says that it did in the middle of a step.
+    /// Marks the node as stopped. `cut_short` is true if it crashed in the middle of a step.
     pub(crate) fn stop(&mut self, node: NodeId, cut_short: bool) {
         let node = &mut self.nodes[usize::from(node)];
         node.replica.up = false;
         node.unsure |= cut_short;
     }
 
-    /// Takes in the state of a running node. Returns what has changed, if anything.
+    /// Records the state of a running node. Returns the changes, if there are any.
     #[inline]
     pub(crate) fn take_in(
         &mut self,
@@ -187,7 +188,7 @@ impl Node {
         same as u64 + 1
     }
 
-    /// The hash at an index; 0 where it is hidden or there is none.
+    /// The hash of the entry at an index, or 0 if the entry is hidden or missing.
     pub(crate) fn at(&self, index: u64) -> u64 {
         self.entry(index).map_or(0, |entry| entry.hash)
     }
@@ -196,13 +197,13 @@ impl Node {
         self.log.get((index as usize).checked_sub(1)?).copied()
     }
 
-    /// Whether the node has the log up to `index` that has this hash there; what is hidden agrees.
+    /// Whether the node's log reaches `index` and has this hash there. A hidden entry matches any hash.
     pub(crate) fn agrees(&self, index: u64, hash: u64) -> bool {
         let own = self.at(index);
         index <= self.replica.length && (own == hash || own == 0 || hash == 0)
     }
 
-    /// Term and index of the last entry on its disk; `None` where nobody knows.
+    /// The term and index of the last entry on the node's disk, or `None` if that entry is unknown.
     pub(crate) fn durable_end(&self) -> Option<(u64, u64)> {
         let length = self.replica.durable.length;
         if length == 0 {

@@ -1,10 +1,10 @@
-//! What operators ask of a replicated log, and when it must comply.
+//! The requests of operators to a replicated log, and when the log must carry them out.
 
 use crate::cluster::Cluster;
 use crate::progress::members;
 use misrule_models::{NodeId, Replicas};
 
-/// What an operator's request is to achieve.
+/// The intended result of an operator's request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Intent {
@@ -23,11 +23,11 @@ pub enum Intent {
 }
 
 impl Intent {
-    /// Whether it is not achieved, and no implementation has a reason to refuse it.
+    /// Whether the result is still missing, and no implementation has a reason to refuse the request.
     pub(crate) fn is_owed(self, cluster: &Cluster, core: u32) -> bool {
         let members = members(cluster);
         let has = |set: u64, node: NodeId| (set & u64::from(core)).unbounded_shr(node.into()) & 1 != 0;
-        // With nodes away, another configuration may have no quorum.
+        // While some nodes are outside the core, a new configuration may have no quorum.
         let is_whole = core.count_ones() == u32::from(cluster.count());
         match self {
             Self::Leads(node) => has(members.voters, node) && !cluster.replica(node).leads,
@@ -36,7 +36,7 @@ impl Intent {
             Self::Votes(node) => has(!members.voters, node),
             Self::Learns(node) => has(!members.voters & !members.learners, node),
             Self::IsPromoted(node) => has(members.learners, node),
-            // Some refuse to remove the leader, or to go below two voters.
+            // Some implementations refuse to remove the leader, or to go below two voters.
             Self::Leaves(node) => {
                 has(members.voters, node) && members.voters.count_ones() > 2 && !cluster.replica(node).leads
             }

@@ -1,4 +1,4 @@
-//! The lenses of replicated logs, and what of messages they read.
+//! The lenses of replicated logs, and the facts about messages that they read.
 
 use crate::cluster::Cluster;
 use crate::whole::{GRANULARITIES, Wholes};
@@ -20,7 +20,7 @@ pub(crate) struct Lenses {
 }
 
 impl Lenses {
-    /// Adds the lens of that name; false where there is none.
+    /// Adds the lens of that name. Returns false if there is no such lens.
     pub(crate) fn push(&mut self, position: u8, name: &str) -> bool {
         match name {
             "pairs@impl" => self.made.states.push(position, Box::new(Pairs)),
@@ -39,7 +39,7 @@ impl Lenses {
         true
     }
 
-    /// Takes in a step and makes its keys. `before` is the node that ran, where it has changed.
+    /// Appends the keys of a step. `before` is the earlier state of the node that ran, if it changed.
     pub(crate) fn look<S: Replicated>(
         &self,
         cluster: &mut Cluster,
@@ -73,7 +73,7 @@ impl Lenses {
     }
 }
 
-/// Finds the set of messages that wait for a node. Returns whether it is another now.
+/// Updates the set of messages that wait for a node. Returns whether the set has changed.
 fn gather<S: Replicated>(cluster: &mut Cluster, seen: &Seen<'_, S>, to: NodeId) -> bool {
     let node = &mut cluster.nodes[usize::from(to)];
     let term = node.replica.term;
@@ -81,7 +81,8 @@ fn gather<S: Replicated>(cluster: &mut Cluster, seen: &Seen<'_, S>, to: NodeId) 
     let mut set = WaitingSet::default();
     for from in 0..seen.views.len() as NodeId {
         for (message, kind) in seen.links.waiting(from, to) {
-            // The kind does not tell a heartbeat: in many crates, that is an append without entries.
+            // The kind does not identify a heartbeat: in many crates, a heartbeat is an append without
+            // entries.
             let facts = seen.system.facts(message);
             let its = facts.term.unwrap_or(term);
             if !facts.heartbeat && its >= term {
@@ -93,7 +94,7 @@ fn gather<S: Replicated>(cluster: &mut Cluster, seen: &Seen<'_, S>, to: NodeId) 
     std::mem::replace(&mut node.waiting, set) != set
 }
 
-/// What the step delivered, against the node before it.
+/// The message that the step delivered, described relative to the receiver's state before the step.
 fn delivered<S: Replicated>(seen: &Seen<'_, S>, before: &Replica, now: &Replica) -> Option<Delivered> {
     let Choice::Deliver(_) = seen.choice else { return None };
     let Some(Input::Message { message, .. }) = seen.input else { return None };
@@ -109,8 +110,8 @@ fn delivered<S: Replicated>(seen: &Seen<'_, S>, before: &Replica, now: &Replica)
     })
 }
 
-/// The lens `durable`: one key for each touched node, how what it has in memory relates to its own disk and
-/// to those of the others.
+/// The lens `durable`. For each touched node, one key relates its state in memory to its own disk and to the
+/// disks of the other nodes.
 struct OnDisk;
 
 impl Lens<Cluster> for OnDisk {

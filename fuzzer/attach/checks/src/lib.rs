@@ -1,21 +1,22 @@
 //! The replica kit: lenses, checkers and progress for every replicated log, from one small trait.
 //!
-//! A [`System`] that replicates a log implements [`Replicated`]: what a node knows and keeps, the entries of
-//! its log, and what its messages say. [`Replication`] is then its ready-made checker:
-//! - it computes all preset lenses ([`LENSES`], [`GRANULARITIES`]);
-//! - it checks what the published proofs of such protocols promise ([`PROPERTIES`]), which fails long before
-//!   clients notice anything; the setting `without` switches properties off;
-//! - it compares state machines and snapshots ([`EARLY_PROPERTIES`]), if [`Replicated::applied_state`] shows them;
-//! - after faults stop, it expects progress ([`Replication::recovers`]);
-//! - it takes in a model that follows ([`Replication::follows`]), clients' histories
-//!   ([`Replication::hears`]), and checkers of the adapter's own ([`Replication::with`]).
+//! A [`System`] that replicates a log implements [`Replicated`], which describes a node's state, the entries
+//! of its log, and its messages. [`Replication`] is then its ready-made checker:
+//! - It computes all preset lenses ([`LENSES`], [`GRANULARITIES`]).
+//! - It checks the invariants from the published proofs of such protocols ([`PROPERTIES`]). They fail long
+//!   before clients notice anything. The setting `without` switches properties off.
+//! - It compares state machines and snapshots ([`EARLY_PROPERTIES`]), if you implement
+//!   [`Replicated::applied_state`].
+//! - It requires progress after faults stop ([`Replication::recovers`]).
+//! - It can also run a model ([`Replication::follows`]), a linearizability checker ([`Replication::hears`]),
+//!   and your own checkers ([`Replication::with`]).
 //!
 //! `adapters/examples/raft-register` is a complete target.
 //!
-//! What lives where: `cluster` holds the state of all nodes, in one form for every target; `log` is the log
-//! of one node, for adapters; `safety`, `silence`, `progress` and `lenses` read the cluster; `states` and `answers` read
-//! state machines; `kit` joins them to the world;
-//! `parts` adds an adapter's model and checkers; `target` makes the target.
+//! In the source, `cluster` holds the state of all nodes, in one form for every target, and `log` is the log
+//! of one node, for adapters. `safety`, `election_timeout`, `progress` and `lenses` read the cluster, while
+//! `states` and `answers` read state machines. `kit` joins them to the world, `parts` adds an adapter's model
+//! and checkers, and `target` makes the target.
 //!
 //! Code that is generic in the system compiles once per target. So it only reads the system, and leaves the
 //! rest to functions without a type parameter.
@@ -54,17 +55,17 @@ pub use whole::GRANULARITIES;
 
 use misrule_world::{Call, Duty, System};
 
-/// A system that replicates a log. Entries count from 1. Ballots are terms here, and what is decided is
-/// committed.
+/// A system that replicates a log. Entries count from 1. The kit uses Raft's words: a Paxos ballot is a
+/// *term*, and a decided entry is *committed*.
 pub trait Replicated: System {
-    /// What a node knows and keeps. Whether it runs is filled in by the kit.
+    /// The node's protocol state, in memory and on disk. The kit fills in [`Replica::up`] itself.
     fn replica(&self, view: &Self::View) -> Replica;
 
-    /// The entry at an index of the log in memory, which is no longer than [`Replica::length`]; `None` where
-    /// a snapshot stands for it.
+    /// The entry at `index` of the log in memory, or `None` if a snapshot has replaced it. The log ends at
+    /// [`Replica::length`].
     fn entry(&self, view: &Self::View, index: u64) -> Option<Entry>;
 
-    /// What a message says.
+    /// Describes a message for the kit's lenses and checkers.
     fn facts(&self, message: &Self::Message) -> Facts;
 
     /// The node's state machine. Nodes that have applied the same entries must show the same one, whether they
@@ -82,7 +83,8 @@ pub trait Replicated: System {
     }
 
     /// Whether the node's client sessions record a call that it has just answered. Return `None` for an
-    /// operation that it may acknowledge without applying it, such as a read, or may apply and report as failed.
+    /// operation that the node may acknowledge without applying it, such as a read, or that it may apply and
+    /// still report as failed.
     fn has_applied(&self, _view: &Self::View, _call: Call, _operation: u8) -> Option<bool> {
         None
     }
@@ -93,13 +95,13 @@ pub trait Replicated: System {
         0
     }
 
-    /// What each voter owes a client that asks for this operation, once faults have stopped.
-    /// [`Duty::Answer`] binds learners too.
+    /// Whether each voter must answer this operation once faults have stopped. [`Duty::Answer`] applies to
+    /// learners too.
     fn duty(&self, _operation: u8) -> Duty {
         Duty::Usual
     }
 
-    /// What an operator's request is to achieve. Once faults have stopped, it must.
+    /// The intended result of an operator's request. Once faults have stopped, the request must achieve it.
     fn intent(&self, _operation: u8, _argument: u32) -> Option<Intent> {
         None
     }
@@ -108,36 +110,37 @@ pub trait Replicated: System {
 /// An entry of a log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Entry {
-    /// The term of the leader that made it; 0 where entries have none, and only the log has one
+    /// The term of the leader that created the entry. Use 0 if only the whole log has a term
     /// ([`Replica::log_term`]).
     pub term: u64,
-    /// A hash of all entries up to this one, or of this entry alone where that is what there is; never 0.
+    /// A hash of all entries up to this one or, if that is not available, of this entry alone. It must not be
+    /// 0.
     pub hash: u64,
 }
 
-/// What a message says, as far as lenses and checkers look at it.
+/// The parts of a message that lenses and checkers read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Facts {
-    /// The sender's term; `None` where the message has none.
+    /// The sender's term, or `None` if the message has none.
     pub term: Option<u64>,
-    /// The length of the log that it brings or reports.
+    /// The log length that the message carries or reports.
     pub index: Option<u64>,
-    /// Whether nodes send it all the time; lenses do not look at it while it waits.
+    /// Whether nodes send this message periodically. Lenses ignore such a message while it waits on a link.
     pub heartbeat: bool,
-    /// What must be on the sender's disk before it sends this.
+    /// The state that must be on the sender's disk before it sends this message.
     pub promise: Promise,
 }
 
-/// What a message promises, also over a crash of its sender.
+/// A guarantee that a message gives, and that must hold even if its sender crashes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Promise {
-    /// Nothing.
+    /// The message guarantees nothing.
     #[default]
     Nothing,
-    /// The sender does not go back behind the message's term.
+    /// The sender never returns to a term below the message's term.
     Term,
-    /// Nor does it vote for another node than the receiver in that term.
+    /// Like `Term`, and the sender votes for no node but the receiver in that term.
     Vote,
-    /// It has stored the log up to this length.
+    /// The sender has stored its log up to this length.
     Stored(u64),
 }

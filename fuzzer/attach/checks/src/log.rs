@@ -13,14 +13,15 @@ const SHOWN: usize = 12;
 pub struct Log(Vec<Entry>);
 
 impl Log {
-    /// Puts an entry at an index, counted from 1. The entries there and behind it are gone, as where a leader replaces them.
+    /// Puts an entry at an index, counted from 1. This removes any entries from that index on, as when a
+    /// leader overwrites them.
     pub fn put(&mut self, index: u64, term: u64, content: &(impl Hash + ?Sized)) {
         self.cut(index.saturating_sub(1));
         let before = self.0.last().map_or(0, |last| last.hash);
         self.0.push(Entry { term, hash: stable_hash(&(before, term, content)) });
     }
 
-    /// Keeps only so many entries.
+    /// Truncates the log to `length` entries.
     pub fn cut(&mut self, length: u64) {
         self.0.truncate(length as usize);
     }
@@ -30,7 +31,7 @@ impl Log {
         self.0.get((index as usize).checked_sub(1)?).copied()
     }
 
-    /// A node that has this log and may win elections with it. Its other fields are at their defaults.
+    /// An electable [`Replica`] with this log's length and last term. Its other fields have their defaults.
     pub fn replica(&self) -> Replica {
         let log_term = self.0.last().map_or(0, |last| last.term);
         Replica { length: self.0.len() as u64, log_term, electable: true, ..Replica::default() }

@@ -1,4 +1,4 @@
-//! What a replicated log promises once faults have stopped: a leader is elected, and what clients ask for is
+//! Liveness of a replicated log: once faults have stopped, a leader is elected and client requests are
 //! committed.
 
 use crate::cluster::Cluster;
@@ -43,13 +43,14 @@ impl Progress {
         }
     }
 
-    /// A new execution.
+    /// Begins an execution.
     pub(crate) fn reset(&mut self) {
         *self =
             Self { lets_minority_lag: self.lets_minority_lag, ..Self::new(std::mem::take(&mut self.policy)) };
     }
 
-    /// Whether it must see each step: in a recovery, until it knows what is wanted.
+    /// Whether [`after`](Self::after) must see every step. That is so in a recovery without clients, until
+    /// `wanted` is known.
     pub(crate) fn looks(&self) -> bool {
         self.committed_before.is_some() && self.wanted.is_none()
     }
@@ -62,7 +63,7 @@ impl Progress {
         self.wanted = None;
     }
 
-    /// Takes note of a step, and of what clients did and saw in it.
+    /// Records a step and its client events.
     pub(crate) fn after(&mut self, cluster: &Cluster, clients: &[ClientEvent]) {
         if self.looks() {
             let farthest = farthest(cluster);
@@ -91,8 +92,8 @@ impl Progress {
         }
     }
 
-    /// Whether enough nodes of `core` have committed what is wanted: all members if all nodes are back, else a
-    /// majority.
+    /// Whether enough nodes of `core` have committed the index `wanted`: all members if all nodes are back,
+    /// and otherwise a majority.
     pub(crate) fn is_made(&self, cluster: &Cluster, core: u32) -> bool {
         let Some(wanted) = self.wanted else { return false };
         let has_committed = |node: &NodeId| cluster.replica(*node).commit >= wanted;
@@ -105,11 +106,11 @@ impl Progress {
         }
     }
 
-    /// The entries that the nodes of `core` have yet to store and to commit: first of the backlog, then of
-    /// what is wanted. The goals are fixed, so terms and logs that grow forever do not count as advancing.
+    /// The entries that the nodes of `core` have yet to store and to commit, first up to `backlog` and then
+    /// up to `wanted`. These goals are fixed, so terms and logs that grow forever do not count as advancing.
     pub(crate) fn remaining(&self, cluster: &Cluster, core: u32) -> u64 {
         let goal = self.wanted.unwrap_or(self.backlog);
-        // Each goal begins below all that was left of the one before.
+        // Each later goal has a lower base, so the result still falls when the goal changes.
         let base = match self.wanted {
             None if self.calls_before == Some(self.calls) => NOTHING_NEW,
             None => NOTHING_NEW / 2,
@@ -149,7 +150,7 @@ fn farthest(cluster: &Cluster) -> Replica {
     replicas.max_by_key(|replica| replica.commit).unwrap_or_default()
 }
 
-/// The configuration of the node that has committed the most; of the leader, if several have.
+/// The configuration of the node that has committed the most. In a tie, the leader's wins.
 pub(crate) fn members(cluster: &Cluster) -> Members {
     let replicas = cluster.all().map(|node| cluster.replica(node));
     let best =

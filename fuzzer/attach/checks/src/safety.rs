@@ -1,13 +1,13 @@
-//! What the published proofs of replicated logs promise, checked where a step changed something.
+//! The safety invariants from the published proofs of replicated logs. Each step checks the node that
+//! changed.
 //!
 //! Sources: Ongaro, Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, figure 3 and
 //! section 5.4; Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 4.1 and appendix B; Ng,
 //! Haridi, Carbone, "Omni-Paxos: Breaking the Barriers of Partial Connectivity", 2023, for logs that are
 //! accepted in rounds.
 //!
-//! What a node had in memory when it stopped in the middle of a step, or when its disk failed, tells nothing
-//! of its disk: such a node counts as one that has stored everything, and votes for nobody, until it starts
-//! again.
+//! If a node crashes in the middle of a step, or its disk fails, its memory says nothing about its disk.
+//! Until it restarts, the checks assume that it has stored everything and votes for nobody.
 
 use crate::cluster::{Changed, Cluster, Node};
 use crate::words::{Nodes, entries};
@@ -44,7 +44,7 @@ pub const PROPERTIES: [(&str, &str); 10] = [
     ("election-keeps-committed", "No node that lacks a committed entry can win an election."),
 ];
 
-/// A broken property, and how.
+/// A violated property, with the message for the report.
 pub(crate) type Broken = (Safe, String);
 
 pub(crate) fn violation((property, message): Broken) -> Violation {
@@ -60,16 +60,16 @@ pub(crate) fn broken_promise(from: NodeId, to: NodeId, message: &dyn Debug, lack
 
 const _: () = assert!(PROPERTIES.len() <= u16::BITS as usize, "sets of properties are the bits of a `u16`");
 
-/// The checkers, and what they remember of an execution.
+/// The safety checks, with their state in one execution.
 #[derive(Debug, Default)]
 pub(crate) struct Safety {
-    /// Properties that are not checked: bit set.
+    /// Bit set of the properties that are not checked.
     without: u16,
     /// Terms with their leaders.
     leaders: Vec<(u64, NodeId)>,
-    /// For each index what was committed there first.
+    /// The first commit of each index.
     committed: Vec<Committed>,
-    /// Nodes that lack the last of these: bit set.
+    /// Bit set of the nodes that lack the last committed entry.
     lacking: u64,
 }
 misrule_world::clone_in_place!(Safety { without, leaders, committed, lacking });
@@ -79,7 +79,7 @@ misrule_world::clone_in_place!(Safety { without, leaders, committed, lacking });
 struct Committed {
     hash: u64,
     node: NodeId,
-    /// The term of that node then: no lower than that of the leader that committed the entry.
+    /// The term of `node` at that time. It is at least the term of the leader that committed the entry.
     term: u64,
 }
 
@@ -89,7 +89,7 @@ impl Safety {
         Self { without, ..Self::default() }
     }
 
-    /// A new execution.
+    /// Begins an execution.
     pub(crate) fn reset(&mut self) {
         self.leaders.clear();
         self.committed.clear();
@@ -195,8 +195,9 @@ impl Safety {
         Some((Safe::CommittedLogsAgree, text))
     }
 
-    /// Looks at a commit that nobody knew of. Only the leader says by which members it has committed; where
-    /// it stopped before it could, nobody does, even if it starts as the leader again.
+    /// Checks that a newly committed entry is on the disks of a quorum. Only the leader's view shows which
+    /// configuration committed it. So the check is skipped if the leader crashed before its view showed the
+    /// commit, even if it restarts as the leader.
     fn quorum(&self, cluster: &Cluster, changed: &Changed) -> Option<Broken> {
         let before = &changed.before;
         let now = cluster.replica(changed.node);
@@ -208,7 +209,7 @@ impl Safety {
         let hash = self.committed.last()?.hash;
         let stored = cluster.all().filter(|node| cluster.stores(*node, index, hash));
         let set = stored.fold(0, |set, node| set | 1 << node);
-        // A step that commits may also change who decides.
+        // A step that commits may also change the configuration.
         if cluster.commits(now.members, set) || before.up && cluster.commits(before.members, set) {
             return None;
         }
@@ -232,8 +233,8 @@ impl Safety {
         Some((Safe::LeaderHasCommitted, text))
     }
 
-    /// Whether a node that lacks what is committed could get the votes of a majority: of each node whose log
-    /// is no newer than its own, even if a crash leaves only what is durable.
+    /// Checks that no node that lacks a committed entry could win an election. It could get the vote of each
+    /// node whose durable log is no newer than its own log, because a crash leaves only the durable part.
     fn elections(&mut self, cluster: &Cluster, changed: &Changed, known: usize) -> Option<Broken> {
         let index = self.committed.len() as u64;
         let last = self.committed.last()?;
@@ -301,7 +302,7 @@ fn logs_match(cluster: &Cluster, changed: &Changed) -> Option<Broken> {
     let node = &cluster.nodes[usize::from(changed.node)];
     let length = node.replica.length;
     let round = node.replica.log_term;
-    // Where entries have no term, the whole log has that of the round in which it was accepted.
+    // If entries have no term, the whole log has the term of the round in which it was accepted.
     if node.entry(length).is_some_and(|entry| entry.term == 0 && entry.hash != 0) {
         let differs = |other: &NodeId| {
             let its = &cluster.nodes[usize::from(*other)];

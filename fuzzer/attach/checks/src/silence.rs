@@ -1,10 +1,10 @@
-//! Checks that a voter campaigns when it hears nothing. A liveness phase notices one that does not only if no
-//! other node can win.
+//! Checks that a voter starts an election when it receives no messages. The liveness phase would notice such
+//! a bug only if no other node could win.
 
 use misrule_models::{NodeId, Replica};
 use misrule_world::Choice;
 
-/// The checker, and what it remembers of an execution.
+/// The checker, with its state in one execution.
 #[derive(Debug)]
 pub(crate) struct Silence {
     timer: u8,
@@ -25,7 +25,7 @@ impl Silence {
         self.ticks.resize(nodes, 0);
     }
 
-    /// Takes in a step of the node. Describes a wait that is too long.
+    /// Records a step of the node. Returns a message if the node has waited too long.
     pub(crate) fn check(
         &mut self,
         node: NodeId,

@@ -1,5 +1,5 @@
-//! The lenses `message`, `persistence` and `detailed` of replicated logs: the nodes, and what only the world
-//! knows.
+//! The whole-state lenses `message`, `persistence` and `detailed`. They hash all nodes and the waiting
+//! messages.
 
 use crate::Replicated;
 use crate::cluster::Cluster;
@@ -11,7 +11,7 @@ use std::hash::Hasher;
 /// The whole-state lenses that the kit computes for every replicated log.
 pub const GRANULARITIES: [&str; 3] = ["message@impl", "persistence@impl", "detailed@impl"];
 
-/// The same for a model that follows.
+/// The whole-state lenses that the kit computes from a model's state.
 pub(crate) const GRANULARITIES_AT_MODEL: [&str; 3] = ["message@model", "persistence@model", "detailed@model"];
 
 /// More waiting messages than this count as this many.
@@ -42,7 +42,7 @@ pub(crate) struct Wholes {
 }
 
 impl Wholes {
-    /// Those among `lenses`.
+    /// Picks the whole-state lenses from `lenses`.
     pub(crate) fn new(lenses: &[String]) -> Self {
         let detail = |name: &str| Detail::named(name.strip_suffix("@impl")?);
         Self {

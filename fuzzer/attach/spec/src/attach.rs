@@ -9,7 +9,7 @@ use std::rc::Rc;
 /// The name of the lens that is the configuration's `VIEW`.
 pub const VIEW: &str = "view";
 
-/// Whether the name stands for the action that a step takes: the one whose guard holds.
+/// Whether the name means the built-in lens `action`, whose coverage is the action that each step takes.
 fn is_action(name: &str, spec: &Spec) -> bool {
     name == "action" && !spec.defines(name)
 }
@@ -21,7 +21,7 @@ pub struct Options {
     pub views: Vec<String>,
     /// Whether the target's own checkers and model are [off](Target::unchecked).
     pub alone: bool,
-    /// Whether the follower may remember successors. That changes no result.
+    /// Whether the follower may cache successor states. That changes no result.
     pub table: bool,
 }
 
@@ -31,8 +31,8 @@ impl Default for Options {
     }
 }
 
-/// The target with a specification that follows it, in place of any that it had. It gains the specification's lenses and
-/// properties.
+/// A copy of the target that is checked against `spec`, which replaces any earlier specification. The copy
+/// gains the specification's lenses and properties.
 ///
 /// # Errors
 /// The mapping has an error, or no operator for one of the views.
@@ -48,7 +48,7 @@ pub fn attach(target: &Target, spec: Spec, options: &Options) -> Result<Target, 
         Ok(observer) => Ok(Box::new(observer)),
         Err(error) => Err(SetupError(error.to_string())),
     });
-    // Each crash inside a call would leave its execution inconclusive.
+    // If the mapping does not handle crashes inside a call, each would make its execution inconclusive.
     target.has_atomic_steps |= !follower.handles_died();
     if options.alone {
         target = target.unchecked();

@@ -4,7 +4,7 @@ use misrule_tla::{Shape, Spec, Value};
 use misrule_world::observe::{Datum, Name};
 use std::rc::Rc;
 
-/// Kinds of records that are remembered. A JSON object that serves as a map has ever new ones.
+/// The most record shapes that are cached. A JSON object that serves as a map keeps producing new shapes.
 const SHAPES_MAX: usize = 64;
 
 pub(crate) struct Converter {
@@ -48,8 +48,9 @@ impl Converter {
         Value::sequence(items.iter().map(|item| self.value(item)))
     }
 
-    /// Like [`value`](Self::value), given that `old` has become `was`. What has not changed is shared with that, so a long log
-    /// costs a comparison, and the evaluator recognizes it by its address.
+    /// Like [`value`](Self::value), given that `old` was converted to `was`. The result shares unchanged
+    /// parts with `was`, so a long log costs only a comparison, and the evaluator recognizes it by its
+    /// address.
     pub(crate) fn again(&mut self, new: &Datum, old: &Datum, was: &Value) -> Value {
         match (new, old, was.as_sequence()) {
             (Datum::Sequence(new), Datum::Sequence(old), Some(items)) => {

@@ -8,10 +8,11 @@ use misrule_world::{Key, Violation};
 use std::any::Any;
 use std::rc::Rc;
 
-/// The work for one execution: a few seconds. A worker that spends much longer on one is taken to hang.
+/// The limit on evaluation work in one execution, which is a few seconds. A worker that spends much longer on
+/// one execution is taken to hang.
 const WORK_MAX: u64 = 20_000_000;
 
-/// What is remembered of an execution.
+/// The observer's state in one execution.
 #[derive(Clone)]
 struct Position {
     follower: Follower,
@@ -23,7 +24,7 @@ pub(crate) struct SpecObserver {
     spec: Rc<Spec>,
     records: Records,
     position: Position,
-    /// Whether the execution is still to be counted. One from a snapshot counts at its first step.
+    /// Whether the execution is still to be counted. An execution from a snapshot counts at its first step.
     is_uncounted: bool,
     /// For each view of the follower, its position among the campaign's lenses.
     lenses: Vec<u8>,
@@ -128,7 +129,8 @@ impl Observer for SpecObserver {
         if self.position.has_stopped {
             return Ok(());
         }
-        // On a copy: when invariants are due must not depend on where snapshots were made.
+        // Use a copy, so that the steps at which invariants are checked do not depend on where snapshots were
+        // made.
         let mut copy = self.position.follower.clone();
         let result = copy.finish();
         self.counts.work += copy.work() - self.position.follower.work();

@@ -15,18 +15,19 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 pub struct Recorded {
     /// Its number in the execution, from 1; 0 for a first start.
     pub number: u32,
-    /// What the mapping gets as `s`.
+    /// The record that the mapping gets as `s`.
     pub record: Value,
 }
 
 /// The steps of nodes in one execution.
 #[derive(Clone, Debug)]
 pub struct Recording {
-    /// In order.
+    /// The steps, in order.
     pub steps: Vec<Recorded>,
     /// The choices as executed.
     pub choices: Vec<Choice>,
-    /// What ended the execution: a checker of the target, a failure of a node, or what a node said that cannot be read.
+    /// The violation that ended the execution: from a checker of the target, a failing node, or a malformed
+    /// event.
     pub violation: Option<Violation>,
     /// Why `steps` ends before the execution, if the target has lost track of what its nodes do.
     pub lost: Option<&'static str>,

@@ -35,7 +35,7 @@ const FIELDS: [(Field, &str); 11] = [
     (Field::Up, "up"),
 ];
 
-/// What a [`Step`] says besides its values.
+/// The fields of a [`Step`] other than its values.
 #[derive(Clone, Copy)]
 pub(crate) struct Head {
     kind: StepKind,
@@ -87,7 +87,7 @@ impl Records {
         }
     }
 
-    /// The next step does not follow the last one.
+    /// Marks all cached views as outdated. Call it if the next step does not follow the last one.
     pub(crate) fn jump(&mut self) {
         self.parts.current = 0;
     }

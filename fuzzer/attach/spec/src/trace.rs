@@ -7,12 +7,12 @@ use std::rc::Rc;
 
 const NODES_MAX: usize = 1024;
 
-/// Why a trace does not go on.
+/// Why a trace cannot be followed further.
 #[derive(Debug)]
 pub enum Halt {
-    /// The line is no step: the column, and a sentence.
+    /// The line is not a valid step. The fields are the column and the error message.
     NoStep(usize, String),
-    /// The specification cannot follow it.
+    /// The specification cannot follow the line.
     Stop(Stop),
 }
 
@@ -20,7 +20,7 @@ pub enum Halt {
 pub struct Trace {
     spec: Rc<Spec>,
     follower: Follower,
-    /// The latest of each node, from 1.
+    /// The latest view of each node. Node 1 is at index 0.
     views: Vec<Value>,
     up: BTreeSet<usize>,
     taken: Vec<u64>,
@@ -31,6 +31,8 @@ fn no_step(why: impl Into<String>) -> Halt {
 }
 
 impl Trace {
+    /// Starts an empty trace.
+    ///
     /// # Errors
     /// The mapping does not fit its specification.
     pub fn new(spec: Rc<Spec>) -> Result<Self, Error> {
@@ -45,7 +47,7 @@ impl Trace {
         })
     }
 
-    /// For each of [`Spec::labels`], the steps that took it.
+    /// For each of [`Spec::labels`], the number of steps that took it.
     pub fn taken(&self) -> &[u64] {
         &self.taken
     }
@@ -134,7 +136,7 @@ fn tag(message: &mut Json) {
     }
 }
 
-/// Fills in what a line leaves out, and checks what the follower reads itself.
+/// Fills in defaults for missing fields, and validates the fields that the follower reads itself.
 fn complete(fields: &mut Map<String, Json>) -> Result<(), Halt> {
     if let Some(name) = fields.get("event").filter(|name| name.is_string()) {
         let event = json!({ "name": name, "args": fields.get("args").unwrap_or(&json!([])) });

@@ -1,4 +1,4 @@
-//! What ends an execution, as a violation. Its message has several lines, and the first stands alone.
+//! Turns a follower's stop into a violation. The message has several lines, and the first is a summary.
 
 use misrule_tla::{Refusal, Stop, Value};
 use misrule_world::Violation;
@@ -27,7 +27,8 @@ pub fn violation(stop: &Stop) -> Option<Violation> {
     }
 }
 
-/// The same, and says which step it was. An invariant may have been false for some steps, so it gets none.
+/// Like [`violation`], with the step named in the message. A violated invariant names no step, because it may
+/// have been false for several steps.
 pub(crate) fn in_step(stop: &Stop, step: &Step<'_>, record: &Value) -> Option<Violation> {
     let violation = violation(stop)?;
     let what = format!("{}, {} {}", step.numbering.name(step.node), step.kind.word(), step.name);

@@ -7,7 +7,7 @@ use crate::system::Input;
 use crate::target::Target;
 use crate::vocabulary::Vocabulary;
 
-/// Lets the schedule decide when a node writes and sends what its inputs have caused.
+/// Lets the schedule decide when a node flushes the writes and messages that its inputs have caused.
 ///
 /// Each input stays a step of its own, so checkers and models see them one by one. The local step `end-batch`
 /// does the rest, and any other input may come before it. Declare it with [`Target::batches`].

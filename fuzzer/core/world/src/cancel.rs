@@ -1,12 +1,12 @@
-//! Lets the caller of a step call it off while it waits for the real world, or while a checker searches. For
-//! misrule's other crates; it may change in any release.
+//! Cancels a step that waits for the real world, or in which a checker runs a long search. For misrule's
+//! other crates; it may change in any release.
 
 use misrule_interpose::snapshots;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::OnceLock;
 
-/// Tells whether to give up.
+/// Returns whether the running step should be canceled.
 pub type Check = Rc<dyn Fn() -> bool>;
 
 thread_local! {
@@ -15,16 +15,17 @@ thread_local! {
 
 static PULSE: OnceLock<fn()> = OnceLock::new();
 
-/// Makes each call of [`requested`] in this process call `pulse`. A step that asks is slow, but does not hang.
+/// Makes each call of [`requested`] in this process call `pulse`, as a heartbeat. A step that polls for
+/// cancellation may be slow, but it does not hang.
 pub fn pulse_with(pulse: fn()) {
     let _ = PULSE.set(pulse);
 }
 
-/// Whether the step should return at once. Nobody looks at its result then. Call it in every loop that waits,
-/// and now and then in a long search.
+/// Whether the step is canceled and should return at once. Its result is then ignored. Call this in every
+/// loop that waits, and now and then in a long search.
 pub fn requested() -> bool {
     if snapshots::is_inside() {
-        // Its parent gives the pulse, and ends it if the step is called off.
+        // This is the snapshot process. Its parent sends the heartbeat, and ends it on cancellation.
         snapshots::beat();
         return false;
     }

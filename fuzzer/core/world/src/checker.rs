@@ -17,7 +17,7 @@ use std::fmt::Display;
 pub struct Seen<'a, S: System> {
     /// The system.
     pub system: &'a S,
-    /// What this execution computes.
+    /// The optional work that this execution does: coverage, the model, conformance and tracing.
     pub watch: Watch,
     /// The choice as executed.
     pub choice: Choice,
@@ -28,7 +28,7 @@ pub struct Seen<'a, S: System> {
     /// The messages that the node sent, in order, lost ones included. It may be empty if the checker opts
     /// out of [`Checker::reads_io`].
     pub sends: &'a [(NodeId, S::Message)],
-    /// What clients did and saw, in order.
+    /// The events of clients in this step, in order.
     pub clients: &'a [ClientEvent],
     /// The node's disk operations in order. It may be empty if the checker opts out of
     /// [`Checker::reads_io`].
@@ -46,7 +46,7 @@ pub struct Seen<'a, S: System> {
     pub links: Messages<'a, S::Message>,
 }
 
-/// Checks the steps of a system.
+/// Checks the properties of a system after each step. A checker may also compute coverage keys.
 pub trait Checker<S: System>: 'static {
     /// Begins an execution, after all nodes have started. `seen` has no input, and marks every node as
     /// touched.
@@ -55,7 +55,8 @@ pub trait Checker<S: System>: 'static {
     /// Checks a step. Put the first violation, and any coverage keys, into `report`.
     fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report);
 
-    /// The progress that the system promises once faults stop. With `None`, no execution ends in a recovery.
+    /// The system's liveness property: the progress that it must make once faults stop. With `None`, no
+    /// execution ends in a liveness phase (a *recovery*).
     fn recovers(&self) -> Option<&dyn Recovers<S>> {
         None
     }
@@ -73,8 +74,8 @@ pub trait Checker<S: System>: 'static {
         true
     }
 
-    /// A copy of what the checker remembers of the execution, for snapshots. `None` turns snapshots off. That
-    /// is the default, unless the checker has no fields and therefore nothing to copy.
+    /// A copy of the checker's state in this execution, for snapshots. `None` turns snapshots off. That is
+    /// the default, unless the checker has no fields and therefore nothing to copy.
     fn save(&self) -> Option<Box<dyn Any>> {
         (size_of_val(self) == 0).then(|| Box::new(()) as Box<dyn Any>)
     }
@@ -90,7 +91,8 @@ pub trait Checker<S: System>: 'static {
     /// Shows the model's state field by field, for traces.
     fn model_fields(&self, _visit: &mut dyn FnMut(&str, &dyn Display)) {}
 
-    /// What makes its lens `predicates`, if the campaign has that. The search asks it which node to aim at.
+    /// The tracker that computes the checker's lens `predicates`, if the campaign uses that lens. The search
+    /// reads it to pick the node that it acts on next.
     fn tracker(&self) -> Option<&Tracker> {
         None
     }

@@ -68,7 +68,8 @@ pub enum Choice {
         node: NodeId,
         /// An index into the vocabulary's operations.
         operation: u8,
-        /// The client that asks, counted from 0, or [`NO_CLIENT`](crate::NO_CLIENT). It must be free.
+        /// The client that sends the request, counted from 0, or [`NO_CLIENT`](crate::NO_CLIENT). The client
+        /// must have no call open.
         client: u8,
         /// The operation's argument, or 0 if it takes none.
         argument: u32,
@@ -122,24 +123,24 @@ pub enum Choice {
     },
     /// Decide how a disk operation of a node's next call ends.
     Disk {
-        /// The node.
+        /// The node whose disk fails.
         node: NodeId,
-        /// How it ends.
+        /// The fault to inject.
         outcome: DiskOutcome,
-        /// Which operation, counted from 1 among those that the outcome can strike. If the call does fewer,
-        /// nothing happens.
+        /// The operation that fails, counted from 1 among the operations that this fault applies to. If the
+        /// call does fewer, nothing happens.
         at: u16,
     },
     /// Hand the open call of a client to a node again.
     Retry {
         /// The node asked.
         node: NodeId,
-        /// The client, counted from 0. It must wait.
+        /// The client, counted from 0. It must have a call open.
         client: u8,
     },
     /// Let a client give up its open call and go on.
     Abandon {
-        /// The client, counted from 0. It must wait.
+        /// The client, counted from 0. It must have a call open.
         client: u8,
     },
     /// Stop all faults, and require a core of nodes to make progress. Its links heal and its nodes restart,
@@ -218,13 +219,13 @@ pub enum On {
 /// Why a choice happens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// The protocol goes on.
+    /// The protocol takes a normal step: a delivery or a timer.
     Protocol,
-    /// Clients, chance, or the surroundings of a node decide.
+    /// The environment acts: a client, a random draw or a local step, for example.
     Environment,
-    /// Something goes wrong.
+    /// A fault is injected.
     Fault,
-    /// A fault ends.
+    /// A fault of the given kind ends.
     Undoes(ChoiceKind),
 }
 
@@ -243,7 +244,8 @@ pub enum When {
     Call,
     /// At once.
     Now,
-    /// Later, as when a message meets a cut. Until then it counts as drawn, but not as applied.
+    /// Later, as when a cut first blocks a message. Until then the choice counts as drawn, but not as
+    /// applied.
     Met,
 }
 
@@ -382,7 +384,8 @@ impl Choice {
         self.node().filter(|_| self.kind().row().when == When::Call)
     }
 
-    /// Its node, or both ends of its link. Nodes in an argument or in a core are not among them.
+    /// The choice's node, or both ends of its link. Nodes in a request's argument or in a recovery's core are
+    /// left out.
     pub fn nodes_mut(&mut self) -> impl Iterator<Item = &mut NodeId> {
         let nodes = match self {
             Self::Deliver(MessageId { from, to, .. })

@@ -84,7 +84,7 @@ impl fmt::Display for Answer {
 /// Something that a client did or saw.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ClientEvent {
-    /// It asked.
+    /// The client sent a request.
     Asked {
         /// The call.
         call: Call,
@@ -95,21 +95,21 @@ pub enum ClientEvent {
         /// Its argument, or 0 if it takes none.
         argument: u32,
     },
-    /// It asked again.
+    /// The client sent the request of its open call again.
     Retried {
         /// The call, still open.
         call: Call,
         /// The node asked.
         node: NodeId,
     },
-    /// It got an answer, which closes the call.
+    /// The client got an answer, which closes the call.
     Answered {
         /// The call.
         call: Call,
         /// The answer.
         answer: Answer,
     },
-    /// It gave up. The call may have taken effect, may still do so at any later time, or never.
+    /// The client gave up. The call may have taken effect, may still do so at any later time, or never.
     Abandoned {
         /// The call.
         call: Call,
@@ -127,7 +127,7 @@ pub struct CallCounts {
     pub abandoned: u64,
     /// Answers to open calls, including [`Answer::Failed`].
     pub answered: u64,
-    /// Those that were [`Answer::Failed`].
+    /// The answers to open calls that were [`Answer::Failed`].
     pub failed: u64,
     /// Answers to calls that were not open: given up, or answered before. They change nothing.
     pub ignored: u64,
@@ -139,7 +139,7 @@ impl CallCounts {
         self.answered.saturating_sub(self.failed)
     }
 
-    /// What was counted after `earlier`.
+    /// The increase of each count since `earlier`.
     #[must_use]
     pub fn since(self, earlier: Self) -> Self {
         Self {

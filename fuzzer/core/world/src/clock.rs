@@ -76,7 +76,8 @@ impl Clock {
         self.set[usize::from(node)]
     }
 
-    /// Applies a call. `timers` are set after it, and `timed` lists those that it set, with their ticks.
+    /// Records the timers after a call into a node. `timers` is the bit set of all that are set now. `timed`
+    /// lists the timers that this call set, with their ticks.
     pub(crate) fn take(&mut self, node: NodeId, timers: u32, timed: &mut Vec<(u8, u32)>) {
         for (timer, ticks) in timed.drain(..) {
             // The call may have set a timer and then canceled it.

@@ -47,7 +47,7 @@ pub(crate) struct Turn {
     pub(crate) restarts: bool,
     /// Bit set of the nodes to or from which a link is cut. Kept only at timers, for systems with long calls.
     pub(crate) cut_off: u64,
-    /// What this call has told of the system's own clock.
+    /// The state of the system's own clock, if this call has reported it.
     pub(crate) timing: Option<Timing>,
 }
 
@@ -89,7 +89,7 @@ impl<M> Context<M> {
         self.turn.answers.push((call, answer));
     }
 
-    /// Tells the search of a clock that the system has of its own.
+    /// Reports the state of the system's own clock to the search.
     #[doc(hidden)]
     pub fn tell_timing(&mut self, timing: Timing) {
         self.turn.timing = Some(timing);

@@ -59,7 +59,7 @@ pub struct Enabled {
     pub changes: Vec<u16>,
     /// Bit set of nodes that keep files. Nodes that never have any get no crash points or disk outcomes.
     pub files: u64,
-    /// The number of media faults that have struck, on all nodes together.
+    /// The number of media faults that have been injected, on all nodes together.
     pub media_faults: u32,
     /// For each operation of the workload, its weight and argument.
     pub operations: Vec<(u16, Argument)>,
@@ -67,7 +67,7 @@ pub struct Enabled {
     pub operators: u64,
     /// For each draw, the bound of its values.
     pub draws: Vec<u32>,
-    /// The next value that no request used.
+    /// The next value for an [`Argument::Fresh`]. It is above all values that requests have used.
     pub fresh: u32,
     /// How many clients there are.
     pub clients: u8,
@@ -178,7 +178,7 @@ impl Enabled {
         self.links.has_long_calls
     }
 
-    /// What the system has [told](crate::Context::tell_timing) of its own clock, if it has one.
+    /// The last [reported](crate::Context::tell_timing) state of the system's own clock, if it has one.
     #[doc(hidden)]
     pub fn timing(&self) -> Option<&Timing> {
         self.links.timing.as_ref()
@@ -190,7 +190,7 @@ impl Enabled {
         self.timing().is_some_and(Timing::is_exact)
     }
 
-    /// Why a replay may not repeat the execution so far, if the system has told.
+    /// Why a replay may not repeat the execution so far, if the system has reported a reason.
     #[doc(hidden)]
     pub fn inexact(&self) -> Option<&'static str> {
         self.timing()?.inexact
@@ -242,7 +242,7 @@ impl Enabled {
             Choice::Crash { node, keep } if node < self.nodes => {
                 Choice::Crash { node, keep: keep.within(self.unsynced[usize::from(node)]) }
             }
-            // Among servers, any node's timer does the same.
+            // If the nodes are servers, a timer has the same effect at any node.
             Choice::Timer { node, timer } if self.cluster().is_some() => {
                 Choice::Timer { node: nth_bit(self.up, 0).unwrap_or(node), timer }
             }

@@ -43,7 +43,7 @@ const TORN_LAST: u32 = 4 << 16;
 const ALL_BUT_LAST: u32 = 5 << 16;
 const SENT: u32 = 6 << 16;
 
-/// What stands before a list of units that are counted from the end and lost.
+/// The prefix of a list of lost units that are counted from the end.
 const LAST: &str = "all-but-last-";
 
 impl Keep {
@@ -54,7 +54,8 @@ impl Keep {
     /// Everything survives, but the last write is cut in the middle.
     pub const TORN_LAST: Self = Self(TORN_LAST);
     /// No unit survives, as with [`NONE`](Self::NONE), but a crash point waits for the start of the next disk
-    /// operation. What the node sends until then leaves it, such as a reply between a write and its sync.
+    /// operation. Messages that the node sends until then still go out, such as a reply between a write and
+    /// its sync.
     pub const SENT: Self = Self(SENT);
     /// How many units a set can name freely; longer lists are named by shape.
     pub const BITS: u16 = 31;
@@ -86,7 +87,7 @@ impl Keep {
         if bits & (bits + 1) == 0 { Self(bits.count_ones()) } else { Self(BITS | bits) }
     }
 
-    /// Its shape.
+    /// The set as an enum that you can match on.
     pub fn shape(self) -> KeepShape {
         let number = self.0 as u16;
         match self.0 {
@@ -138,7 +139,7 @@ impl Keep {
         }
     }
 
-    /// The same without the units that are not among the first `count`.
+    /// This set, restricted to the first `count` units.
     #[must_use]
     pub fn within(self, count: u16) -> Self {
         match self.shape() {

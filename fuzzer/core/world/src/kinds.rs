@@ -1,5 +1,4 @@
-//! Kinds of messages that no vocabulary lists: misrule meets them when a program in another language sends
-//! them.
+//! Message kinds that no vocabulary lists. misrule learns them when a program in another language sends them.
 //!
 //! A kind's number is a hash of its name, so workers agree on it without talking to each other. There are 256
 //! numbers. Two names that share one count as one kind, which carries both names.
@@ -17,7 +16,7 @@ const CHARS_MAX: usize = 40;
 /// Between the names of kinds that share a number.
 const OR: char = '|';
 
-/// The names that this process has met, by number.
+/// The names that this process has seen, by number.
 static MET: Mutex<[Option<Name>; COUNT]> = Mutex::new([None; COUNT]);
 
 /// The number of the kind with this name. Remembers the name for [`name`].
@@ -42,7 +41,7 @@ pub(crate) fn number(name: &str) -> u8 {
     number
 }
 
-/// The name of a kind. `None` if this process has not met it.
+/// The name of a kind. `None` if this process has not seen it.
 pub(crate) fn name(number: u8) -> Option<Name> {
     MET.lock().unwrap_or_else(PoisonError::into_inner)[usize::from(number)]
 }

@@ -3,7 +3,7 @@
 use crate::disk::{self, Disk};
 use crate::{log, observe, panics, step_goals};
 
-/// What a step keeps in thread-locals: the disk, log lines, panics, goals and events.
+/// The thread-local state of a step: the disk, log lines, panics, goals and events.
 #[derive(Default)]
 pub struct Locals {
     disk: Option<Box<Disk>>,

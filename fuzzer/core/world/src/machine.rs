@@ -1,4 +1,4 @@
-//! Trouble of the machine, such as a full disk. It ends the command, and is no failure of the target.
+//! Errors of the host machine, such as a full disk. They end the command, and are not failures of the target.
 
 use crate::report::Violation;
 #[doc(hidden)]
@@ -7,7 +7,7 @@ pub use misrule_interpose::NoThread;
 const CHECKER: &str = "machine";
 const PROPERTY: &str = "machine-works";
 
-/// What a node's call unwinds with.
+/// The payload with which a node's call unwinds after an error of the host.
 pub(crate) struct Trouble(String);
 
 impl Trouble {
@@ -16,7 +16,7 @@ impl Trouble {
     }
 }
 
-/// Ends the call of a node that the machine keeps from running. `cause` names what is missing.
+/// Unwinds a node's call because the host machine cannot run it. `cause` names the missing resource.
 pub fn fails(cause: impl std::fmt::Display) -> ! {
     std::panic::resume_unwind(Box::new(Trouble(cause.to_string())))
 }

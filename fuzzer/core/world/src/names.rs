@@ -4,10 +4,10 @@ use serde::{Deserialize, Deserializer};
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
-/// A name in the program's text. The alias keeps serde from wanting to borrow it from what is read.
+/// A static name. The alias keeps serde from trying to borrow the string from its input.
 pub(crate) type Name = &'static str;
 
-/// Leaks each distinct name once. A target has few.
+/// Interns a name. Each distinct name is leaked once, and a target has only a few.
 pub fn kept(name: &str) -> &'static str {
     static NAMES: Mutex<BTreeSet<Name>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);

@@ -29,17 +29,17 @@ impl Numbering {
         NodeId::try_from(number.checked_sub(self.number(0))?).ok()
     }
 
-    /// `n2`
+    /// The name of a node, such as `n2`.
     pub fn name(self, node: NodeId) -> String {
         format!("n{}", self.number(node))
     }
 
-    /// `1->2`
+    /// The name of a link, such as `1->2`.
     pub fn link(self, from: NodeId, to: NodeId) -> String {
         format!("{}->{}", self.number(from), self.number(to))
     }
 
-    /// `1,2,3`, for a bit set of nodes.
+    /// A bit set of nodes as a list, such as `1,2,3`.
     pub fn set(self, nodes: u32) -> String {
         bits(u64::from(nodes)).map(|node| self.number(node).to_string()).collect::<Vec<_>>().join(",")
     }

@@ -96,7 +96,7 @@ impl DiskEvents {
 }
 
 impl From<DiskOutcome> for DiskEvents {
-    /// An operation met this fault.
+    /// The event that this fault was injected into an operation.
     fn from(outcome: DiskOutcome) -> Self {
         Self(1 << outcome as u8)
     }

@@ -34,7 +34,7 @@ fn has_result(events: &[ClientEvent]) -> bool {
         .any(|event| matches!(event, ClientEvent::Answered { answer, .. } if *answer != Answer::Failed))
 }
 
-/// Adds those of the campaign's lenses to the tracker that it computes. `has_lens` and `names` describe the
+/// Adds the campaign's predicate and branch lenses to the tracker. `has_lens` and `names` describe the
 /// model's predicates.
 fn add_lenses(
     tracker: &mut Tracker,
@@ -60,7 +60,7 @@ fn add_lenses(
     Ok(())
 }
 
-/// The lenses that a follower makes of its model's predicates.
+/// Computes the coverage that a follower derives from its model's predicates.
 pub(crate) struct ModelCells<M: Model> {
     table: Predicates<M>,
     pub(crate) tracker: Tracker,
@@ -133,7 +133,7 @@ impl<M: Model> ModelCells<M> {
         }
     }
 
-    /// Appends the keys of a step, unless the checker lends its replicas.
+    /// Appends the keys of a step, unless the checker supplies the implementation's replicas.
     #[inline]
     pub(crate) fn end_step<S: System>(
         &mut self,

@@ -23,7 +23,7 @@ impl FaultKind {
     /// How many there can be.
     const COUNT: usize = ChoiceKind::COUNT + 3;
 
-    /// Those that are not a single choice.
+    /// The kinds that are not a single choice.
     const COMPOUND: [Self; 3] = [Self::Isolate, Self::Swizzle, Self::Slow];
 
     /// All kinds of faults.
@@ -78,7 +78,7 @@ impl FaultKind {
     }
 }
 
-/// The weights of all kinds of faults, beside those of other choices.
+/// The weight of each kind of fault, on the same scale as the weights of other choices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FaultWeights([u16; FaultKind::COUNT]);
 
@@ -101,13 +101,13 @@ impl FaultWeights {
         faults.filter(|fault| fault.choice() == Some(kind)).map(|fault| self.of(fault)).sum()
     }
 
-    /// Whether choices of that kind are drawn: all but faults without weight.
+    /// Whether choices of that kind are drawn. Only faults with a weight of 0 are not.
     #[inline]
     pub fn draws(&self, kind: ChoiceKind) -> bool {
         !kind.is_fault() || self.of_choice(kind) > 0
     }
 
-    /// The same weights but for one kind.
+    /// These weights with the weight of one kind replaced. It is capped at [`FaultWeights::MAX`].
     #[must_use]
     pub fn with(mut self, kind: FaultKind, weight: u16) -> Self {
         self.0[kind.place()] = weight.min(Self::MAX);
@@ -138,7 +138,7 @@ impl FaultWeights {
 }
 
 impl Default for FaultWeights {
-    /// Those of the default profile.
+    /// The weights of the default profile.
     fn default() -> Self {
         FaultKind::all().fold(Self([0; FaultKind::COUNT]), |weights, kind| weights.with(kind, kind.weight()))
     }

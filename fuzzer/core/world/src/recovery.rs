@@ -1,4 +1,5 @@
-//! Recovery: what a target promises once faults have stopped.
+//! Recovery, which the manual calls the liveness phase: the progress that a target must make once faults
+//! stop.
 //!
 //! A schedule may end in [`Choice::Recover`]. A set of nodes, the *core*, then restarts and reconnects. All
 //! other nodes are frozen, and no more faults happen. The engine steps the core fairly until it has made
@@ -27,7 +28,7 @@ const TIMER_ROUNDS: u32 = 8;
 pub struct Recovery {
     /// How many nodes may stay down forever while the others still have to make progress.
     pub may_stay_down: u8,
-    /// Bit set of nodes without which nothing is promised, such as the one coordinator of a protocol.
+    /// Bit set of the nodes that every core must include, such as the single coordinator of a protocol.
     pub needed: u32,
     /// The operation that clients keep asking for, as an index into the vocabulary's operations.
     pub operation: Option<u8>,
@@ -82,10 +83,11 @@ impl Recovery {
     /// protocols need timeouts that outgrow every delay (Dwork, Lynch and Stockmeyer 1988, section 4).
     pub const FIRED_TO_GROW: u32 = 16;
 
-    /// Any majority of `nodes` makes progress, while clients ask for the first operation of the vocabulary.
+    /// A policy in which any majority of `nodes` must make progress, while clients ask for the first
+    /// operation of the vocabulary.
     ///
-    /// It gets 2,000 rounds. With some nodes down, only one may be able to win an election, and it loses
-    /// whenever another node times out first.
+    /// It allows 2,000 rounds. With some nodes down, only one node may be able to win an election, and it
+    /// loses whenever another node times out first.
     pub fn of_majority(nodes: NodeId) -> Self {
         let may_stay_down = nodes.saturating_sub(1) / 2;
         Self { may_stay_down, operation: Some(0), rounds_max: 2_000, ..Self::default() }
@@ -117,7 +119,7 @@ pub fn whole_core(nodes: NodeId) -> u32 {
     u32::MAX >> (32 - u32::from(nodes.clamp(1, CORE_NODES_MAX)))
 }
 
-/// A set of nodes as people write it: `1,2,3`.
+/// The nodes that must make progress in a recovery, as a bit set. It prints as `1,2,3`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Core(pub u32);
 
@@ -186,8 +188,9 @@ pub trait Recovers<S: System> {
         None
     }
 
-    /// Whether the nodes make up for [growing timeouts](Recovery::timers), by letting more time pass in each
-    /// firing. If not, a stalled core gets its time once more, with timeouts that do not grow.
+    /// Whether the nodes compensate for [growing timeouts](Recovery::timers) by letting more time pass each
+    /// time that a timer fires. If not, misrule retries with timeouts that do not grow before it reports a
+    /// stall.
     fn keeps_pace(&self) -> bool {
         false
     }
@@ -198,35 +201,36 @@ pub trait Recovers<S: System> {
         false
     }
 
-    /// Once the core has made progress, clients ask each of its nodes for each operation. This says what `node`
-    /// owes them.
+    /// Whether `node` must answer this operation. Once the core has made progress, clients send each
+    /// operation to each of its nodes.
     fn duty(&self, _now: &Recovering<'_, S>, _operation: u8, _node: NodeId) -> Duty {
         Duty::Usual
     }
 
-    /// For a request that nobody answers, such as a leader transfer: whether the system must carry it out now,
-    /// and has not. After the clients, an operator picks such an argument for each operation, and asks the nodes
-    /// in turn until this is false.
+    /// Whether the system must carry out this operator request now, and has not done so yet. Such requests,
+    /// like a leader transfer, get no answer. After the clients' requests, misrule picks an argument for
+    /// which this is true for each operation, and sends the request to the nodes in turn until it is false.
     fn owes(&self, _now: &Recovering<'_, S>, _operation: u8, _argument: u32) -> bool {
         false
     }
 
-    /// The next step, for a system that keeps its own time such as a process: rounds say nothing about nodes
-    /// that count seconds. misrule calls it after each step, and it decides when the recovery is over. With
-    /// `None`, misrule runs rounds.
+    /// Chooses the next step of the recovery. Override it for a system that keeps its own time, such as a
+    /// process, because rounds mean nothing to nodes that count seconds. misrule calls it after each step,
+    /// until it ends the recovery. With `None`, misrule runs rounds.
     fn direct(&self, _now: &Recovering<'_, S>, _enabled: &Enabled) -> Option<Direction> {
         None
     }
 }
 
-/// What a node owes a client that asks for an operation after faults have stopped. A refusal is an answer too.
+/// Whether a node must answer a client's request after faults have stopped. A refusal counts as an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Duty {
-    /// Nothing. The operation may block forever, like taking a lock that is held.
+    /// The node need not answer. The operation may block forever, like taking a lock that is held.
     None,
-    /// Some node must answer a client that tries them all. This one must if it carries out the
-    /// [policy's operation](Recovery::operation), so a follower may ignore all clients, but not just readers.
+    /// Some node must answer a client that tries them all. This node must answer if it carries out the
+    /// [policy's operation](Recovery::operation). So a follower may ignore all clients, but it may not serve
+    /// writes and ignore reads.
     Usual,
     /// This node must answer.
     Answer,
@@ -260,7 +264,7 @@ pub enum Direction {
     Inconclusive,
 }
 
-/// How a recovery stands after a round.
+/// The state of a recovery after a round.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Standing {
     /// Whether the core has made progress.

@@ -58,14 +58,15 @@ impl Default for Report {
 /// Whether a choice was executed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// It was.
+    /// The choice was executed.
     Applied,
-    /// It does not apply now, and the world is unchanged. The text says why.
+    /// The choice does not apply now, and the world is unchanged. The text says why.
     Skipped(&'static str),
 }
 
 impl Effect {
-    /// The effect of every choice once a disk has outgrown the simulator. The execution ends undecided.
+    /// The effect of every choice once a node's files exceed the simulated capacity. The execution ends
+    /// undecided.
     pub const DISK_FULL: Self =
         Self::Skipped("a node's files have grown beyond the 128 MiB that misrule simulates");
 }
@@ -106,7 +107,7 @@ pub struct TraceStep {
     pub node: Option<NodeId>,
     /// Input, sends, disk operations, draws and what clients see, a line each.
     pub effects: Vec<String>,
-    /// What clients did and saw. `effects` has the same as text, and only that is hashed.
+    /// The events of clients. `effects` has them as text too, and only that text is hashed.
     pub clients: Vec<ClientEvent>,
     /// Fields of the node's view that changed.
     pub changes: Vec<Change>,
@@ -127,17 +128,17 @@ pub struct Change {
     pub after: String,
 }
 
-/// What an execution computes besides running the target. Properties of the target always run.
+/// The optional work that an execution does besides running the target. The target's checker always runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[allow(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
 pub struct Watch {
-    /// Lenses make keys.
+    /// Whether lenses compute coverage keys.
     pub keys: bool,
-    /// The model follows. Lenses at `@model` need it.
+    /// Whether the model follows the execution. Lenses at `@model` need this.
     pub model: bool,
-    /// If `model` is on, its state is compared with the implementation's after each step. If the target has a
-    /// [specification](crate::observe::Observer), that follows.
+    /// Whether the model's state is compared with the implementation's after each step, if `model` is on.
+    /// This also makes the target's [specification](crate::observe::Observer) follow, if it has one.
     pub conformance: bool,
-    /// Steps are recorded in [`Report::trace`].
+    /// Whether steps are recorded in [`Report::trace`].
     pub trace: bool,
 }

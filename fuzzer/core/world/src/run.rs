@@ -27,8 +27,8 @@ pub trait Run {
     /// Executes one choice. After a report with a violation, only `reset` is meaningful.
     fn step(&mut self, choice: Choice, report: &mut Report);
 
-    /// Lets a specification make the checks that it has put off, and puts any violation into `report`. If
-    /// there is none, the execution can go on as if this had not been called.
+    /// Runs the specification's deferred checks, and puts any violation into `report`. If there is none, the
+    /// execution can continue as if this had not been called.
     fn conclude(&mut self, _report: &mut Report) {}
 
     /// Ends the execution and drops its nodes. Then only [`enabled`](Self::enabled), [`about`](Self::about),
@@ -44,7 +44,8 @@ pub trait Run {
     /// the snapshot lacks.
     fn restore(&mut self, snapshot: &Snapshot, watch: Watch) -> bool;
 
-    /// Copies the state of the [observer](crate::observe::Observer), if one follows the execution. Any target can.
+    /// Copies the state of the [observer](crate::observe::Observer), if one follows the execution. This also
+    /// works for a target without snapshots.
     fn save_observer(&self) -> Option<Rc<dyn Any>> {
         None
     }
@@ -65,7 +66,7 @@ pub trait Run {
     /// of faults do not change meanwhile.
     fn recover(&mut self, core: u32, report: &mut Report);
 
-    /// How the recovery stands.
+    /// The current state of the recovery.
     ///
     /// # Errors
     /// The checker panicked.
@@ -76,7 +77,7 @@ pub trait Run {
         None
     }
 
-    /// Whether the nodes [make up](crate::Recovers::keeps_pace) for the growing timeouts of the recovery.
+    /// Whether the nodes [compensate](crate::Recovers::keeps_pace) for the growing timeouts of the recovery.
     fn keeps_pace(&self) -> bool {
         false
     }
@@ -107,7 +108,7 @@ pub trait Run {
         Vec::new()
     }
 
-    /// What a stalled recovery waits for, on one line for people.
+    /// Describes on one line what a stalled recovery waits for.
     fn stall(&self) -> String;
 
     /// Bit set of the timers that nodes have set, or set again, since the last call of this method.
@@ -231,13 +232,13 @@ impl Snapshot {
 pub struct About<'a> {
     /// The target's names.
     pub vocabulary: &'a Vocabulary,
-    /// What the checker counted.
+    /// The checker's counts.
     pub tally: Tally,
     /// For each kind of choice that is a fault, how often it was drawn and how often it had an effect.
     pub faults: [FaultCount; ChoiceKind::COUNT],
     /// Messages lost because a link was full.
     pub overflow: u64,
-    /// What clients did.
+    /// The counts of client calls.
     pub calls: CallCounts,
 }
 
@@ -246,7 +247,7 @@ pub struct About<'a> {
 pub struct FaultCount {
     /// Executed choices of the kind.
     pub drawn: u64,
-    /// Those that changed something: a cut that blocked or lost a message, a heal of such a cut, a crash
-    /// point that was reached, a disk outcome that an operation met.
+    /// The choices that had an effect: a cut that blocked or lost a message, a heal of such a cut, a crash
+    /// point that was reached, or a disk fault that was injected into an operation.
     pub applied: u64,
 }

@@ -40,13 +40,13 @@ pub struct Header {
     pub contract: String,
     /// Seed of the values of draws that no choice fixes.
     pub seed: u64,
-    /// What a replay should show.
+    /// The expected result of a replay.
     pub expect: Expectation,
     /// Hash of the trace that the writer saw, 16 hex digits.
     pub trace_hash: Option<String>,
 }
 
-/// What a replay should show.
+/// The expected result of a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Expectation {
     /// Nothing is expected.
@@ -63,7 +63,7 @@ pub enum Expectation {
     },
 }
 
-/// A schedule as it stands in a file.
+/// The contents of a schedule file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleFile {
     /// The header.
@@ -88,7 +88,7 @@ pub struct Comment {
     pub text: String,
 }
 
-/// Where a comment stands.
+/// The position of a comment in its line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CommentPlace {
     /// At the end of the line of the choice before it.

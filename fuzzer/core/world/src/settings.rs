@@ -18,13 +18,13 @@ pub const TOKIO_RULES: &str = "tokio-rules";
 pub struct Setting {
     /// The name on the command line.
     pub name: &'static str,
-    /// What values it takes.
+    /// The values that the setting accepts.
     pub kind: SettingKind,
     /// One line of help.
     pub help: &'static str,
 }
 
-/// What values a setting takes.
+/// The values that the setting accepts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SettingKind {
     /// A whole number in a range, both ends included.
@@ -90,7 +90,7 @@ impl Setting {
         }
     }
 
-    /// What values it takes, for people.
+    /// Describes the values that the setting accepts, for help and errors.
     pub fn values(&self) -> String {
         match &self.kind {
             SettingKind::Integer { min, max, .. } => format!("{min}..{max}"),
@@ -160,7 +160,7 @@ pub enum SettingError {
         name: String,
         /// The value asked for.
         value: String,
-        /// What values it takes.
+        /// The values that the setting accepts.
         values: String,
         /// The value that was perhaps meant.
         near: Option<String>,

@@ -1,8 +1,9 @@
 //! The nodes whose views are out of date, because a crash cut their last step short.
 //!
-//! Such a node may have synced a record and sent a message that its view does not show. An invariant or a model
-//! that objects before the node has restarted may therefore be wrong. This excuses only nodes with a record log.
-//! Checks of nodes with files are expected to read [`Seen::died`], and stored schedules rely on their verdicts.
+//! Such a node may have synced a record and sent a message that its view does not show. A violation of an
+//! invariant or a model before the node restarts may therefore be spurious. This applies only to nodes with a
+//! record log. Checks of nodes with files are expected to read [`Seen::died`], and stored schedules rely on
+//! their verdicts.
 
 use crate::checker::Seen;
 use crate::outcome::DiskEvents;
@@ -13,7 +14,7 @@ use crate::system::System;
 pub(crate) struct StaleViews(u64);
 
 impl StaleViews {
-    /// Takes in a step. Returns whether any view is out of date after it.
+    /// Records a step. Returns whether any view is out of date after it.
     #[inline]
     pub(crate) fn any_after<S: System>(&mut self, seen: &Seen<'_, S>) -> bool {
         if let Some(node) = seen.node.filter(|_| seen.died)

@@ -6,10 +6,10 @@ use misrule_goals::internal::{Kind, Listener, Site, id};
 use misrule_interpose::normalized;
 use std::cell::{Cell, RefCell};
 
-/// The checker of a false `always!`.
+/// The [`Violation::checker`] of a false `always!`.
 pub const ALWAYS: &str = "always";
 
-/// A goal that came up in a step.
+/// A goal that a step has reached or declared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hit {
     /// Its name.
@@ -62,7 +62,7 @@ pub(crate) fn listen() {
     misrule_goals::internal::listen(Listener { is_listening, hear });
 }
 
-/// Code that runs after its node's crash point would not run in a real process.
+/// Whether goals and events count now. They do not after a crash point, where a real process would be dead.
 pub(crate) fn is_listening() -> bool {
     panics::is_inside() && !IS_MUTED.get() && !disk::has_crashed()
 }

@@ -22,7 +22,7 @@ pub struct StorageContract {
     pub tear: Tear,
     /// When a name survives.
     pub names: Namespace,
-    /// What a failed sync leaves.
+    /// Whether a sync may fail, and what then happens to the unsynced data.
     pub sync_fail: SyncFail,
     /// Whether a sync may report success and do nothing.
     pub lies: bool,
@@ -42,9 +42,9 @@ pub enum Completion {
 /// Whether unsynced operations may survive a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Survive {
-    /// Nothing.
+    /// A crash loses all unsynced operations.
     None,
-    /// A subset that the schedule picks.
+    /// A crash keeps a subset of them, which the schedule picks.
     Subset,
 }
 
@@ -68,7 +68,7 @@ pub struct Tear {
     pub grid: Grid,
     /// Which blocks of a write may survive.
     pub mode: TearMode,
-    /// What else a torn block spoils.
+    /// Whether a torn write may corrupt bytes outside the write.
     pub collateral: Collateral,
 }
 
@@ -84,26 +84,26 @@ pub enum Grid {
 /// Which blocks of a write may survive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TearMode {
-    /// All or none.
+    /// A write survives whole or not at all.
     Never,
-    /// The first ones.
+    /// A prefix of the blocks survives.
     Prefix,
-    /// Any.
+    /// Any subset of the blocks survives.
     AnySubset,
-    /// Any, and one that does not survive may hold garbage.
+    /// Any subset survives, and a lost block may hold garbage.
     AnySubsetGarbage,
 }
 
-/// What else a block with garbage spoils.
+/// Whether a torn write may corrupt bytes outside the write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Collateral {
-    /// Nothing: bytes outside the write never change ("powersafe overwrite").
+    /// Bytes outside the write never change ("powersafe overwrite").
     None,
-    /// The whole block.
+    /// The whole block may hold garbage.
     WholeUnit,
 }
 
-/// When a created, renamed or removed name survives for sure.
+/// When the creation, renaming or removal of a file becomes durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Namespace {
     /// Once the file it names was synced with its metadata, or the directory was.
@@ -114,7 +114,7 @@ pub enum Namespace {
     Journalled,
 }
 
-/// What a failed sync leaves.
+/// Whether a sync may fail, and what then happens to the unsynced data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncFail {
     /// Syncs do not fail.
@@ -134,7 +134,7 @@ pub struct Media {
 }
 
 impl Media {
-    /// Whether the outcome is among them.
+    /// Whether the contract allows this media fault.
     pub fn has(self, outcome: DiskOutcome) -> bool {
         self.outcomes & (1 << outcome as u16) != 0
     }
@@ -150,24 +150,25 @@ impl Media {
 pub enum DiskPreset {
     /// Every completed operation survives.
     Immediate,
-    /// Exactly what was synced survives.
+    /// Only synced operations survive.
     ExplicitSync,
-    /// What was synced survives, plus a prefix of the rest.
+    /// Synced operations survive, plus a prefix of the others.
     Ordered,
-    /// The same, and of the operation after that prefix a prefix of its blocks.
+    /// Like `Ordered`, and the first blocks of the operation after that prefix survive too.
     TornPrefix,
-    /// What was synced survives, plus any subset of whole writes.
+    /// Synced operations survive, plus any subset of whole writes.
     ReorderWrites,
-    /// What was synced survives, plus any subset of blocks; a name survives for sure once its directory was
+    /// Synced operations survive, plus any subset of blocks. A name is durable only once its directory is
     /// synced.
     PosixMin,
-    /// The same, and a block that was being written may hold garbage, bytes outside the write included.
+    /// Like `PosixMin`, and a block that was being written may hold garbage, bytes outside the write
+    /// included.
     NoPowersafeOverwrite,
-    /// As `PosixMin`, and a failed sync leaves everything to be synced again.
+    /// Like `PosixMin`, and a sync may fail. The data stays dirty, so a retry writes it.
     FsyncKeeps,
-    /// As `PosixMin`, and a failed sync forgets what it did not write; the retry succeeds.
+    /// Like `PosixMin`, and a sync may fail and drop the unwritten data. A retry then reports success.
     Fsyncgate,
-    /// As `PosixMin`, and a sync may return before anything is durable.
+    /// Like `PosixMin`, and a sync may return before anything is durable.
     LyingDisk,
 }
 

@@ -75,8 +75,9 @@ pub trait System: Sized + 'static {
         false
     }
 
-    /// A delivery, a timer or an abandoned call that belongs to the step that runs. The world asks until there is none. For
-    /// misrule's other crates; it may change in any release.
+    /// The next choice that the system makes itself within the running step: a delivery, a timer or an
+    /// abandoned call. The world calls this until it returns `None`. For misrule's other crates; it may
+    /// change in any release.
     #[doc(hidden)]
     fn inner_choice(&self, _enabled: &Enabled, _links: &Messages<'_, Self::Message>) -> Option<Choice> {
         None

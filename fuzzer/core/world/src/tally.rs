@@ -26,7 +26,8 @@ pub struct Tally {
     /// Transitions of the model by name, and how often each was taken. Empty if the model does not name them.
     #[serde(deserialize_with = "names::counts")]
     pub transitions: Vec<(&'static str, u64)>,
-    /// Properties that could not decide, and in how many executions. Those neither pass nor fail.
+    /// Properties that could not be decided, each with its number of executions. Those executions neither
+    /// pass nor fail.
     #[serde(deserialize_with = "names::counts")]
     pub undecided: Vec<(&'static str, u64)>,
     /// How deterministic the nodes were, if they are processes.
@@ -39,7 +40,7 @@ pub struct Tally {
 pub struct Repeats {
     /// Steps that were repeated.
     pub steps: u64,
-    /// Those with the same result.
+    /// The repeated steps that had the same result.
     pub same: u64,
 }
 
@@ -67,7 +68,8 @@ impl Tally {
         self
     }
 
-    /// What the same checker has counted after `earlier`. The lists keep only the names whose counts grew.
+    /// The increase of each count since `earlier`, which must come from the same checker. The lists keep only
+    /// the names whose counts grew.
     #[must_use]
     pub fn since(mut self, earlier: &Self) -> Self {
         self.events = self.events.since(earlier.events);
@@ -81,7 +83,8 @@ impl Tally {
             (&mut self.transitions, &earlier.transitions),
             (&mut self.undecided, &earlier.undecided),
         ] {
-            // Two checkers may use one name, so each earlier count is used once. Most are the first of the rest.
+            // Two checkers may use one name, so each earlier count is used once. The match is usually at the
+            // front.
             let mut rest: VecDeque<_> = before.iter().collect();
             counts.retain_mut(|(name, count)| {
                 let known = rest.iter().position(|(known, _)| known == name).and_then(|at| rest.remove(at));

@@ -1,16 +1,16 @@
-//! What a system with a clock of its own tells the search. The world has no time for it: its nodes share one, and any timer lets
-//! that pass.
+//! Timing information for the search, from a system that has its own clock. The world does not simulate time
+//! for such a system: its nodes share one clock, and any timer advances it.
 
 use misrule_models::NodeId;
 
-/// The state of that clock after a step. Times are in microseconds.
+/// The state of a system's own clock after a step. Times are in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Timing {
-    /// Since the start of the execution.
+    /// The time since the start of the execution.
     pub now: u64,
     /// The longest timeout that nodes have shown in this execution; 0 before the first.
     pub timeout: u64,
-    /// Bit set of the nodes that have acted while time passed. What they have sent leaves at their next timer.
+    /// Bit set of the nodes that have acted while time passed. Each sends that output at its next timer step.
     pub acted: u64,
     /// Bit set of the nodes where the draw [`OVERTAKE`](Self::OVERTAKE) has an effect.
     pub crowded: u64,
@@ -24,12 +24,13 @@ pub struct Timing {
     pub cluster: Option<Cluster>,
 }
 
-/// Servers that run by themselves: any timer lets time pass for all, and their packets arrive meanwhile.
+/// The state of a cluster of servers. Any timer advances time for all of them, and their packets are
+/// delivered meanwhile.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
     /// A hash of all packets and replies so far, with their times.
     pub digest: u64,
-    /// The node that has lately sent most. Mostly that is the leader.
+    /// The node with the most outgoing traffic of late. That is usually the leader.
     pub busiest: NodeId,
     /// The operation that kills a node's processes.
     pub kill: u8,
@@ -45,7 +46,7 @@ impl Cluster {
     pub const REPLIES: u8 = 0;
     /// The timer `1s`.
     pub const SECOND: u8 = 4;
-    /// The draw that keeps a node's syncs from finishing, for so many milliseconds.
+    /// The draw that stalls a node's syncs. Its value is the duration in milliseconds.
     pub const STALL: u8 = 0;
     /// The draw that reorders a node's threads, splits its reads and loses its datagrams, until a timer's step ends.
     pub const DISORDER: u8 = 1;
@@ -54,7 +55,7 @@ impl Cluster {
 impl Timing {
     /// The draw that holds a thread of a node at a system call, in its next input or timer.
     pub const HOLD: u8 = 1;
-    /// The draw that decides in which order its threads run there.
+    /// The draw that decides the order in which a node's threads run in its next input or timer.
     pub const ORDER: u8 = 2;
     /// The draw that says how many older messages the next one to or from a service overtakes.
     pub const OVERTAKE: u8 = 3;
@@ -69,7 +70,7 @@ impl Timing {
     }
 }
 
-/// Notices that timers let no time pass, as when a message holds the clock back.
+/// Detects that timers no longer advance time, as when a waiting message holds the clock back.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Standstill {
     since: u64,
@@ -79,7 +80,7 @@ pub struct Standstill {
 impl Standstill {
     const TRIES_MAX: u32 = 4;
 
-    /// Counts a try to let time pass from `now`. False once that has been tried in vain.
+    /// Counts an attempt to advance time from `now`. Returns false after too many attempts at the same time.
     pub fn may_try(&mut self, now: u64) -> bool {
         if self.since != now {
             *self = Self { since: now, tries: 0 };

@@ -1,4 +1,4 @@
-//! Recording of steps for people, pages and the trace hash.
+//! Records steps for reports and for the trace hash.
 
 use crate::choice::Choice;
 use crate::report::{Change, TraceStep};

@@ -14,11 +14,11 @@ pub struct Traffic {
     pub requests: Vec<Requests>,
     /// All messages of the protocol.
     pub messages: u64,
-    /// Those that no client sent or got.
+    /// The messages that no client sent or received.
     pub between_nodes: u64,
     /// Whether nodes ran in real time because simulated time was not available.
     pub real_time: bool,
-    /// Simulated milliseconds, and those of them after an execution's first fault.
+    /// Simulated milliseconds: in total, and after each execution's first fault.
     pub simulated: (u64, u64),
     /// Requests that succeeded after an execution's first fault.
     pub after_fault: u64,

@@ -49,7 +49,7 @@ impl Vocabulary {
         self.kinds.iter().position(|known| *known == name).and_then(|at| u8::try_from(at).ok())
     }
 
-    /// The name of a message kind. `None` if it has none, or if this process has not met it.
+    /// The name of a message kind. `None` if it has none, or if this process has not seen it.
     pub fn kind_name(&self, kind: u8) -> Option<&'static str> {
         if self.open_kinds { kinds::name(kind) } else { self.kinds.get(usize::from(kind)).copied() }
     }
@@ -65,7 +65,7 @@ impl Vocabulary {
 pub struct Operation {
     /// The word in schedules.
     pub name: &'static str,
-    /// What its argument is.
+    /// The type of its argument.
     pub argument: Argument,
     /// How often it is asked, relative to the other operations.
     pub weight: u16,
@@ -93,19 +93,19 @@ pub enum Argument {
     Keyed {
         /// Keys are below this.
         keys: u8,
-        /// What comes with the key.
+        /// The values that accompany the key.
         values: KeyedValues,
     },
 }
 
-/// What comes with the key of an [`Argument::Keyed`].
+/// The values that accompany the key of an [`Argument::Keyed`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyedValues {
     /// Nothing, as for `get`; in text `k1`.
     None,
     /// A value that no other request of the execution uses, as for `put`; in text `k1=17`.
     Fresh,
-    /// A value of recent use (0 stands for none) and a fresh one, as for `cas`; in text `k1=3->17`.
+    /// A recently used value (0 stands for none) and a fresh one, as for `cas`; in text `k1=3->17`.
     FromTo,
 }
 
@@ -115,7 +115,8 @@ pub enum KeyedValues {
 pub struct Keyed {
     /// The key, counted from 0.
     pub key: u8,
-    /// The value to compare with, at most [`Keyed::VALUE_MAX`]; 0 stands for none, or for what was never put.
+    /// The value to compare with, at most [`Keyed::VALUE_MAX`]. 0 means no value, as for a key that was never
+    /// written.
     pub from: u16,
     /// The value to put, at most [`Keyed::VALUE_MAX`]; 0 where the operation has none. Once an execution has
     /// used all values, it repeats the last one.
@@ -172,7 +173,7 @@ pub struct DrawName {
     pub below: u32,
 }
 
-/// The word nearest to `word` among `words`, if one is near enough to be what was meant.
+/// The word among `words` with the smallest edit distance to `word`, if it is close enough to suggest.
 pub fn nearest<'a>(word: &str, words: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let scored = words.into_iter().map(|candidate| (distance(word, candidate), candidate));
     let (edits, candidate) = scored.min_by_key(|(edits, _)| *edits)?;

@@ -1,5 +1,4 @@
-//! What the kit remembers of an execution. Nothing here depends on the system, so it compiles once for all
-//! targets.
+//! The kit's state in one execution. Nothing here depends on the system, so it compiles once for all targets.
 
 use crate::answers::Answers;
 use crate::cluster::Cluster;
@@ -43,7 +42,7 @@ impl Memory {
         }
     }
 
-    /// Starts the lenses of predicates, once the cluster has taken in all nodes.
+    /// Starts the predicate lenses. The cluster must already have the state of all nodes.
     pub(super) fn start_predicates(&mut self) {
         self.tracker.reset(self.cluster.nodes.len());
         self.tracker.load(&self.cluster);

@@ -33,18 +33,18 @@ pub struct Replication<S: Replicated> {
 }
 
 impl<S: Replicated> Replication<S> {
-    /// A checker with the lenses at the implementation that the setup asks for; those at a model come with
-    /// [`Replication::follows`].
+    /// Makes a checker with the `@impl` lenses that the setup asks for. [`Replication::follows`] adds the
+    /// `@model` lenses.
     ///
     /// # Errors
-    /// A lens that does not exist.
+    /// The setup names a lens that does not exist.
     pub fn new(setup: &Setup) -> Result<Self, SetupError> {
         let (memory, lenses) = setup::read(setup)?;
         let reads_predicates = memory.tracker.has_predicates();
         Ok(Self { memory, lenses, reads_predicates, parts: Vec::new(), has_model: false })
     }
 
-    /// Promises progress after faults have stopped, within the bounds of this policy.
+    /// Requires progress after faults have stopped, within the limits of this policy.
     #[must_use]
     pub fn recovers(mut self, policy: Recovery) -> Self {
         self.memory.progress = Some(Progress::new(policy));
@@ -58,16 +58,17 @@ impl<S: Replicated> Replication<S> {
         self
     }
 
-    /// Promises that an [electable](Replica::electable) node that gets no message starts an election within so many
-    /// ticks of this timer. Each election must change its [`Replica`], which a repeated pre-vote does not.
+    /// Requires an [electable](Replica::electable) node that gets no message to start an election within
+    /// `ticks` firings of `timer`. Each election must change the node's [`Replica`], so a repeated pre-vote
+    /// does not count.
     #[must_use]
     pub fn campaigns_within(mut self, ticks: u32, timer: u8) -> Self {
         self.memory.silence = Some(Silence::new(timer, ticks));
         self
     }
 
-    /// For flexible quorums: any `nodes` commit an entry, in place of a majority. This leaves out
-    /// `election-keeps-committed`, which counts majorities.
+    /// For flexible quorums: any set of `nodes` nodes can commit an entry, in place of a majority. This turns
+    /// off `election-keeps-committed`, which counts majorities.
     #[must_use]
     pub fn commit_quorum(mut self, nodes: u32) -> Self {
         self.memory.cluster.commit_quorum = Some(nodes);
@@ -75,7 +76,8 @@ impl<S: Replicated> Replication<S> {
         self
     }
 
-    /// Adds a checker of the adapter's own, such as one of clients' histories, or a model that follows.
+    /// Adds your own checker, such as a checker of client histories or a
+    /// [`Follower`](misrule_world::Follower).
     #[must_use]
     pub fn with(mut self, part: impl Checker<S>) -> Self {
         self.parts.push(Part::Plain(Box::new(part)));
@@ -99,7 +101,8 @@ impl<S: Replicated> Replication<S> {
         }
     }
 
-    /// Appends the keys of the lenses of predicates. `before` is the node that ran, if it has changed.
+    /// Appends the keys of the predicate lenses. `before` is the earlier state of the node that ran, if it
+    /// changed.
     #[inline]
     fn step_predicates(&mut self, seen: &Seen<'_, S>, before: Option<&Replica>, report: &mut Report) {
         let Some(step) = predicates::step_facts(&self.memory.cluster, seen, before, report) else { return };
@@ -113,7 +116,8 @@ impl<S: Replicated> Replication<S> {
         }
     }
 
-    /// Takes in the node that ran. If it has changed, returns its state before the step.
+    /// Records and checks the state of the node that ran. If it has changed, returns its state before the
+    /// step.
     #[inline]
     fn take_in(&mut self, seen: &Seen<'_, S>, node: NodeId, report: &mut Report) -> Option<Replica> {
         if seen.up & 1 << node == 0 {

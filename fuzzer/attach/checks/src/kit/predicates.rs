@@ -14,7 +14,8 @@ pub(crate) fn granularity(full: &str) -> Result<Option<Granularity>, SetupError>
     parsed.map_err(|why| SetupError(format!("lens `{full}`: {why}")))
 }
 
-/// What predicates read of a step. `before` is the node that ran, if it has changed.
+/// The facts about a step that predicates read. `before` is the earlier state of the node that ran, if it
+/// changed.
 #[inline]
 pub(crate) fn step_facts<S: Replicated>(
     cluster: &Cluster,

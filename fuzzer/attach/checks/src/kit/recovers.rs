@@ -1,4 +1,4 @@
-//! The kit's answers to the questions of a recovery.
+//! The kit's liveness checks, as an implementation of `Recovers`.
 
 use super::Replication;
 use crate::Replicated;

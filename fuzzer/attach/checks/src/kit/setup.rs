@@ -14,7 +14,7 @@ use misrule_world::{DiskOutcome, Setting, Setup, SetupError};
 
 /// The setting that switches properties off.
 const WITHOUT: &str = "without";
-/// Its word for all of them.
+/// The value of that setting that switches all properties off.
 const ALL: &str = "all";
 
 /// The setting that switches properties off.
@@ -55,7 +55,7 @@ pub(super) fn read(setup: &Setup) -> Result<(Memory, Lenses), SetupError> {
     Ok((memory, lenses))
 }
 
-/// Those of the properties that the settings switch off: bit set.
+/// Bit set of the `properties` that the settings switch off.
 fn switched_off(setup: &Setup, properties: &[(&str, &str)]) -> u16 {
     let is_off = |name: &str| setup.settings.has(WITHOUT, ALL) || setup.settings.has(WITHOUT, name);
     let off = (0..).zip(properties).filter(|(_, (name, _))| is_off(name));

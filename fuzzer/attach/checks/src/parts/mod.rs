@@ -1,4 +1,4 @@
-//! What an adapter adds to the kit: a model that follows, and what clients saw.
+//! Optional parts that an adapter adds to the kit: a model, and a checker of client histories.
 
 use crate::kit::{Part, no_such_lens};
 use crate::{Replicated, Replication, whole};
@@ -19,7 +19,7 @@ impl<S: Replicated> Replication<S> {
     /// goes to [`Target::model`](misrule_world::Target::model).
     ///
     /// # Errors
-    /// A lens that does not exist.
+    /// The setup names a lens that does not exist.
     pub fn follows<M: Mapping<S>>(
         mut self,
         setup: &Setup,
@@ -51,7 +51,7 @@ impl<S: Replicated> Replication<S> {
         Ok(self)
     }
 
-    /// Checks what clients saw.
+    /// Checks that the history of client calls is linearizable.
     #[must_use]
     pub fn hears<P: Specification + 'static>(self, clients: Linearizable<P>) -> Self {
         self.with(Listener::new(Some(clients)))

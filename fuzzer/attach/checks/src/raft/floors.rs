@@ -7,12 +7,13 @@ use std::cell::{Cell, RefCell};
 /// For a [`Mapping`](misrule_world::Mapping) to the Raft model: a node that answers a read must have applied all
 /// entries that were committed when the client first asked (Ongaro's thesis, section 6.4).
 ///
-/// A history shows a stale read only if a client has written that very key, and got its answer in time.
+/// This finds more than a history does, which shows a stale read only if a client has written that same key
+/// and got its answer in time.
 #[derive(Clone, Debug, Default)]
 pub struct ReadFloors {
     /// How many entries were committed before this step.
     committed: Cell<u32>,
-    /// The same for each client's last call, with its operation.
+    /// For each client's last call: how many entries were committed when it was made, and its operation.
     floors: RefCell<Vec<(u32, u8)>>,
 }
 
@@ -23,8 +24,9 @@ impl ReadFloors {
         self.floors.get_mut().clear();
     }
 
-    /// Call it first in [`compare`](misrule_world::Mapping::compare), with the node that ran. `applied` gives the
-    /// entries that it has applied, if an operation is a read. Returns the difference, if any.
+    /// Describes a stale read of this step, if there is one. Call it first in
+    /// [`compare`](misrule_world::Mapping::compare), with the node that ran. For a read operation, `applied`
+    /// returns how many entries that node has applied. For other operations it returns `None`.
     pub fn compare(
         &self,
         clients: &[ClientEvent],

@@ -21,8 +21,8 @@ use misrule_world::{Batches, Call, NodeId, Setup, SetupError};
 
 /// An implementation of Raft.
 pub trait Raft: Replicated {
-    /// The message as the model has it. Return `None` for pre-votes, forwarded requests and all others that
-    /// change no vote, log or commit index.
+    /// Translates a message into the model's form. Return `None` for pre-votes, forwarded requests and all
+    /// other messages that change no vote, log or commit index.
     fn message(&self, message: &Self::Message) -> Option<Message>;
 
     /// A number for the content of the entry at an index, the same as in [`message`](Self::message). By
@@ -61,9 +61,10 @@ pub trait Raft: Replicated {
         false
     }
 
-    /// A leader's match index for another node. It must not exceed what that node has acknowledged in this term, so
-    /// give it only if it rises to nothing but the `matched` of an [`AppendReply`](Message::AppendReply). Leave it
-    /// out if the leader infers a match from a follower's last position.
+    /// A leader's match index for another node. It must not exceed the index that this node has acknowledged
+    /// in this term. So implement this only if the match index rises only to the `matched` of an
+    /// [`AppendReply`](Message::AppendReply), and not if the leader infers it from a follower's last
+    /// position.
     fn match_index(&self, _view: &Self::View, _peer: NodeId) -> Option<u64> {
         None
     }
@@ -73,7 +74,7 @@ impl<S: Raft> Replication<S> {
     /// Checks the system against the Raft model. Give the target [`LENSES_AT_MODEL`](crate::LENSES_AT_MODEL).
     ///
     /// # Errors
-    /// More than seven nodes, or a lens that does not exist.
+    /// The system has more than seven nodes, or the setup names a lens that does not exist.
     pub fn follows_raft(self, setup: &Setup, system: &S) -> Result<Self, SetupError> {
         // Each of these only allows more, and is safe.
         let rules = Rules {

@@ -14,7 +14,7 @@ type Events = Vec<Event<Action>>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Steps {
-    /// Each node after its last whole step. One that has halted is not up.
+    /// Each node's state after its last complete step. A node that has halted counts as down.
     known: Vec<Replica>,
     /// Where the logs ended as the execution began.
     first: Vec<End>,
@@ -87,7 +87,8 @@ impl Steps {
     }
 }
 
-/// A node has stopped, perhaps in the middle of a step. If it got to answer, it has taken its input.
+/// The actions of a node that has stopped, perhaps in the middle of a step. If it sent anything, it has
+/// processed its input.
 fn stopped<S: Raft>(seen: &Seen<'_, S>, node: NodeId, out: &mut Events) {
     if !seen.sends.is_empty() {
         out.extend(input(seen, node).map(|envelope| Event::Action(Action::Deliver(envelope))));
@@ -96,7 +97,7 @@ fn stopped<S: Raft>(seen: &Seen<'_, S>, node: NodeId, out: &mut Events) {
     out.push(Event::Action(Action::Crash { node }));
 }
 
-/// The input, and the term and role that follow from it.
+/// The actions for the node's input, and for the resulting changes of its term and role.
 fn heard<S: Raft>(
     seen: &Seen<'_, S>,
     node: NodeId,
@@ -118,7 +119,7 @@ fn heard<S: Raft>(
             // Refusing a vote is always safe.
             Message::Vote { .. } => now.vote == Some(envelope.from),
             Message::TimeoutNow { .. } => false,
-            // So is ignoring entries, as if they were lost.
+            // Ignoring entries is safe too, as if the message were lost.
             Message::Append { previous, ref entries, .. } => match entries.last() {
                 Some(last) => has_taken(previous.0 + entries.len() as u32, last.term),
                 None if previous.0 > 0 && seen.system.truncates_on_rejection() => {
@@ -130,7 +131,8 @@ fn heard<S: Raft>(
             _ => true,
         };
         term = term.max(envelope.message.term().into());
-        // A node may note the term's leader as its vote. That one has won already, so its log does not matter.
+        // A node may record the term's leader as its vote. The leader has already won, so its log does not
+        // matter.
         let adopts = is_of_leader(&envelope.message)
             && u64::from(envelope.message.term()) == now.term
             && now.vote == Some(envelope.from)
@@ -164,7 +166,7 @@ fn is_of_leader(message: &Message) -> bool {
     matches!(message, Message::Append { .. } | Message::Heartbeat { .. } | Message::Snapshot { .. })
 }
 
-/// A whole step of a running node.
+/// The actions for a complete step of a running node.
 fn ran<S: Raft>(
     seen: &Seen<'_, S>,
     node: NodeId,
@@ -188,7 +190,7 @@ fn ran<S: Raft>(
     if now.commit > before.commit {
         act(Action::LearnCommit { node, index: now.commit as u32 });
     }
-    // A message may have waited for a sync or a batch, so that the state that it speaks of is gone.
+    // A message may have waited for a sync or a batch, and so describe a state that its sender has left.
     let is_checked = |message: &Message| match *message {
         _ if u64::from(message.term()) < now.term => false,
         Message::Vote { .. } => now.term > before.term,
@@ -336,7 +338,7 @@ impl<S: Raft> Mapping<S> for Steps {
             let role = match (now.leads, now.vote == Some(node)) {
                 _ if !now.up => Role::Follower,
                 (true, _) => Role::Leader,
-                // It may have begun a term as it started. If not, it never uses the votes.
+                // The node may have begun an election as it started. If not, it never uses the votes.
                 (false, true) => Role::Candidate,
                 (false, false) => Role::Follower,
             };
@@ -361,7 +363,7 @@ impl<S: Raft> Mapping<S> for Steps {
         let ours = state.node(node);
         // In a batch, a rejection may answer an earlier append.
         let checks_rejections = seen.system.rejects_only_mismatches() && !self.batches;
-        // Two logs that end alike are alike, which the kit checks.
+        // Logs with the same last entry are equal, which the kit checks as `logs-match`.
         let last = ours.log.entries().last().map_or(0, |entry| entry.term);
         differ(node, "term", &theirs.term, &ours.term.into())
             .or_else(|| differ(node, "vote", &theirs.vote, &ours.vote))

@@ -1,4 +1,4 @@
-//! Entries that a crash between two writes has removed before anybody showed them to be committed.
+//! Finds entries that a crash between two writes removed before any view showed them as committed.
 //!
 //! A leader may commit an entry, tell its followers, and crash while it trims its log, all in one step. The
 //! checker learns of that commit only from a follower, after the leader may have restarted.

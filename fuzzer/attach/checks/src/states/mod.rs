@@ -1,7 +1,7 @@
 //! Checks state machines and snapshots against each other.
 //!
-//! A state machine is a function of the committed log. So the first state
-//! that any node shows at an index is the model for all later ones, and nobody has to say what entries mean.
+//! A state machine is a function of the committed log. So the first state that any node shows at an index is
+//! the reference for all later ones, and the checker need not know what entries mean.
 
 mod lost;
 
@@ -19,8 +19,9 @@ use std::num::NonZeroU64;
 /// `restart-keeps-committed` needs none of these, and `voters-campaign` needs a
 /// [bound](crate::Replication::campaigns_within).
 ///
-/// Like a model, they fail long before clients notice anything, and so hide what clients would see. They
-/// therefore run in the same executions as a model: all by default, and half with `--until`.
+/// Like a model, these properties fail long before clients notice anything, and so hide the failure that
+/// clients would see. They therefore run in the same executions as a model: all by default, and half with
+/// `--until`.
 pub const EARLY_PROPERTIES: &[(&str, &str)] = &[
     ("applied-states-agree", "Nodes that have applied the same entries have the same state."),
     ("applied-is-committed", "A node applies only committed entries."),
@@ -43,7 +44,7 @@ pub(crate) enum Property {
     VotersCampaign,
 }
 
-/// What a node shows after a step.
+/// A node's state machine and snapshot after a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Shown {
     pub(crate) machine: Option<Applied>,
@@ -58,7 +59,7 @@ enum Place {
     Snapshot,
 }
 
-/// One part of a state, and who had it.
+/// The hash of one part of a state, with the node that had it.
 #[derive(Clone, Copy, Debug)]
 struct Witness {
     hash: NonZeroU64,
@@ -66,10 +67,10 @@ struct Witness {
     place: Place,
 }
 
-/// The checker, and what it remembers of an execution.
+/// The checker, with its state in one execution.
 #[derive(Debug, Default)]
 pub(crate) struct States {
-    /// Properties that are not checked: bit set.
+    /// Bit set of the properties that are not checked.
     without: u16,
     /// What each node showed last; `None` until it has started.
     shown: Vec<Option<Shown>>,

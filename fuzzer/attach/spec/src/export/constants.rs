@@ -12,7 +12,7 @@ pub(super) const ORDER: &str = "MisruleOrder";
 /// The model values that `text` names and the specification does not declare.
 pub(super) fn undeclared<'a>(spec: &'a Spec, text: &str) -> Vec<&'a str> {
     let constants = &spec.config().constants;
-    // Steps have this one for what is absent.
+    // The records of steps use `None` for absent values.
     let mut names = BTreeSet::from(["None"]);
     for constant in constants {
         if let Meaning::Value(literal, _) = &constant.meaning {

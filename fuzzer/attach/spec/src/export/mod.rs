@@ -20,22 +20,23 @@ Deviation(name, A) == A
 ====
 ";
 
-/// What TLC needs.
+/// The files with which TLC checks an execution, and what that check shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Export {
     /// The name of the module to check.
     pub module: String,
-    /// Names and texts.
+    /// The name and the text of each file.
     pub files: Vec<(String, String)>,
-    /// The states of the behavior, intermediate ones included.
+    /// The number of states in the behavior, intermediate ones included.
     pub states: usize,
-    /// What TLC confirms if it finds no error, a sentence each.
+    /// The claims that TLC confirms if it finds no error, a sentence each.
     pub claims: Vec<String>,
-    /// What TLC does not check, a sentence each.
+    /// The assumptions that TLC does not check, a sentence each.
     pub assumptions: Vec<String>,
 }
 
-/// Follows the records up to the first objection, and writes the behavior. None if no copy of the specification started.
+/// Follows the records until the specification stops, and exports that behavior. Returns `None` if no copy of
+/// the specification started.
 ///
 /// # Errors
 /// The mapping has an error.

@@ -1,4 +1,4 @@
-//! The ways to falsify the record of a step. False values come from other steps, so that they have the right shape.
+//! Mutations of the record of a step. False values come from other steps, so that they have the right shape.
 
 use super::{At, Example};
 use crate::Recorded;
@@ -7,15 +7,16 @@ use misrule_world::Rng;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 
-/// An added message or event is one of so many that the node really sent or emitted nearest in time.
+/// An added message or event is a copy of a real one of that node, drawn from this many that are nearest in
+/// time.
 const NEAREST: usize = 4;
 
-/// What a lie does to a record.
+/// How a mutation changes a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verb {
     /// Adds a message or an event.
     Add,
-    /// Leaves one out.
+    /// Removes a message or an event.
     Drop,
     /// Changes a field of a message, of an event or of the view.
     Change,
@@ -32,7 +33,7 @@ impl Verb {
     }
 }
 
-/// Lies are drawn and counted by this.
+/// The class by which mutations are sampled and counted.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Kind {
     pub verb: Verb,
@@ -105,7 +106,7 @@ impl<'a> Lies<'a> {
                 }
             }
             for (index, Recorded { record, .. }) in records.iter().enumerate() {
-                // The world itself keeps a node silent when it crashes.
+                // The world guarantees that a node sends nothing in a crash step.
                 if text(record, "kind") == "crash" {
                     continue;
                 }
@@ -156,7 +157,7 @@ impl<'a> Lies<'a> {
         self.offer_parts(at, subject, path, value, &["tag"], rng);
     }
 
-    /// Offers to change the parts of a value, except the fields that say what it is and where.
+    /// Offers to change the parts of a value, except the `fixed` fields, which identify it.
     fn offer_parts(
         &mut self,
         at: At,
@@ -186,7 +187,7 @@ impl<'a> Lies<'a> {
         all
     }
 
-    /// The false record and how it differs; none if the executions offer no other value.
+    /// The mutated record and how it differs. `None` if the executions offer no other value.
     pub(super) fn apply(
         &self,
         kind: &Kind,
@@ -254,7 +255,7 @@ fn neighbor(value: &Value, others: &BTreeSet<Value>, rng: &mut Rng) -> Option<Va
     match (pick(&near, rng), value) {
         (Some(other), _) => Some((*other).clone()),
         (None, Value::Bool(truth)) => Some(Value::Bool(!truth)),
-        // Down if possible: one more than a node or an index is often none.
+        // Prefer a lower number, because the next higher node or index often does not exist.
         (None, Value::Int(number)) => Some(Value::Int(if *number > 1 { number - 1 } else { number + 1 })),
         (None, _) => None,
     }

@@ -1,4 +1,5 @@
-//! Tests a mapping: follows recorded executions, then falsifies single steps and counts the lies that go unnoticed.
+//! Mutation testing of a mapping: follows recorded executions, then falsifies single steps and counts the
+//! mutations that the specification does not notice.
 
 mod lies;
 
@@ -11,7 +12,7 @@ use misrule_world::Rng;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// A lie is noticed if the specification objects to its step, or to one of so many after it.
+/// A mutation is noticed if the specification rejects its step, or one of this many steps after it.
 pub const HORIZON: usize = 50;
 
 /// A step of the executions under test.
@@ -26,13 +27,13 @@ pub struct At {
 /// An execution that the specification did not follow to its end.
 #[derive(Debug)]
 pub struct Stopped {
-    /// The last record that it read.
+    /// The last record that the specification read.
     pub at: At,
-    /// Why.
+    /// The reason why it stopped.
     pub stop: Stop,
 }
 
-/// A lie that was told.
+/// A mutation that was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Example {
     /// The falsified step.
@@ -43,25 +44,25 @@ pub struct Example {
     pub after: Option<Value>,
 }
 
-/// What came of the lies of one kind.
+/// The results of the mutations of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
-    /// What the lies do.
+    /// How the mutations change a record.
     pub verb: Verb,
-    /// To which part of a record, such as `sent Vote.granted` or `now.log[_]`.
+    /// The part of the record that they change, such as `sent Vote.granted` or `now.log[_]`.
     pub subject: String,
-    /// The specification refused the execution, or an invariant failed.
+    /// Mutations after which the specification refused the execution, or an invariant failed.
     pub noticed: u32,
-    /// It followed on.
+    /// Mutations that the specification accepted.
     pub unnoticed: u32,
-    /// The mapping had an evaluation error, or the execution became inconclusive.
+    /// Mutations after which the mapping had an evaluation error, or the execution became inconclusive.
     pub undecided: u32,
     /// The first lie that went unnoticed.
     pub example: Option<Example>,
 }
 
 impl Row {
-    /// All lies of this kind.
+    /// The number of mutations of this kind.
     pub fn tried(&self) -> u32 {
         self.noticed + self.unnoticed + self.undecided
     }
@@ -70,15 +71,17 @@ impl Row {
 /// The result of [`test()`].
 #[derive(Debug, Default)]
 pub struct Tested {
-    /// The true records that the specification accepted.
+    /// The number of unmodified records that the specification accepted.
     pub followed: usize,
-    /// In order. An error of the mapping is the last, and then nothing is falsified.
+    /// The executions that stopped early, in order. An error of the mapping comes last, and then nothing is
+    /// mutated.
     pub stopped: Vec<Stopped>,
-    /// Sorted by verb and subject.
+    /// The results, sorted by verb and subject.
     pub rows: Vec<Row>,
 }
 
-/// One step for each kind and name. It is the first that has the most to show: a message sent, and an event.
+/// One example step for each kind and name. It prefers the first step that both sends a message and emits an
+/// event, and then the first that does either.
 pub fn samples(executions: &[Vec<Recorded>]) -> Vec<At> {
     let mut best: BTreeMap<[&str; 2], (usize, At)> = BTreeMap::new();
     for (execution, records) in executions.iter().enumerate() {
@@ -93,7 +96,7 @@ pub fn samples(executions: &[Vec<Recorded>]) -> Vec<At> {
     best.into_values().map(|(_, at)| at).collect()
 }
 
-/// Follows the executions, then tells up to `tries` lies of each kind about the steps that were accepted.
+/// Follows the executions, then applies up to `tries` mutations of each kind to the steps that were accepted.
 ///
 /// # Errors
 /// The module cannot be used as a mapping.
@@ -143,7 +146,7 @@ fn follow<'a>(mut follower: Follower, records: impl Iterator<Item = &'a Value>) 
     last.map_or(Ok(()), |last| follower.finish().map_err(|stop| (last, stop)))
 }
 
-/// Tells one lie to a copy of the follower, and counts the outcome.
+/// Feeds one mutated step to a copy of the follower, and counts the outcome.
 fn tell<'a>(
     follower: &Follower,
     records: &[Recorded],

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// What the environment promises about time. Text form: `clock=within-10%,delay=5,jumps=50`.
+/// The guarantees of the fault model about time. Text form: `clock=within-10%,delay=5,jumps=50`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClockContract {
     /// By how many percent a node's clock may run too fast or too slow, 0 to 90. With `None`, timers are
@@ -14,7 +14,7 @@ pub struct ClockContract {
     pub jumps: u32,
 }
 
-/// Words of contracts.
+/// The contract words about time, each with its help text.
 pub(crate) const WORDS: [(&str, &str); 4] = [
     ("clock=free", "timers fire at any time and in any order (the default)"),
     ("clock=within-0..90%", "timers fire in the order of time; clocks run at most N % too fast or too slow"),

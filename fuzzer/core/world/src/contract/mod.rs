@@ -1,4 +1,4 @@
-//! Contracts: what the environment promises to a target.
+//! Contracts, which the manual calls fault models: the guarantees that the environment gives a target.
 
 mod clock;
 
@@ -10,7 +10,8 @@ use crate::vocabulary::nearest;
 pub use clock::ClockContract;
 use std::fmt;
 
-/// What the environment promises: links, disk and time. Text form: `fifo+loss,explicit-sync,capacity=48`.
+/// A fault model: the guarantees of links, disks and clocks, which decide the faults that are possible. Text
+/// form: `fifo+loss,explicit-sync,capacity=48`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contract {
     /// Whether a link keeps the order of its messages.
@@ -33,9 +34,9 @@ pub struct Contract {
     pub connections: bool,
     /// How many nodes may be down at the same time, or [`Contract::ANY_NUMBER`].
     pub down: u8,
-    /// What a disk promises.
+    /// The guarantees of each node's disk.
     pub disk: StorageContract,
-    /// What time promises.
+    /// The guarantees of clocks and message delays.
     pub clock: ClockContract,
 }
 
@@ -276,7 +277,7 @@ impl Contract {
 
 const THE_DISK: &str = "the disk";
 
-/// What a word is about. A text may have only one word per subject.
+/// The aspect of a contract that a word sets. A text may have only one word per aspect.
 fn subject(part: &str) -> &str {
     let name = part.split('=').next().unwrap_or(part);
     if DiskPreset::ALL.iter().any(|(_, word)| *word == part) {

@@ -1,4 +1,4 @@
-//! The classes of disk operations, and the faults that can strike each.
+//! The classes of disk operations, and the faults that apply to each.
 
 use crate::outcome::DiskOutcome;
 
@@ -19,7 +19,7 @@ pub(crate) enum Class {
     Names,
     /// Syncs.
     Sync,
-    /// Lookups of a name or a length. No fault strikes these.
+    /// Lookups of a name or a length. No fault applies to these.
     Look,
 }
 
@@ -31,7 +31,7 @@ impl Class {
 }
 
 impl DiskOutcome {
-    /// Whether it can strike an operation of this class.
+    /// Whether this fault can be injected into an operation of this class.
     pub(crate) fn befalls(self, class: Class) -> bool {
         match self {
             Self::SyncFails | Self::SyncLies => class == Class::Sync,

@@ -1,22 +1,24 @@
-//! The bytes of a file. Those of servers are sparse: they make their logs tens of megabytes long before they write there.
+//! The bytes of a file. The files of servers are sparse, because servers preallocate tens of megabytes for
+//! their logs.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 const PAGE: usize = 4_096;
 
-/// All files of a disk are plain, or all are sparse.
+/// A file's bytes: in `plain`, or in `pages` if the file is sparse. All files of a disk use the same form.
 #[derive(Debug, Default)]
 pub(super) struct Content {
     plain: Vec<u8>,
-    /// By their offset. They have zeros beyond the file's end.
+    /// The written pages, by offset. Their bytes beyond the end of the file are zero.
     pages: BTreeMap<usize, Vec<u8>>,
     len: usize,
 }
 
 crate::clone_in_place!(Content { plain, pages, len });
 
-/// For each page of so many bytes from this offset: where it starts, where they are in it, and which of them those are.
+/// Splits `count` bytes at `offset` by page. Yields each page's offset, the range within that page, and the
+/// matching range within the `count` bytes.
 fn pieces(offset: usize, count: usize) -> impl Iterator<Item = (usize, Range<usize>, Range<usize>)> {
     (offset / PAGE * PAGE..offset + count).step_by(PAGE).map(move |page| {
         let start = page.max(offset);
@@ -35,7 +37,7 @@ impl Content {
         self.plain.len() + self.pages.len() * PAGE
     }
 
-    /// Its length without a hole at the end.
+    /// The file's length, not counting a hole at its end.
     pub(super) fn stored_len(&self) -> usize {
         self.pages.last_key_value().map_or(self.plain.len(), |(last, _)| self.len.min(last + PAGE))
     }

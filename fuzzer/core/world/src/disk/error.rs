@@ -27,7 +27,7 @@ pub enum DiskError {
     /// Only the first bytes were written.
     #[error("only {done} bytes were written")]
     Short {
-        /// How many.
+        /// The number of bytes that were written.
         done: usize,
     },
     /// The disk failed.

@@ -19,15 +19,15 @@ pub(crate) struct Faults {
     point: Option<(u16, Keep)>,
     /// Whether the running call has any faults.
     armed: bool,
-    /// Whether it has passed its crash point.
+    /// Whether the call has passed its crash point.
     crashed: bool,
-    /// Its operations so far, without reads.
+    /// The call's operations so far, not counting reads.
     done: u32,
-    /// Its operations after the crash point.
+    /// The operations that the call has tried after its crash point.
     refused: u32,
     struck: u32,
     struck_media: u32,
-    /// The outcomes that have struck, and the same before the last one.
+    /// The kinds of faults injected so far. `events_before` lacks the last one, so that it can be undone.
     events: DiskEvents,
     events_before: DiskEvents,
 }
@@ -45,21 +45,21 @@ crate::clone_in_place!(Faults {
     events_before
 });
 
-/// The faults that struck during a call.
+/// The faults that were injected during a call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Struck {
-    /// Outcomes that operations met.
+    /// The number of operations that got a fault.
     pub(crate) outcomes: u32,
-    /// Those of them that are media faults.
+    /// How many of those faults were media faults.
     pub(crate) media: u32,
     /// What the crash keeps, if the node has passed its crash point.
     pub(crate) crash: Option<Keep>,
-    /// The kinds of all these.
+    /// The kinds of the injected faults, the crash point included.
     pub(crate) events: DiskEvents,
 }
 
 impl Faults {
-    /// Forgets what waits for the next call.
+    /// Discards the faults that wait for the next call.
     pub(crate) fn clear(&mut self) {
         self.outcomes.clear();
         self.point = None;
@@ -67,7 +67,7 @@ impl Faults {
         self.crashed = false;
     }
 
-    /// Injects the outcome into the `at`-th operation that it can strike, counted from 1.
+    /// Injects the outcome into the `at`-th operation that it applies to, counted from 1.
     pub(crate) fn arm(&mut self, outcome: DiskOutcome, at: u16) -> Result<(), &'static str> {
         if self.outcomes.len() >= OUTCOMES_MAX {
             return Err("too many outcomes wait for the node's next call");
@@ -82,7 +82,7 @@ impl Faults {
         self.point = Some((at, keep));
     }
 
-    /// The call that begins has no crash point after all.
+    /// Removes the crash point of the call that begins.
     pub(crate) fn spare(&mut self) {
         self.point = None;
         self.crashed = false;
@@ -104,7 +104,8 @@ impl Faults {
         self.point.is_some()
     }
 
-    /// Ends the call. `None` if it had no faults. If they `do_wait`, those that have not struck count on in the next.
+    /// Ends the call. Returns `None` if it had no faults. With `carry_over`, faults that were not injected
+    /// stay pending for the next call, unless the node has crashed.
     pub(crate) fn end(&mut self, do_wait: bool) -> Option<Struck> {
         if !self.armed {
             return None;
@@ -114,7 +115,7 @@ impl Faults {
             self.point = self.point.map(|(at, keep)| (at - self.done as u16, keep));
             self.armed = false;
         } else {
-            // A fault names an operation of one call. In a later call it would strike something else.
+            // A fault names an operation of one call. In a later call it would hit an unrelated one.
             self.clear();
         }
         if crash.is_some() {
@@ -148,7 +149,7 @@ impl Faults {
         self.refused <= REFUSALS_MAX
     }
 
-    /// The outcome of an operation of that class, if one was decided.
+    /// Takes the fault to inject into the next operation of this class, if one is due.
     pub(super) fn strike(&mut self, class: Class) -> Option<DiskOutcome> {
         let mut found = None;
         self.outcomes.retain_mut(|(outcome, before)| {
@@ -186,7 +187,7 @@ impl Faults {
         }
     }
 
-    /// An operation begins. A crash point that has waited for it is passed now.
+    /// Call this before an operation. A crash point with [`Keep::SENT`] takes effect only here.
     pub(super) fn will_do(&mut self, class: Class) {
         self.crashed |= !class.is_read() && self.due() == Some(Keep::SENT);
     }

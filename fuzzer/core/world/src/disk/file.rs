@@ -42,7 +42,7 @@ impl DiskHandle {
     /// Creates an empty file. Its name is sure to survive a crash only after [`sync_dir`](Self::sync_dir).
     ///
     /// # Errors
-    /// The file exists, the name is invalid, a disk fault strikes, or the node is not running.
+    /// The file exists, the name is invalid, a disk fault is injected, or the node is not running.
     pub fn create(self, name: &str) -> Result<DiskFile, DiskError> {
         self.check(name)?;
         let place = operate(Class::Grow, |disk, outcome| {
@@ -72,7 +72,7 @@ impl DiskHandle {
     /// only after [`sync_dir`](Self::sync_dir).
     ///
     /// # Errors
-    /// `from` does not exist, a name is invalid, a disk fault strikes, or the node is not running.
+    /// `from` does not exist, a name is invalid, a disk fault is injected, or the node is not running.
     pub fn rename(self, from: &str, to: &str) -> Result<(), DiskError> {
         self.check(from)?;
         self.check(to)?;
@@ -120,7 +120,7 @@ impl DiskHandle {
     /// Makes all names durable.
     ///
     /// # Errors
-    /// A disk fault strikes, or the node is not running.
+    /// A disk fault is injected, or the node is not running.
     pub fn sync_dir(self) -> Result<(), DiskError> {
         operate(Class::Sync, |disk, outcome| {
             let durable = disk.settle(outcome, |files, durable| files.settle(durable, Op::is_name))?;
@@ -136,7 +136,7 @@ impl DiskFile {
     /// Writes at `offset`. A gap after the end of the file is filled with zeros.
     ///
     /// # Errors
-    /// The file is gone, a disk fault strikes, or the node is not running.
+    /// The file is gone, a disk fault is injected, or the node is not running.
     pub fn write_at(self, offset: u64, bytes: &[u8]) -> Result<(), DiskError> {
         self.write(Some(offset), bytes).map(|_| ())
     }
@@ -233,7 +233,7 @@ impl DiskFile {
         self.len().map(|len| len == 0)
     }
 
-    /// Cuts the file, or extends it with zeros.
+    /// Truncates the file, or extends it with zeros.
     ///
     /// # Errors
     /// As for [`write_at`](Self::write_at).

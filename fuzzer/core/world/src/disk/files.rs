@@ -61,12 +61,12 @@ crate::clone_in_place!(Files {
 /// A file's content.
 #[derive(Debug, Default)]
 struct Inode {
-    /// As the node sees it.
+    /// The content as the node sees it, unsynced writes included.
     cached: Content,
     durable: Content,
     /// Tells apart the files that have used this inode, so that an old handle fails. 0 if the inode is free.
     generation: u32,
-    /// Whether it outlives its names.
+    /// Whether the file stays after its last name is removed, like an open file on Unix.
     is_held: bool,
 }
 
@@ -84,7 +84,7 @@ pub(super) enum Landing {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Metadata {
     Leave,
-    /// Its creation, if the contract has a journal.
+    /// The file's creation, if the contract has a journal.
     Creation,
     Include,
 }
@@ -103,7 +103,7 @@ fn enter(names: &mut Names, name: &str, inode: u32) {
     }
 }
 
-/// Takes the name away if it stands for the inode.
+/// Removes the name if it refers to this inode.
 fn leave(names: &mut Names, name: &str, inode: u32) {
     if let Ok(at) = find(names, name)
         && names[at].1 == inode
@@ -134,7 +134,7 @@ impl Files {
         self.generation = 0;
     }
 
-    /// Whether anything was ever done here since the last clearing.
+    /// Whether any file or pending operation exists.
     pub(super) fn is_used(&self) -> bool {
         self.inodes.len() > self.free.len() || !self.ops.is_empty()
     }
@@ -167,7 +167,7 @@ impl Files {
         Ok((inode, self.inodes[inode as usize].generation))
     }
 
-    /// The file's name, for people.
+    /// The file's name, for traces.
     pub(super) fn name(&self, inode: u32) -> &str {
         let found = self.names.iter().find(|(_, known)| *known == inode);
         found.map_or("(removed)", |(name, _)| name)

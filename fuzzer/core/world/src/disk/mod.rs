@@ -61,7 +61,7 @@ pub(crate) struct Disk {
     lines: Vec<String>,
     /// The number of operations in this step.
     count: u32,
-    /// The same without reads.
+    /// The number of operations in this step, not counting reads.
     changes: u32,
     /// A hash of their kinds in order; the lowest four bits are the last kind.
     shape: u32,
@@ -210,7 +210,7 @@ impl DiskHandle {
     /// may let it survive without that.
     ///
     /// # Errors
-    /// A disk fault strikes, or the node is not running.
+    /// A disk fault is injected, or the node is not running.
     pub fn append(self, record: &[u8]) -> Result<(), DiskError> {
         operate(Class::WriteLog, |disk, outcome| {
             match outcome {
@@ -228,7 +228,7 @@ impl DiskHandle {
     /// Makes every appended record durable. Files have syncs of their own.
     ///
     /// # Errors
-    /// A disk fault strikes, or the node is not running.
+    /// A disk fault is injected, or the node is not running.
     pub fn sync(self) -> Result<(), DiskError> {
         operate(Class::Sync, |disk, outcome| {
             match outcome {
@@ -252,7 +252,7 @@ impl DiskHandle {
     /// disk.
     ///
     /// # Errors
-    /// A disk fault strikes, or the node is not running.
+    /// A disk fault is injected, or the node is not running.
     pub fn read(self, each: impl FnMut(&[u8])) -> Result<(), DiskError> {
         operate(Class::ReadLog, |disk, outcome| {
             if outcome.is_some() {
@@ -264,7 +264,7 @@ impl DiskHandle {
     }
 }
 
-/// Does one operation on the current disk. `act` gets the fault that strikes it, if any.
+/// Does one operation on the current disk. `act` gets the fault to inject, if any.
 fn operate<R>(
     class: Class,
     act: impl FnOnce(&mut Disk, Option<DiskOutcome>) -> Result<R, DiskError>,
@@ -284,7 +284,7 @@ fn outside_step() -> DiskError {
 }
 
 impl Disk {
-    /// Counts an operation, and returns the fault that strikes it. Unwinds a node that exceeds its budget.
+    /// Counts an operation, and returns the fault to inject into it. Unwinds a node that exceeds its budget.
     #[inline]
     fn begin_operation(&mut self, class: Class) -> Result<Option<DiskOutcome>, DiskError> {
         self.count += 1;
@@ -451,7 +451,7 @@ impl Disk {
         self.log.bytes() + self.files.bytes()
     }
 
-    /// Whether the files have outgrown the simulator.
+    /// Whether the files exceed the capacity of the simulated disk.
     pub(crate) fn is_full(&self) -> bool {
         self.files.bytes() > files::CAPACITY
     }

@@ -15,7 +15,7 @@ pub(super) struct Op {
 pub(super) enum OpKind {
     /// Writes `len` bytes at `offset`. They start at `from` in the buffer of pending bytes.
     Write { offset: usize, from: usize, len: usize },
-    /// Cuts or extends with zeros.
+    /// Truncates the file, or extends it with zeros.
     SetLen(usize),
     /// Adds a name.
     Create(String),

@@ -57,7 +57,7 @@ impl Disk {
 }
 
 impl Search<'_> {
-    /// Tries both fates of the next unit, survival first, as far as the contract permits them.
+    /// Tries keeping the next unit and then losing it, as far as the contract permits each.
     fn descend(&mut self, lost: &Lost) {
         if self.found.sets >= self.limit {
             self.found.complete = false;
@@ -68,7 +68,7 @@ impl Search<'_> {
         let mut lost = lost.clone();
         let is_garbage = unit.is_garbage();
         let may_survive = is_garbage || lost.permits(unit, &self.disk.contract);
-        // Garbage behind a block that survives is invisible, so one fate is enough.
+        // Garbage behind a block that survives is invisible, so only one of the two cases is tried.
         let must_survive = if is_garbage { self.kept[at - 1] } else { may_survive && self.disk.keeps_all() };
         if may_survive {
             self.kept.push(true);

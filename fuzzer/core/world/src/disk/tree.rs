@@ -1,4 +1,4 @@
-//! What a file system with directories needs of the disk, whose own names are flat. For misrule's other
+//! Support for a file system with directories on top of the disk's flat namespace. For misrule's other
 //! crates.
 
 use super::class::Class;
@@ -22,12 +22,12 @@ impl DiskHandle {
         super::has_crashed()
     }
 
-    /// Whether an injected outcome has struck in this call.
+    /// Whether a disk fault has been injected in this call.
     pub fn has_met_fault(self) -> bool {
         CURRENT.with_borrow(|disk| disk.as_ref().is_some_and(|disk| disk.faults.has_struck()))
     }
 
-    /// Whether the files have outgrown the simulator.
+    /// Whether the files exceed the capacity of the simulated disk.
     pub fn is_full(self) -> bool {
         CURRENT.with_borrow(|disk| disk.as_ref().is_some_and(|disk| disk.is_full()))
     }
@@ -37,8 +37,9 @@ impl DiskHandle {
         CURRENT.with_borrow_mut(|disk| disk.iter_mut().for_each(|disk| disk.files.is_sparse = true));
     }
 
-    /// Syncs one directory: makes the names durable that `is_inside` picks, and those that the contract adds.
-    /// `own` is the file that stands for the directory in its parent.
+    /// Syncs one directory. This makes the names durable for which `is_inside` is true, and any others that
+    /// the contract includes. `own` is the file that represents the directory in its parent, and `shown` is
+    /// the directory's name in traces.
     ///
     /// # Errors
     /// As for [`sync_dir`](Self::sync_dir).
@@ -76,7 +77,7 @@ impl DiskFile {
         self.sync(Metadata::Creation)
     }
 
-    /// Its length without the [hole](DiskHandle::keep_holes) at its end.
+    /// The file's length, not counting a hole at its end.
     ///
     /// # Errors
     /// As for [`len`](Self::len).
@@ -84,7 +85,7 @@ impl DiskFile {
         operate(Class::Look, |disk, _| Ok(disk.files.content(self.place)?.stored_len()))
     }
 
-    /// Says whether the file outlives its names, until the node stops.
+    /// Sets whether the file stays after its last name is removed. The hold ends when the node stops.
     pub fn hold(self, is_held: bool) {
         CURRENT.with_borrow_mut(|disk| disk.iter_mut().for_each(|disk| disk.files.hold(self.place, is_held)));
     }
@@ -99,8 +100,8 @@ fn names(op: &Op) -> impl Iterator<Item = &str> {
     names.into_iter().flatten().map(String::as_str)
 }
 
-/// The numbers of the chosen operations on names, and of earlier ones on the same names: those would undo
-/// them later.
+/// The numbers of the chosen name operations, and of earlier operations on the same names. If an earlier one
+/// stayed pending, it would undo the chosen one when it became durable.
 fn with_earlier(ops: &[Op], is_chosen: impl Fn(&Op) -> bool) -> BTreeSet<u64> {
     let mut numbers = BTreeSet::new();
     let mut touched = BTreeSet::new();

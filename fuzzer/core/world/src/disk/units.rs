@@ -167,8 +167,8 @@ impl Lost {
     }
 }
 
-/// Fills `kept` with the fate of each unit. A unit survives if `keep` names it and the contract permits it.
-/// So no schedule can leave a disk state that the contract rules out.
+/// Fills `kept` with whether each unit survives. A unit survives if `keep` names it and the contract permits
+/// it. So no schedule can leave a disk state that the contract rules out.
 pub(super) fn survivors(units: &[Unit], keep: Keep, contract: &StorageContract, kept: &mut Vec<bool>) {
     kept.clear();
     let mut lost = Lost::default();

@@ -70,7 +70,8 @@ impl Environment {
         }
     }
 
-    /// Most choices are deliveries, timers and local steps. The others stay out of their code.
+    /// Executes any choice but a delivery, timer or local step. It is not inlined, to keep the hot path
+    /// small.
     #[inline(never)]
     fn act_rarely(
         &mut self,

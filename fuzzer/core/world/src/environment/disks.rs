@@ -148,7 +148,8 @@ impl Environment {
         for line in disk.lines() {
             self.recorder.effect(format!("disk {line}"));
         }
-        // No schedule can name a server's calls.
+        // A schedule cannot name a single call into a server, so there a fault stays pending until it is
+        // injected.
         let struck = disk.faults().end(self.enabled.cluster().is_some())?;
         self.faults[ChoiceKind::Disk as usize].applied += u64::from(struck.outcomes);
         self.enabled.media_faults += struck.media;
@@ -199,7 +200,8 @@ impl Environment {
         self.stop(node, keep, contents);
     }
 
-    /// Takes everything from a node but its disk. Returns the canonical form of what the crash keeps.
+    /// Discards all state of a node except its disk. Returns the canonical form of the units that the crash
+    /// keeps.
     fn stop(&mut self, node: NodeId, keep: Keep, contents: &mut dyn Contents) -> Keep {
         let at = usize::from(node);
         let mut kept = keep;

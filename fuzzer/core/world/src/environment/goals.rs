@@ -24,7 +24,7 @@ impl Counts {
             if is_new {
                 self.reached.push(hit.id);
             } else if hit.origin != Origin::Declaration {
-                // A declaration goes on, so that a goal that nobody reaches is listed with 0.
+                // A declaration is still recorded below, so that an unreached goal is listed with 0.
                 return;
             }
             match self.all.iter_mut().find(|(known, _)| known.id == hit.id) {

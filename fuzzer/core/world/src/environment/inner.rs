@@ -1,7 +1,8 @@
 //! Choices that a system [makes itself](crate::System::inner_choice), inside a step.
 //!
-//! A server sends a hundred packets a second. As steps they would bury the few that matter, and each deletion would move all
-//! later ones. They follow the rules of any choice, but only what clients and crashes do shows in the trace.
+//! A server sends a hundred packets a second. If each were a step, they would hide the few steps that matter,
+//! and deleting one would shift all later ones. Inner choices follow the same rules as other choices, but the
+//! trace shows only their client events and crashes.
 
 use super::messages::Outgoing;
 use super::{Contents, Environment, Next};
@@ -9,7 +10,7 @@ use crate::choice::Choice;
 use crate::context::Turn;
 use crate::report::Report;
 
-/// What the step itself had, while inner choices run.
+/// The state of the enclosing step, saved while inner choices run.
 pub(crate) struct Outer {
     keeps_messages: bool,
     sent_at: Option<u32>,
@@ -41,7 +42,7 @@ impl Environment {
         self.act(choice, turn, contents, report).unwrap_or(Next::Skipped)
     }
 
-    /// The messages that still wait count as sent by the step.
+    /// Restores the enclosing step. Messages of inner choices that still wait count as sent by that step.
     pub(crate) fn end_inner(&mut self, outer: &Outer, contents: &dyn Contents, report: &mut Report) {
         self.is_inner = false;
         self.keeps_messages = outer.keeps_messages;
@@ -57,7 +58,8 @@ impl Environment {
         }
     }
 
-    /// Ends the trace of a step of such a system with its time, and a hash of all that the trace leaves out.
+    /// For servers, ends a step's trace with the simulated time and a hash of the traffic that the trace
+    /// omits.
     pub(super) fn tell_time(&mut self) {
         let Some(timing) = self.enabled.timing() else { return };
         let Some(cluster) = timing.cluster else { return };

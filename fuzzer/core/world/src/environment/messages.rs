@@ -272,7 +272,7 @@ impl Environment {
         } else {
             *count -= 1;
         }
-        // A fault that no message met has changed nothing, and neither has its end.
+        // A cut or clog counts as applied only if it has blocked a message. The same holds for its end.
         self.faults[kind as usize].applied += u64::from(blocked.met);
         self.refresh(from, to);
     }

@@ -239,7 +239,7 @@ impl Environment {
 
     pub(crate) fn drop_nodes(&self, nodes: &mut dyn Nodes) {
         for node in 0..self.nodes() {
-            // A node that panicked may panic again when it is dropped. That tells nothing new.
+            // A node that panicked may panic again when it is dropped. That is not a new failure.
             let _ = guard(node, || nodes.drop_node(node));
         }
     }

@@ -218,7 +218,7 @@ impl Environment {
         if let Some(node) = node {
             follow(node, 0..data.sent(), events);
         }
-        // Servers go on until they are ready.
+        // Servers keep running after the last start until they are ready. Those events belong to that start.
         starts.last_mut().into_iter().for_each(|last| last.events = events.len());
         let mut before = Mark::default();
         for (node, after) in (0..).zip(starts.drain(..)) {

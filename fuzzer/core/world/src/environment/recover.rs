@@ -1,4 +1,4 @@
-//! Begins a recovery, and asks the checker how it stands.
+//! Begins a recovery, and asks the checker about its progress.
 
 use super::Environment;
 use super::violations::checker_violation;
@@ -35,9 +35,9 @@ pub(crate) trait Progress {
 /// A recovery that has begun.
 pub(crate) struct Ongoing {
     pub(crate) core: u32,
-    /// The first value that no request had used when it began.
+    /// The first value that no request had used when the recovery began.
     pub(crate) fresh: u32,
-    /// The counts when it began.
+    /// The fault counts when the recovery began.
     pub(super) faults: [FaultCount; ChoiceKind::COUNT],
     pub(super) overflow: u64,
 }
@@ -74,7 +74,7 @@ impl Environment {
                 self.settle_link(Core(core), from, to);
             }
         }
-        // A crash point or disk fault that still waits would strike after faults have stopped.
+        // A pending crash point or disk fault would otherwise be injected after faults have stopped.
         for disk in self.disks.iter_mut().flatten() {
             disk.faults().clear();
         }
@@ -112,7 +112,7 @@ impl Environment {
         self.recovery.as_deref().expect("a `Progress` exists only during a recovery")
     }
 
-    /// Fails if the checker panics.
+    /// The state of the recovery. Fails if the checker panics.
     pub(crate) fn standing(&self, progress: &dyn Progress) -> Result<Standing, Violation> {
         let ongoing = self.ongoing();
         let core = Core(ongoing.core);

@@ -18,7 +18,7 @@ use std::fmt::{Debug, Display};
 /// implementation.
 const DIFFERS: &str = "the implementation differs from a model that only guides";
 
-/// The deviations after which the model follows no more of an execution.
+/// This deviation and the next stop the model for the rest of an execution.
 const STOPPED: &str = "the model objects while a node is stopped in the middle of a call";
 const UNREADABLE: &str = "the views do not show the state that the model must go on from";
 

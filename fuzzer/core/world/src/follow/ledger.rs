@@ -7,14 +7,14 @@ use crate::tally::Tally;
 use misrule_models::{NodeId, Outcomes};
 use std::fmt::Debug;
 
-/// A follower's counts, and its notes about the current execution.
+/// A follower's counts, and its state in the current execution.
 pub(super) struct Ledger {
     /// Counted over all executions.
     pub(super) tally: Tally,
     pub(super) notes: Notes,
 }
 
-/// What a ledger remembers of one execution.
+/// The part of the bookkeeping that belongs to one execution, and so goes into snapshots.
 pub(super) struct Notes {
     /// Bit set of the nodes that stopped at a crash point and have not started again.
     cut_short: u64,

@@ -13,11 +13,11 @@ pub const PREFIX: &str = "misrule:";
 /// A goal or an invariant, and the value of its condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Line<'a> {
-    /// Which of the two.
+    /// Whether the line is about a goal (`sometimes`) or an invariant (`always`).
     pub kind: Kind,
-    /// Its name.
+    /// The name of the goal or invariant.
     pub name: &'a str,
-    /// Its condition.
+    /// The value of its condition.
     pub holds: bool,
 }
 
@@ -45,12 +45,13 @@ impl<'a> Line<'a> {
         })
     }
 
-    /// Does what the macro does, for the node that runs. A goal whose condition is false is declared.
+    /// Reports the line for the running node, with the same effect as the macro. A goal whose condition is
+    /// false is only declared.
     pub fn tell(self, node: NodeId) {
         self.tell_at(&Numbering::FromOne.name(node));
     }
 
-    /// The same, for the node of that name.
+    /// Like [`tell`](Self::tell), with the node given by its name.
     pub fn tell_at(self, node: &str) {
         match (self.kind, self.holds) {
             (Kind::Sometimes, holds) => {

@@ -130,7 +130,7 @@ impl<S: Specification> Linearizable<S> {
         Self::within(vocabulary, specification, CONFIGURATIONS_MAX)
     }
 
-    /// The same with another limit than [`CONFIGURATIONS_MAX`].
+    /// Like [`new`](Self::new), with another limit than [`CONFIGURATIONS_MAX`].
     pub fn within(vocabulary: &Vocabulary, specification: S, configurations_max: usize) -> Self {
         Self {
             vocabulary: vocabulary.clone(),
@@ -156,8 +156,8 @@ impl<S: Specification> Linearizable<S> {
         }
     }
 
-    /// In how many executions the checker reached its limit and left the rest unchecked. For
-    /// [`Tally::undecided`](crate::Tally::undecided).
+    /// The property's name, and the number of executions in which the checker reached its limit and left the
+    /// rest unchecked. For [`Tally::undecided`](crate::Tally::undecided).
     pub fn undecided(&self) -> (&'static str, u64) {
         ("linearizable", self.undecided)
     }
@@ -194,7 +194,7 @@ impl<S: Specification> Linearizable<S> {
         }
         match self.online.answer(number, asked)? {
             OnlineVerdict::Holds => {}
-            // A step that is called off does not count.
+            // A canceled step does not count as undecided.
             OnlineVerdict::Unknown => self.undecided += u64::from(!cancel::requested()),
             OnlineVerdict::Broken => {
                 let allowed = self.online.allowed().join(" or ");

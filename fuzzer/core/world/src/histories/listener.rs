@@ -1,4 +1,4 @@
-//! A checker of what clients see.
+//! Adapts the linearizability checker to the trait `Checker`.
 
 use super::Linearizable;
 use super::linearizable::Forked;
@@ -11,7 +11,7 @@ use crate::tally::Tally;
 use misrule_history::Specification;
 use std::any::Any;
 
-/// Listens to clients: counts their calls, and hands what they saw to a checker, if there is one.
+/// A [`Checker`] that counts the calls of clients, and passes their events to an optional [`Linearizable`].
 pub struct Listener<S: Specification> {
     checker: Option<Box<Linearizable<S>>>,
     /// The number of the last call.

@@ -51,7 +51,7 @@ pub fn history<'a>(
     Ok(history)
 }
 
-/// Why an operation failed, as files tell it.
+/// The error text of a failed operation in a history file.
 const REFUSED: &str = "refused";
 
 /// The current process of each client.
@@ -63,7 +63,7 @@ impl Processes {
         Self((0..u64::from(vocabulary.clients)).collect())
     }
 
-    /// A new execution.
+    /// Begins an execution.
     fn reset(&mut self) {
         for (process, client) in self.0.iter_mut().zip(0..) {
             *process = client;

@@ -12,9 +12,10 @@ use std::any::Any;
 
 /// Checks the reads of a bank, a counter or a set. The vocabulary's operations are `read`, and `transfer` or `add`.
 ///
-/// Any read may be an execution's last, so each must have what was acknowledged before it began, and the step of the
-/// first wrong one fails. What Jepsen [excuses](misrule_history::workloads::Checked::excused) fails too. For a set that
-/// only converges, use [`Writes`](super::Writes). A retried call must take effect at most once.
+/// Any read may be the last of its execution, so each read must include all updates that were acknowledged
+/// before it began. The step of the first wrong read fails, even if Jepsen would
+/// [excuse](misrule_history::workloads::Checked::excused) the anomaly. For a set that only converges, use
+/// [`Writes`](super::Writes). A retried call must take effect at most once.
 ///
 /// An [`Answer`] holds one number, which stands for a read's result as follows. [`Answer::Nothing`] counts as 0. For
 /// anything more, use [`after_with`](Self::after_with).
@@ -89,8 +90,9 @@ impl Reads {
         self.after_with(clients, result, report);
     }
 
-    /// The same, but `result` gives what each successful read returned: a list of elements, a list of balances, or an
-    /// integer. It can take that from the view of the node that answered.
+    /// Like [`after`](Self::after), but `result` supplies the value of each successful read: a list of
+    /// elements, a list of balances, or an integer. It can take that value from the view of the node that
+    /// answered.
     pub fn after_with(
         &mut self,
         clients: &[ClientEvent],
@@ -128,11 +130,11 @@ impl Reads {
         let outcome = match answer {
             Answer::Failed => Outcome::Failed { error: None },
             _ if is_read => Outcome::Ok(result(call, answer)),
-            // That may mean that it was refused, or that the element was there already.
+            // `false` may mean that the update was refused, or that the element was there already.
             Answer::Bool(false) => Outcome::Unknown,
             _ => Outcome::Ok(Value::Nil),
         };
-        // An update that fails makes a read wrong that has seen it.
+        // Check after a successful read, and after a failed update, which an earlier read may have seen.
         let may_fail = is_read != (answer == Answer::Failed);
         if self.history.complete(process, outcome).is_ok() && may_fail && report.violation.is_none() {
             report.violation = self.find_violation();

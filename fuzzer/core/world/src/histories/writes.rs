@@ -9,7 +9,7 @@ use misrule_history::survival::check_survival;
 pub enum Repeats {
     /// Once: the target recognizes a call that it has seen before.
     Never,
-    /// Once for each time that it was asked.
+    /// Once for the request, and once more for each retry.
     AsOftenAsAsked,
 }
 
@@ -71,9 +71,9 @@ impl Writes {
         }
     }
 
-    /// Checks the target's contents, in any order: every acknowledged write is there, nothing is there that
-    /// nobody wrote, and nothing more often than it may be. Puts a violation into the report if there is none
-    /// yet.
+    /// Checks the target's contents, given in any order. They must include every acknowledged write, no value
+    /// that was never written, and no more copies than [`Repeats`] allows. Puts a violation into the report
+    /// if there is none yet.
     pub fn check(&mut self, contents: &[u32], report: &mut Report) {
         self.maybe.clone_from(&self.unknown);
         for (_, argument, asked) in &self.open {

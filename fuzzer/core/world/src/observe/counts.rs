@@ -9,28 +9,29 @@ type Counts = Vec<(&'static str, u64)>;
 /// The totals travel among the transitions. Their names have a space, so no action can have the same.
 const TOTALS: [&str; 4] = ["followed executions", "followed steps", "refused executions", "work done"];
 
-/// What was counted while a specification followed.
+/// Statistics of checking executions against a specification.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SpecCounts {
-    /// Executions that it followed, from the start or from a snapshot.
+    /// Executions that the specification followed, from the start or from a snapshot.
     pub executions: u64,
-    /// Steps of nodes that it allowed.
+    /// Steps of nodes that the specification allowed.
     pub steps: u64,
-    /// Executions in which it refused a step or an invariant broke.
+    /// Executions in which the specification refused a step, or an invariant was violated.
     pub refused: u64,
-    /// Units of work that it did, about one for each operator applied and each element visited.
+    /// Units of evaluation work: about one for each operator applied and each element visited.
     pub work: u64,
     /// Each action, and in how many steps it was taken.
     pub actions: Counts,
     /// Each deviation, and in how many steps it was taken.
     pub deviations: Counts,
-    /// Why it could not follow executions to their end, and how many. They neither pass nor fail.
+    /// Each reason why the specification could not follow an execution to its end, with the number of such
+    /// executions. They neither pass nor fail.
     pub out_of_bounds: Counts,
 }
 
 impl SpecCounts {
-    /// What the same observer has counted since `before`.
+    /// The increase of each count since `before`, which must come from the same observer.
     #[must_use]
     pub fn since(&self, before: &Self) -> Self {
         let less = |now: &Counts, before: &Counts| -> Counts {
@@ -54,7 +55,7 @@ impl SpecCounts {
 }
 
 impl Tally {
-    /// What the specification has counted; `None` if there is none.
+    /// The specification's counts, or `None` if the target has no specification.
     pub fn of_spec(&self) -> Option<SpecCounts> {
         let own = |counts: &Counts| -> Counts {
             counts.iter().filter_map(|(name, count)| Some((spec_lens_name(name)?, *count))).collect()
@@ -74,7 +75,7 @@ impl Tally {
         })
     }
 
-    /// What the target's checker and its Rust model have counted.
+    /// The counts of the target's checker and its Rust model, without those of the specification.
     #[must_use]
     pub fn without_spec(&self) -> Self {
         let mut own = self.clone();
@@ -84,7 +85,7 @@ impl Tally {
         own
     }
 
-    /// Adds what a specification has counted.
+    /// Adds the counts of a specification.
     pub fn add_spec(&mut self, counts: &SpecCounts) {
         let marked = |counts: &[(&str, u64)]| -> Counts {
             counts.iter().map(|(name, count)| (kept(&at_spec(name)), *count)).collect()

@@ -72,21 +72,21 @@ pub fn malformed(text: impl FnOnce() -> String) {
     }
 }
 
-/// Says that the node has done something that no step shows. From this step on the execution is out of
-/// bounds, for that reason. It also counts while a node is dropped at a crash, and does nothing between
-/// executions.
+/// Reports that the node has done something that no step shows. The specification then stops following, and
+/// counts the execution as out of bounds with this reason. The call also works while a crashed node is
+/// dropped, and does nothing between executions.
 pub fn lose_track(reason: &'static str) {
     if is_followed() {
         LOST.set(Some(reason));
     }
 }
 
-/// The reason given to [`lose_track`] since this was last asked.
+/// Takes the reason last given to [`lose_track`], if any.
 pub(crate) fn take_lost() -> Option<&'static str> {
     LOST.take()
 }
 
-/// What was [`malformed`] first, since this was last asked.
+/// Takes the text of the first [`malformed`] event, if any.
 pub(crate) fn take_malformed() -> Option<String> {
     MALFORMED.take()
 }

@@ -18,14 +18,15 @@ use crate::report::Violation;
 use misrule_models::{Key, NodeId};
 use std::any::Any;
 
-/// The checker of a step that the specification refuses.
+/// The [`Violation::checker`] of a step that the specification refuses.
 pub const REFUSAL: &str = "spec";
-/// The property of such a step.
+/// The [`Violation::property`] of a step that the specification refuses.
 pub const SPECIFICATION: &str = "specification";
-/// The checker of an invariant of the specification; the property is its name.
+/// The [`Violation::checker`] of a violated invariant of the specification. The property is the invariant's
+/// name.
 pub const INVARIANT: &str = "spec-invariant";
-/// The checker of a mapping that cannot be evaluated. That ends the execution, but it is not a failure of the
-/// target.
+/// The [`Violation::checker`] of a mapping that cannot be evaluated. That ends the execution, but it is not a
+/// failure of the target.
 pub const ERROR: &str = "spec-error";
 /// The property that goes with [`ERROR`].
 pub const EVALUATES: &str = "mapping-evaluates";
@@ -40,15 +41,15 @@ pub fn error(text: String) -> Violation {
     Violation::new(ERROR, EVALUATES, text)
 }
 
-/// What a checker reports if a node makes a call that misrule cannot simulate. The text names the call and
-/// its caller. Like an [`ERROR`], it ends the command and is no failure of the target.
+/// The violation to report if a node makes a call that misrule cannot simulate. The text names the call and
+/// its caller. Like an [`ERROR`], it ends the command and is not a failure of the target.
 #[doc(hidden)]
 pub fn unsupported(text: String) -> Violation {
     Violation::new(UNSUPPORTED.0, UNSUPPORTED.1, text)
 }
 
-/// The text of a violation that is no failure of the target: an [`ERROR`], a call that misrule cannot
-/// simulate, or trouble of the machine.
+/// The message of a violation that is not a failure of the target: an [`ERROR`], a call that misrule cannot
+/// simulate, or an error of the host machine. `None` for any other violation.
 pub fn error_of(violation: &Violation) -> Option<&str> {
     let names = (violation.checker, violation.property.as_str());
     let is_error = [(ERROR, EVALUATES), UNSUPPORTED].contains(&names);
@@ -91,20 +92,19 @@ pub trait Observer: 'static {
     /// The steps from here on cannot be trusted to show all that happens; see [`lose_track`].
     fn lose_track(&mut self, reason: &'static str);
 
-    /// Makes the checks that were put off. The execution may go on afterwards, exactly as it would without
-    /// this call.
+    /// Runs the deferred checks. The execution may continue afterward, exactly as it would without this call.
     ///
     /// # Errors
     /// The violation that ends the execution.
     fn conclude(&mut self) -> Result<(), Violation>;
 
-    /// Copies its state in this execution, for a snapshot.
+    /// Copies the observer's state in this execution, for a snapshot.
     fn save(&self) -> Box<dyn Any>;
 
     /// Restores what [`save`](Self::save) returned, maybe in another world of the same target.
     fn load(&mut self, saved: &dyn Any);
 
-    /// Its counts over all executions.
+    /// The observer's counts over all executions.
     fn counts(&self) -> SpecCounts;
 }
 
@@ -112,21 +112,21 @@ pub trait Observer: 'static {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StepKind {
-    /// It started for the first time. This is a step only if it sent or emitted something.
+    /// The node started for the first time. This is a step only if it sent a message or emitted an event.
     Start,
-    /// It got a message.
+    /// The node received a message.
     Deliver,
     /// A timer fired.
     Timer,
     /// A local step ran.
     Local,
-    /// A client asked, or asked again.
+    /// A client sent a request, or retried one.
     Request,
-    /// It stopped between two calls.
+    /// The node crashed between two calls.
     Crash,
-    /// It started again.
+    /// The node restarted.
     Restart,
-    /// It stopped in the middle of a call. What it sent and emitted before that point stands.
+    /// The node crashed in the middle of a call. Its messages and events before the crash point take effect.
     Died,
 }
 
@@ -165,7 +165,7 @@ pub struct Step<'a> {
     pub numbering: crate::Numbering,
     /// Bit set of the nodes that run.
     pub up: u64,
-    /// What the node emitted, in order.
+    /// The events that the node emitted, in order.
     pub events: &'a [Event],
     /// The values that are expensive to make.
     pub values: &'a dyn Values,

@@ -34,7 +34,7 @@ pub trait Actor: Clone + Debug + 'static {
     /// Handles a timer that the node has [set](Context::set). To repeat the timer, set it again.
     ///
     /// # Panics
-    /// The default does: only a node without timers may leave this out.
+    /// The default implementation panics, so only a node without timers may leave this method out.
     fn timeout(&mut self, _timer: Self::Timer, _cx: &mut Context<Self::Message>) {
         panic!("`{}` sets a timer, but does not implement `timeout`", type_name::<Self>());
     }

@@ -88,7 +88,7 @@ fn assert_word(name: &str) {
     assert!(is_word, "`{name}` is not one word of letters, digits, `-` and `_`, such as `one-leader`");
 }
 
-/// A target in the making, from [`system`] or [`cluster`](crate::cluster).
+/// Builds a [`Target`]. Get one from [`system`] or [`cluster`](crate::cluster).
 #[must_use = "call `target` to get the target"]
 pub struct TargetBuilder<S: System, C = ()> {
     parts: Parts<S>,
@@ -145,7 +145,8 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self
     }
 
-    /// The target. Its own methods set the [contract](Target::contract), settings and more.
+    /// Builds the target. The methods of [`Target`] then set the [contract](Target::contract), settings and
+    /// more.
     pub fn target(self) -> Target {
         let Parts { name, make, invariants, clone_node, controls } = self.parts;
         let properties: Vec<_> = invariants.iter().map(|(name, _)| (*name, "")).collect();
@@ -231,7 +232,8 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
     }
 
     fn save(&self) -> Option<Box<dyn Any>> {
-        // A checker that counts over all executions must not go back whole, so its own way comes first.
+        // Prefer the checker's own `save`. Restoring a clone would also roll back its counts over all
+        // executions.
         let saved = self.own.save().map_or_else(|| Saved::Whole(self.own.clone()), Saved::Own);
         Some(Box::new((saved, self.stale)))
     }

@@ -17,7 +17,8 @@ pub(super) fn visit(text: &str, type_name: &str, field: &mut dyn FnMut(&str, &dy
     }
 }
 
-/// A report cuts long values, so a change deep inside one would not show.
+/// Visits each nested field separately. A report truncates long values, so a change deep inside one would not
+/// show.
 fn visit_nested(path: &str, text: &str, field: &mut dyn FnMut(&str, &dyn Display)) {
     let Some((name, fields)) = split(text) else { return field(path, &text) };
     // This may be a variant too. The name of a struct never changes, so no step shows it.
@@ -27,8 +28,8 @@ fn visit_nested(path: &str, text: &str, field: &mut dyn FnMut(&str, &dyn Display
     }
 }
 
-/// Fields as a specification reads them. There `raft` is a record if `raft.term` follows it, so its own value moves
-/// into that record, as `tag`.
+/// Adapts fields for a specification. If `raft.term` follows `raft`, the specification sees `raft` as a
+/// record, so the value of `raft` itself moves to `raft.tag`.
 pub(super) struct Tagged<'a, F>(pub(super) &'a F);
 
 impl<F: Fields> Fields for Tagged<'_, F> {

@@ -1,4 +1,5 @@
-//! The short way to a target. It is built on [`System`](crate::System) and [`Checker`](crate::Checker), and can do less.
+//! A simpler API to define a target. It is built on [`System`](crate::System) and
+//! [`Checker`](crate::Checker), and can do less.
 
 mod actor;
 mod builder;

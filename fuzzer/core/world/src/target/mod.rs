@@ -94,8 +94,8 @@ pub struct Target {
     pub modelled: fn(&Settings) -> bool,
     /// Whether nodes are processes of their own. Then a worker may start processes, and replays may differ.
     pub processes: bool,
-    /// Whether a campaign in which no node hears anything is inconclusive, and not only worth a warning. For
-    /// misrule's other crates; it may change in any release.
+    /// Whether a campaign in which no node receives anything is inconclusive. Otherwise it only gets a
+    /// warning. For misrule's other crates; it may change in any release.
     #[doc(hidden)]
     pub must_talk: bool,
     /// Whether it was built without an invariant or a checker. For misrule's other crates, like `must_talk`.
@@ -134,7 +134,7 @@ where
     target_with(name, make, None)
 }
 
-/// The same, with a way to copy nodes for snapshots.
+/// Like [`target`], with a function that copies nodes for snapshots.
 pub(crate) fn target_with<S: System, C: Checker<S>>(
     name: &'static str,
     make: impl Fn(&Setup) -> Result<(S, C), SetupError> + Send + Sync + 'static,
@@ -228,9 +228,10 @@ impl Target {
         self
     }
 
-    /// Promises that the system is correct with each of these values of a setting, whatever the other settings
-    /// are. A campaign with `--vary` draws them, and the default. It skips the combinations that the target
-    /// refuses with a [`SetupError`]. The minimizer may lower a number to one of them, even below its default.
+    /// Declares that the system is correct with each of these values of a setting, whatever the other
+    /// settings are. A campaign with `--vary` draws from these values and the default. It skips the
+    /// combinations that the target refuses with a [`SetupError`]. The minimizer may lower a number to one of
+    /// these values, even below its default.
     ///
     /// Name small intervals, batches and log sizes: a failure that needs 20 entries between snapshots is ten
     /// times shorter with 2. Do not name a quorum or a timeout that may be too small.
@@ -250,8 +251,9 @@ impl Target {
         self
     }
 
-    /// Promises that the system is correct if one of these overrides its contract. A campaign with `--vary`
-    /// draws one from each call, or none. So list networks in one call, and disks in another.
+    /// Declares that the system is correct if any one of `contracts` overrides its contract. A campaign with
+    /// `--vary` draws at most one contract from each call of this method. So list networks in one call, and
+    /// disks in another.
     ///
     /// # Panics
     /// If one is not a valid contract.
@@ -392,7 +394,8 @@ impl Target {
         self.capabilities().replays_exactly.then(|| trace_hash.to_owned())
     }
 
-    /// The same for the execution that `run` has just made. Processes have one if they ran under the tracer's full control.
+    /// Like [`recorded`](Self::recorded), for the execution that `run` has just made. An execution of
+    /// processes has a trace hash if the tracer controlled it fully.
     #[doc(hidden)]
     pub fn recorded_of(&self, run: &dyn Run, trace_hash: &str) -> Option<String> {
         (run.enabled().is_exact() || self.capabilities().replays_exactly).then(|| trace_hash.to_owned())
@@ -451,8 +454,8 @@ impl Target {
         self.wrapped_by_setup(move |run, _| wrap(run))
     }
 
-    /// The same, for a wrapper that serves a supervisor and changes no step. The process that holds snapshots
-    /// has no supervisor, and leaves it out. For misrule's other crates.
+    /// Like [`wrapped`](Self::wrapped), for a wrapper that serves a supervisor and changes no step. The
+    /// process that holds snapshots has no supervisor, so it omits the wrapper. For misrule's other crates.
     #[doc(hidden)]
     #[must_use]
     pub fn supervised(

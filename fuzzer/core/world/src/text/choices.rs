@@ -1,4 +1,4 @@
-//! The text of a choice, both ways.
+//! Prints and parses a single choice.
 
 use super::error::ParseError;
 use super::format_1::{Dialect, Position};
@@ -82,7 +82,7 @@ fn keyed(values: KeyedValues, Keyed { key, from, value }: Keyed) -> String {
     }
 }
 
-/// What a crash keeps; nothing is not written.
+/// The ` keep=` argument of a crash. It is omitted if the crash keeps nothing.
 fn kept(keep: Keep) -> String {
     if keep == Keep::NONE { String::new() } else { format!(" keep={keep}") }
 }
@@ -91,7 +91,7 @@ fn name(names: &[&'static str], at: u8) -> String {
     names.get(usize::from(at)).map_or_else(|| format!("?{at}"), |name| (*name).to_owned())
 }
 
-/// What follows `key` in the next word.
+/// The value after `key` in the next word.
 pub(super) fn value<'a>(words: &mut Words<'a>, key: &str) -> Result<Word<'a>, ParseError> {
     let expected = format!("`{key}…`");
     let word = words.need_joined(&expected, &["=", ","])?;
@@ -244,7 +244,7 @@ impl<'a> Reader<'_, 'a> {
         Ok(MessageId::new(from, to, kind, copies + count))
     }
 
-    /// Notes a position. The name that it returns is that of a message that is never sent.
+    /// Records a position, and returns a placeholder ID that no real message has.
     fn by_position(&mut self, position: Position) -> MessageId {
         self.position = Some(position);
         MessageId::new(position.from, position.to, position.kind.unwrap_or(0), MessageId::COPY - 1)

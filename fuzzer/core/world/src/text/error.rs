@@ -13,7 +13,7 @@ pub struct ParseError {
     pub line: usize,
     /// The column, counted from 1 in characters.
     pub column: usize,
-    /// What would have been right, for people.
+    /// A description of the text that was expected.
     pub expected: String,
     /// The text that is there instead.
     pub found: Found,
@@ -21,7 +21,7 @@ pub struct ParseError {
     pub near: Option<String>,
 }
 
-/// Sorts of errors that callers tell apart.
+/// The kinds of parse errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ParseErrorKind {
     /// The text does not begin as a schedule does: some other file.
@@ -33,7 +33,7 @@ pub enum ParseErrorKind {
     },
     /// The file ends before the header is complete, or inside a line: the end was probably cut off.
     Truncated,
-    /// More bytes, settings, choices or comments than are read.
+    /// The text exceeds a limit on bytes, settings, choices or comments.
     TooLarge,
     /// Anything else.
     Syntax,

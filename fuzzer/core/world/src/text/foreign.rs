@@ -23,7 +23,7 @@ const FORMS: [Argument; 5] = [
 pub(super) fn choice(kind: ChoiceKind, words: &mut Words<'_>, wider: &mut Vocabulary) -> Option<Choice> {
     let mut ahead = *words;
     let name = ahead.next().and_then(|_| ahead.next()).map_or("", |word| word.text);
-    // A number or a key with a value is no name, and must not stay in memory as one.
+    // Interning leaks the string, so skip numbers and `key=value` words, which cannot be names.
     let name = kept(if name.starts_with(char::is_numeric) || name.contains('=') { "" } else { name });
     FORMS.into_iter().find_map(|argument| {
         let operation = Operation::new(name, argument);

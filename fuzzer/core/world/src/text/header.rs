@@ -29,7 +29,7 @@ impl Body<'_> {
         self.format
     }
 
-    /// Where the lines of the header stand, for errors that only the target can find.
+    /// The line numbers of the header's parts, for errors that show only once the target is known.
     pub fn header_lines(&self) -> &HeaderLines {
         &self.header_lines
     }
@@ -40,7 +40,7 @@ impl Body<'_> {
     }
 }
 
-/// What a header says of the TLA+ specification that follows the schedule.
+/// The header lines that name the TLA+ specification against which the schedule is checked.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SpecLines {
     /// The digest of its files.

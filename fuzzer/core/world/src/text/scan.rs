@@ -124,19 +124,19 @@ impl<'a> Line<'a> {
         (text.starts_with("```") || text.starts_with("~~~")) && !language.contains(char::is_whitespace)
     }
 
-    /// All that stands on the line, as if it were one word.
+    /// The whole content of the line, as if it were one word.
     pub(super) fn whole(self) -> Word<'a> {
         let start = self.margin();
         Word { text: self.text[start..].trim_end(), line: self, start }
     }
 
-    /// The error that something is wrong at the byte `start`, where `found` stands.
+    /// An error at the byte offset `start` of this line.
     fn error(self, start: usize, found: Found, kind: ParseErrorKind, expected: String) -> ParseError {
         let column = 1 + self.text[..start].chars().count();
         ParseError { kind, line: self.number, column, expected, found, near: None }
     }
 
-    /// The error that the line is one too many of what `expected` names.
+    /// The error for a line that exceeds the limit that `expected` describes.
     pub(super) fn too_many(self, expected: String) -> ParseError {
         self.error(0, Found::More, ParseErrorKind::TooLarge, expected)
     }

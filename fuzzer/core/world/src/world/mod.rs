@@ -137,7 +137,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
         self.end_call(node, result, report);
     }
 
-    /// Lets the system go on by itself. For most systems this compiles to nothing.
+    /// Executes the system's [inner choices](System::inner_choice). For most systems this compiles to
+    /// nothing.
     #[inline]
     fn run_inside(&mut self, report: &mut Report) {
         let mut outer = None;

@@ -6,10 +6,10 @@ use misrule_models::{Fields, NodeId};
 use std::borrow::Cow;
 use std::fmt::{Debug, Display, Write};
 
-/// A string, or the name of a field. One that stands in the program costs no allocation.
+/// A string, or the name of a field. A string literal costs no allocation.
 pub type Name = Cow<'static, str>;
 
-/// A value of a step, on its way to TLA+.
+/// A message, view or argument in a form that converts directly to a TLA+ value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Datum {
@@ -27,7 +27,7 @@ pub enum Datum {
     Set(Vec<Datum>),
     /// A function, as its pairs in any order.
     Map(Vec<(Datum, Datum)>),
-    /// A record. Of fields with one name, the first counts.
+    /// A record. If several fields have the same name, the first one counts.
     Record(Vec<(Name, Datum)>),
 }
 
@@ -56,7 +56,7 @@ impl Datum {
         Self::Map(pairs.into_iter().map(|(key, value)| (key.into(), value.into())).collect())
     }
 
-    /// What [`parse`](Self::parse) makes of a value's `Debug` text.
+    /// Converts a value by [parsing](Self::parse) its `Debug` text.
     pub fn debug(value: &(impl Debug + ?Sized)) -> Self {
         Self::of_debug(&value)
     }
@@ -157,7 +157,7 @@ fn nest(mut fields: &mut Vec<(Name, Datum)>, mut name: &str, value: Datum) {
 macro_rules! from_integers {
     ($($integer:ty)+) => {$(
         impl From<$integer> for Datum {
-            /// One that does not fit into `i64` becomes the string of its digits.
+            /// An integer that does not fit into `i64` becomes the string of its digits.
             #[inline]
             #[allow(
                 clippy::unnecessary_fallible_conversions,
