@@ -11,6 +11,7 @@ pub(crate) mod events;
 mod tests;
 
 pub use counts::SpecCounts;
+pub(crate) use datum::split_struct;
 pub use datum::{Datum, Name};
 pub use events::{Event, event, is_followed, lose_track, malformed};
 

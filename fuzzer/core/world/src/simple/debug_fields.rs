@@ -1,12 +1,13 @@
 //! The fields of a value, taken from its `Debug` text.
 
+use crate::observe::split_struct;
 use misrule_models::Fields;
 use std::fmt::Display;
 
 /// Visits `a` and `b.c` of `Name { a: 1, b: Inner { c: 2 } }`, which a value of the type `type_name` has printed. Any
 /// other text is one field, `state`.
 pub(super) fn visit(text: &str, type_name: &str, field: &mut dyn FnMut(&str, &dyn Display)) {
-    let Some((name, fields)) = split(text) else { return field("state", &text) };
+    let Some((name, fields)) = split_struct(text) else { return field("state", &text) };
     // An enum prints the name of its variant.
     if type_name.split('<').next().and_then(|path| path.rsplit("::").next()) != Some(name) {
         let is_taken = fields.iter().any(|(name, _)| *name == "state");
@@ -20,7 +21,7 @@ pub(super) fn visit(text: &str, type_name: &str, field: &mut dyn FnMut(&str, &dy
 /// Visits each nested field separately. A report truncates long values, so a change deep inside one would not
 /// show.
 fn visit_nested(path: &str, text: &str, field: &mut dyn FnMut(&str, &dyn Display)) {
-    let Some((name, fields)) = split(text) else { return field(path, &text) };
+    let Some((name, fields)) = split_struct(text) else { return field(path, &text) };
     // This may be a variant too. The name of a struct never changes, so no step shows it.
     field(path, &name);
     for (name, value) in fields {
@@ -47,73 +48,10 @@ impl<F: Fields> Fields for Tagged<'_, F> {
     }
 }
 
-/// The name and the fields of `Name { a: 1, b: [2, 3] }`.
-fn split(text: &str) -> Option<(&str, Vec<(&str, &str)>)> {
-    let (name, body) = text.strip_suffix(" }")?.split_once(" { ").filter(|(name, _)| is_word(name))?;
-    // `..` ends a struct that hides fields.
-    let parts = parts(body)?.into_iter().filter(|part| *part != "..");
-    let fields = parts.map(|part| part.split_once(": ").filter(|(name, _)| is_word(name)));
-    Some((name, fields.collect::<Option<_>>()?))
-}
-
-fn is_word(text: &str) -> bool {
-    !text.is_empty() && text.chars().all(|sign| sign.is_alphanumeric() || sign == '_')
-}
-
-/// Cuts at the commas outside brackets and quotes. A `Debug` written by hand need not balance those: then there are no parts.
-fn parts(body: &str) -> Option<Vec<&str>> {
-    let mut parts = Vec::new();
-    let mut start = 0;
-    let mut depth = 0_usize;
-    let mut quote = None;
-    let mut signs = body.char_indices();
-    while let Some((at, sign)) = signs.next() {
-        match (quote, sign) {
-            (Some(_), '\\') => _ = signs.next(),
-            (Some(open), _) if sign == open => quote = None,
-            (None, '"' | '\'') => quote = Some(sign),
-            (None, '(' | '[' | '{') => depth += 1,
-            (None, ')' | ']' | '}') => depth = depth.checked_sub(1)?,
-            (None, ',') if depth == 0 => {
-                parts.push(body[start..at].trim_start());
-                start = at + 1;
-            }
-            _ => {}
-        }
-    }
-    parts.push(body[start..].trim_start());
-    (depth == 0 && quote.is_none()).then_some(parts)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::observe::Datum;
-    use crate::rng::Rng;
-    use std::collections::BTreeMap;
-
-    #[derive(Debug)]
-    struct Server {
-        name: String,
-        sign: char,
-        peers: BTreeMap<u8, (String, u8)>,
-    }
-
-    #[test]
-    fn no_text_in_a_value_moves_a_field() {
-        let signs: Vec<char> = "{}[](),: \"'\\.aé\n".chars().collect();
-        let mut rng = Rng::new(1);
-        let mut sign = || signs[rng.below(signs.len() as u32) as usize];
-        for _ in 0..500 {
-            let name: String = (0..6).map(|_| sign()).collect();
-            let peers = [(1, (name.clone(), 2)), (2, (sign().into(), 3))].into();
-            let server = Server { name, sign: sign(), peers };
-            let values =
-                [format!("{:?}", server.name), format!("{:?}", server.sign), format!("{:?}", server.peers)];
-            let expected = [("name", &*values[0]), ("sign", &values[1]), ("peers", &values[2])];
-            assert_eq!(split(&format!("{server:?}")), Some(("Server", expected.to_vec())));
-        }
-    }
 
     #[test]
     fn other_text_stays_whole() {

@@ -2,6 +2,8 @@
 
 mod debug_text;
 
+pub(crate) use debug_text::split_struct;
+
 use misrule_models::{Fields, NodeId};
 use std::borrow::Cow;
 use std::fmt::{Debug, Display, Write};
