@@ -26,13 +26,13 @@ pub(crate) struct Node {
     log: Vec<Entry>,
     /// The length of the prefix that the node has known to be committed. `log` keeps these entries when a
     /// snapshot replaces them.
-    settled: u64,
+    committed_prefix: u64,
     /// Whether the contents of the node's disk are unknown until it restarts, because it crashed in the
     /// middle of a step or its disk has failed.
-    pub(crate) unsure: bool,
+    pub(crate) is_disk_unknown: bool,
     pub(crate) waiting: WaitingSet,
 }
-misrule_world::clone_in_place!(Node { replica, log, settled, unsure, waiting });
+misrule_world::clone_in_place!(Node { replica, log, committed_prefix, is_disk_unknown, waiting });
 
 /// What a step changed at a node.
 #[derive(Clone, Copy, Debug)]
@@ -69,12 +69,12 @@ impl Cluster {
     pub(crate) fn stop(&mut self, node: NodeId, cut_short: bool) {
         let node = &mut self.nodes[usize::from(node)];
         node.replica.up = false;
-        node.unsure |= cut_short;
+        node.is_disk_unknown |= cut_short;
     }
 
     /// Records the state of a running node. Returns the changes, if there are any.
     #[inline]
-    pub(crate) fn take_in(
+    pub(crate) fn update(
         &mut self,
         node: NodeId,
         mut now: Replica,
@@ -101,18 +101,18 @@ impl Cluster {
         let before = std::mem::replace(&mut known.replica, now);
         let started = !before.up;
         let last_durable = known.at(before.durable.length);
-        let from = if same_end { now.length + 1 } else { known.mirror(now.length, entry) };
-        let resumed = started && known.unsure;
-        let kept = known.unsure || known.agrees(before.durable.length, last_durable);
-        known.unsure = now.halted || (known.unsure && !started);
+        let from = if same_end { now.length + 1 } else { known.copy_log(now.length, entry) };
+        let resumed = started && known.is_disk_unknown;
+        let kept = known.is_disk_unknown || known.agrees(before.durable.length, last_durable);
+        known.is_disk_unknown = now.halted || (known.is_disk_unknown && !started);
         // A crash may bring back an entry that a committed one had replaced.
-        known.settled = known.settled.min(from - 1).max(now.commit);
+        known.committed_prefix = known.committed_prefix.min(from - 1).max(now.commit);
         Some(Changed { node, before, from, started, kept, resumed })
     }
 
     /// Says which part of a message's promise is not on its sender's disk. If the sender stopped in the same
     /// step, the check waits for its next start.
-    pub(crate) fn owes(
+    pub(crate) fn check_promise(
         &mut self,
         from: NodeId,
         to: NodeId,
@@ -158,7 +158,7 @@ impl Cluster {
     /// Whether the node's disk has the log up to `index`, or may have it.
     pub(crate) fn stores(&self, node: NodeId, index: u64, hash: u64) -> bool {
         let node = &self.nodes[usize::from(node)];
-        node.unsure || node.replica.durable.length >= index && node.agrees(index, hash)
+        node.is_disk_unknown || node.replica.durable.length >= index && node.agrees(index, hash)
     }
 
     /// All nodes.
@@ -169,7 +169,7 @@ impl Cluster {
 
 impl Node {
     /// Copies the node's log. Returns the first index that has changed.
-    fn mirror(&mut self, length: u64, entry: impl Fn(u64) -> Option<Entry>) -> u64 {
+    fn copy_log(&mut self, length: u64, entry: impl Fn(u64) -> Option<Entry>) -> u64 {
         let mut same = self.log.len().min(length as usize);
         while same > 0 {
             match entry(same as u64) {
@@ -177,8 +177,8 @@ impl Node {
                 Some(entry) if entry == self.log[same - 1] => break,
                 Some(_) => same -= 1,
                 None => {
-                    let settled = same.min(self.settled as usize);
-                    self.log[settled..same].fill(HIDDEN);
+                    let committed_prefix = same.min(self.committed_prefix as usize);
+                    self.log[committed_prefix..same].fill(HIDDEN);
                     break;
                 }
             }

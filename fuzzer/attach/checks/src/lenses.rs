@@ -1,7 +1,7 @@
 //! The lenses of replicated logs, and the facts about messages that they read.
 
 use crate::cluster::Cluster;
-use crate::whole::{GRANULARITIES, Wholes};
+use crate::whole_state::{GRANULARITIES, WholeStateLenses};
 use crate::{Facts, Replicated};
 use misrule_models::presets::{Delivered, Delivery, Pairs, Waiting, WaitingMessage, WaitingSet};
 use misrule_models::{Key, KeyWriter, Lens, NodeId, ProjectionLenses, Replica, Replicas, relation};
@@ -14,7 +14,7 @@ pub const LENSES: [&str; 4] = ["pairs@impl", "waiting@impl", "delivery@impl", "d
 #[derive(Default)]
 pub(crate) struct Lenses {
     made: ProjectionLenses<Cluster>,
-    pub(crate) wholes: Wholes,
+    pub(crate) whole_state: WholeStateLenses,
     pub(crate) read_deliveries: bool,
     read_waiting: bool,
 }
@@ -40,7 +40,7 @@ impl Lenses {
     }
 
     /// Appends the keys of a step. `before` is the earlier state of the node that ran, if it changed.
-    pub(crate) fn look<S: Replicated>(
+    pub(crate) fn append_keys<S: Replicated>(
         &self,
         cluster: &mut Cluster,
         seen: &Seen<'_, S>,
@@ -64,17 +64,17 @@ impl Lenses {
         if self.read_waiting {
             for to in cluster.all() {
                 if seen.links.changed_kinds(to) != 0 || states & 1 << to != 0 {
-                    inboxes |= u64::from(gather(cluster, seen, to)) << to;
+                    inboxes |= u64::from(update_waiting(cluster, seen, to)) << to;
                 }
             }
         }
         self.made.keys(cluster, (states, inboxes), keys);
-        self.wholes.look(cluster, seen, keys);
+        self.whole_state.append_keys(cluster, seen, keys);
     }
 }
 
 /// Updates the set of messages that wait for a node. Returns whether the set has changed.
-fn gather<S: Replicated>(cluster: &mut Cluster, seen: &Seen<'_, S>, to: NodeId) -> bool {
+fn update_waiting<S: Replicated>(cluster: &mut Cluster, seen: &Seen<'_, S>, to: NodeId) -> bool {
     let node = &mut cluster.nodes[usize::from(to)];
     let term = node.replica.term;
     let length = node.replica.length;

@@ -24,6 +24,7 @@
 mod answers;
 mod applied;
 mod cluster;
+mod election_timeout;
 mod intent;
 mod kit;
 mod lenses;
@@ -32,12 +33,11 @@ mod parts;
 mod progress;
 pub mod raft;
 mod safety;
-mod silence;
 mod states;
 mod target;
 #[cfg(test)]
 mod tests;
-mod whole;
+mod whole_state;
 mod words;
 
 pub use applied::Applied;
@@ -51,7 +51,7 @@ pub use parts::LENSES_AT_MODEL;
 pub use safety::PROPERTIES;
 pub use states::EARLY_PROPERTIES;
 pub use target::replicated;
-pub use whole::GRANULARITIES;
+pub use whole_state::GRANULARITIES;
 
 use misrule_world::{Call, Duty, System};
 

@@ -51,7 +51,7 @@ impl Progress {
 
     /// Whether [`after`](Self::after) must see every step. That is so in a recovery without clients, until
     /// `wanted` is known.
-    pub(crate) fn looks(&self) -> bool {
+    pub(crate) fn needs_every_step(&self) -> bool {
         self.committed_before.is_some() && self.wanted.is_none()
     }
 
@@ -59,16 +59,16 @@ impl Progress {
     pub(crate) fn begin(&mut self, cluster: &Cluster, has_clients: bool) {
         self.calls_before = Some(self.calls);
         self.backlog = longest(cluster);
-        self.committed_before = (!has_clients).then(|| farthest(cluster).commit);
+        self.committed_before = (!has_clients).then(|| most_committed(cluster).commit);
         self.wanted = None;
     }
 
     /// Records a step and its client events.
     pub(crate) fn after(&mut self, cluster: &Cluster, clients: &[ClientEvent]) {
-        if self.looks() {
-            let farthest = farthest(cluster);
-            if self.committed_before < Some(farthest.commit) {
-                self.wanted = Some(farthest.length + 1);
+        if self.needs_every_step() {
+            let most_committed = most_committed(cluster);
+            if self.committed_before < Some(most_committed.commit) {
+                self.wanted = Some(most_committed.length + 1);
             }
         }
         for event in clients {
@@ -84,7 +84,7 @@ impl Progress {
                     // nothing.
                     let is_new = self.calls_before.is_some_and(|before| call.number() > before);
                     if is_new && answer != Answer::Failed && self.wanted.is_none() {
-                        self.wanted = Some(farthest(cluster).commit);
+                        self.wanted = Some(most_committed(cluster).commit);
                     }
                 }
                 _ => {}
@@ -145,7 +145,7 @@ fn longest(cluster: &Cluster) -> u64 {
 }
 
 /// The node that has committed the most.
-fn farthest(cluster: &Cluster) -> Replica {
+fn most_committed(cluster: &Cluster) -> Replica {
     let replicas = cluster.all().map(|node| cluster.replica(node));
     replicas.max_by_key(|replica| replica.commit).unwrap_or_default()
 }

@@ -17,7 +17,7 @@ use std::fmt::Debug;
 
 /// Names a property: a position in [`PROPERTIES`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Safe {
+pub(crate) enum SafetyProperty {
     RestartForgetsNothing,
     PromisesAreDurable,
     OneVotePerTerm,
@@ -45,7 +45,7 @@ pub const PROPERTIES: [(&str, &str); 10] = [
 ];
 
 /// A violated property, with the message for the report.
-pub(crate) type Broken = (Safe, String);
+pub(crate) type Broken = (SafetyProperty, String);
 
 pub(crate) fn violation((property, message): Broken) -> Violation {
     Violation::new("replication", PROPERTIES[property as usize].0, message)
@@ -55,7 +55,7 @@ pub(crate) fn violation((property, message): Broken) -> Violation {
 #[cold]
 pub(crate) fn broken_promise(from: NodeId, to: NodeId, message: &dyn Debug, lacks: &str) -> Violation {
     let text = format!("n{} sends {message:?} to n{}, and {lacks}", from + 1, to + 1);
-    violation((Safe::PromisesAreDurable, text))
+    violation((SafetyProperty::PromisesAreDurable, text))
 }
 
 const _: () = assert!(PROPERTIES.len() <= u16::BITS as usize, "sets of properties are the bits of a `u16`");
@@ -96,11 +96,11 @@ impl Safety {
         self.lacking = 0;
     }
 
-    pub(crate) fn leave_out(&mut self, property: Safe) {
+    pub(crate) fn leave_out(&mut self, property: SafetyProperty) {
         self.without |= 1 << property as u16;
     }
 
-    pub(crate) fn checks(&self, property: Safe) -> bool {
+    pub(crate) fn checks(&self, property: SafetyProperty) -> bool {
         self.without & 1 << property as u16 == 0
     }
 
@@ -132,7 +132,7 @@ impl Safety {
         let mut found = None;
         let without = self.without;
         // Every check runs, because some record what later steps need. Only the first failure is reported.
-        let mut tell = |broken: Option<Broken>| {
+        let mut record = |broken: Option<Broken>| {
             if let Some((property, _)) = &broken
                 && found.is_none()
                 && without & 1 << *property as u16 == 0
@@ -141,23 +141,23 @@ impl Safety {
             }
         };
         if changed.started {
-            tell(restart(changed, &now));
+            record(restart(changed, &now));
         } else {
-            tell(one_vote(changed, &now));
+            record(one_vote(changed, &now));
         }
         if became_leader {
-            tell(self.one_leader(changed.node, now.term));
+            record(self.one_leader(changed.node, now.term));
         }
-        tell(logs_match(cluster, changed));
-        tell(shrinks(changed, &now));
-        tell(self.committed_logs(cluster, changed.node, &now));
+        record(logs_match(cluster, changed));
+        record(shrinks(changed, &now));
+        record(self.committed_logs(cluster, changed.node, &now));
         if self.committed.len() > known {
-            tell(self.quorum(cluster, changed));
+            record(self.quorum(cluster, changed));
         }
         if became_leader {
-            tell(self.completeness(cluster, changed.node, now.term));
+            record(self.completeness(cluster, changed.node, now.term));
         }
-        tell(self.elections(cluster, changed, known));
+        record(self.elections(cluster, changed, known));
         found
     }
 
@@ -169,7 +169,7 @@ impl Safety {
         };
         (*other != node).then(|| {
             let text = format!("n{} and n{} both lead term {term}", other + 1, node + 1);
-            (Safe::OneLeaderPerTerm, text)
+            (SafetyProperty::OneLeaderPerTerm, text)
         })
     }
 
@@ -192,7 +192,7 @@ impl Safety {
         let earliest = (1..).zip(&self.committed).find(|(at, first)| differs(first, *at));
         let (at, first) = earliest.unwrap_or((last as u64, &self.committed[last - 1]));
         let text = format!("n{} and n{} have committed different entries {at}", first.node + 1, node + 1);
-        Some((Safe::CommittedLogsAgree, text))
+        Some((SafetyProperty::CommittedLogsAgree, text))
     }
 
     /// Checks that a newly committed entry is on the disks of a quorum. Only the leader's view shows which
@@ -218,7 +218,7 @@ impl Safety {
             changed.node + 1,
             Nodes(set)
         );
-        Some((Safe::CommitHasQuorum, text))
+        Some((SafetyProperty::CommitHasQuorum, text))
     }
 
     fn completeness(&self, cluster: &Cluster, node: NodeId, term: u64) -> Option<Broken> {
@@ -230,7 +230,7 @@ impl Safety {
         let me = node + 1;
         let other = first.node + 1;
         let text = format!("n{me} leads term {term} and lacks entry {index}, which n{other} has committed");
-        Some((Safe::LeaderHasCommitted, text))
+        Some((SafetyProperty::LeaderHasCommitted, text))
     }
 
     /// Checks that no node that lacks a committed entry could win an election. It could get the vote of each
@@ -250,13 +250,13 @@ impl Safety {
         for candidate in bits(self.lacking) {
             let node = &cluster.nodes[usize::from(candidate)];
             let replica = &node.replica;
-            if !replica.up || !replica.electable || node.unsure {
+            if !replica.up || !replica.electable || node.is_disk_unknown {
                 continue;
             }
             let log = (replica.log_term, replica.length);
             let votes = |voter: &NodeId| {
                 let its = &cluster.nodes[usize::from(*voter)];
-                *voter == candidate || !its.unsure && its.durable_end().is_some_and(|end| end <= log)
+                *voter == candidate || !its.is_disk_unknown && its.durable_end().is_some_and(|end| end <= log)
             };
             let set = cluster.all().filter(votes).fold(0, |set, node| set | 1 << node);
             if replica.members.is_quorum(set) {
@@ -266,7 +266,7 @@ impl Safety {
                     "n{me} lacks entry {index}, which n{other} has committed, and can be elected by {}",
                     Nodes(set)
                 );
-                return Some((Safe::ElectionKeepsCommitted, text));
+                return Some((SafetyProperty::ElectionKeepsCommitted, text));
             }
         }
         None
@@ -287,7 +287,7 @@ fn restart(changed: &Changed, now: &Replica) -> Option<Broken> {
     } else {
         return None;
     };
-    Some((Safe::RestartForgetsNothing, text))
+    Some((SafetyProperty::RestartForgetsNothing, text))
 }
 
 fn one_vote(changed: &Changed, now: &Replica) -> Option<Broken> {
@@ -295,7 +295,7 @@ fn one_vote(changed: &Changed, now: &Replica) -> Option<Broken> {
     let node = changed.node + 1;
     let vote = before.vote.filter(|_| now.term == before.term && now.vote != before.vote)?;
     let text = format!("n{node} has voted for n{} in term {}, and goes back on it", vote + 1, now.term);
-    Some((Safe::OneVotePerTerm, text))
+    Some((SafetyProperty::OneVotePerTerm, text))
 }
 
 fn logs_match(cluster: &Cluster, changed: &Changed) -> Option<Broken> {
@@ -312,7 +312,7 @@ fn logs_match(cluster: &Cluster, changed: &Changed) -> Option<Broken> {
         let me = changed.node + 1;
         let other = cluster.all().find(differs)? + 1;
         let text = format!("n{other} and n{me} have accepted different logs in round {round}");
-        return Some((Safe::LogsMatch, text));
+        return Some((SafetyProperty::LogsMatch, text));
     }
     for index in changed.from..=node.replica.length {
         let Some(entry) = node.entry(index).filter(|entry| entry.term > 0) else { continue };
@@ -324,7 +324,7 @@ fn logs_match(cluster: &Cluster, changed: &Changed) -> Option<Broken> {
                 let term = entry.term;
                 let text =
                     format!("n{other} and n{me} have entry {index} of term {term}, and differ up to it");
-                return Some((Safe::LogsMatch, text));
+                return Some((SafetyProperty::LogsMatch, text));
             }
         }
     }
@@ -341,5 +341,5 @@ fn shrinks(changed: &Changed, now: &Replica) -> Option<Broken> {
     } else {
         return None;
     };
-    Some((Safe::CommitNeverShrinks, text))
+    Some((SafetyProperty::CommitNeverShrinks, text))
 }

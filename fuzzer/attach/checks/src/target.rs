@@ -5,7 +5,7 @@ use crate::kit::{Replication, without};
 use crate::lenses::LENSES;
 use crate::safety::PROPERTIES;
 use crate::states::EARLY_PROPERTIES;
-use crate::whole::{GRANULARITIES, GRANULARITIES_AT_MODEL};
+use crate::whole_state::{GRANULARITIES, GRANULARITIES_AT_MODEL};
 use misrule_models::model_lens_name;
 use misrule_models::predicates::of_log;
 use misrule_world::{Control, Setup, SetupError, Target, target};

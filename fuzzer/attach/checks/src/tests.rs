@@ -50,7 +50,7 @@ impl Checked {
         (replica, terms): (Replica, Vec<u64>),
         hidden: u64,
     ) -> Option<&'static str> {
-        let changed = self.cluster.take_in(node, replica, |index| entry(&terms, hidden, index))?;
+        let changed = self.cluster.update(node, replica, |index| entry(&terms, hidden, index))?;
         let (property, _) = self.safety.check(&self.cluster, &changed)?;
         Some(PROPERTIES[property as usize].0)
     }
@@ -90,7 +90,7 @@ fn logs_of_one_round_match() {
     let mut shows = |node, log_term, hashes: &[u64]| {
         let replica = Replica { log_term, length: hashes.len() as u64, ..Replica::default() };
         let entry = |index| Some(Entry { term: 0, hash: hashes[index as usize - 1] });
-        let changed = cluster.take_in(node, replica, entry).unwrap();
+        let changed = cluster.update(node, replica, entry).unwrap();
         Safety::default().check(&cluster, &changed).map(|(property, _)| PROPERTIES[property as usize].0)
     };
     assert_eq!(shows(0, 1, &[7, 8]), None);
@@ -187,18 +187,18 @@ fn promises_are_on_the_disk() {
     let (mut replica, terms) = follower(&[1, 2], 0);
     replica.durable.vote = Some(1);
     let mut checked = Checked::all(&[(replica, terms), follower(&[], 0), follower(&[], 0)]);
-    let mut owes = |to, term, promise| {
+    let mut check_promise = |to, term, promise| {
         let facts = Facts { term: Some(term), promise, ..Facts::default() };
-        checked.cluster.owes(0, to, &facts, false)
+        checked.cluster.check_promise(0, to, &facts, false)
     };
-    assert_eq!((owes(1, 2, Promise::Vote), owes(1, 2, Promise::Term)), (None, None));
-    assert_eq!(owes(2, 2, Promise::Vote).as_deref(), Some("has no such vote on its disk"));
-    assert_eq!(owes(1, 3, Promise::Term).as_deref(), Some("has term 2 on its disk"));
-    assert_eq!(owes(1, 2, Promise::Stored(2)), None);
-    assert_eq!(owes(1, 2, Promise::Stored(3)).as_deref(), Some("has 2 entries on its disk"));
-    // A node that stops right after it has told of term 4 starts in term 4.
+    assert_eq!((check_promise(1, 2, Promise::Vote), check_promise(1, 2, Promise::Term)), (None, None));
+    assert_eq!(check_promise(2, 2, Promise::Vote).as_deref(), Some("has no such vote on its disk"));
+    assert_eq!(check_promise(1, 3, Promise::Term).as_deref(), Some("has term 2 on its disk"));
+    assert_eq!(check_promise(1, 2, Promise::Stored(2)), None);
+    assert_eq!(check_promise(1, 2, Promise::Stored(3)).as_deref(), Some("has 2 entries on its disk"));
+    // A node that stops right after it has announced term 4 starts in term 4.
     let facts = Facts { term: Some(4), promise: Promise::Vote, ..Facts::default() };
-    assert_eq!(checked.cluster.owes(0, 2, &facts, true), None);
+    assert_eq!(checked.cluster.check_promise(0, 2, &facts, true), None);
     checked.cluster.stop(0, true);
     assert_eq!(checked.shows(0, follower(&[1, 2], 0)), Some("restart-forgets-nothing"));
 }
@@ -285,6 +285,6 @@ fn every_property_has_a_name_and_a_sentence() {
         assert!(name.chars().all(|c| c.is_ascii_lowercase() || c == '-'), "{name}");
         assert!(sentence.ends_with('.') && at < 16, "{sentence}");
     }
-    let broken = (crate::safety::Safe::ElectionKeepsCommitted, String::new());
+    let broken = (crate::safety::SafetyProperty::ElectionKeepsCommitted, String::new());
     assert_eq!(violation(broken).property, PROPERTIES[PROPERTIES.len() - 1].0);
 }

@@ -51,7 +51,7 @@ impl Converter {
     /// Like [`value`](Self::value), given that `old` was converted to `was`. The result shares unchanged
     /// parts with `was`, so a long log costs only a comparison, and the evaluator recognizes it by its
     /// address.
-    pub(crate) fn again(&mut self, new: &Datum, old: &Datum, was: &Value) -> Value {
+    pub(crate) fn reconvert(&mut self, new: &Datum, old: &Datum, was: &Value) -> Value {
         match (new, old, was.as_sequence()) {
             (Datum::Sequence(new), Datum::Sequence(old), Some(items)) => {
                 let same = new.iter().zip(old).take_while(|(new, old)| is_same(new, old)).count();
@@ -59,7 +59,7 @@ impl Converter {
                     return was.clone();
                 }
                 let changed = (same..new.len()).map(|at| match old.get(at) {
-                    Some(old) => self.again(&new[at], old, &items[at]),
+                    Some(old) => self.reconvert(&new[at], old, &items[at]),
                     None => self.value(&new[at]),
                 });
                 Value::sequence(items[..same].iter().cloned().chain(changed))
@@ -70,7 +70,7 @@ impl Converter {
                     matches!(new, Datum::Sequence(_) | Datum::Set(_) | Datum::Map(_) | Datum::Record(_));
                 let before = || Some((&old.iter().find(|(known, _)| known == name)?.1, was.field(name)?));
                 match has_parts.then(before).flatten() {
-                    Some((old, was)) => this.again(new, old, was),
+                    Some((old, was)) => this.reconvert(new, old, was),
                     None => this.value(new),
                 }
             }),
@@ -178,7 +178,7 @@ mod tests {
         let mut was = Value::Int(0);
         for _ in 0..3_000 {
             let new = draw(&mut rng, 3);
-            let value = converter.again(&new, &old, &was);
+            let value = converter.reconvert(&new, &old, &was);
             assert_eq!(value, naive(&converter.spec, &new), "{new:?} after {old:?}");
             (old, was) = (new, value);
         }
@@ -191,6 +191,6 @@ mod tests {
             [1, 2].map(|term| Datum::record([("term", term.into()), ("log", Datum::sequence(0..100))]));
         let was = converter.value(&old);
         let address = |view: &Value| view.field("log").and_then(Value::as_sequence).map(<[Value]>::as_ptr);
-        assert_eq!(address(&converter.again(&new, &old, &was)), address(&was));
+        assert_eq!(address(&converter.reconvert(&new, &old, &was)), address(&was));
     }
 }

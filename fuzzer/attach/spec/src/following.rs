@@ -94,7 +94,7 @@ impl Observer for SpecObserver {
     fn reset(&mut self) {
         self.counts.executions += 1;
         self.is_uncounted = false;
-        self.records.jump();
+        self.records.invalidate_views();
         self.position.follower.reset();
         self.position.has_stopped = false;
     }
@@ -147,7 +147,7 @@ impl Observer for SpecObserver {
     fn load(&mut self, saved: &dyn Any) {
         let position: &Position = saved.downcast_ref().expect("a snapshot of the same target");
         self.position.clone_from(position);
-        self.records.jump();
+        self.records.invalidate_views();
         self.is_uncounted = true;
     }
 

@@ -38,7 +38,7 @@ pub struct Probe {
     run: Box<dyn Run>,
     spec: Rc<Spec>,
     records: Records,
-    noted: Receiver<Result<Noted, &'static str>>,
+    captured: Receiver<Result<CapturedStep, &'static str>>,
 }
 
 impl Probe {
@@ -47,11 +47,11 @@ impl Probe {
     /// # Errors
     /// Settings that do not go together.
     pub fn open(target: &Target, setup: &Setup, spec: Rc<Spec>) -> Result<Self, SetupError> {
-        let (sender, noted) = channel();
-        let target =
-            target.observed(move |_| Ok(Box::new(Scribe { sender: sender.clone(), views: Vec::new() })));
+        let (sender, captured) = channel();
+        let target = target
+            .observed(move |_| Ok(Box::new(StepRecorder { sender: sender.clone(), views: Vec::new() })));
         let run = target.open(&Setup { lenses: Vec::new(), ..setup.clone() })?;
-        Ok(Self { run, records: Records::new(Rc::clone(&spec), false), spec, noted })
+        Ok(Self { run, records: Records::new(Rc::clone(&spec), false), spec, captured })
     }
 
     /// From now on, records also have the fields that the mapping does not mention.
@@ -72,15 +72,15 @@ impl Probe {
             &mut Report::default(),
             &mut execution,
         );
-        self.records.jump();
+        self.records.invalidate_views();
         let mut steps = Vec::new();
         let mut lost = None;
-        for noted in self.noted.try_iter() {
-            match noted {
+        for captured in self.captured.try_iter() {
+            match captured {
                 _ if lost.is_some() => {}
-                Ok(noted) => steps.push(Recorded {
-                    number: noted.number,
-                    record: self.records.of(noted.head, &noted.events, &noted),
+                Ok(captured) => steps.push(Recorded {
+                    number: captured.number,
+                    record: self.records.of(captured.head, &captured.events, &captured),
                 }),
                 Err(reason) => lost = Some(reason),
             }
@@ -90,7 +90,7 @@ impl Probe {
 }
 
 /// A step with all its values. A world may run on another thread, where values of a specification cannot go.
-struct Noted {
+struct CapturedStep {
     number: u32,
     head: Head,
     events: Vec<Event>,
@@ -100,7 +100,7 @@ struct Noted {
     views: Vec<Arc<Datum>>,
 }
 
-impl Values for Noted {
+impl Values for CapturedStep {
     fn got(&self) -> Datum {
         self.got.clone()
     }
@@ -119,13 +119,13 @@ impl Values for Noted {
 }
 
 /// Sends each step to the probe, which outlives it.
-struct Scribe {
-    sender: Sender<Result<Noted, &'static str>>,
+struct StepRecorder {
+    sender: Sender<Result<CapturedStep, &'static str>>,
     /// Empty before the first step.
     views: Vec<Arc<Datum>>,
 }
 
-impl Observer for Scribe {
+impl Observer for StepRecorder {
     fn reset(&mut self) {
         self.views.clear();
     }
@@ -136,7 +136,7 @@ impl Observer for Scribe {
             Some(view) => *view = Arc::new(values.view(step.node)),
             None => self.views.extend((0..step.nodes).map(|node| Arc::new(values.view(node)))),
         }
-        let _ = self.sender.send(Ok(Noted {
+        let _ = self.sender.send(Ok(CapturedStep {
             number: step.number,
             head: Head::of(step),
             events: step.events.to_vec(),

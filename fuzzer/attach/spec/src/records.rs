@@ -88,7 +88,7 @@ impl Records {
     }
 
     /// Marks all cached views as outdated. Call it if the next step does not follow the last one.
-    pub(crate) fn jump(&mut self) {
+    pub(crate) fn invalidate_views(&mut self) {
         self.parts.current = 0;
     }
 
@@ -127,7 +127,7 @@ impl Parts {
         }
         let datum = values.view(node);
         let value = match known {
-            Some((old, was)) => self.converter.again(&datum, old, was),
+            Some((old, was)) => self.converter.reconvert(&datum, old, was),
             None => self.converter.value(&datum),
         };
         *known = Some((datum, value.clone()));

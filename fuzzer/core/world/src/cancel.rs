@@ -13,12 +13,12 @@ thread_local! {
     static CHECK: RefCell<Option<Check>> = const { RefCell::new(None) };
 }
 
-static PULSE: OnceLock<fn()> = OnceLock::new();
+static HEARTBEAT: OnceLock<fn()> = OnceLock::new();
 
 /// Makes each call of [`requested`] in this process call `pulse`, as a heartbeat. A step that polls for
 /// cancellation may be slow, but it does not hang.
 pub fn pulse_with(pulse: fn()) {
-    let _ = PULSE.set(pulse);
+    let _ = HEARTBEAT.set(pulse);
 }
 
 /// Whether the step is canceled and should return at once. Its result is then ignored. Call this in every
@@ -29,7 +29,7 @@ pub fn requested() -> bool {
         snapshots::beat();
         return false;
     }
-    PULSE.get().inspect(|pulse| pulse());
+    HEARTBEAT.get().inspect(|pulse| pulse());
     CHECK.with_borrow(Clone::clone).is_some_and(|check| check())
 }
 

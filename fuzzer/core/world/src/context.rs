@@ -17,13 +17,13 @@ pub struct Context<M> {
     /// The content of every message in flight. Links hold only numbers, so a message moves in once and out
     /// once.
     pub(crate) contents: Slab<M>,
-    pub(crate) turn: Turn,
+    pub(crate) call_state: CallState,
 }
 
 /// The part of a [`Context`] that does not depend on the message type. The world fills it in before a call,
 /// and reads it afterward.
 #[derive(Debug)]
-pub(crate) struct Turn {
+pub(crate) struct CallState {
     pub(crate) me: NodeId,
     nodes: NodeId,
     /// The messages of this call: each receiver, and the number of the content.
@@ -57,50 +57,50 @@ impl<M> Context<M> {
 
     /// The node that runs.
     pub fn me(&self) -> NodeId {
-        self.turn.me
+        self.call_state.me
     }
 
     /// In [`System::boot`](crate::System::boot): whether the node has run before in this execution.
     pub fn restarts(&self) -> bool {
-        self.turn.restarts
+        self.call_state.restarts
     }
 
     /// The number of nodes.
     pub fn nodes(&self) -> NodeId {
-        self.turn.nodes
+        self.call_state.nodes
     }
 
     /// When a timer fires: whether a link to or from that node is cut. A simulated kernel needs this to time
     /// connections out. For misrule's other crates; it may change in any release.
     #[doc(hidden)]
     pub fn is_cut_off(&self, node: NodeId) -> bool {
-        self.turn.cut_off >> node & 1 == 1
+        self.call_state.cut_off >> node & 1 == 1
     }
 
     /// The seed of the execution. Like the next three, it is for misrule's other crates, and may change in any release.
     #[doc(hidden)]
     pub fn seed(&self) -> u64 {
-        self.turn.draws.seed
+        self.call_state.draws.seed
     }
 
     /// An [answer](Self::answer) that left the node before any crash point.
     #[doc(hidden)]
     pub fn answer_in_time(&mut self, call: Call, answer: Answer) {
-        self.turn.answers.push((call, answer));
+        self.call_state.answers.push((call, answer));
     }
 
     /// Reports the state of the system's own clock to the search.
     #[doc(hidden)]
     pub fn tell_timing(&mut self, timing: Timing) {
-        self.turn.timing = Some(timing);
+        self.call_state.timing = Some(timing);
     }
 
     /// Like [`draw`](Self::draw), if a choice has fixed the number. Otherwise nothing is drawn.
     #[doc(hidden)]
     pub fn fixed_draw(&mut self, name: u8) -> Option<u32> {
-        let draws = &self.turn.draws;
+        let draws = &self.call_state.draws;
         let is_fixed = usize::from(name) < draws.bounds.len()
-            && draws.fixed[draws.sequence(self.turn.me, name)].is_some();
+            && draws.fixed[draws.sequence(self.call_state.me, name)].is_some();
         is_fixed.then(|| self.draw(name))
     }
 
@@ -115,22 +115,22 @@ impl<M> Context<M> {
     /// fit into a [`NodeId`]. Sending more than [`SENDS_MAX`] messages in one call is a failure too.
     #[inline]
     pub fn send(&mut self, to: NodeId, message: M) {
-        if self.turn.has_crashed() {
+        if self.call_state.has_crashed() {
             return;
         }
-        if self.turn.outbox.len() >= SENDS_MAX {
+        if self.call_state.outbox.len() >= SENDS_MAX {
             panics::exceed(Budget::Sends);
         }
         disk::note_send();
         let number = self.contents.insert(message);
-        self.turn.outbox.push((to, number));
+        self.call_state.outbox.push((to, number));
     }
 
     /// Answers a client's call. Any node may answer, and the client sees the answer at once.
     ///
     /// If the call was already answered or abandoned, misrule counts the answer and ignores it.
     pub fn answer(&mut self, call: Call, answer: Answer) {
-        self.turn.answer(call, answer);
+        self.call_state.answer(call, answer);
     }
 
     /// Sets a timer. It stays set until it fires, the node cancels it, or the node stops.
@@ -139,28 +139,28 @@ impl<M> Context<M> {
     /// over with its [`Vocabulary::timer_ticks`]. In a recovery, it starts over if the
     /// [policy](crate::Recovery::restarting) says so.
     pub fn set_timer(&mut self, timer: u8) {
-        self.turn.set_timer(timer, None);
+        self.call_state.set_timer(timer, None);
     }
 
     /// Sets a timer to fire after `ticks`. If it is already set, it starts over. If the contract has no
     /// clock, this is the same as [`Context::set_timer`].
     pub fn set_timer_after(&mut self, timer: u8, ticks: u32) {
-        self.turn.set_timer(timer, Some(ticks));
+        self.call_state.set_timer(timer, Some(ticks));
     }
 
     /// Cancels a timer.
     pub fn cancel_timer(&mut self, timer: u8) {
-        self.turn.timers &= !(1 << timer);
+        self.call_state.timers &= !(1 << timer);
     }
 
     /// Enables a local step. It stays enabled until it runs, the node disables it, or the node stops.
     pub fn enable_local(&mut self, step: u8) {
-        self.turn.locals |= 1 << step;
+        self.call_state.locals |= 1 << step;
     }
 
     /// Disables a local step.
     pub fn disable_local(&mut self, step: u8) {
-        self.turn.locals &= !(1 << step);
+        self.call_state.locals &= !(1 << step);
     }
 
     /// A random number below the bound of draw `name`, an index into [`Vocabulary::draws`]. A choice can fix
@@ -170,12 +170,12 @@ impl<M> Context<M> {
     /// If the vocabulary has no such draw.
     #[track_caller]
     pub fn draw(&mut self, name: u8) -> u32 {
-        assert!(usize::from(name) < self.turn.draws.bounds.len(), "the vocabulary has no draw {name}");
-        self.turn.draws.draw(self.turn.me, name)
+        assert!(usize::from(name) < self.call_state.draws.bounds.len(), "the vocabulary has no draw {name}");
+        self.call_state.draws.draw(self.call_state.me, name)
     }
 }
 
-impl Turn {
+impl CallState {
     pub(crate) fn new(vocabulary: &Vocabulary, contract: &Contract) -> Self {
         Self {
             me: 0,

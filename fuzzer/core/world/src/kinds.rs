@@ -17,7 +17,7 @@ const CHARS_MAX: usize = 40;
 const OR: char = '|';
 
 /// The names that this process has seen, by number.
-static MET: Mutex<[Option<Name>; COUNT]> = Mutex::new([None; COUNT]);
+static SEEN: Mutex<[Option<Name>; COUNT]> = Mutex::new([None; COUNT]);
 
 /// The number of the kind with this name. Remembers the name for [`name`].
 pub(crate) fn number(name: &str) -> u8 {
@@ -31,7 +31,7 @@ pub(crate) fn number(name: &str) -> u8 {
             "_".clone_into(&mut name);
         }
         number = xxh3_64(name.as_bytes()) as u8;
-        let mut met = MET.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut met = SEEN.lock().unwrap_or_else(PoisonError::into_inner);
         match &mut met[usize::from(number)] {
             Some(known) if known.split(OR).any(|known| known == name) => {}
             Some(known) => *known = kept(&format!("{known}{OR}{name}")),
@@ -43,7 +43,7 @@ pub(crate) fn number(name: &str) -> u8 {
 
 /// The name of a kind. `None` if this process has not seen it.
 pub(crate) fn name(number: u8) -> Option<Name> {
-    MET.lock().unwrap_or_else(PoisonError::into_inner)[usize::from(number)]
+    SEEN.lock().unwrap_or_else(PoisonError::into_inner)[usize::from(number)]
 }
 
 #[cfg(test)]

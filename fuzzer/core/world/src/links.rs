@@ -235,7 +235,7 @@ impl Links {
     }
 
     /// The number of the message at a position, and the step that sent it.
-    pub(crate) fn look(&self, id: MessageId, at: usize) -> Option<(u32, u32)> {
+    pub(crate) fn peek(&self, id: MessageId, at: usize) -> Option<(u32, u32)> {
         self.get(id.from, id.to).waiting.get(at).map(|message| (message.number, message.sent_at))
     }
 }

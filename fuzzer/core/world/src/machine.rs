@@ -8,9 +8,9 @@ const CHECKER: &str = "machine";
 const PROPERTY: &str = "machine-works";
 
 /// The payload with which a node's call unwinds after an error of the host.
-pub(crate) struct Trouble(String);
+pub(crate) struct HostError(String);
 
-impl Trouble {
+impl HostError {
     pub(crate) fn violation(&self) -> Violation {
         Violation::new(CHECKER, PROPERTY, self.0.clone())
     }
@@ -18,7 +18,7 @@ impl Trouble {
 
 /// Unwinds a node's call because the host machine cannot run it. `cause` names the missing resource.
 pub fn fails(cause: impl std::fmt::Display) -> ! {
-    std::panic::resume_unwind(Box::new(Trouble(cause.to_string())))
+    std::panic::resume_unwind(Box::new(HostError(cause.to_string())))
 }
 
 /// The cause, if the violation only says that the machine [failed](fails).

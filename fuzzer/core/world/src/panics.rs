@@ -11,14 +11,14 @@ use std::sync::{Mutex, PoisonError};
 
 thread_local! {
     static INSIDE: Cell<bool> = const { Cell::new(false) };
-    static LAST: RefCell<Option<Place>> = const { RefCell::new(None) };
+    static LAST: RefCell<Option<CaughtPanic>> = const { RefCell::new(None) };
 }
 
 /// This module's part of [`crate::Locals`].
 #[derive(Default)]
 pub(crate) struct Locals {
     inside: bool,
-    last: Option<Place>,
+    last: Option<CaughtPanic>,
 }
 
 impl Locals {
@@ -42,7 +42,7 @@ impl Drop for Installed {
 
 /// Where and why a target panicked.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct CaughtPanic {
     /// `crate/src/file.rs:line`, without machine, registry or version.
     pub(crate) place: String,
     /// The panic's message.
@@ -52,7 +52,7 @@ pub(crate) struct Place {
 /// Why a guarded call did not return.
 #[derive(Debug)]
 pub(crate) enum Unwound {
-    Panicked(Place),
+    Panicked(CaughtPanic),
     /// Unwound without the panic hook, with a value of its own.
     Thrown(Box<dyn Any + Send>),
 }
@@ -110,13 +110,13 @@ pub(crate) fn exceed(budget: Budget) -> ! {
 }
 
 fn record(place: &str, message: &str) {
-    LAST.set(Some(Place { place: place.to_owned(), message: message.to_owned() }));
+    LAST.set(Some(CaughtPanic { place: place.to_owned(), message: message.to_owned() }));
 }
 
 /// The place and message of a panic that the target has caught itself in this step, as tokio does for its
 /// tasks. Each panic is returned once.
 pub fn caught_panic() -> Option<(String, String)> {
-    LAST.take().map(|Place { place, message }| (place, message))
+    LAST.take().map(|CaughtPanic { place, message }| (place, message))
 }
 
 /// Forgets a panic that an earlier execution on this thread has caught.

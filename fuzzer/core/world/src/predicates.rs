@@ -39,14 +39,14 @@ fn has_result(events: &[ClientEvent]) -> bool {
 fn add_lenses(
     tracker: &mut Tracker,
     lenses: &[String],
-    is_lent: bool,
+    uses_impl_replicas: bool,
     has_lens: &dyn Fn(&str) -> bool,
     names: &dyn Fn() -> Vec<PredicateName>,
 ) -> Result<(), SetupError> {
     for (position, full) in (0..).zip(lenses) {
         let Some(name) = model_lens_name(full) else { continue };
         // A checker's replicas bring the predicates of a log, even if the model declares none.
-        let comes_with_replicas = is_lent && (Granularity::is_named(name) || name == BRANCHES);
+        let comes_with_replicas = uses_impl_replicas && (Granularity::is_named(name) || name == BRANCHES);
         if !comes_with_replicas && !has_lens(name) {
             continue;
         }
@@ -61,39 +61,39 @@ fn add_lenses(
 }
 
 /// Computes the coverage that a follower derives from its model's predicates.
-pub(crate) struct ModelCells<M: Model> {
+pub(crate) struct PredicateCoverage<M: Model> {
     table: Predicates<M>,
     pub(crate) tracker: Tracker,
     /// Whether a checker ends each step with the implementation's replicas, which then stand in for the
     /// model's.
-    is_lent: bool,
+    uses_impl_replicas: bool,
     /// Bit set of the action predicates that held in this step.
     taken: u64,
     /// Whether a message of an older term arrived in this step.
     got_stale: bool,
 }
 
-impl<M: Model> ModelCells<M> {
+impl<M: Model> PredicateCoverage<M> {
     pub(crate) fn new() -> Self {
         Self {
             table: Predicates::declared(),
             tracker: Tracker::default(),
-            is_lent: false,
+            uses_impl_replicas: false,
             taken: 0,
             got_stale: false,
         }
     }
 
     /// Adds the lenses of predicates and branches among the campaign's.
-    pub(crate) fn open(&mut self, lenses: &[String], is_lent: bool) -> Result<(), SetupError> {
-        self.is_lent = is_lent;
+    pub(crate) fn open(&mut self, lenses: &[String], uses_impl_replicas: bool) -> Result<(), SetupError> {
+        self.uses_impl_replicas = uses_impl_replicas;
         let has_lens = |name: &str| self.table.has_lens(name);
-        let names = || self.table.names(is_lent);
-        add_lenses(&mut self.tracker, lenses, is_lent, &has_lens, &names)
+        let names = || self.table.names(uses_impl_replicas);
+        add_lenses(&mut self.tracker, lenses, uses_impl_replicas, &has_lens, &names)
     }
 
     pub(crate) fn names(&self) -> Vec<PredicateName> {
-        self.table.names(self.is_lent)
+        self.table.names(self.uses_impl_replicas)
     }
 
     #[inline]
@@ -123,12 +123,13 @@ impl<M: Model> ModelCells<M> {
     /// Looks at the state that an action made.
     #[inline]
     pub(crate) fn after(&mut self, state: &M::State) {
-        self.got_stale |= !self.is_lent && self.tracker.has_predicates() && self.table.got_stale(state);
+        self.got_stale |=
+            !self.uses_impl_replicas && self.tracker.has_predicates() && self.table.got_stale(state);
     }
 
     /// Reads a state that did not come from actions.
     pub(crate) fn load(&mut self, state: &M::State) {
-        if let Some(log) = self.table.replicas(state).filter(|_| !self.is_lent) {
+        if let Some(log) = self.table.replicas(state).filter(|_| !self.uses_impl_replicas) {
             self.tracker.load(log);
         }
     }
@@ -142,7 +143,7 @@ impl<M: Model> ModelCells<M> {
         moved: bool,
         report: &mut Report,
     ) {
-        if self.is_lent || !self.tracker.has_predicates() {
+        if self.uses_impl_replicas || !self.tracker.has_predicates() {
             return;
         }
         let Some(mut step) = seen.step_facts(report) else { return };
@@ -158,7 +159,7 @@ impl<M: Model> ModelCells<M> {
 
     /// Appends the keys of a step with the implementation's replicas, which need no state of the model.
     #[inline]
-    pub(crate) fn end_lent_step<V: Replicas>(
+    pub(crate) fn end_step_with_replicas<V: Replicas>(
         &mut self,
         step: &StepFacts,
         log: &V,

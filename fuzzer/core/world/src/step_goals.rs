@@ -59,7 +59,7 @@ impl Locals {
 }
 
 pub(crate) fn listen() {
-    misrule_goals::internal::listen(Listener { is_listening, hear });
+    misrule_goals::internal::listen(Listener { is_listening, hear: record_site });
 }
 
 /// Whether goals and events count now. They do not after a crash point, where a real process would be dead.
@@ -67,7 +67,7 @@ pub(crate) fn is_listening() -> bool {
     panics::is_inside() && !IS_MUTED.get() && !disk::has_crashed()
 }
 
-fn hear(site: &'static Site) {
+fn record_site(site: &'static Site) {
     match site.kind {
         Kind::Sometimes => note(Hit { name: site.name, id: site.id, origin: Origin::Code }),
         Kind::Always => fail(site.name, &format!("at {}:{}", normalized(site.place.0), site.place.1)),

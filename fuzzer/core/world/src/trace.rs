@@ -11,16 +11,16 @@ use xxhash_rust::xxh3::Xxh3;
 /// Remembers the fields of views and model, to tell what changed.
 #[derive(Default)]
 pub(crate) struct Recorder {
-    views: Vec<Shown>,
-    model: Shown,
+    views: Vec<FieldCache>,
+    model: FieldCache,
     pub(crate) step: TraceStep,
 }
 
 impl Recorder {
     pub(crate) fn reset(&mut self, nodes: NodeId) {
         self.views.clear();
-        self.views.resize_with(usize::from(nodes), Shown::default);
-        self.model = Shown::default();
+        self.views.resize_with(usize::from(nodes), FieldCache::default);
+        self.model = FieldCache::default();
         self.step = TraceStep::default();
     }
 
@@ -48,7 +48,7 @@ impl Recorder {
 
 /// The fields as they were last shown, in that order. Most keep their value and their position.
 #[derive(Default)]
-struct Shown {
+struct FieldCache {
     fields: Vec<Field>,
     /// How often the fields were shown.
     round: u64,
@@ -64,7 +64,7 @@ struct Field {
     round: u64,
 }
 
-impl Shown {
+impl FieldCache {
     /// The fields that are new or have changed, in the order shown. Forgets fields that are not shown.
     fn changed(&mut self, fields: impl FnOnce(&mut dyn FnMut(&str, &dyn Display))) -> Vec<Change> {
         self.round += 1;
@@ -135,16 +135,16 @@ impl TraceHash {
 
 #[cfg(test)]
 mod tests {
-    use super::Shown;
+    use super::FieldCache;
 
-    fn changes(shown: &mut Shown, fields: &[(&str, u32)]) -> Vec<String> {
+    fn changes(shown: &mut FieldCache, fields: &[(&str, u32)]) -> Vec<String> {
         let changes = shown.changed(|visit| fields.iter().for_each(|(name, value)| visit(name, value)));
         changes.iter().map(|change| format!("{} {}->{}", change.field, change.before, change.after)).collect()
     }
 
     #[test]
     fn only_what_changed_is_told() {
-        let mut shown = Shown::default();
+        let mut shown = FieldCache::default();
         assert_eq!(changes(&mut shown, &[("a", 1), ("c", 3)]), ["a ->1", "c ->3"]);
         assert_eq!(changes(&mut shown, &[("a", 1), ("b", 2), ("c", 4)]), ["b ->2", "c 3->4"]);
         assert_eq!(changes(&mut shown, &[("c", 4), ("a", 1)]), [""; 0], "another order is no change");

@@ -1,30 +1,30 @@
 //! The ready-made checker of a replicated log.
 
-mod memory;
 mod predicates;
 mod recovers;
 mod setup;
+mod state;
 
 pub(crate) use predicates::Part;
 pub(crate) use setup::{no_such_lens, without};
 
+use crate::election_timeout::ElectionTimeout;
 use crate::lenses::Lenses;
 use crate::progress::Progress;
-use crate::safety::{Safe, broken_promise, violation};
-use crate::silence::Silence;
-use crate::states::{Property, Shown};
+use crate::safety::{SafetyProperty, broken_promise, violation};
+use crate::states::{NodeStates, Property};
 use crate::{Promise, Replicated};
-use memory::Memory;
 use misrule_models::predicates::{PredicateName, Tracker, of_log};
 use misrule_models::{NodeId, Replica, Replicas};
 use misrule_world::{Checker, Choice, Recovers, Recovery, Report, Seen, Setup, SetupError, Tally};
+use state::KitState;
 use std::any::Any;
 use std::fmt::Display;
 
 /// Checks a replicated log: [`PROPERTIES`](crate::PROPERTIES), [`LENSES`](crate::LENSES), progress, and
 /// whatever else an adapter adds.
 pub struct Replication<S: Replicated> {
-    memory: Memory,
+    state: KitState,
     lenses: Lenses,
     /// Whether the campaign has a lens of predicates, here or at the model.
     pub(crate) reads_predicates: bool,
@@ -39,22 +39,22 @@ impl<S: Replicated> Replication<S> {
     /// # Errors
     /// The setup names a lens that does not exist.
     pub fn new(setup: &Setup) -> Result<Self, SetupError> {
-        let (memory, lenses) = setup::read(setup)?;
-        let reads_predicates = memory.tracker.has_predicates();
-        Ok(Self { memory, lenses, reads_predicates, parts: Vec::new(), has_model: false })
+        let (state, lenses) = setup::read(setup)?;
+        let reads_predicates = state.tracker.has_predicates();
+        Ok(Self { state, lenses, reads_predicates, parts: Vec::new(), has_model: false })
     }
 
     /// Requires progress after faults have stopped, within the limits of this policy.
     #[must_use]
     pub fn recovers(mut self, policy: Recovery) -> Self {
-        self.memory.progress = Some(Progress::new(policy));
+        self.state.progress = Some(Progress::new(policy));
         self
     }
 
     /// Like [`recovers`](Self::recovers), for a protocol that may leave a minority behind although all nodes are back.
     #[must_use]
     pub fn majority_recovers(mut self, policy: Recovery) -> Self {
-        self.memory.progress.insert(Progress::new(policy)).lets_minority_lag = true;
+        self.state.progress.insert(Progress::new(policy)).lets_minority_lag = true;
         self
     }
 
@@ -63,7 +63,7 @@ impl<S: Replicated> Replication<S> {
     /// does not count.
     #[must_use]
     pub fn campaigns_within(mut self, ticks: u32, timer: u8) -> Self {
-        self.memory.silence = Some(Silence::new(timer, ticks));
+        self.state.election_timeout = Some(ElectionTimeout::new(timer, ticks));
         self
     }
 
@@ -71,8 +71,8 @@ impl<S: Replicated> Replication<S> {
     /// off `election-keeps-committed`, which counts majorities.
     #[must_use]
     pub fn commit_quorum(mut self, nodes: u32) -> Self {
-        self.memory.cluster.commit_quorum = Some(nodes);
-        self.memory.safety.leave_out(Safe::ElectionKeepsCommitted);
+        self.state.cluster.commit_quorum = Some(nodes);
+        self.state.safety.leave_out(SafetyProperty::ElectionKeepsCommitted);
         self
     }
 
@@ -93,10 +93,10 @@ impl<S: Replicated> Replication<S> {
     }
 
     fn start_predicates(&mut self) {
-        self.memory.start_predicates();
+        self.state.start_predicates();
         for part in &mut self.parts {
             if let Part::Model(follower) = part {
-                follower.start(&self.memory.cluster);
+                follower.start(&self.state.cluster);
             }
         }
     }
@@ -105,13 +105,13 @@ impl<S: Replicated> Replication<S> {
     /// changed.
     #[inline]
     fn step_predicates(&mut self, seen: &Seen<'_, S>, before: Option<&Replica>, report: &mut Report) {
-        let Some(step) = predicates::step_facts(&self.memory.cluster, seen, before, report) else { return };
-        if self.memory.tracker.has_predicates() {
-            self.memory.tracker.step_of_log(&step, &self.memory.cluster, &(), &mut report.keys);
+        let Some(step) = predicates::step_facts(&self.state.cluster, seen, before, report) else { return };
+        if self.state.tracker.has_predicates() {
+            self.state.tracker.step_of_log(&step, &self.state.cluster, &(), &mut report.keys);
         }
         for part in self.parts.iter_mut().filter(|_| seen.watch.model) {
             if let Part::Model(follower) = part {
-                follower.step(&step, &self.memory.cluster, &mut report.keys);
+                follower.step(&step, &self.state.cluster, &mut report.keys);
             }
         }
     }
@@ -119,20 +119,20 @@ impl<S: Replicated> Replication<S> {
     /// Records and checks the state of the node that ran. If it has changed, returns its state before the
     /// step.
     #[inline]
-    fn take_in(&mut self, seen: &Seen<'_, S>, node: NodeId, report: &mut Report) -> Option<Replica> {
+    fn update(&mut self, seen: &Seen<'_, S>, node: NodeId, report: &mut Report) -> Option<Replica> {
         if seen.up & 1 << node == 0 {
-            let before = self.memory.cluster.replica(node);
-            let known = &self.memory.cluster.nodes[usize::from(node)];
-            if seen.died && !known.unsure {
-                self.memory.states.interrupt(node, known, &self.memory.safety);
+            let before = self.state.cluster.replica(node);
+            let known = &self.state.cluster.nodes[usize::from(node)];
+            if seen.died && !known.is_disk_unknown {
+                self.state.states.interrupt(node, known, &self.state.safety);
             }
-            self.memory.cluster.stop(node, seen.died);
+            self.state.cluster.stop(node, seen.died);
             return Some(before);
         }
         let view = &seen.views[usize::from(node)];
         let entry = |index| seen.system.entry(view, index);
-        let changed = self.memory.cluster.take_in(node, seen.system.replica(view), entry)?;
-        if let Some(broken) = self.memory.safety.check(&self.memory.cluster, &changed) {
+        let changed = self.state.cluster.update(node, seen.system.replica(view), entry)?;
+        if let Some(broken) = self.state.safety.check(&self.state.cluster, &changed) {
             report.violation.get_or_insert(violation(broken));
         }
         Some(changed.before)
@@ -141,13 +141,13 @@ impl<S: Replicated> Replication<S> {
     /// Checks the state machine, the snapshot and the answers of the node that ran.
     #[inline]
     fn check_state(&mut self, seen: &Seen<'_, S>, node: NodeId, report: &mut Report) {
-        let Memory { cluster, safety, states, answers, .. } = &mut self.memory;
+        let KitState { cluster, safety, states, answers, .. } = &mut self.state;
         let view = &seen.views[usize::from(node)];
         let known = &cluster.nodes[usize::from(node)];
         // A crash or a disk error may have interrupted a change of the state.
         let runs = known.replica.up && !known.replica.halted;
         if runs {
-            let shown = Shown {
+            let shown = NodeStates {
                 machine: seen.system.applied_state(view),
                 snapshot: seen.system.stored_snapshot(view),
             };
@@ -177,7 +177,7 @@ impl<S: Replicated> Replication<S> {
             let Some(message) = seen.links.get(*id) else { continue };
             let facts = seen.system.facts(message);
             if facts.promise != Promise::Nothing
-                && let Some(lacks) = self.memory.cluster.owes(node, id.to, &facts, seen.died)
+                && let Some(lacks) = self.state.cluster.check_promise(node, id.to, &facts, seen.died)
             {
                 report.violation.get_or_insert(broken_promise(node, id.to, message, &lacks));
                 return;
@@ -188,9 +188,9 @@ impl<S: Replicated> Replication<S> {
 
 impl<S: Replicated> Checker<S> for Replication<S> {
     fn reset(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
-        self.memory.reset(seen.views.len());
-        for node in self.memory.cluster.all() {
-            self.take_in(seen, node, report);
+        self.state.reset(seen.views.len());
+        for node in self.state.cluster.all() {
+            self.update(seen, node, report);
             if seen.watch.model {
                 self.check_state(seen, node, report);
             }
@@ -199,7 +199,7 @@ impl<S: Replicated> Checker<S> for Replication<S> {
             part.reset(seen, report);
         }
         if seen.watch.keys {
-            self.lenses.look(&mut self.memory.cluster, seen, None, &mut report.keys);
+            self.lenses.append_keys(&mut self.state.cluster, seen, None, &mut report.keys);
             if self.reads_predicates {
                 self.start_predicates();
             }
@@ -210,18 +210,18 @@ impl<S: Replicated> Checker<S> for Replication<S> {
     fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
         let mut before = None;
         if let Some(node) = seen.node {
-            before = self.take_in(seen, node, report);
-            if !report.sent.is_empty() && self.memory.safety.checks(Safe::PromisesAreDurable) {
+            before = self.update(seen, node, report);
+            if !report.sent.is_empty() && self.state.safety.checks(SafetyProperty::PromisesAreDurable) {
                 self.check_promises(seen, node, report);
             }
         }
-        if let Some(progress) = &mut self.memory.progress {
+        if let Some(progress) = &mut self.state.progress {
             if let Choice::Recover { .. } = seen.choice {
-                progress.begin(&self.memory.cluster, seen.system.vocabulary().clients > 0);
+                progress.begin(&self.state.cluster, seen.system.vocabulary().clients > 0);
             }
             // Most steps cannot affect progress, and skip the call.
-            if progress.looks() || !seen.clients.is_empty() {
-                progress.after(&self.memory.cluster, seen.clients);
+            if progress.needs_every_step() || !seen.clients.is_empty() {
+                progress.after(&self.state.cluster, seen.clients);
             }
         }
         for part in &mut self.parts {
@@ -230,16 +230,17 @@ impl<S: Replicated> Checker<S> for Replication<S> {
         // This runs with the model, so that a replay or `--until` can get past it to a later failure.
         if let Some(node) = seen.node.filter(|_| seen.watch.model) {
             self.check_state(seen, node, report);
-            let Memory { cluster, states, silence, .. } = &mut self.memory;
-            if let Some(silence) = silence
-                && let Some(text) = silence.check(node, seen.choice, &cluster.replica(node), before.is_some())
+            let KitState { cluster, states, election_timeout, .. } = &mut self.state;
+            if let Some(election_timeout) = election_timeout
+                && let Some(text) =
+                    election_timeout.check(node, seen.choice, &cluster.replica(node), before.is_some())
                 && let Some(violation) = states.violation(Property::VotersCampaign, || text)
             {
                 report.violation.get_or_insert(violation);
             }
         }
         if seen.watch.keys {
-            self.lenses.look(&mut self.memory.cluster, seen, before, &mut report.keys);
+            self.lenses.append_keys(&mut self.state.cluster, seen, before, &mut report.keys);
             if self.reads_predicates {
                 self.step_predicates(seen, before.as_ref(), report);
             }
@@ -247,7 +248,7 @@ impl<S: Replicated> Checker<S> for Replication<S> {
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<S>> {
-        self.memory.progress.is_some().then_some(self as &dyn Recovers<S>)
+        self.state.progress.is_some().then_some(self as &dyn Recovers<S>)
     }
 
     fn reads_input(&self) -> bool {
@@ -262,11 +263,11 @@ impl<S: Replicated> Checker<S> for Replication<S> {
 
     fn save(&self) -> Option<Box<dyn Any>> {
         let parts = self.parts.iter().map(|part| part.save()).collect::<Option<Vec<_>>>()?;
-        Some(self.memory.save(parts))
+        Some(self.state.save(parts))
     }
 
     fn load(&mut self, saved: &dyn Any) {
-        let parts = self.memory.load(saved);
+        let parts = self.state.load(saved);
         for (part, saved) in self.parts.iter_mut().zip(parts) {
             part.load(&**saved);
         }
@@ -283,7 +284,7 @@ impl<S: Replicated> Checker<S> for Replication<S> {
     }
 
     fn tracker(&self) -> Option<&Tracker> {
-        let own = Some(&self.memory.tracker).filter(|tracker| tracker.has_predicates());
+        let own = Some(&self.state.tracker).filter(|tracker| tracker.has_predicates());
         own.or_else(|| self.parts.iter().find_map(|part| part.tracker()))
     }
 }

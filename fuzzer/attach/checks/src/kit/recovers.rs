@@ -8,28 +8,28 @@ use misrule_world::{Duty, Recovering, Recovers, Recovery};
 
 impl<S: Replicated> Recovers<S> for Replication<S> {
     fn policy(&self) -> Recovery {
-        self.memory.progress.as_ref().map_or_else(Recovery::default, |progress| progress.policy.clone())
+        self.state.progress.as_ref().map_or_else(Recovery::default, |progress| progress.policy.clone())
     }
 
     /// If all nodes are back, each must have committed something new; otherwise a majority.
     fn progressed(&self, now: &Recovering<'_, S>) -> bool {
-        let Some(progress) = &self.memory.progress else { return false };
-        progress.is_made(&self.memory.cluster, now.core)
+        let Some(progress) = &self.state.progress else { return false };
+        progress.is_made(&self.state.cluster, now.core)
     }
 
     /// The entries that nodes have yet to store and to commit.
     fn remaining(&self, now: &Recovering<'_, S>) -> Option<u64> {
-        let progress = self.memory.progress.as_ref()?;
-        Some(progress.remaining(&self.memory.cluster, now.core))
+        let progress = self.state.progress.as_ref()?;
+        Some(progress.remaining(&self.state.cluster, now.core))
     }
 
     fn waits_for(&self, _: &Recovering<'_, S>, node: NodeId) -> String {
-        let progress = self.memory.progress.as_ref();
-        progress.map(|progress| progress.waits_for(&self.memory.cluster, node)).unwrap_or_default()
+        let progress = self.state.progress.as_ref();
+        progress.map(|progress| progress.waits_for(&self.state.cluster, node)).unwrap_or_default()
     }
 
     fn duty(&self, now: &Recovering<'_, S>, operation: u8, node: NodeId) -> Duty {
-        let members = members(&self.memory.cluster);
+        let members = members(&self.state.cluster);
         let duty = now.system.duty(operation);
         let learners = if duty == Duty::Answer { members.learners } else { 0 };
         if (members.voters | learners) >> node & 1 != 0 { duty } else { Duty::None }
@@ -38,10 +38,10 @@ impl<S: Replicated> Recovers<S> for Replication<S> {
     fn owes(&self, now: &Recovering<'_, S>, operation: u8, argument: u32) -> bool {
         now.system
             .intent(operation, argument)
-            .is_some_and(|intent| intent.is_owed(&self.memory.cluster, now.core))
+            .is_some_and(|intent| intent.is_owed(&self.state.cluster, now.core))
     }
 
     fn stopped(&self, _: &Recovering<'_, S>, node: NodeId) -> bool {
-        self.memory.cluster.replica(node).halted
+        self.state.cluster.replica(node).halted
     }
 }

@@ -1,13 +1,13 @@
 //! Reads the kit's part of a setup: the lenses to compute, and the properties to leave out.
 
-use super::memory::Memory;
 use super::predicates::granularity;
+use super::state::KitState;
 use crate::answers::Answers;
 use crate::cluster::Cluster;
 use crate::lenses::Lenses;
-use crate::safety::{PROPERTIES, Safe, Safety};
+use crate::safety::{PROPERTIES, Safety, SafetyProperty};
 use crate::states::{EARLY_PROPERTIES, States};
-use crate::whole::Wholes;
+use crate::whole_state::WholeStateLenses;
 use misrule_models::model_lens_name;
 use misrule_models::predicates::Tracker;
 use misrule_world::{DiskOutcome, Setting, Setup, SetupError};
@@ -26,9 +26,9 @@ pub(crate) fn without() -> Setting {
 }
 
 /// The kit's state before its first execution, and its lenses.
-pub(super) fn read(setup: &Setup) -> Result<(Memory, Lenses), SetupError> {
+pub(super) fn read(setup: &Setup) -> Result<(KitState, Lenses), SetupError> {
     let mut lenses = Lenses::default();
-    lenses.wholes = Wholes::new(&setup.lenses);
+    lenses.whole_state = WholeStateLenses::new(&setup.lenses);
     let mut tracker = Tracker::default();
     for (position, name) in setup.lenses.iter().enumerate() {
         // The model comes later, in `Replication::follows`, and brings its lenses along.
@@ -41,18 +41,18 @@ pub(super) fn read(setup: &Setup) -> Result<(Memory, Lenses), SetupError> {
     }
     let safety = Safety::without(switched_off(setup, &PROPERTIES));
     // An index names one state only as long as no commit is lost.
-    let has_one_log = safety.checks(Safe::CommittedLogsAgree) && !loses_synced_writes(setup);
+    let has_one_log = safety.checks(SafetyProperty::CommittedLogsAgree) && !loses_synced_writes(setup);
     let states = States::without(if has_one_log { switched_off(setup, EARLY_PROPERTIES) } else { u16::MAX });
-    let memory = Memory {
+    let state = KitState {
         cluster: Cluster::default(),
         safety,
         states,
         answers: Answers::new(),
-        silence: None,
+        election_timeout: None,
         progress: None,
         tracker,
     };
-    Ok((memory, lenses))
+    Ok((state, lenses))
 }
 
 /// Bit set of the `properties` that the settings switch off.

@@ -1,7 +1,7 @@
 //! Optional parts that an adapter adds to the kit: a model, and a checker of client histories.
 
 use crate::kit::{Part, no_such_lens};
-use crate::{Replicated, Replication, whole};
+use crate::{Replicated, Replication, whole_state};
 use misrule_history::Specification;
 use misrule_models::predicates::{BRANCHES, Granularity};
 use misrule_models::presets::{Delivery, Facets, LastDelivery, Pairs};
@@ -40,7 +40,7 @@ impl<S: Replicated> Replication<S> {
                 _ if Granularity::is_named(name) => self.reads_predicates = true,
                 (_, Some(facets)) => lenses.push(position, Box::new(facets)),
                 _ => {
-                    let lens = whole::at_model::<M::Model>(name).ok_or_else(|| no_such_lens(full))?;
+                    let lens = whole_state::at_model::<M::Model>(name).ok_or_else(|| no_such_lens(full))?;
                     lenses.push(position, lens);
                 }
             }

@@ -53,7 +53,8 @@ impl ReadFloors {
                         && !state.has_stale_read()
                     {
                         return Some(format!(
-                            "read-index: n{} answers from index {applied}, but {floor} was committed before the call",
+                            "read-index: n{} answers from index {applied}, but {floor} was \
+                             committed before the call",
                             node + 1
                         ));
                     }

@@ -77,7 +77,7 @@ impl Steps {
         }
     }
 
-    fn started(&mut self, node: NodeId, before: &Replica, now: &Replica) -> Event<Action> {
+    fn map_start(&mut self, node: NodeId, before: &Replica, now: &Replica) -> Event<Action> {
         let kept = |it: &Replica| (it.term, it.vote, it.length, it.log_term);
         if kept(before) == kept(now) && now.commit <= before.commit && !before.halted && !now.leads {
             return Event::Action(Action::Restart { node, commit: now.commit as u32 });
@@ -89,7 +89,7 @@ impl Steps {
 
 /// The actions of a node that has stopped, perhaps in the middle of a step. If it sent anything, it has
 /// processed its input.
-fn stopped<S: Raft>(seen: &Seen<'_, S>, node: NodeId, out: &mut Events) {
+fn map_stop<S: Raft>(seen: &Seen<'_, S>, node: NodeId, out: &mut Events) {
     if !seen.sends.is_empty() {
         out.extend(input(seen, node).map(|envelope| Event::Action(Action::Deliver(envelope))));
         out.push(Event::Action(Action::Persist { node }));
@@ -98,7 +98,7 @@ fn stopped<S: Raft>(seen: &Seen<'_, S>, node: NodeId, out: &mut Events) {
 }
 
 /// The actions for the node's input, and for the resulting changes of its term and role.
-fn heard<S: Raft>(
+fn map_input<S: Raft>(
     seen: &Seen<'_, S>,
     node: NodeId,
     before: &Replica,
@@ -115,7 +115,7 @@ fn heard<S: Raft>(
     if let Some(envelope) =
         input(seen, node).filter(|envelope| u64::from(envelope.message.term()) <= now.term)
     {
-        let heeds = match envelope.message {
+        let is_processed = match envelope.message {
             // Refusing a vote is always safe.
             Message::Vote { .. } => now.vote == Some(envelope.from),
             Message::TimeoutNow { .. } => false,
@@ -141,7 +141,7 @@ fn heard<S: Raft>(
             let message = Message::Vote { term: now.term as u32, last: (u32::MAX, u32::MAX) };
             act(Action::Deliver(Envelope { message, ..envelope }));
         }
-        act(if heeds { Action::Deliver(envelope) } else { Action::Hear(envelope) });
+        act(if is_processed { Action::Deliver(envelope) } else { Action::Hear(envelope) });
     }
     let led = before.leads && term == before.term;
     if led && (!now.leads || now.term > term) {
@@ -149,9 +149,13 @@ fn heard<S: Raft>(
     }
     let campaigns = now.term > term && now.vote == Some(node);
     // A message that the model lacks may have brought a term.
-    let told = now.term - u64::from(campaigns);
-    if told > term {
-        act(Action::Hear(Envelope { from: node, to: node, message: Message::Note { term: told as u32 } }));
+    let received_term = now.term - u64::from(campaigns);
+    if received_term > term {
+        act(Action::Hear(Envelope {
+            from: node,
+            to: node,
+            message: Message::Note { term: received_term as u32 },
+        }));
     }
     if campaigns {
         act(Action::Timeout { node });
@@ -167,7 +171,7 @@ fn is_of_leader(message: &Message) -> bool {
 }
 
 /// The actions for a complete step of a running node.
-fn ran<S: Raft>(
+fn map_step<S: Raft>(
     seen: &Seen<'_, S>,
     node: NodeId,
     before: &Replica,
@@ -176,7 +180,7 @@ fn ran<S: Raft>(
     out: &mut Events,
 ) {
     let mut act = |action| out.push(Event::Action(action));
-    heard(seen, node, before, now, &mut act);
+    map_input(seen, node, before, now, &mut act);
     if now.leads {
         for index in before.length + 1..=now.length {
             act(Action::Propose { node, value: entry(seen, node, index).map_or(0, |entry| entry.value) });
@@ -293,9 +297,9 @@ impl<S: Raft> Mapping<S> for Steps {
         let before = std::mem::replace(&mut self.known[usize::from(node)], now);
         match (before.up, now.up) {
             _ if std::mem::take(&mut self.is_bootstrapped) => out.push(Event::Deviation(BOOTSTRAP)),
-            (true, true) => ran(seen, node, &before, &now, self.batches, out),
-            (true, false) => stopped(seen, node, out),
-            (false, true) => out.push(self.started(node, &before, &now)),
+            (true, true) => map_step(seen, node, &before, &now, self.batches, out),
+            (true, false) => map_stop(seen, node, out),
+            (false, true) => out.push(self.map_start(node, &before, &now)),
             (false, false) => {}
         }
         self.note_unseen(seen, node, &before, &now);

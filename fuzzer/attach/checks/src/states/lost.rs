@@ -8,7 +8,7 @@ use misrule_models::{NodeId, Replicas};
 
 /// An uncommitted entry on the disk of a node that then crashed inside a step.
 #[derive(Clone, Copy, Debug)]
-struct Held {
+struct DurableEntry {
     node: NodeId,
     index: u64,
     hash: u64,
@@ -19,7 +19,7 @@ struct Held {
 /// All such entries whose index is not yet committed.
 #[derive(Debug, Default)]
 pub(super) struct LostEntries {
-    held: Vec<Held>,
+    held: Vec<DurableEntry>,
 }
 misrule_world::clone_in_place!(LostEntries { held });
 
@@ -31,7 +31,7 @@ impl LostEntries {
     /// Remembers the durable entries after the index `committed` of a node that has crashed inside a step.
     pub(super) fn interrupt(&mut self, node: NodeId, known: &Node, committed: u64) {
         let disk = &known.replica.durable;
-        let held = |index| Held { node, index, hash: known.at(index), term: disk.term };
+        let held = |index| DurableEntry { node, index, hash: known.at(index), term: disk.term };
         self.held.extend((committed + 1..=disk.length).map(held));
     }
 
@@ -42,7 +42,12 @@ impl LostEntries {
 
     /// The node whose loss leaves the newest committed entry without a quorum. `witness` has just run.
     #[inline]
-    pub(super) fn loser(&mut self, cluster: &Cluster, witness: NodeId, committed: u64) -> Option<NodeId> {
+    pub(super) fn losing_node(
+        &mut self,
+        cluster: &Cluster,
+        witness: NodeId,
+        committed: u64,
+    ) -> Option<NodeId> {
         if self.held.iter().all(|held| held.index > committed) {
             return None;
         }
@@ -51,12 +56,12 @@ impl LostEntries {
         let stored = cluster.all().filter(|node| cluster.stores(*node, committed, hash));
         let stored = stored.fold(0, |set, node| set | 1 << node);
         let lacks_quorum = replica.commit == committed && !cluster.commits(replica.members, stored);
-        let loser = self.held.iter().find(|held| {
+        let losing_node = self.held.iter().find(|held| {
             let was_final = held.index == committed && held.hash == hash && held.term >= replica.term;
             lacks_quorum && hash != 0 && was_final && stored & 1 << held.node == 0
         });
-        let loser = loser.map(|held| held.node);
+        let losing_node = losing_node.map(|held| held.node);
         self.held.retain(|held| held.index > committed);
-        loser
+        losing_node
     }
 }

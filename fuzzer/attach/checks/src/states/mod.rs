@@ -46,7 +46,7 @@ pub(crate) enum Property {
 
 /// A node's state machine and snapshot after a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Shown {
+pub(crate) struct NodeStates {
     pub(crate) machine: Option<Applied>,
     pub(crate) snapshot: Option<Applied>,
 }
@@ -73,14 +73,14 @@ pub(crate) struct States {
     /// Bit set of the properties that are not checked.
     without: u16,
     /// What each node showed last; `None` until it has started.
-    shown: Vec<Option<Shown>>,
+    shown: Vec<Option<NodeStates>>,
     /// For each node that has crashed inside a step, index and hash of an entry that it must start with.
-    owed: Vec<Option<(u64, u64)>>,
+    must_keep: Vec<Option<(u64, u64)>>,
     lost: LostEntries,
     /// For each index from 0, the first witness of each part.
     first: Vec<[Option<Witness>; PARTS.len()]>,
 }
-misrule_world::clone_in_place!(States { without, shown, owed, lost, first });
+misrule_world::clone_in_place!(States { without, shown, must_keep, lost, first });
 
 impl States {
     /// Checks all properties but those of a bit set.
@@ -92,8 +92,8 @@ impl States {
     pub(crate) fn reset(&mut self, nodes: usize) {
         self.shown.clear();
         self.shown.resize(nodes, None);
-        self.owed.clear();
-        self.owed.resize(nodes, None);
+        self.must_keep.clear();
+        self.must_keep.resize(nodes, None);
         self.lost.reset();
         self.first.clear();
     }
@@ -105,7 +105,7 @@ impl States {
 
     /// The node has crashed inside a step, which may have changed anything on its disk but committed entries.
     pub(crate) fn interrupt(&mut self, node: NodeId, known: &Node, safety: &Safety) {
-        self.owed[usize::from(node)] = safety.last_final(known);
+        self.must_keep[usize::from(node)] = safety.last_final(known);
         self.lost.interrupt(node, known, safety.commit());
     }
 
@@ -115,10 +115,11 @@ impl States {
         if self.shown[usize::from(node)].is_none() {
             self.lost.start(node, known);
         }
-        let owed = self.owed[usize::from(node)].take();
+        let must_keep = self.must_keep[usize::from(node)].take();
         // A node that lags may drop its whole log to make room for a snapshot. A majority has committed later entries
         // without it, and so has this one too.
-        let (index, _) = owed.filter(|(index, hash)| *index >= committed && !known.agrees(*index, *hash))?;
+        let (index, _) =
+            must_keep.filter(|(index, hash)| *index >= committed && !known.agrees(*index, *hash))?;
         self.violation(Property::RestartKeepsCommitted, || {
             format!(
                 "n{} had the committed entry {index} on its disk, and starts with a log that lacks it",
@@ -135,7 +136,7 @@ impl States {
         cluster: &Cluster,
         committed: u64,
     ) -> Option<Violation> {
-        let loser = self.lost.loser(cluster, node, committed)? + 1;
+        let loser = self.lost.losing_node(cluster, node, committed)? + 1;
         self.violation(Property::RestartKeepsCommitted, || {
             format!("n{loser} had the committed entry {committed} on its disk, and has restarted without it")
         })
@@ -143,14 +144,14 @@ impl States {
 
     /// Checks a running node. `committed` is the highest commit index that any node has had.
     #[inline]
-    pub(crate) fn check(&mut self, node: NodeId, now: &Shown, committed: u64) -> Option<Violation> {
+    pub(crate) fn check(&mut self, node: NodeId, now: &NodeStates, committed: u64) -> Option<Violation> {
         if self.shown[usize::from(node)].as_ref() == Some(now) {
             return None;
         }
         self.check_change(node, now, committed)
     }
 
-    fn check_change(&mut self, node: NodeId, now: &Shown, committed: u64) -> Option<Violation> {
+    fn check_change(&mut self, node: NodeId, now: &NodeStates, committed: u64) -> Option<Violation> {
         let before = self.shown[usize::from(node)].replace(*now);
         let place = if before.is_some() { Place::Running } else { Place::Started };
         // A start is exempt: a crash may have hidden a commit, or lost a snapshot that was not synced.
@@ -160,7 +161,13 @@ impl States {
             .or_else(|| self.compare(node, Place::Snapshot, &now.snapshot?, committed))
     }
 
-    fn check_indexes(&self, node: NodeId, before: &Shown, now: &Shown, committed: u64) -> Option<Violation> {
+    fn check_indexes(
+        &self,
+        node: NodeId,
+        before: &NodeStates,
+        now: &NodeStates,
+        committed: u64,
+    ) -> Option<Violation> {
         let me = node + 1;
         if let Some((old, new)) = before.machine.zip(now.machine)
             && new.index > old.index.max(committed)

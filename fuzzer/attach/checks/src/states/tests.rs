@@ -1,6 +1,6 @@
 //! States made by hand: what each property must fail, and what it must pass.
 
-use super::{Property, Shown, States};
+use super::{NodeStates, Property, States};
 use crate::{Applied, Members};
 
 const COMMITTED: u64 = 9;
@@ -14,16 +14,16 @@ fn states() -> States {
     states
 }
 
-fn machine(index: u64, data: u32) -> Shown {
-    Shown { machine: Some(Applied::new(index, &data)), snapshot: None }
+fn machine(index: u64, data: u32) -> NodeStates {
+    NodeStates { machine: Some(Applied::new(index, &data)), snapshot: None }
 }
 
-fn snapshot(index: u64, data: u32) -> Shown {
-    Shown { machine: None, snapshot: Some(Applied::new(index, &data)) }
+fn snapshot(index: u64, data: u32) -> NodeStates {
+    NodeStates { machine: None, snapshot: Some(Applied::new(index, &data)) }
 }
 
 /// The failure, or an empty text.
-fn shows(states: &mut States, node: u8, shown: Shown) -> String {
+fn shows(states: &mut States, node: u8, shown: NodeStates) -> String {
     let violation = states.check(node, &shown, COMMITTED);
     violation.map(|it| format!("{}: {}", it.property, it.message)).unwrap_or_default()
 }
@@ -42,7 +42,7 @@ fn a_node_is_compared_with_one_that_has_moved_on() {
 
 #[test]
 fn a_restart_brings_back_the_sessions() {
-    let with = |call: u32| Shown { machine: Some(Applied::new(2, &7).sessions(&call)), snapshot: None };
+    let with = |call: u32| NodeStates { machine: Some(Applied::new(2, &7).sessions(&call)), snapshot: None };
     let mut states = states();
     assert_eq!(shows(&mut states, 0, with(5)), "");
     states.stop(0);
@@ -57,9 +57,9 @@ fn a_part_that_is_left_out_agrees() {
     let with = |nodes| Some(Applied::new(2, &7_u32).members(Members::first(nodes)));
     let mut states = states();
     assert_eq!(shows(&mut states, 0, machine(2, 7)), "");
-    assert_eq!(shows(&mut states, 1, Shown { machine: with(3), snapshot: with(3) }), "");
+    assert_eq!(shows(&mut states, 1, NodeStates { machine: with(3), snapshot: with(3) }), "");
     assert_eq!(
-        shows(&mut states, 2, Shown { snapshot: with(2), ..machine(2, 7) }),
+        shows(&mut states, 2, NodeStates { snapshot: with(2), ..machine(2, 7) }),
         "snapshots-match-state: at applied index 2, n3's snapshot has different members than n2 had"
     );
 }

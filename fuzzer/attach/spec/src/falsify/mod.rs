@@ -1,14 +1,14 @@
 //! Mutation testing of a mapping: follows recorded executions, then falsifies single steps and counts the
 //! mutations that the specification does not notice.
 
-mod lies;
+mod mutations;
 
-pub use lies::Verb;
+pub use mutations::Verb;
 
 use crate::Recorded;
-use lies::{Kind, Lie, Lies};
 use misrule_tla::{Error, Follower, Following, Spec, Stop, Value};
 use misrule_world::Rng;
+use mutations::{Kind, Mutation, Mutations};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -57,7 +57,7 @@ pub struct Row {
     pub unnoticed: u32,
     /// Mutations after which the mapping had an evaluation error, or the execution became inconclusive.
     pub undecided: u32,
-    /// The first lie that went unnoticed.
+    /// The first mutation that went unnoticed.
     pub example: Option<Example>,
 }
 
@@ -87,7 +87,8 @@ pub fn samples(executions: &[Vec<Recorded>]) -> Vec<At> {
     for (execution, records) in executions.iter().enumerate() {
         for (index, Recorded { record, .. }) in records.iter().enumerate() {
             let key = ["kind", "name"].map(|name| record.field(name).and_then(Value::as_str).unwrap_or(""));
-            let shows = ["sent", "events"].iter().filter(|name| !lies::list(record, name).is_empty()).count();
+            let shows =
+                ["sent", "events"].iter().filter(|name| !mutations::list(record, name).is_empty()).count();
             if best.get(&key).is_none_or(|(most, _)| shows > *most) {
                 best.insert(key, (shows, At { execution, record: index }));
             }
@@ -117,15 +118,15 @@ pub fn test(spec: &Rc<Spec>, executions: &[Vec<Recorded>], seed: u64, tries: u32
         accepted.push(&records[..length]);
     }
     let mut rng = Rng::new(seed);
-    let lies = Lies::draw(spec, &accepted, tries, &mut rng);
+    let mutations = Mutations::draw(spec, &accepted, tries, &mut rng);
     let mut rows: BTreeMap<&Kind, Row> = BTreeMap::new();
-    let mut due = lies.in_order().into_iter().peekable();
+    let mut due = mutations.in_order().into_iter().peekable();
     for (execution, records) in accepted.iter().enumerate() {
         let mut follower = start.clone();
         for (record, step) in records.iter().enumerate() {
             let at = At { execution, record };
-            while let Some((kind, lie)) = due.next_if(|(_, lie)| lie.at == at) {
-                tell(&follower, records, &lies, (kind, lie), &mut rng, &mut rows);
+            while let Some((kind, mutation)) = due.next_if(|(_, mutation)| mutation.at == at) {
+                try_mutation(&follower, records, &mutations, (kind, mutation), &mut rng, &mut rows);
             }
             if let Err(Stop::Error(error)) = follower.step(&step.record) {
                 return Err(error);
@@ -147,16 +148,16 @@ fn follow<'a>(mut follower: Follower, records: impl Iterator<Item = &'a Value>) 
 }
 
 /// Feeds one mutated step to a copy of the follower, and counts the outcome.
-fn tell<'a>(
+fn try_mutation<'a>(
     follower: &Follower,
     records: &[Recorded],
-    lies: &Lies<'_>,
-    (kind, lie): (&'a Kind, &Lie),
+    mutations: &Mutations<'_>,
+    (kind, mutation): (&'a Kind, &Mutation),
     rng: &mut Rng,
     rows: &mut BTreeMap<&'a Kind, Row>,
 ) {
-    let Some((falsified, example)) = lies.apply(kind, lie, records, rng) else { return };
-    let truth = records[lie.at.record..].iter().take(HORIZON + 1).map(|step| &step.record);
+    let Some((falsified, example)) = mutations.apply(kind, mutation, records, rng) else { return };
+    let truth = records[mutation.at.record..].iter().take(HORIZON + 1).map(|step| &step.record);
     let outcome = follow(follower.clone(), std::iter::once(&falsified).chain(truth.clone().skip(1)));
     // Invariants are evaluated late, so the true steps may break this one too.
     if matches!(outcome, Err((_, Stop::Invariant(_)))) && follow(follower.clone(), truth).is_err() {

@@ -20,19 +20,19 @@ pub(crate) enum Class {
     /// Syncs.
     Sync,
     /// Lookups of a name or a length. No fault applies to these.
-    Look,
+    Lookup,
 }
 
 impl Class {
     /// Whether the disk stays as it is.
     pub(crate) fn is_read(self) -> bool {
-        matches!(self, Self::Read | Self::ReadLog | Self::Look)
+        matches!(self, Self::Read | Self::ReadLog | Self::Lookup)
     }
 }
 
 impl DiskOutcome {
     /// Whether this fault can be injected into an operation of this class.
-    pub(crate) fn befalls(self, class: Class) -> bool {
+    pub(crate) fn applies_to(self, class: Class) -> bool {
         match self {
             Self::SyncFails | Self::SyncLies => class == Class::Sync,
             Self::WriteError => {

@@ -2,7 +2,7 @@
 
 use super::Disk;
 use super::op::OpKind;
-use super::units::{Group, Unit, What, survivors};
+use super::units::{Group, Unit, UnitPart, survivors};
 use crate::keep::Keep;
 use crate::storage::{Completion, Survive};
 
@@ -47,7 +47,7 @@ impl Disk {
     }
 
     /// Describes what the last crash keeps, line by line.
-    pub(crate) fn tell_crash(&self, mut line: impl FnMut(String)) {
+    pub(crate) fn describe_crash(&self, mut line: impl FnMut(String)) {
         let Some(records) = self.crashed else { return };
         if self.files.ops().is_empty() {
             let pending = self.log.pending();
@@ -76,14 +76,14 @@ impl Disk {
         let op = unit.index.and_then(|index| self.files.ops().get(index));
         let Some(op) = op else { return "record".to_owned() };
         let file = self.files.name(op.inode);
-        match (unit.what, &op.kind) {
-            (What::Block { from, to }, _) => format!("write {file} {from}+{}", to - from),
-            (What::Garbage { from, to }, _) => format!("garbage {file} {from}+{}", to - from),
-            (What::Whole, OpKind::SetLen(len)) => format!("set-len {file} {len}"),
-            (What::Whole, OpKind::Create(name)) => format!("create {name}"),
-            (What::Whole, OpKind::Rename(from, to)) => format!("rename {from} to {to}"),
-            (What::Whole, OpKind::Remove(name)) => format!("remove {name}"),
-            (What::Whole, OpKind::Write { .. }) => "write".to_owned(),
+        match (unit.part, &op.kind) {
+            (UnitPart::Block { from, to }, _) => format!("write {file} {from}+{}", to - from),
+            (UnitPart::Garbage { from, to }, _) => format!("garbage {file} {from}+{}", to - from),
+            (UnitPart::Whole, OpKind::SetLen(len)) => format!("set-len {file} {len}"),
+            (UnitPart::Whole, OpKind::Create(name)) => format!("create {name}"),
+            (UnitPart::Whole, OpKind::Rename(from, to)) => format!("rename {from} to {to}"),
+            (UnitPart::Whole, OpKind::Remove(name)) => format!("remove {name}"),
+            (UnitPart::Whole, OpKind::Write { .. }) => "write".to_owned(),
         }
     }
 }

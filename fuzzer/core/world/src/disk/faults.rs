@@ -25,8 +25,8 @@ pub(crate) struct Faults {
     done: u32,
     /// The operations that the call has tried after its crash point.
     refused: u32,
-    struck: u32,
-    struck_media: u32,
+    injected: u32,
+    injected_media: u32,
     /// The kinds of faults injected so far. `events_before` lacks the last one, so that it can be undone.
     events: DiskEvents,
     events_before: DiskEvents,
@@ -39,15 +39,15 @@ crate::clone_in_place!(Faults {
     crashed,
     done,
     refused,
-    struck,
-    struck_media,
+    injected,
+    injected_media,
     events,
     events_before
 });
 
 /// The faults that were injected during a call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Struck {
+pub(crate) struct InjectedFaults {
     /// The number of operations that got a fault.
     pub(crate) outcomes: u32,
     /// How many of those faults were media faults.
@@ -83,7 +83,7 @@ impl Faults {
     }
 
     /// Removes the crash point of the call that begins.
-    pub(crate) fn spare(&mut self) {
+    pub(crate) fn cancel_crash_point(&mut self) {
         self.point = None;
         self.crashed = false;
     }
@@ -96,8 +96,8 @@ impl Faults {
         self.armed = true;
         self.done = 0;
         self.refused = 0;
-        self.struck = 0;
-        self.struck_media = 0;
+        self.injected = 0;
+        self.injected_media = 0;
         self.events = DiskEvents::default();
         // A crash point at 0 is passed before the first operation.
         self.reach();
@@ -106,12 +106,12 @@ impl Faults {
 
     /// Ends the call. Returns `None` if it had no faults. With `carry_over`, faults that were not injected
     /// stay pending for the next call, unless the node has crashed.
-    pub(crate) fn end(&mut self, do_wait: bool) -> Option<Struck> {
+    pub(crate) fn end(&mut self, carry_over: bool) -> Option<InjectedFaults> {
         if !self.armed {
             return None;
         }
         let crash = self.point.filter(|_| self.crashed).map(|(_, keep)| keep);
-        if do_wait && crash.is_none() {
+        if carry_over && crash.is_none() {
             self.point = self.point.map(|(at, keep)| (at - self.done as u16, keep));
             self.armed = false;
         } else {
@@ -121,19 +121,24 @@ impl Faults {
         if crash.is_some() {
             self.events.insert(DiskEvents::CRASH_POINT);
         }
-        Some(Struck { outcomes: self.struck, media: self.struck_media, crash, events: self.events })
+        Some(InjectedFaults {
+            outcomes: self.injected,
+            media: self.injected_media,
+            crash,
+            events: self.events,
+        })
     }
 
     pub(super) fn is_armed(&self) -> bool {
         self.armed
     }
 
-    pub(super) fn has_struck(&self) -> bool {
-        self.armed && self.struck > 0
+    pub(super) fn has_injected(&self) -> bool {
+        self.armed && self.injected > 0
     }
 
     /// Whether an operation of the running call has reported an injected error.
-    pub(crate) fn has_erred(&self) -> bool {
+    pub(crate) fn has_reported_error(&self) -> bool {
         let errors =
             [DiskOutcome::SyncFails, DiskOutcome::WriteError, DiskOutcome::NoSpace, DiskOutcome::ReadError];
         self.armed && errors.into_iter().any(|error| self.events.contains(error.into()))
@@ -144,16 +149,16 @@ impl Faults {
     }
 
     /// Counts an operation after the crash point. Returns false once the node must be unwound.
-    pub(super) fn refuse_again(&mut self) -> bool {
+    pub(super) fn count_refusal(&mut self) -> bool {
         self.refused += 1;
         self.refused <= REFUSALS_MAX
     }
 
     /// Takes the fault to inject into the next operation of this class, if one is due.
-    pub(super) fn strike(&mut self, class: Class) -> Option<DiskOutcome> {
+    pub(super) fn inject(&mut self, class: Class) -> Option<DiskOutcome> {
         let mut found = None;
         self.outcomes.retain_mut(|(outcome, before)| {
-            if !outcome.befalls(class) {
+            if !outcome.applies_to(class) {
                 return true;
             }
             if *before == 0 && found.is_none() {
@@ -163,23 +168,23 @@ impl Faults {
             *before = before.saturating_sub(1);
             true
         });
-        self.struck += u32::from(found.is_some());
-        self.struck_media += u32::from(found.is_some_and(DiskOutcome::is_media));
+        self.injected += u32::from(found.is_some());
+        self.injected_media += u32::from(found.is_some_and(DiskOutcome::is_media));
         self.events_before = self.events;
         self.events.insert(found.map(DiskEvents::from).unwrap_or_default());
         found
     }
 
     /// Takes back the last media fault, which changed nothing. It must not use up the contract's budget.
-    pub(super) fn missed(&mut self) {
+    pub(super) fn undo_last(&mut self) {
         self.events = self.events_before;
-        self.struck = self.struck.saturating_sub(1);
-        self.struck_media = self.struck_media.saturating_sub(1);
+        self.injected = self.injected.saturating_sub(1);
+        self.injected_media = self.injected_media.saturating_sub(1);
     }
 
     /// Counts an operation toward the crash point, even if it failed.
     #[inline]
-    pub(super) fn did(&mut self, class: Class) {
+    pub(super) fn after_operation(&mut self, class: Class) {
         // A crash after a read leaves the same disk as one before it.
         if self.armed && !class.is_read() {
             self.done += 1;
@@ -188,7 +193,7 @@ impl Faults {
     }
 
     /// Call this before an operation. A crash point with [`Keep::SENT`] takes effect only here.
-    pub(super) fn will_do(&mut self, class: Class) {
+    pub(super) fn before_operation(&mut self, class: Class) {
         self.crashed |= !class.is_read() && self.due() == Some(Keep::SENT);
     }
 

@@ -2,7 +2,7 @@
 
 use super::class::Class;
 use super::error::DiskError;
-use super::files::{Files, Landing, Metadata, Place, block_off};
+use super::files::{FileId, Files, Metadata, WritePlacement, block_off};
 use super::op::Op;
 use super::{Disk, DiskHandle, DiskOperation, operate};
 use crate::budget::Budget;
@@ -12,7 +12,8 @@ use crate::panics;
 /// A handle to a file on a node's disk. It is valid until the file is gone or the node restarts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskFile {
-    pub(super) place: Place,
+    /// A view may print this handle with `Debug`, so the name of this field reaches trace hashes.
+    pub(super) place: FileId,
 }
 
 fn failed(outcome: DiskOutcome) -> DiskError {
@@ -36,7 +37,7 @@ impl DiskHandle {
     /// The file does not exist, the name is invalid, or the node is not running.
     pub fn open(self, name: &str) -> Result<DiskFile, DiskError> {
         self.check(name)?;
-        operate(Class::Look, |disk, _| disk.files.open(name)).map(|place| DiskFile { place })
+        operate(Class::Lookup, |disk, _| disk.files.open(name)).map(|place| DiskFile { place })
     }
 
     /// Creates an empty file. Its name is sure to survive a crash only after [`sync_dir`](Self::sync_dir).
@@ -109,7 +110,7 @@ impl DiskHandle {
     /// # Errors
     /// The node is not running.
     pub fn list(self, mut each: impl FnMut(&str)) -> Result<(), DiskError> {
-        operate(Class::Look, |disk, _| {
+        operate(Class::Lookup, |disk, _| {
             for (name, _) in disk.files.names() {
                 each(name);
             }
@@ -159,16 +160,16 @@ impl DiskFile {
             // This comes before the write, because a wild offset could exhaust real memory.
             let growth = offset.saturating_add(bytes.len()).saturating_sub(len);
             within_quota(disk, if disk.files.is_sparse { bytes.len() } else { growth });
-            let landing = match outcome {
-                None | Some(DiskOutcome::ShortWrite) => Landing::InPlace,
-                Some(DiskOutcome::PhantomWrite) => Landing::Nowhere,
-                Some(DiskOutcome::MisdirectedWrite) => Landing::BlockOff,
+            let placement = match outcome {
+                None | Some(DiskOutcome::ShortWrite) => WritePlacement::InPlace,
+                Some(DiskOutcome::PhantomWrite) => WritePlacement::Nowhere,
+                Some(DiskOutcome::MisdirectedWrite) => WritePlacement::BlockOff,
                 Some(other) => return Err(failed(other)),
             };
             let is_short = outcome == Some(DiskOutcome::ShortWrite);
             let bytes = if is_short { &bytes[..bytes.len() / 2] } else { bytes };
             let number = disk.next_number();
-            disk.files.write(self.place, offset, bytes, number, landing, &disk.contract);
+            disk.files.write(self.place, offset, bytes, number, placement, &disk.contract);
             let operation =
                 DiskOperation::Write { file: self.place.0, offset: offset as u64, bytes: bytes.len() as u32 };
             disk.note_with(operation, |files| {
@@ -211,7 +212,7 @@ impl DiskFile {
                 }
             };
             if out[..read] == right[..] {
-                disk.faults.missed();
+                disk.faults.undo_last();
             }
             Ok(read)
         })
@@ -222,7 +223,7 @@ impl DiskFile {
     /// # Errors
     /// The file is gone, or the node is not running.
     pub fn len(self) -> Result<u64, DiskError> {
-        operate(Class::Look, |disk, _| Ok(disk.files.content(self.place)?.len() as u64))
+        operate(Class::Lookup, |disk, _| Ok(disk.files.content(self.place)?.len() as u64))
     }
 
     /// Whether the file has no bytes.

@@ -7,7 +7,7 @@
 use super::content::Content;
 use super::error::DiskError;
 use super::op::{Op, OpKind};
-use super::units::{Unit, What};
+use super::units::{Unit, UnitPart};
 use crate::rng::mix;
 use crate::storage::{Completion, Namespace, StorageContract, TearMode};
 
@@ -74,7 +74,7 @@ crate::clone_in_place!(Inode { cached, durable, generation, is_held });
 
 /// Where a write goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Landing {
+pub(super) enum WritePlacement {
     InPlace,
     BlockOff,
     Nowhere,
@@ -90,13 +90,13 @@ pub(super) enum Metadata {
 }
 
 /// An inode and its generation.
-pub(super) type Place = (u32, u32);
+pub(super) type FileId = (u32, u32);
 
 fn find(names: &Names, name: &str) -> Result<usize, usize> {
     names.binary_search_by(|(known, _)| known.as_str().cmp(name))
 }
 
-fn enter(names: &mut Names, name: &str, inode: u32) {
+fn link(names: &mut Names, name: &str, inode: u32) {
     match find(names, name) {
         Ok(at) => names[at].1 = inode,
         Err(at) => names.insert(at, (name.to_owned(), inode)),
@@ -104,7 +104,7 @@ fn enter(names: &mut Names, name: &str, inode: u32) {
 }
 
 /// Removes the name if it refers to this inode.
-fn leave(names: &mut Names, name: &str, inode: u32) {
+fn unlink(names: &mut Names, name: &str, inode: u32) {
     if let Ok(at) = find(names, name)
         && names[at].1 == inode
     {
@@ -148,20 +148,20 @@ impl Files {
         self.bytes + self.data_needed
     }
 
-    fn inode(&self, (inode, generation): Place) -> Result<&Inode, DiskError> {
+    fn inode(&self, (inode, generation): FileId) -> Result<&Inode, DiskError> {
         let found = self.inodes.get(inode as usize).filter(|found| found.generation == generation);
         found.ok_or(DiskError::NotFound)
     }
 
-    pub(super) fn content(&self, file: Place) -> Result<&Content, DiskError> {
+    pub(super) fn content(&self, file: FileId) -> Result<&Content, DiskError> {
         self.inode(file).map(|inode| &inode.cached)
     }
 
-    pub(super) fn durable(&self, file: Place) -> Result<&Content, DiskError> {
+    pub(super) fn durable(&self, file: FileId) -> Result<&Content, DiskError> {
         self.inode(file).map(|inode| &inode.durable)
     }
 
-    pub(super) fn open(&self, name: &str) -> Result<Place, DiskError> {
+    pub(super) fn open(&self, name: &str) -> Result<FileId, DiskError> {
         let at = find(&self.names, name).map_err(|_| DiskError::NotFound)?;
         let inode = self.names[at].1;
         Ok((inode, self.inodes[inode as usize].generation))
@@ -182,7 +182,7 @@ impl Files {
         name: &str,
         number: u64,
         contract: &StorageContract,
-    ) -> Result<Place, DiskError> {
+    ) -> Result<FileId, DiskError> {
         let Err(at) = find(&self.names, name) else { return Err(DiskError::Exists) };
         let inode = self.free.pop().unwrap_or_else(|| {
             self.inodes.push(Inode::default());
@@ -204,8 +204,8 @@ impl Files {
     ) -> Result<u32, DiskError> {
         let (inode, _) = self.open(from)?;
         if from != to {
-            leave(&mut self.names, from, inode);
-            enter(&mut self.names, to, inode);
+            unlink(&mut self.names, from, inode);
+            link(&mut self.names, to, inode);
             self.name_op(number, inode, OpKind::Rename(from.to_owned(), to.to_owned()), contract);
         }
         Ok(inode)
@@ -218,7 +218,7 @@ impl Files {
         contract: &StorageContract,
     ) -> Result<u32, DiskError> {
         let (inode, _) = self.open(name)?;
-        leave(&mut self.names, name, inode);
+        unlink(&mut self.names, name, inode);
         self.name_op(number, inode, OpKind::Remove(name.to_owned()), contract);
         Ok(inode)
     }
@@ -236,11 +236,11 @@ impl Files {
 
     pub(super) fn write(
         &mut self,
-        (inode, _): Place,
+        (inode, _): FileId,
         offset: usize,
         bytes: &[u8],
         number: u64,
-        landing: Landing,
+        placement: WritePlacement,
         contract: &StorageContract,
     ) {
         let file = &mut self.inodes[inode as usize];
@@ -248,10 +248,10 @@ impl Files {
         file.cached.write(offset, bytes, self.is_sparse);
         self.bytes += file.cached.size() - before;
         // The cache has the write in the right place. A fault shows only after a restart.
-        let offset = match landing {
-            Landing::InPlace => offset,
-            Landing::BlockOff => block_off(offset, contract),
-            Landing::Nowhere => return,
+        let offset = match placement {
+            WritePlacement::InPlace => offset,
+            WritePlacement::BlockOff => block_off(offset, contract),
+            WritePlacement::Nowhere => return,
         };
         if bytes.is_empty() {
             return;
@@ -268,7 +268,13 @@ impl Files {
         }
     }
 
-    pub(super) fn set_len(&mut self, (inode, _): Place, len: usize, number: u64, contract: &StorageContract) {
+    pub(super) fn set_len(
+        &mut self,
+        (inode, _): FileId,
+        len: usize,
+        number: u64,
+        contract: &StorageContract,
+    ) {
         let file = &mut self.inodes[inode as usize];
         self.bytes -= file.cached.size();
         file.cached.set_len(len, self.is_sparse);
@@ -344,16 +350,16 @@ impl Files {
                 file.durable.write(*offset, &self.data[*from..*from + *len], self.is_sparse);
             }
             OpKind::SetLen(len) => file.durable.set_len(*len, self.is_sparse),
-            OpKind::Create(name) => enter(&mut self.durable_names, name, op.inode),
+            OpKind::Create(name) => link(&mut self.durable_names, name, op.inode),
             OpKind::Rename(from, to) => {
-                leave(&mut self.durable_names, from, op.inode);
-                enter(&mut self.durable_names, to, op.inode);
+                unlink(&mut self.durable_names, from, op.inode);
+                link(&mut self.durable_names, to, op.inode);
             }
-            OpKind::Remove(name) => leave(&mut self.durable_names, name, op.inode),
+            OpKind::Remove(name) => unlink(&mut self.durable_names, name, op.inode),
         }
     }
 
-    pub(super) fn hold(&mut self, (inode, generation): Place, is_held: bool) {
+    pub(super) fn hold(&mut self, (inode, generation): FileId, is_held: bool) {
         if let Some(file) = self.inodes.get_mut(inode as usize).filter(|file| file.generation == generation) {
             file.is_held = is_held;
         }
@@ -418,15 +424,15 @@ impl Files {
         let ops = std::mem::take(&mut self.ops);
         for (at, unit) in units.iter().enumerate() {
             let Some(op) = unit.index.and_then(|index| ops.get(index)) else { continue };
-            match (unit.what, kept[at]) {
-                (What::Whole, true) => self.make_durable(op),
-                (What::Block { from, to }, true) => {
+            match (unit.part, kept[at]) {
+                (UnitPart::Whole, true) => self.make_durable(op),
+                (UnitPart::Block { from, to }, true) => {
                     let OpKind::Write { offset, from: data, .. } = op.kind else { continue };
                     let piece = &self.data[data + from - offset..data + to - offset];
                     self.inodes[op.inode as usize].durable.write(from, piece, self.is_sparse);
                 }
-                (What::Garbage { from, to }, true) if !kept[at - 1] => {
-                    self.spoil(op.inode, from, to, contract);
+                (UnitPart::Garbage { from, to }, true) if !kept[at - 1] => {
+                    self.corrupt(op.inode, from, to, contract);
                 }
                 _ => {}
             }
@@ -447,10 +453,10 @@ impl Files {
     }
 
     /// Fills a torn block with garbage. Every byte changes, and in the same way in every execution.
-    fn spoil(&mut self, inode: u32, from: usize, to: usize, contract: &StorageContract) {
+    fn corrupt(&mut self, inode: u32, from: usize, to: usize, contract: &StorageContract) {
         debug_assert_eq!(contract.tear.mode, TearMode::AnySubsetGarbage);
         let content = &mut self.inodes[inode as usize].durable;
-        let (first, end) = contract.tear.spoilt(from, to, content.len());
+        let (first, end) = contract.tear.corrupted_range(from, to, content.len());
         let mut block = vec![0; end - first];
         content.read(first, &mut block);
         for (at, byte) in (first..).zip(&mut block) {

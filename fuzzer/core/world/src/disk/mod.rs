@@ -273,7 +273,7 @@ fn operate<R>(
         let Some(disk) = current else { return Err(outside_step()) };
         let outcome = disk.begin_operation(class)?;
         let result = act(disk, outcome);
-        disk.faults.did(class);
+        disk.faults.after_operation(class);
         result
     })
 }
@@ -299,20 +299,20 @@ impl Disk {
         if self.files.bytes() > self.quota {
             panics::exceed(Budget::DiskBytes);
         }
-        if self.faults.is_armed() { self.strike(class) } else { Ok(None) }
+        if self.faults.is_armed() { self.inject(class) } else { Ok(None) }
     }
 
     #[cold]
-    fn strike(&mut self, class: Class) -> Result<Option<DiskOutcome>, DiskError> {
-        self.faults.will_do(class);
+    fn inject(&mut self, class: Class) -> Result<Option<DiskOutcome>, DiskError> {
+        self.faults.before_operation(class);
         if self.faults.has_crashed() {
             // An error lets most code return by itself. Code that retries forever must be unwound.
-            if self.faults.refuse_again() {
+            if self.faults.count_refusal() {
                 return Err(DiskError::Crashed);
             }
             resume_unwind(Box::new(DiskError::Crashed));
         }
-        let outcome = self.faults.strike(class);
+        let outcome = self.faults.inject(class);
         if let Some(outcome) = outcome {
             self.note(DiskOperation::Fault(outcome));
         }

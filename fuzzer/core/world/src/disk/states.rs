@@ -1,7 +1,7 @@
 //! All states that a crash may leave, for exhaustive runs over storage.
 
 use super::Disk;
-use super::units::{Lost, Unit, survivors};
+use super::units::{Losses, Unit, survivors};
 use crate::keep::Keep;
 use std::collections::BTreeSet;
 use xxhash_rust::xxh3::Xxh3;
@@ -48,7 +48,7 @@ impl Disk {
         let mut search =
             Search { disk: self, units: &units, limit, found, kept: Vec::new(), images: BTreeSet::new() };
         if units.len() <= usize::from(Keep::BITS) {
-            search.descend(&Lost::default());
+            search.descend(&Losses::default());
         } else {
             search.shapes();
         }
@@ -58,7 +58,7 @@ impl Disk {
 
 impl Search<'_> {
     /// Tries keeping the next unit and then losing it, as far as the contract permits each.
-    fn descend(&mut self, lost: &Lost) {
+    fn descend(&mut self, lost: &Losses) {
         if self.found.sets >= self.limit {
             self.found.complete = false;
             return;

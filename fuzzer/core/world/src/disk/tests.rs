@@ -7,7 +7,7 @@ use crate::keep::Keep;
 const DISK: DiskHandle = DiskHandle::CURRENT;
 
 /// Runs `call` with `slot` as the current disk.
-fn enter<R>(slot: &mut Option<Box<Disk>>, call: impl FnOnce() -> R) -> R {
+fn link<R>(slot: &mut Option<Box<Disk>>, call: impl FnOnce() -> R) -> R {
     swap(slot);
     let result = call();
     swap(slot);
@@ -28,7 +28,7 @@ impl Node {
 
     fn call<R>(&mut self, call: impl FnOnce() -> R) -> R {
         self.disk().faults().begin();
-        let result = enter(&mut self.0, call);
+        let result = link(&mut self.0, call);
         let _ = self.disk().faults().end(false);
         result
     }
@@ -311,8 +311,8 @@ fn outcomes_befall_the_operation_they_name() {
     let mut with = |outcome, at, call: &dyn Fn() -> Result<Vec<u8>, DiskError>| {
         node.disk().faults().arm(outcome, at).unwrap();
         node.disk().faults().begin();
-        let result = enter(&mut node.0, call);
-        (result, node.disk().faults().end(false).map_or(0, |struck| struck.outcomes))
+        let result = link(&mut node.0, call);
+        (result, node.disk().faults().end(false).map_or(0, |injected| injected.outcomes))
     };
     let read = || {
         let mut bytes = vec![0; 4];
@@ -343,8 +343,8 @@ fn beyond_the_crash_point_nothing_happens() {
     let crash = |node: &mut Node, at| {
         node.disk().faults().arm_crash(at, Keep::NONE);
         node.disk().faults().begin();
-        let done = enter(&mut node.0, || (0..5).filter(|_| DISK.append(b"x").is_ok()).count());
-        (done, node.disk().faults().end(false).is_some_and(|struck| struck.crash.is_some()))
+        let done = link(&mut node.0, || (0..5).filter(|_| DISK.append(b"x").is_ok()).count());
+        (done, node.disk().faults().end(false).is_some_and(|injected| injected.crash.is_some()))
     };
     assert_eq!(crash(&mut node, 0), (0, true));
     assert_eq!(crash(&mut node, 2), (2, true));

@@ -24,7 +24,7 @@ impl DiskHandle {
 
     /// Whether a disk fault has been injected in this call.
     pub fn has_met_fault(self) -> bool {
-        CURRENT.with_borrow(|disk| disk.as_ref().is_some_and(|disk| disk.faults.has_struck()))
+        CURRENT.with_borrow(|disk| disk.as_ref().is_some_and(|disk| disk.faults.has_injected()))
     }
 
     /// Whether the files exceed the capacity of the simulated disk.
@@ -82,7 +82,7 @@ impl DiskFile {
     /// # Errors
     /// As for [`len`](Self::len).
     pub fn stored_len(self) -> Result<usize, DiskError> {
-        operate(Class::Look, |disk, _| Ok(disk.files.content(self.place)?.stored_len()))
+        operate(Class::Lookup, |disk, _| Ok(disk.files.content(self.place)?.stored_len()))
     }
 
     /// Sets whether the file stays after its last name is removed. The hold ends when the node stops.

@@ -15,7 +15,7 @@ pub(super) struct Unit {
     /// The position of its operation among the pending ones of files. `None` for a record of the log.
     pub(super) index: Option<usize>,
     pub(super) group: Group,
-    pub(super) what: What,
+    pub(super) part: UnitPart,
 }
 
 /// What a unit belongs to.
@@ -28,7 +28,7 @@ pub(super) enum Group {
 
 /// Which part of its operation a unit is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum What {
+pub(super) enum UnitPart {
     /// All of it.
     Whole,
     /// Bytes of a write, by their place in the file.
@@ -57,7 +57,7 @@ impl Tear {
     }
 
     /// The bytes that hold garbage if the block `from..to` of a write is torn, in a file of length `len`.
-    pub(super) fn spoilt(self, from: usize, to: usize, len: usize) -> (usize, usize) {
+    pub(super) fn corrupted_range(self, from: usize, to: usize, len: usize) -> (usize, usize) {
         let unit = self.unit as usize;
         match self.collateral {
             Collateral::None => (from, to),
@@ -73,7 +73,7 @@ impl Tear {
 
 impl Unit {
     pub(super) fn is_garbage(&self) -> bool {
-        matches!(self.what, What::Garbage { .. })
+        matches!(self.part, UnitPart::Garbage { .. })
     }
 
     /// The number of units in a write.
@@ -90,7 +90,7 @@ impl Unit {
         let in_files: usize = ops.iter().map(|op| op.units).sum();
         let mut units = Vec::with_capacity(log.pending() + in_files);
         let mut records = log.numbers().peekable();
-        let record = |number| Self { number, index: None, group: Group::Log, what: What::Whole };
+        let record = |number| Self { number, index: None, group: Group::Log, part: UnitPart::Whole };
         for (index, op) in ops.iter().enumerate() {
             while let Some(number) = records.next_if(|number| *number < op.number) {
                 units.push(record(number));
@@ -103,15 +103,15 @@ impl Unit {
 
     fn of(index: usize, op: &Op, contract: &StorageContract, units: &mut Vec<Self>) {
         let group = if op.is_name() { Group::Names } else { Group::File(op.inode) };
-        let whole = Self { number: op.number, index: Some(index), group, what: What::Whole };
+        let whole = Self { number: op.number, index: Some(index), group, part: UnitPart::Whole };
         let OpKind::Write { offset, len, .. } = op.kind else { return units.push(whole) };
         if contract.tear.mode == TearMode::Never {
-            return units.push(Self { what: What::Block { from: offset, to: offset + len }, ..whole });
+            return units.push(Self { part: UnitPart::Block { from: offset, to: offset + len }, ..whole });
         }
         for (from, to) in contract.tear.blocks(offset, len) {
-            units.push(Self { what: What::Block { from, to }, ..whole });
+            units.push(Self { part: UnitPart::Block { from, to }, ..whole });
             if contract.tear.mode == TearMode::AnySubsetGarbage {
-                units.push(Self { what: What::Garbage { from, to }, ..whole });
+                units.push(Self { part: UnitPart::Garbage { from, to }, ..whole });
             }
         }
     }
@@ -119,7 +119,7 @@ impl Unit {
 
 /// The losses so far, in a pass over the units in order. They decide which later units may survive.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Lost {
+pub(super) struct Losses {
     any: bool,
     log: bool,
     names: bool,
@@ -130,7 +130,7 @@ pub(super) struct Lost {
     torn: Option<Group>,
 }
 
-impl Lost {
+impl Losses {
     /// Whether the contract lets the unit survive.
     pub(super) fn permits(&mut self, unit: &Unit, contract: &StorageContract) -> bool {
         // Write order holds between operations, not between the blocks of one. So a loss counts only from the
@@ -171,7 +171,7 @@ impl Lost {
 /// it. So no schedule can leave a disk state that the contract rules out.
 pub(super) fn survivors(units: &[Unit], keep: Keep, contract: &StorageContract, kept: &mut Vec<bool>) {
     kept.clear();
-    let mut lost = Lost::default();
+    let mut lost = Losses::default();
     let last = units.last().map_or(0, |last| units.partition_point(|unit| unit.number < last.number));
     for (at, unit) in units.iter().enumerate() {
         let wanted = keep.has(at, (last, units.len())) || contract.completion == Completion::Sync;

@@ -3,7 +3,7 @@
 use super::Environment;
 use super::violations::node_violation;
 use crate::choice::ChoiceKind;
-use crate::context::{Drawn, Turn};
+use crate::context::{CallState, Drawn};
 use crate::disk;
 use crate::keep::Keep;
 use crate::panics::{Unwound, guard};
@@ -21,28 +21,28 @@ pub(crate) fn guard_start(
 
 impl Environment {
     /// Prepares a node's start. [`end_call`](Self::end_call) must follow.
-    pub(crate) fn begin_start(&mut self, node: NodeId, turn: &mut Turn) {
+    pub(crate) fn begin_start(&mut self, node: NodeId, call_state: &mut CallState) {
         // Until here the disk stayed as it was at the crash, so that `crash_states` could list alternatives.
         if let Some(disk) = self.disk_mut(node) {
             disk.recover();
         }
-        self.begin_call(node, turn);
+        self.begin_call(node, call_state);
     }
 
     /// Prepares a node to handle an input. [`end_call`](Self::end_call) must follow.
     #[inline]
-    pub(crate) fn begin_handling(&mut self, node: NodeId, input: &Input<u32>, turn: &mut Turn) {
+    pub(crate) fn begin_handling(&mut self, node: NodeId, input: &Input<u32>, call_state: &mut CallState) {
         debug_assert!(self.enabled.is_up(node), "only a running node gets an input");
-        self.begin_call(node, turn);
+        self.begin_call(node, call_state);
         // Timers and local steps happen once. The node may ask for them again during the call.
         match *input {
             Input::Timer(timer) => {
-                turn.timers &= !(1 << timer);
+                call_state.timers &= !(1 << timer);
                 if self.enabled.links.has_long_calls {
-                    turn.cut_off = self.cut_off_from(node);
+                    call_state.cut_off = self.cut_off_from(node);
                 }
             }
-            Input::Local(step) => turn.locals &= !(1 << step),
+            Input::Local(step) => call_state.locals &= !(1 << step),
             Input::Message { .. } | Input::Request { .. } => {}
         }
     }
@@ -56,12 +56,12 @@ impl Environment {
     }
 
     #[inline]
-    fn begin_call(&mut self, node: NodeId, turn: &mut Turn) {
+    fn begin_call(&mut self, node: NodeId, call_state: &mut CallState) {
         let at = usize::from(node);
-        turn.me = node;
-        turn.timers = self.timers_of(node);
-        turn.locals = self.enabled.locals[at];
-        self.begin_disk(node, turn);
+        call_state.me = node;
+        call_state.timers = self.timers_of(node);
+        call_state.locals = self.enabled.locals[at];
+        self.begin_disk(node, call_state);
         self.listen_for_events();
         // The node's handles find the disk in a thread-local. `end_call` takes it back.
         disk::swap(&mut self.disks[at]);
@@ -74,10 +74,10 @@ impl Environment {
         &mut self,
         node: NodeId,
         result: Result<(), Box<Unwound>>,
-        turn: &mut Turn,
+        call_state: &mut CallState,
         report: &mut Report,
     ) -> Option<Keep> {
-        debug_assert_eq!(turn.me, node, "the call that ends is the one that began");
+        debug_assert_eq!(call_state.me, node, "the call that ends is the one that began");
         disk::swap(&mut self.disks[usize::from(node)]);
         let gives_up = result.as_ref().is_err_and(|unwound| self.gives_up(node, unwound));
         let crash = self.after_disk(node).or(gives_up.then(|| Keep::prefix(0)));
@@ -90,26 +90,26 @@ impl Environment {
             report.violation = Some(node_violation(*unwound, node, &self.vocabulary));
         }
         if let Some(clock) = &mut self.clock {
-            clock.take(node, turn.timers, &mut turn.timed);
+            clock.take(node, call_state.timers, &mut call_state.timed);
         }
-        self.enabled.set_timers(node, turn.timers, turn.locals);
+        self.enabled.set_timers(node, call_state.timers, call_state.locals);
         self.touched |= 1 << node;
-        if turn.timing.is_some() {
-            self.enabled.links.timing = turn.timing.take();
+        if call_state.timing.is_some() {
+            self.enabled.links.timing = call_state.timing.take();
         }
-        if !turn.draws.made.is_empty() {
-            self.count_draws(turn);
+        if !call_state.draws.made.is_empty() {
+            self.count_draws(call_state);
         }
         crash
     }
 
     #[inline(never)]
-    fn count_draws(&mut self, turn: &mut Turn) {
-        for Drawn { name, value, is_fixed } in turn.draws.made.drain(..) {
+    fn count_draws(&mut self, call_state: &mut CallState) {
+        for Drawn { name, value, is_fixed } in call_state.draws.made.drain(..) {
             self.faults[ChoiceKind::Draw as usize].applied += u64::from(is_fixed);
             if self.watch.trace {
                 let name = self.vocabulary.draws[usize::from(name)].name;
-                self.tell(format!("draw {name} = {value}"));
+                self.trace_effect(format!("draw {name} = {value}"));
             }
         }
     }

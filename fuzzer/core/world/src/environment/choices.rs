@@ -2,7 +2,7 @@
 
 use super::{Contents, Environment};
 use crate::choice::{Choice, When};
-use crate::context::Turn;
+use crate::context::CallState;
 use crate::keep::Keep;
 use crate::last_step::LastStep;
 use crate::report::{Effect, Report};
@@ -12,7 +12,7 @@ use misrule_models::NodeId;
 /// What the world must do to complete a choice.
 pub(crate) enum Next {
     /// Hand the input to the node. A message comes as the number of its content.
-    Give(NodeId, Input<u32>),
+    Handle(NodeId, Input<u32>),
     Restart(NodeId),
     Crash(NodeId, Keep),
     /// Nothing: no node runs.
@@ -26,24 +26,24 @@ impl Environment {
     pub(crate) fn begin_choice(
         &mut self,
         choice: Choice,
-        turn: &mut Turn,
+        call_state: &mut CallState,
         contents: &mut dyn Contents,
         report: &mut Report,
     ) -> Next {
         self.begin_step(report);
         report.choice = choice;
         // Any schedule may be replayed, so a choice that does not apply is no error.
-        self.act(choice, turn, contents, report).unwrap_or_else(|effect| {
+        self.apply(choice, call_state, contents, report).unwrap_or_else(|effect| {
             report.effect = effect;
             Next::Skipped
         })
     }
 
     #[inline]
-    pub(super) fn act(
+    pub(super) fn apply(
         &mut self,
         choice: Choice,
-        turn: &mut Turn,
+        call_state: &mut CallState,
         contents: &mut dyn Contents,
         report: &mut Report,
     ) -> Result<Next, Effect> {
@@ -53,44 +53,44 @@ impl Environment {
         match choice {
             Choice::Deliver(id) => {
                 let number = self.deliver(id, contents, report)?;
-                Ok(Next::Give(id.to, Input::Message { from: id.from, message: number }))
+                Ok(Next::Handle(id.to, Input::Message { from: id.from, message: number }))
             }
             Choice::Timer { node, timer } => {
                 self.check_timer(node, timer).map_err(Effect::Skipped)?;
                 if self.clock.is_some() {
                     self.fire(node, timer);
                 }
-                Ok(Next::Give(node, Input::Timer(timer)))
+                Ok(Next::Handle(node, Input::Timer(timer)))
             }
             Choice::Local { node, step } => {
                 self.check_local(node, step).map_err(Effect::Skipped)?;
-                Ok(Next::Give(node, Input::Local(step)))
+                Ok(Next::Handle(node, Input::Local(step)))
             }
-            other => self.act_rarely(other, turn, contents, report),
+            other => self.apply_uncommon(other, call_state, contents, report),
         }
     }
 
     /// Executes any choice but a delivery, timer or local step. It is not inlined, to keep the hot path
     /// small.
     #[inline(never)]
-    fn act_rarely(
+    fn apply_uncommon(
         &mut self,
         choice: Choice,
-        turn: &mut Turn,
+        call_state: &mut CallState,
         contents: &mut dyn Contents,
         report: &mut Report,
     ) -> Result<Next, Effect> {
         self.check(choice).map_err(Effect::Skipped)?;
         match choice {
             Choice::Request { node, operation, argument, client } => {
-                return Ok(Next::Give(node, self.request(node, operation, argument, client)));
+                return Ok(Next::Handle(node, self.request(node, operation, argument, client)));
             }
-            Choice::Retry { node, client } => return Ok(Next::Give(node, self.retry(node, client))),
+            Choice::Retry { node, client } => return Ok(Next::Handle(node, self.retry(node, client))),
             Choice::Crash { node, keep } => return Ok(Next::Crash(node, keep)),
             Choice::Restart { node } => {
                 // Nodes that sent to it while it was down had no connection.
                 self.disconnect(node, contents);
-                turn.restarts = true;
+                call_state.restarts = true;
                 return Ok(Next::Restart(node));
             }
             Choice::Abandon { client } => self.abandon(client),
@@ -103,7 +103,7 @@ impl Environment {
             | Choice::Clog { from, to }
             | Choice::Unclog { from, to } => self.block(choice.kind(), from, to),
             Choice::Jump { node, ticks } => self.jump(node, ticks)?,
-            Choice::Draw { node, name, value } => turn.draws.fix(node, name, value),
+            Choice::Draw { node, name, value } => call_state.draws.fix(node, name, value),
             Choice::Deliver(_) | Choice::Timer { .. } | Choice::Local { .. } | Choice::Recover { .. } => {
                 unreachable!("`act` takes the first three, and `check` refuses a recovery")
             }
@@ -116,7 +116,7 @@ impl Environment {
     pub(crate) fn end_choice(&mut self, choice: Choice, node: Option<NodeId>, report: &mut Report) {
         report.effect = Effect::Applied;
         if self.clock.is_some() {
-            self.offer_timers();
+            self.enable_due_timers();
         }
         // A fault that waits for a message or a disk operation counts as applied only when it meets one.
         let kind = choice.kind();
@@ -129,7 +129,7 @@ impl Environment {
 
     #[inline]
     pub(super) fn note_last_step(&mut self, choice: Choice, node: Option<NodeId>) {
-        let done = std::mem::take(&mut self.doing);
+        let done = std::mem::take(&mut self.current_step);
         let number = self.enabled.last().number + 1;
         self.enabled.links.last = LastStep { number, choice: Some(choice), node, died: self.died, ..done };
     }

@@ -5,7 +5,7 @@
 
 use super::Environment;
 use crate::clients::{Answer, Call, CallCounts, ClientEvent, NO_CLIENT};
-use crate::context::Turn;
+use crate::context::CallState;
 use crate::system::Input;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
@@ -91,7 +91,7 @@ impl Environment {
         self.clients.counts.asked += 1;
         self.clients.events.push(ClientEvent::Asked { call, node, operation, argument });
         if self.watch.trace {
-            self.tell(format!("{call} asked"));
+            self.trace_effect(format!("{call} asked"));
         }
         Input::Request { operation, argument, call: Some(call), retry: false }
     }
@@ -103,7 +103,7 @@ impl Environment {
         self.clients.counts.retried += 1;
         self.clients.events.push(ClientEvent::Retried { call, node });
         if self.watch.trace {
-            self.tell(format!("{call} asked again"));
+            self.trace_effect(format!("{call} asked again"));
         }
         Input::Request { operation, argument, call: Some(call), retry: true }
     }
@@ -115,17 +115,17 @@ impl Environment {
         self.clients.counts.abandoned += 1;
         self.clients.events.push(ClientEvent::Abandoned { call });
         if self.watch.trace {
-            self.tell(format!("{call} abandoned"));
+            self.trace_effect(format!("{call} abandoned"));
         }
     }
 
     /// Hands the answers of a node's call to the clients.
-    pub(crate) fn take_answers(&mut self, turn: &mut Turn) {
-        for (call, answer) in turn.answers.drain(..) {
-            let was_open = self.answer(turn.me, call, answer);
+    pub(crate) fn take_answers(&mut self, call_state: &mut CallState) {
+        for (call, answer) in call_state.answers.drain(..) {
+            let was_open = self.answer(call_state.me, call, answer);
             if self.watch.trace {
                 let ignored = if was_open { "" } else { " (ignored: not open)" };
-                self.tell(format!("{call} answered {answer}{ignored}"));
+                self.trace_effect(format!("{call} answered {answer}{ignored}"));
             }
         }
     }
@@ -141,8 +141,8 @@ impl Environment {
         // After a refusal, the client has no reason to prefer this node.
         let is_refusal = answer == Answer::Failed;
         self.enabled.ended(call.client(), (!is_refusal).then_some(from));
-        self.doing.answered |= !is_refusal;
-        self.doing.refused |= is_refusal;
+        self.current_step.answered |= !is_refusal;
+        self.current_step.refused |= is_refusal;
         self.clients.counts.answered += 1;
         self.clients.counts.failed += u64::from(is_refusal);
         self.clients.events.push(ClientEvent::Answered { call, answer });

@@ -3,7 +3,7 @@
 use super::violations::panic_violation;
 use super::{Contents, Environment, Nodes};
 use crate::choice::{Choice, ChoiceKind};
-use crate::context::Turn;
+use crate::context::CallState;
 use crate::disk::{CrashStates, Disk, DiskOperation, DiskWatch};
 use crate::keep::Keep;
 use crate::outcome::{DiskEvents, DiskOutcome};
@@ -50,7 +50,7 @@ impl Environment {
 
     /// Prepares a node's disk for a call.
     #[inline]
-    pub(super) fn begin_disk(&mut self, node: NodeId, turn: &mut Turn) {
+    pub(super) fn begin_disk(&mut self, node: NodeId, call_state: &mut CallState) {
         let watch = if self.traces_io() {
             DiskWatch::Lines
         } else if self.shows_io() {
@@ -60,11 +60,11 @@ impl Environment {
         };
         let Some(disk) = self.disk_mut(node) else { return };
         disk.start_step(watch);
-        turn.has_crash_point = disk.faults().begin();
+        call_state.has_crash_point = disk.faults().begin();
         // Other nodes may have gone down since the crash point was chosen. The contract's limit still holds.
-        if turn.has_crash_point && !self.may_stop(node) {
-            turn.has_crash_point = false;
-            self.spare(node);
+        if call_state.has_crash_point && !self.may_stop(node) {
+            call_state.has_crash_point = false;
+            self.cancel_crash_point(node);
         }
     }
 
@@ -78,12 +78,12 @@ impl Environment {
 
     /// Removes the crash point of the call that begins.
     #[cold]
-    fn spare(&mut self, node: NodeId) {
+    fn cancel_crash_point(&mut self, node: NodeId) {
         if let Some(disk) = self.disk_mut(node) {
-            disk.faults().spare();
+            disk.faults().cancel_crash_point();
         }
         if self.watch.trace {
-            self.tell(format!("no crash: {}", self.why_no_crash()));
+            self.trace_effect(format!("no crash: {}", self.why_no_crash()));
         }
     }
 
@@ -104,7 +104,7 @@ impl Environment {
             Unwound::Panicked(_) => !disk.has_files(),
             Unwound::Thrown(payload) => payload.is::<BootError>(),
         };
-        is_deliberate && disk.faults().has_erred()
+        is_deliberate && disk.faults().has_reported_error()
     }
 
     /// Notes what a call did to its disk. If the node passed a crash point, returns what the crash keeps.
@@ -120,25 +120,25 @@ impl Environment {
         let changes = disk.changes();
         self.enabled.unsynced[at] = u16::try_from(disk.pending()).unwrap_or(u16::MAX);
         if self.is_inner {
-            self.doing.writes += changes;
-            self.doing.disk |= 1 << (disk.shape() % 31);
+            self.current_step.writes += changes;
+            self.current_step.disk |= 1 << (disk.shape() % 31);
         } else {
-            self.doing.writes = changes;
-            self.doing.disk = disk.shape();
+            self.current_step.writes = changes;
+            self.current_step.disk = disk.shape();
         }
         // Strategies place crash points by the last call that wrote, so a call that only read leaves the
         // count.
         if changes > 0 {
-            self.doing.disk_events.insert(DiskEvents::WRITE);
+            self.current_step.disk_events.insert(DiskEvents::WRITE);
             self.enabled.totals.writes += u64::from(changes);
             self.enabled.changes[at] = u16::try_from(changes).unwrap_or(u16::MAX);
         }
         if disk.has_sent_early() {
-            self.doing.disk_events.insert(DiskEvents::EARLY_SEND);
+            self.current_step.disk_events.insert(DiskEvents::EARLY_SEND);
         }
         if disk.has_files() {
             self.enabled.files |= 1 << node;
-            self.doing.disk_events.insert(DiskEvents::FILES);
+            self.current_step.disk_events.insert(DiskEvents::FILES);
             // Correct code can fill the simulated disk, so this ends the execution without a failure.
             if disk.is_full() && !self.is_full {
                 self.is_full = true;
@@ -150,11 +150,11 @@ impl Environment {
         }
         // A schedule cannot name a single call into a server, so there a fault stays pending until it is
         // injected.
-        let struck = disk.faults().end(self.enabled.cluster().is_some())?;
-        self.faults[ChoiceKind::Disk as usize].applied += u64::from(struck.outcomes);
-        self.enabled.media_faults += struck.media;
-        self.doing.disk_events.insert(struck.events);
-        struck.crash
+        let injected = disk.faults().end(self.enabled.cluster().is_some())?;
+        self.faults[ChoiceKind::Disk as usize].applied += u64::from(injected.outcomes);
+        self.enabled.media_faults += injected.media;
+        self.current_step.disk_events.insert(injected.events);
+        injected.crash
     }
 
     /// Stops a node between two calls.
@@ -183,7 +183,7 @@ impl Environment {
     }
 
     /// Stops a node that has passed its crash point.
-    pub(crate) fn die(
+    pub(crate) fn crash_in_call(
         &mut self,
         node: NodeId,
         keep: Keep,
@@ -193,7 +193,7 @@ impl Environment {
         self.faults[ChoiceKind::Crash as usize].applied += 1;
         self.died = true;
         if self.watch.trace && self.enabled.cluster().is_some() {
-            self.tell(format!("{} passes its crash point", self.vocabulary.numbering().name(node)));
+            self.trace_effect(format!("{} passes its crash point", self.vocabulary.numbering().name(node)));
         }
         // A node that is dropped in the middle of a call may panic. A dead process would not.
         let _ = muted(|| guard(node, || nodes.drop_node(node)));
@@ -208,7 +208,7 @@ impl Environment {
         if let Some(disk) = self.disks[at].as_mut() {
             kept = disk.crash(keep);
             if self.watch.trace {
-                disk.tell_crash(|line| self.recorder.effect(line));
+                disk.describe_crash(|line| self.recorder.effect(line));
             }
         }
         self.enabled.unsynced[at] = 0;

@@ -7,11 +7,11 @@
 use super::messages::Outgoing;
 use super::{Contents, Environment, Next};
 use crate::choice::Choice;
-use crate::context::Turn;
+use crate::context::CallState;
 use crate::report::Report;
 
 /// The state of the enclosing step, saved while inner choices run.
-pub(crate) struct Outer {
+pub(crate) struct OuterStep {
     keeps_messages: bool,
     sent_at: Option<u32>,
     sent: usize,
@@ -25,46 +25,46 @@ impl Environment {
         self.watch.trace && !self.is_inner
     }
 
-    pub(crate) fn begin_inner(&mut self, report: &Report) -> Outer {
+    pub(crate) fn begin_inner(&mut self, report: &Report) -> OuterStep {
         self.is_inner = true;
         let keeps_messages = std::mem::take(&mut self.keeps_messages);
-        Outer { keeps_messages, sent_at: report.sent_at, sent: report.sent.len(), died: self.died }
+        OuterStep { keeps_messages, sent_at: report.sent_at, sent: report.sent.len(), died: self.died }
     }
 
-    pub(crate) fn act_inside(
+    pub(crate) fn apply_inner(
         &mut self,
         choice: Choice,
-        turn: &mut Turn,
+        call_state: &mut CallState,
         contents: &mut dyn Contents,
         report: &mut Report,
     ) -> Next {
         debug_assert!(matches!(choice, Choice::Deliver(_) | Choice::Timer { .. } | Choice::Abandon { .. }));
-        self.act(choice, turn, contents, report).unwrap_or(Next::Skipped)
+        self.apply(choice, call_state, contents, report).unwrap_or(Next::Skipped)
     }
 
     /// Restores the enclosing step. Messages of inner choices that still wait count as sent by that step.
-    pub(crate) fn end_inner(&mut self, outer: &Outer, contents: &dyn Contents, report: &mut Report) {
+    pub(crate) fn end_inner(&mut self, outer: &OuterStep, contents: &dyn Contents, report: &mut Report) {
         self.is_inner = false;
         self.keeps_messages = outer.keeps_messages;
         self.died = outer.died;
         report.sent_at = outer.sent_at;
         for id in report.sent.split_off(outer.sent) {
             let links = &self.enabled.links;
-            let Some((number, _)) = links.position(id).and_then(|at| links.look(id, at)) else { continue };
+            let Some((number, _)) = links.position(id).and_then(|at| links.peek(id, at)) else { continue };
             report.sent.push(id);
             if self.watch.trace {
-                self.tell_sent(Outgoing { from: id.from, to: id.to, kind: id.kind, number }, contents);
+                self.trace_sent(Outgoing { from: id.from, to: id.to, kind: id.kind, number }, contents);
             }
         }
     }
 
     /// For servers, ends a step's trace with the simulated time and a hash of the traffic that the trace
     /// omits.
-    pub(super) fn tell_time(&mut self) {
+    pub(super) fn trace_time(&mut self) {
         let Some(timing) = self.enabled.timing() else { return };
         let Some(cluster) = timing.cluster else { return };
         let time = format!("time {}.{:03} s", timing.now / 1_000_000, timing.now / 1_000 % 1_000);
-        self.tell(time);
-        self.tell(format!("traffic {:016x}", cluster.digest));
+        self.trace_effect(time);
+        self.trace_effect(format!("traffic {:016x}", cluster.digest));
     }
 }

@@ -28,19 +28,19 @@ impl Environment {
     pub(crate) fn send(&mut self, message: Outgoing, contents: &mut dyn Contents, report: &mut Report) {
         let Outgoing { from, to, kind, number } = message;
         self.enabled.totals.outputs += 1;
-        self.doing.sent |= 1 << (kind & 63);
+        self.current_step.sent |= 1 << (kind & 63);
         if to >= self.nodes() {
             return self.sent_to_nobody(message, contents, report);
         }
         if self.traces_io() {
-            self.tell_sent(message, contents);
+            self.trace_sent(message, contents);
         }
         let link = self.enabled.links.get(from, to);
         let is_cut = link.cut.on;
         let is_clogged = link.clog.on;
         // A connection retransmits, so a cut only delays its messages. Any other link loses them.
         if is_cut && !self.enabled.contract.connections {
-            self.meet(ChoiceKind::Cut, from, to);
+            self.count_blocked(ChoiceKind::Cut, from, to);
             return contents.discard(number);
         }
         let capacity = self.capacity();
@@ -55,9 +55,9 @@ impl Environment {
             clock.sent(id);
         }
         if is_clogged {
-            self.meet(ChoiceKind::Clog, from, to);
+            self.count_blocked(ChoiceKind::Clog, from, to);
         } else if is_cut {
-            self.meet(ChoiceKind::Cut, from, to);
+            self.count_blocked(ChoiceKind::Cut, from, to);
         } else if self.enabled.is_up(to) {
             self.enabled.add_deliverable(self.enabled.link(from, to));
         }
@@ -96,7 +96,7 @@ impl Environment {
 
     /// Traces a message before it is put onto its link, or lost.
     #[cold]
-    pub(super) fn tell_sent(&mut self, message: Outgoing, contents: &dyn Contents) {
+    pub(super) fn trace_sent(&mut self, message: Outgoing, contents: &dyn Contents) {
         let link = self.enabled.links.get(message.from, message.to);
         let lost = if link.cut.on && !self.enabled.contract.connections {
             " (lost: link is cut)"
@@ -107,14 +107,14 @@ impl Environment {
         };
         let link = self.vocabulary.numbering().link(message.from, message.to);
         let content = contents.show(message.number);
-        self.tell(format!("sent {link} {content:?}{lost}"));
+        self.trace_effect(format!("sent {link} {content:?}{lost}"));
     }
 
     #[cold]
-    fn tell_taken(&mut self, verb: &str, id: MessageId, number: u32, contents: &dyn Contents) {
+    fn trace_taken(&mut self, verb: &str, id: MessageId, number: u32, contents: &dyn Contents) {
         let link = self.vocabulary.numbering().link(id.from, id.to);
         let content = contents.show(number);
-        self.tell(format!("{verb} {link} {content:?}"));
+        self.trace_effect(format!("{verb} {link} {content:?}"));
     }
 
     /// Takes a message off its link for its receiver. Returns the number of its content.
@@ -134,7 +134,7 @@ impl Environment {
         let number = self.take(id, at, report)?;
         self.enabled.set_deliverable(link, deliverable - 1);
         if self.traces_io() {
-            self.tell_taken("got", id, number, contents);
+            self.trace_taken("got", id, number, contents);
         }
         Ok(number)
     }
@@ -170,7 +170,7 @@ impl Environment {
     fn discard(&mut self, id: MessageId, number: u32, contents: &mut dyn Contents) {
         self.touched |= 1 << id.to;
         if self.watch.trace {
-            self.tell_taken("lost", id, number, contents);
+            self.trace_taken("lost", id, number, contents);
         }
         contents.discard(number);
     }
@@ -185,7 +185,7 @@ impl Environment {
         if self.enabled.links.get(id.from, id.to).len() >= usize::from(self.capacity()) {
             return Err(Effect::Skipped("the link is full"));
         }
-        let (number, sent_at) = self.enabled.links.look(id, at).ok_or(GONE)?;
+        let (number, sent_at) = self.enabled.links.peek(id, at).ok_or(GONE)?;
         let copy = contents.duplicate(number);
         let within = self.enabled.contract.duplicate_within;
         let copy_id = self.enabled.links.push_copy(id, at, copy, within).ok_or(GONE)?;
@@ -278,7 +278,7 @@ impl Environment {
     }
 
     /// Counts a cut or clog as applied, the first time that it loses or holds a message.
-    fn meet(&mut self, kind: ChoiceKind, from: NodeId, to: NodeId) {
+    fn count_blocked(&mut self, kind: ChoiceKind, from: NodeId, to: NodeId) {
         let link = self.enabled.links.get_mut(from, to);
         let blocked = if kind == ChoiceKind::Cut { &mut link.cut } else { &mut link.clog };
         debug_assert!(blocked.on, "only a blocked link stops a message");

@@ -31,7 +31,7 @@ use crate::budget::Budget;
 use crate::choice::ChoiceKind;
 use crate::clients::CLIENTS_MAX;
 use crate::clock::Clock;
-use crate::context::Turn;
+use crate::context::CallState;
 use crate::contract::Contract;
 use crate::disk::Disk;
 use crate::enabled::Enabled;
@@ -52,7 +52,7 @@ use clients::Clients;
 pub(crate) use messages::Outgoing;
 use misrule_models::NodeId;
 pub(crate) use observing::Observing;
-use recover::Ongoing;
+use recover::ActiveRecovery;
 pub(crate) use recover::{Progress, duty, keeps_pace, owes, remaining};
 pub(crate) use snapshot::SavedEnvironment;
 use std::fmt::{Debug, Display};
@@ -106,9 +106,9 @@ pub(crate) trait StepData {
     /// The receiver of the sent message at this index.
     fn receiver(&self, at: usize) -> NodeId;
 
-    fn kind(&self, which: Which) -> u8;
+    fn kind(&self, which: StepMessage) -> u8;
 
-    fn message_datum(&self, which: Which) -> Datum;
+    fn message_datum(&self, which: StepMessage) -> Datum;
 
     fn view_datum(&self, node: NodeId) -> Datum;
 
@@ -119,7 +119,7 @@ pub(crate) trait StepData {
 
 /// A message of the step.
 #[derive(Clone, Copy)]
-pub(crate) enum Which {
+pub(crate) enum StepMessage {
     /// The input, which must be a message.
     Got,
     /// The sent message at this index.
@@ -146,10 +146,10 @@ pub(crate) struct Environment {
     /// Whether the checker, a model or an observer reads each step's input and sent messages.
     pub(crate) keeps_messages: bool,
     /// Whether the checker is skipped from here on.
-    pub(crate) is_silenced: bool,
+    pub(crate) skips_checker: bool,
     /// Whether a full disk has ended the execution.
     is_full: bool,
-    pub(crate) recovery: Option<Box<Ongoing>>,
+    pub(crate) recovery: Option<Box<ActiveRecovery>>,
 
     // About this step.
     /// Bit set of the nodes whose state or waiting messages changed.
@@ -159,7 +159,7 @@ pub(crate) struct Environment {
     /// Whether the choice that runs is an [`inner`] one.
     is_inner: bool,
     /// Becomes [`Enabled::last`] when the step ends.
-    doing: LastStep,
+    current_step: LastStep,
 
     // Counted over all executions.
     faults: [FaultCount; ChoiceKind::COUNT],
@@ -192,13 +192,13 @@ impl Environment {
             checker_reads_io: false,
             watch: Watch::default(),
             keeps_messages: false,
-            is_silenced: false,
+            skips_checker: false,
             is_full: false,
             recovery: None,
             touched: 0,
             died: false,
             is_inner: false,
-            doing: LastStep::default(),
+            current_step: LastStep::default(),
             faults: [FaultCount::default(); ChoiceKind::COUNT],
             overflow: 0,
             ended_full: 0,
@@ -217,7 +217,7 @@ impl Environment {
     }
 
     /// Ends the current execution, if there is one. `watch` is for the next.
-    pub(crate) fn end_execution(&mut self, watch: Watch, turn: &mut Turn, nodes: &mut dyn Nodes) {
+    pub(crate) fn end_execution(&mut self, watch: Watch, call_state: &mut CallState, nodes: &mut dyn Nodes) {
         // Counting everything again is too slow for each step. An error in a count lasts until here.
         #[cfg(debug_assertions)]
         self.enabled.assert_counts();
@@ -229,9 +229,9 @@ impl Environment {
             self.faults = recovery.faults;
             self.overflow = recovery.overflow;
         }
-        turn.outbox.clear();
-        turn.answers.clear();
-        turn.draws.made.clear();
+        call_state.outbox.clear();
+        call_state.answers.clear();
+        call_state.draws.made.clear();
         self.drop_nodes(nodes);
         self.threads.next_execution();
         panics::begin_execution();
@@ -245,17 +245,17 @@ impl Environment {
     }
 
     /// Empties links and disks, and begins step 0, in which all nodes start.
-    pub(crate) fn begin_execution(&mut self, seed: u64, turn: &mut Turn, report: &mut Report) {
+    pub(crate) fn begin_execution(&mut self, seed: u64, call_state: &mut CallState, report: &mut Report) {
         misrule_interpose::seed(seed);
         self.begin_step(report);
         self.enabled.clear();
         if let Some(clock) = &mut self.clock {
             clock.clear();
-            turn.timed.clear();
+            call_state.timed.clear();
         }
         self.clients.clear();
-        turn.restarts = false;
-        turn.draws.reset(seed);
+        call_state.restarts = false;
+        call_state.draws.reset(seed);
         if self.watch.trace {
             self.recorder.reset(self.vocabulary.nodes);
         }
@@ -271,9 +271,9 @@ impl Environment {
     }
 
     pub(crate) fn after_first_starts(&mut self) {
-        self.offer_timers();
+        self.enable_due_timers();
         self.touched = self.enabled.all_nodes();
-        self.doing = LastStep::default();
+        self.current_step = LastStep::default();
         self.goals.reached.clear();
     }
 
@@ -306,7 +306,7 @@ impl Environment {
     }
 
     /// Adds a line to the step's trace.
-    fn tell(&mut self, line: String) {
+    fn trace_effect(&mut self, line: String) {
         debug_assert!(self.watch.trace, "a step formats nothing unless it is traced");
         self.recorder.effect(line);
     }

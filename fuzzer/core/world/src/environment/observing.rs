@@ -1,7 +1,7 @@
 //! Decides when an [`Observer`] follows, and shows it each step.
 
 use super::violations::checker_failed;
-use super::{Environment, StepData, Which};
+use super::{Environment, StepData, StepMessage};
 use crate::choice::Choice;
 use crate::clients::{Answer, Call, ClientEvent};
 use crate::observe::{Datum, Event, Observer, Step, StepKind, Values, error, error_of, events, kept};
@@ -19,7 +19,7 @@ use std::rc::Rc;
 pub(crate) struct Observing {
     pub(super) observer: Option<Box<dyn Observer>>,
     /// Whether the checker's violations are dropped, and the target's model does not run.
-    is_alone: bool,
+    ignores_checkers: bool,
     /// For each lens of the checker and the model, its position among the campaign's lenses. `None` if the
     /// observer has no lens.
     positions: Option<Vec<u8>>,
@@ -44,12 +44,12 @@ struct Mark {
 impl Observing {
     pub(crate) fn new(
         observer: Option<Box<dyn Observer>>,
-        is_alone: bool,
+        ignores_checkers: bool,
         positions: Option<Vec<u8>>,
     ) -> Self {
         Self {
             observer,
-            is_alone,
+            ignores_checkers,
             positions,
             follows: false,
             resumes: None,
@@ -82,13 +82,13 @@ impl Observing {
 }
 
 impl Environment {
-    pub(crate) fn is_alone(&self) -> bool {
-        self.observing.as_ref().is_some_and(|observing| observing.is_alone)
+    pub(crate) fn ignores_checkers(&self) -> bool {
+        self.observing.as_ref().is_some_and(|observing| observing.ignores_checkers)
     }
 
     /// The watch without the model, if this world never runs one.
     pub(super) fn narrowed(&self, watch: Watch) -> Watch {
-        Watch { model: watch.model && !self.is_alone(), ..watch }
+        Watch { model: watch.model && !self.ignores_checkers(), ..watch }
     }
 
     /// Whether the checker and the model see each step's input, sent messages and disk operations.
@@ -100,7 +100,7 @@ impl Environment {
     /// Decides whether the observer follows the execution that begins.
     pub(super) fn begin_observing(&mut self) {
         self.keeps_messages = self.shows_io();
-        self.is_silenced = false;
+        self.skips_checker = false;
         if let Some(observing) = &mut self.observing {
             observing.follows = observing.follows_under(self.watch);
             observing.starts.clear();
@@ -152,10 +152,10 @@ impl Environment {
     ) {
         let Some(mut observing) = self.observing.take() else { return };
         let is_failure = report.violation.as_ref().is_some_and(|violation| error_of(violation).is_none());
-        if observing.is_alone && is_failure && !node_failed {
+        if observing.ignores_checkers && is_failure && !node_failed {
             report.violation = None;
             // A checker that has failed once may be in any state.
-            self.is_silenced = true;
+            self.skips_checker = true;
         }
         if let Some(positions) = &observing.positions {
             report.renumber_lenses(positions);
@@ -208,7 +208,7 @@ impl Environment {
                 numbering: self.vocabulary.numbering(),
                 up: self.enabled.up,
                 events,
-                values: &Shown { env: self, data, node, sent },
+                values: &StepValues { env: self, data, node, sent },
             };
             let keys = self.watch.keys.then_some(&mut report.keys);
             let Err(violation) = observer.step(&step, keys) else { return true };
@@ -236,8 +236,8 @@ impl Environment {
         let Vocabulary { timers, locals, operations, open_kinds, .. } = &self.vocabulary;
         match data.input()? {
             // Two open kinds may share a number, and their name then depends on what this process has seen.
-            Input::Message { .. } if *open_kinds => data.message_datum(Which::Got).tag().map(kept),
-            Input::Message { .. } => self.vocabulary.kind_name(data.kind(Which::Got)),
+            Input::Message { .. } if *open_kinds => data.message_datum(StepMessage::Got).tag().map(kept),
+            Input::Message { .. } => self.vocabulary.kind_name(data.kind(StepMessage::Got)),
             Input::Timer(timer) => timers.get(usize::from(timer)).copied(),
             Input::Local(step) => locals.get(usize::from(step)).copied(),
             Input::Request { operation, .. } => Some(operations.get(usize::from(operation))?.name),
@@ -281,7 +281,7 @@ fn of_answer(call: Call, answer: Answer) -> [(&'static str, Datum); 4] {
 }
 
 /// The values of one node's step.
-struct Shown<'a> {
+struct StepValues<'a> {
     env: &'a Environment,
     data: &'a dyn StepData,
     node: NodeId,
@@ -289,17 +289,17 @@ struct Shown<'a> {
     sent: Range<usize>,
 }
 
-impl Shown<'_> {
-    fn message(&self, which: Which, from: NodeId, to: NodeId) -> Datum {
+impl StepValues<'_> {
+    fn message(&self, which: StepMessage, from: NodeId, to: NodeId) -> Datum {
         let kind = self.env.vocabulary.kind_name(self.data.kind(which)).unwrap_or_default();
         self.data.message_datum(which).into_message(kind, from, to)
     }
 }
 
-impl Values for Shown<'_> {
+impl Values for StepValues<'_> {
     fn got(&self) -> Datum {
         match self.data.input() {
-            Some(Input::Message { from, .. }) => self.message(Which::Got, from, self.node),
+            Some(Input::Message { from, .. }) => self.message(StepMessage::Got, from, self.node),
             Some(Input::Request { operation, argument, call, retry }) => {
                 let operation = self.env.vocabulary.operations[usize::from(operation)];
                 let fields = of_call(operation.name, arguments(operation.argument, argument), call);
@@ -310,7 +310,7 @@ impl Values for Shown<'_> {
     }
 
     fn sent(&self) -> Datum {
-        let message = |at| self.message(Which::Sent(at), self.node, self.data.receiver(at));
+        let message = |at| self.message(StepMessage::Sent(at), self.node, self.data.receiver(at));
         Datum::sequence(self.sent.clone().map(message))
     }
 

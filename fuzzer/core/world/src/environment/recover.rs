@@ -33,7 +33,7 @@ pub(crate) trait Progress {
 }
 
 /// A recovery that has begun.
-pub(crate) struct Ongoing {
+pub(crate) struct ActiveRecovery {
     pub(crate) core: u32,
     /// The first value that no request had used when the recovery began.
     pub(crate) fresh: u32,
@@ -67,7 +67,7 @@ impl Environment {
         report.choice = Choice::Recover { core };
         report.effect = Effect::Applied;
         let ongoing =
-            Ongoing { core, fresh: self.enabled.fresh, faults: self.faults, overflow: self.overflow };
+            ActiveRecovery { core, fresh: self.enabled.fresh, faults: self.faults, overflow: self.overflow };
         self.recovery = Some(Box::new(ongoing));
         for from in 0..self.nodes() {
             for to in 0..self.nodes() {
@@ -82,7 +82,7 @@ impl Environment {
         if let Some(clock) = &mut self.clock {
             clock.stop_time();
         }
-        self.offer_timers();
+        self.enable_due_timers();
         self.note_last_step(report.choice, None);
     }
 
@@ -104,11 +104,11 @@ impl Environment {
     fn change_link(&mut self, kind: ChoiceKind, verb: &str, from: NodeId, to: NodeId) {
         self.block(kind, from, to);
         if self.watch.trace {
-            self.tell(format!("{verb} {}", self.vocabulary.numbering().link(from, to)));
+            self.trace_effect(format!("{verb} {}", self.vocabulary.numbering().link(from, to)));
         }
     }
 
-    fn ongoing(&self) -> &Ongoing {
+    fn ongoing(&self) -> &ActiveRecovery {
         self.recovery.as_deref().expect("a `Progress` exists only during a recovery")
     }
 

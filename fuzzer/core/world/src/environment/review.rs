@@ -48,7 +48,7 @@ impl Environment {
     #[inline(never)]
     fn record(&mut self, data: &dyn StepData, ran: Option<NodeId>, is_first: bool, report: &mut Report) {
         self.recorder.step.node = ran;
-        self.tell_time();
+        self.trace_time();
         for node in 0..self.nodes() {
             let may_have_changed = is_first || self.enabled.cluster().is_some() || ran == Some(node);
             if may_have_changed && self.enabled.is_up(node) {

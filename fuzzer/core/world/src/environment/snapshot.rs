@@ -3,7 +3,7 @@
 use super::Environment;
 use super::clients::Clients;
 use crate::clock::Clock;
-use crate::context::{Draws, Turn};
+use crate::context::{CallState, Draws};
 use crate::disk::Disk;
 use crate::enabled::Enabled;
 use crate::report::Watch;
@@ -21,7 +21,7 @@ pub(crate) struct SavedEnvironment {
     goals: Vec<u64>,
     /// `None` unless an observer followed the execution.
     observer: Option<Box<dyn Any>>,
-    is_silenced: bool,
+    skips_checker: bool,
 }
 
 impl Environment {
@@ -32,13 +32,13 @@ impl Environment {
         !is_ending && !self.watch.trace && !misrule_interpose::has_answered()
     }
 
-    pub(crate) fn save(&self, turn: &Turn) -> SavedEnvironment {
+    pub(crate) fn save(&self, call_state: &CallState) -> SavedEnvironment {
         SavedEnvironment {
             observer: self.observing.as_ref().and_then(|observing| observing.save()),
-            is_silenced: self.is_silenced,
+            skips_checker: self.skips_checker,
             watch: self.watch,
             disks: self.disks.clone(),
-            draws: turn.draws.clone(),
+            draws: call_state.draws.clone(),
             clients: self.clients.clone(),
             enabled: self.enabled.clone(),
             clock: self.clock.clone(),
@@ -58,16 +58,16 @@ impl Environment {
     }
 
     /// Copies into the existing buffers. Call [`end_execution`](Self::end_execution) first.
-    pub(crate) fn load(&mut self, saved: &SavedEnvironment, turn: &mut Turn) {
+    pub(crate) fn load(&mut self, saved: &SavedEnvironment, call_state: &mut CallState) {
         debug_assert!(self.recovery.is_none() && !self.is_full, "the last execution has ended");
         self.disks.clone_from(&saved.disks);
-        turn.draws.clone_from(&saved.draws);
+        call_state.draws.clone_from(&saved.draws);
         misrule_interpose::seed(saved.draws.seed);
         self.clients.copy_from(&saved.clients);
         self.enabled.clone_from(&saved.enabled);
         self.clock.clone_from(&saved.clock);
         self.goals.reached.clone_from(&saved.goals);
-        self.is_silenced = saved.is_silenced;
+        self.skips_checker = saved.skips_checker;
         if let (Some(observing), Some(saved)) = (&mut self.observing, &saved.observer) {
             observing.load(&**saved);
         }

@@ -20,7 +20,7 @@ impl Environment {
         clock.fire(node, timer);
         if self.watch.trace && !clock.is_stopped() {
             let line = format!("time {clock}");
-            self.tell(line);
+            self.trace_effect(line);
         }
     }
 
@@ -31,7 +31,7 @@ impl Environment {
 
     /// Enables the timers that may fire next. A step of one node can change that for all nodes.
     #[inline(never)]
-    pub(super) fn offer_timers(&mut self) {
+    pub(super) fn enable_due_timers(&mut self) {
         let Some(clock) = &self.clock else { return };
         let limit = clock.limit(&self.enabled);
         for node in 0..self.vocabulary.nodes {

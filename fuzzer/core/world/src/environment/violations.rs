@@ -1,8 +1,8 @@
 //! Turns a call that unwound into a violation.
 
 use crate::budget::Budget;
-use crate::machine::Trouble;
-use crate::panics::{Place, Unwound};
+use crate::machine::HostError;
+use crate::panics::{CaughtPanic, Unwound};
 use crate::report::{Report, Violation};
 use crate::system::BootError;
 use crate::vocabulary::Vocabulary;
@@ -17,8 +17,8 @@ pub(super) fn node_violation(unwound: Unwound, node: NodeId, vocabulary: &Vocabu
     let node = vocabulary.numbering().name(node);
     if let Some(BootError(why)) = payload.downcast_ref() {
         Violation::new("boot", "node-starts", format!("{node} did not start: {why}"))
-    } else if let Some(trouble) = payload.downcast_ref::<Trouble>() {
-        trouble.violation()
+    } else if let Some(error) = payload.downcast_ref::<HostError>() {
+        error.violation()
     } else if let Some(budget) = payload.downcast_ref::<Budget>() {
         Violation::new("step-budget", budget.property(), format!("{node} exceeded its budget in one step"))
     } else {
@@ -27,7 +27,7 @@ pub(super) fn node_violation(unwound: Unwound, node: NodeId, vocabulary: &Vocabu
 }
 
 /// Only the place enters the fingerprint, because the message may hold values.
-pub(super) fn panic_violation(place: Place) -> Violation {
+pub(super) fn panic_violation(place: CaughtPanic) -> Violation {
     Violation {
         checker: "panic",
         property: "no-panic".to_owned(),

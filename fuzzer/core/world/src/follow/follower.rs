@@ -1,10 +1,10 @@
 //! Steps a model along with the system.
 
-use super::ledger::{self, Ledger, Notes};
+use super::bookkeeping::{self, Bookkeeping, ExecutionState};
 use super::{CRASH_POINT, Mapping};
 use crate::checker::{Checker, Seen};
 use crate::choice::Choice;
-use crate::predicates::ModelCells;
+use crate::predicates::PredicateCoverage;
 use crate::report::Report;
 use crate::setup::{Setup, SetupError};
 use crate::system::System;
@@ -32,9 +32,9 @@ pub struct Follower<S: System, M: Mapping<S>> {
     is_watched: bool,
     walk: Walk<M::Model>,
     lenses: LensSet<<M::Model as Model>::State>,
-    cells: ModelCells<M::Model>,
+    coverage: PredicateCoverage<M::Model>,
     events: Vec<Event<<M::Model as Model>::Action>>,
-    ledger: Ledger,
+    bookkeeping: Bookkeeping,
 }
 
 /// A follower's state in one execution, for the snapshot of its checker.
@@ -42,7 +42,7 @@ pub struct Followed<M, State> {
     mapping: M,
     walk: Position<State>,
     tracker: Tracker,
-    notes: Notes,
+    execution: ExecutionState,
 }
 
 impl<S: System, M: Mapping<S> + Clone> Follower<S, M> {
@@ -113,7 +113,7 @@ impl<S: System, M: Mapping<S>> Checker<S> for Follower<S, M> {
     }
 
     fn tracker(&self) -> Option<&Tracker> {
-        Some(&self.cells.tracker).filter(|tracker| tracker.has_predicates())
+        Some(&self.coverage.tracker).filter(|tracker| tracker.has_predicates())
     }
 }
 
@@ -124,10 +124,10 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     /// If the model has no initial state.
     pub fn new(model: M::Model, mapping: M, lenses: LensSet<<M::Model as Model>::State>) -> Self {
         let walk = Walk::new(model);
-        let mut ledger = Ledger::new();
+        let mut bookkeeping = Bookkeeping::new();
         for property in walk.model().properties() {
             if property.kind == Kind::Sometimes && mapping.judges() {
-                ledger.declare_goal(property.name);
+                bookkeeping.declare_goal(property.name);
             }
         }
         Self {
@@ -136,9 +136,9 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
             is_watched: false,
             walk,
             lenses,
-            cells: ModelCells::new(),
+            coverage: PredicateCoverage::new(),
             events: Vec::new(),
-            ledger,
+            bookkeeping,
         }
     }
 
@@ -148,7 +148,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     /// # Errors
     /// A lens picks predicates that the model lacks.
     pub fn with_predicates(mut self, setup: &Setup) -> Result<Self, SetupError> {
-        self.cells.open(&setup.lenses, false)?;
+        self.coverage.open(&setup.lenses, false)?;
         Ok(self)
     }
 
@@ -160,37 +160,37 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     /// # Errors
     /// A lens picks predicates that do not exist.
     pub fn with_replicas(mut self, setup: &Setup) -> Result<Self, SetupError> {
-        self.cells.open(&setup.lenses, true)?;
+        self.coverage.open(&setup.lenses, true)?;
         Ok(self)
     }
 
     /// Reads the implementation's replicas at the start of an execution.
     pub fn load_replicas(&mut self, replicas: &impl Replicas) {
-        self.cells.tracker.load(replicas);
+        self.coverage.tracker.load(replicas);
     }
 
     /// Appends the keys of `predicates@model` for a step that the model has followed.
     #[inline]
     pub fn step_of_replicas(&mut self, step: &StepFacts, replicas: &impl Replicas, keys: &mut Vec<Key>) {
-        self.cells.end_lent_step(step, replicas, self.walk.state(), keys);
+        self.coverage.end_step_with_replicas(step, replicas, self.walk.state(), keys);
     }
 
     /// The predicates that `predicates@model` picks from.
     pub fn predicates(&self) -> Vec<PredicateName> {
-        self.cells.names()
+        self.coverage.names()
     }
 
     fn saved<T>(&self, mapping: T) -> Followed<T, <M::Model as Model>::State> {
         let walk = self.walk.position();
-        let tracker = self.cells.tracker.clone();
-        Followed { mapping, walk, tracker, notes: self.ledger.notes.clone() }
+        let tracker = self.coverage.tracker.clone();
+        Followed { mapping, walk, tracker, execution: self.bookkeeping.execution.clone() }
     }
 
     /// Restores all but the mapping.
     fn restore<T>(&mut self, saved: &Followed<T, <M::Model as Model>::State>) {
         self.walk.go_to(&saved.walk);
-        self.cells.tracker.clone_from(&saved.tracker);
-        self.ledger.notes.clone_from(&saved.notes);
+        self.coverage.tracker.clone_from(&saved.tracker);
+        self.bookkeeping.execution.clone_from(&saved.execution);
     }
 
     /// Begins an execution. Call it from the checker's `reset`.
@@ -199,8 +199,8 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         if self.is_watched {
             self.walk.reset();
             self.mapping.reset(seen);
-            self.ledger.reset();
-            self.cells.tracker.reset(seen.views.len());
+            self.bookkeeping.reset();
+            self.coverage.tracker.reset(seen.views.len());
             self.load_cells(seen);
             self.inspect(seen, true, true, report);
         }
@@ -213,11 +213,11 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         if !self.runs(seen) {
             return;
         }
-        self.ledger.tally.steps_followed += 1;
-        if self.ledger.notes.has_stopped {
+        self.bookkeeping.tally.steps_followed += 1;
+        if self.bookkeeping.execution.has_stopped {
             return;
         }
-        let is_unsure = self.ledger.notes.stale.any_after(seen) && report.violation.is_none();
+        let is_unsure = self.bookkeeping.execution.stale.any_after(seen) && report.violation.is_none();
         self.step(seen, report);
         if is_unsure && report.violation.take().is_some() {
             report.model_property = None;
@@ -226,9 +226,9 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     }
 
     fn stop(&mut self, deviation: &'static str) {
-        self.ledger.notes.has_stopped = true;
-        self.ledger.count_deviation(deviation);
-        self.cells.begin_step();
+        self.bookkeeping.execution.has_stopped = true;
+        self.bookkeeping.count_deviation(deviation);
+        self.coverage.begin_step();
     }
 
     #[inline]
@@ -240,7 +240,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         self.mapping.recycle(&mut self.events);
         self.mapping.events(seen, &mut self.events);
         // No action of the model describes a partial call, nor a start from the disk that it left.
-        let resumes = self.ledger.resumes(seen.node, seen.died, seen.up);
+        let resumes = self.bookkeeping.resumes(seen.node, seen.died, seen.up);
         let died_starting = seen.died && matches!(seen.choice, Choice::Restart { .. });
         if resumes || died_starting {
             self.mapping.recycle(&mut self.events);
@@ -251,7 +251,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         // If the model knew its state until here, it is still right about the other nodes.
         let only = if resumes && self.walk.state().is_some() { seen.node } else { None };
         let watched = if seen.watch.keys { seen.node } else { None };
-        self.cells.begin_step();
+        self.coverage.begin_step();
         if !self.follow(watched, report) {
             return;
         }
@@ -261,7 +261,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
                 return;
             }
         } else {
-            self.ledger.tally.steps_walked += 1;
+            self.bookkeeping.tally.steps_walked += 1;
         }
         let moved = lost || self.events.iter().any(|event| matches!(event, Event::Action(_)));
         let is_described = !resumes && !seen.died;
@@ -283,7 +283,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     /// Lets the predicates read a state that did not come from actions.
     fn load_cells(&mut self, seen: &Seen<'_, S>) {
         if let Some(state) = self.walk.state().filter(|_| seen.watch.keys) {
-            self.cells.load(state);
+            self.coverage.load(state);
         }
     }
 
@@ -292,22 +292,22 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     fn follow(&mut self, watched: Option<NodeId>, report: &mut Report) -> bool {
         for event in &self.events {
             if let Event::Deviation(name) = event {
-                self.ledger.count_deviation(name);
+                self.bookkeeping.count_deviation(name);
             }
             let action = if let Event::Action(action) = event { Some(action) } else { None };
             if let (Some(node), Some(action), Some(state)) = (watched, action, self.walk.state()) {
-                self.cells.before(self.walk.model(), state, node, action, &mut report.keys);
+                self.coverage.before(self.walk.model(), state, node, action, &mut report.keys);
             }
             if let Walked::Refused(refusal) = self.walk.follow(event) {
                 // The walk is lost, so the step ends with a projection.
                 if !self.mapping.judges() {
                     break;
                 }
-                ledger::report_refusal(action.map(|action| action as &dyn Debug), refusal.0, report);
+                bookkeeping::report_refusal(action.map(|action| action as &dyn Debug), refusal.0, report);
                 return false;
             }
             if let (Some(_), Some(_), Some(state)) = (watched, action, self.walk.state()) {
-                self.cells.after(state);
+                self.coverage.after(state);
             }
         }
         true
@@ -330,9 +330,9 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
             if !self.project(seen, None) {
                 return;
             }
-            self.ledger.count_deviation(DIFFERS);
+            self.bookkeeping.count_deviation(DIFFERS);
         } else if !agrees && let Some(difference) = difference {
-            return ledger::report_difference(&difference, report);
+            return bookkeeping::report_difference(&difference, report);
         }
         let Some(state) = self.walk.state() else { return };
         let model = self.walk.model();
@@ -342,12 +342,12 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
             match property.kind {
                 Kind::Always => {
                     if !(property.holds)(model, state) {
-                        ledger::report_property(property.name, report);
+                        bookkeeping::report_property(property.name, report);
                     }
                 }
                 Kind::Sometimes => {
-                    if !self.ledger.notes.reached[goal] && (property.holds)(model, state) {
-                        self.ledger.reach_goal(goal, property.name);
+                    if !self.bookkeeping.execution.reached[goal] && (property.holds)(model, state) {
+                        self.bookkeeping.reach_goal(goal, property.name);
                     }
                     goal += 1;
                 }
@@ -355,7 +355,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         }
         if seen.watch.keys && seen.touched != 0 {
             self.lenses.keys(state, seen.touched, &mut report.keys);
-            self.cells.end_step(seen, state, moved, report);
+            self.coverage.end_step(seen, state, moved, report);
         }
     }
 
@@ -373,6 +373,6 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
 
     /// The counts over all executions.
     pub fn tally(&self) -> Tally {
-        self.ledger.tally_with(*self.walk.outcomes(), &mut self.walk.taken())
+        self.bookkeeping.tally_with(*self.walk.outcomes(), &mut self.walk.taken())
     }
 }

@@ -1,7 +1,7 @@
 //! Joins a model to a world: a mapping turns steps into actions, and the model follows.
 
+mod bookkeeping;
 mod follower;
-mod ledger;
 
 use crate::checker::Seen;
 use crate::system::System;

@@ -150,7 +150,7 @@ impl<S: Specification> Linearizable<S> {
     /// operation that the specification lacks is a violation too.
     pub fn after(&mut self, clients: &[ClientEvent], report: &mut Report) {
         for event in clients {
-            if let Err(misfit) = self.saw(*event, report) {
+            if let Err(misfit) = self.record(*event, report) {
                 report_misfit(&misfit, report);
             }
         }
@@ -171,7 +171,7 @@ impl<S: Specification> Linearizable<S> {
         self.calls.clone_from(&from.calls);
     }
 
-    fn saw(&mut self, event: ClientEvent, report: &mut Report) -> Result<(), Misfit> {
+    fn record(&mut self, event: ClientEvent, report: &mut Report) -> Result<(), Misfit> {
         match event {
             ClientEvent::Asked { call, operation, argument, .. } => {
                 if let Some(open) = self.calls.ask(&self.vocabulary, call, operation, argument) {

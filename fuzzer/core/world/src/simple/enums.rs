@@ -151,7 +151,7 @@ impl<M> Context<M> {
         let number = timer.number();
         let name = T::NAMES[usize::from(number)];
         // An enum of messages without fields has the trait too, and its number would set some timer.
-        let timers = &self.turn.timer_names;
+        let timers = &self.call_state.timer_names;
         assert!(
             timers.get(usize::from(number)) == Some(&name),
             "`{name}` is not one of the timers {timers:?}"

@@ -6,7 +6,7 @@ use crate::follow::{Follower, Mapping};
 use crate::names;
 use crate::settings::Settings;
 use crate::system::System;
-use crate::world::Beside;
+use crate::world::ModelFollower;
 use misrule_models::predicates::{Granularity, PredicateName};
 use misrule_models::{
     AnyModel, LensSet, Model, ModelLens, Predicates, at_model, has_model_lens, model_lens_name,
@@ -59,7 +59,7 @@ pub(super) struct Attached {
     follower: Arc<Make<Box<dyn Any>>>,
 }
 
-/// A [`Beside`] without the type of its system.
+/// A [`ModelFollower`] without the type of its system.
 pub(super) struct Opened {
     follower: Box<dyn Any>,
     positions: Vec<u8>,
@@ -75,11 +75,11 @@ impl Attached {
 }
 
 impl Opened {
-    pub(super) fn into_typed<S: System>(self) -> Beside<S> {
+    pub(super) fn into_typed<S: System>(self) -> ModelFollower<S> {
         let Ok(follower) = self.follower.downcast::<Box<dyn Checker<S>>>() else {
             unreachable!("`Target::model` has checked the type of the system")
         };
-        Beside { follower: *follower, positions: self.positions }
+        ModelFollower { follower: *follower, positions: self.positions }
     }
 }
 

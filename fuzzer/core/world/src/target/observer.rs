@@ -12,7 +12,7 @@ type Make = dyn Fn(&Setup) -> Result<Box<dyn Observer>, SetupError> + Send + Syn
 #[derive(Clone, Default)]
 pub(super) struct Observed {
     make: Option<Arc<Make>>,
-    is_alone: bool,
+    ignores_checkers: bool,
 }
 
 impl Observed {
@@ -20,11 +20,11 @@ impl Observed {
     pub(super) fn open(&self, setup: &Setup) -> Result<(Option<Observing>, Setup), SetupError> {
         let observer = self.make.as_ref().map(|make| make(setup)).transpose()?;
         if observer.is_none() {
-            return Ok((self.is_alone.then(|| Observing::new(None, true, None)), setup.clone()));
+            return Ok((self.ignores_checkers.then(|| Observing::new(None, true, None)), setup.clone()));
         }
         let (rest, positions) = setup.with_lenses(|name| spec_lens_name(name).is_none());
         let positions = has_spec_lens(&setup.lenses).then_some(positions);
-        Ok((Some(Observing::new(observer, self.is_alone, positions)), rest))
+        Ok((Some(Observing::new(observer, self.ignores_checkers, positions)), rest))
     }
 }
 
@@ -60,7 +60,7 @@ impl Target {
     /// violation in an execution.
     #[must_use]
     pub fn unchecked(mut self) -> Self {
-        self.observed.is_alone = true;
+        self.observed.ignores_checkers = true;
         self.model = None;
         self.lenses.retain(|lens| model_lens_name(lens).is_none());
         self.with_model.clear();

@@ -22,16 +22,16 @@ pub(super) fn world<S: System, C: Checker<S>>(
 ) -> Result<Box<dyn Run>, SetupError> {
     let mut parts = None;
     let mut build = |setup: &Setup, opened: Option<Opened>| {
-        let beside = opened.map(Opened::into_typed);
-        parts = Some((make(setup)?, beside));
+        let follower = opened.map(Opened::into_typed);
+        parts = Some((make(setup)?, follower));
         Ok(())
     };
     // SAFETY: `build` stores nothing if it fails. Otherwise the parts move into the world, which drops
     // `built` last. If `World::new` panics, they are dropped first too, since they are bound after `built`.
     let (observing, built) = unsafe { prepare(setup, model, observed, &mut build) }?;
-    let Some(((system, checker), beside)) = parts else { unreachable!("`build` has succeeded") };
+    let Some(((system, checker), follower)) = parts else { unreachable!("`build` has succeeded") };
     let mut world = World::new(system, checker, setup.contract);
-    world.attach(beside, clone_node, observing, built);
+    world.attach(follower, clone_node, observing, built);
     Ok(Box::new(world))
 }
 

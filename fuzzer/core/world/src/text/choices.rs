@@ -33,7 +33,7 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
         }
         Choice::Local { node, step } => format!("{word} {} {}", number(node), name(&vocabulary.locals, step)),
         Choice::Request { node, operation, argument, client } => {
-            let asks = if client == NO_CLIENT { String::new() } else { asking(client) };
+            let asks = if client == NO_CLIENT { String::new() } else { client_argument(client) };
             let Some(known) = vocabulary.operations.get(usize::from(operation)) else {
                 return format!("{word} {} ?{operation} {argument}{asks}", number(node));
             };
@@ -45,10 +45,12 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
             };
             format!("{word} {} {}{argument}{asks}", number(node), known.name)
         }
-        Choice::Retry { node, client } => format!("{word} {}{}", number(node), asking(client)),
-        Choice::Abandon { client } => format!("{word}{}", asking(client)),
-        Choice::Crash { node, keep } => format!("{word} {}{}", number(node), kept(keep)),
-        Choice::CrashAt { node, at, keep } => format!("{word} {}{} at={at}", number(node), kept(keep)),
+        Choice::Retry { node, client } => format!("{word} {}{}", number(node), client_argument(client)),
+        Choice::Abandon { client } => format!("{word}{}", client_argument(client)),
+        Choice::Crash { node, keep } => format!("{word} {}{}", number(node), keep_argument(keep)),
+        Choice::CrashAt { node, at, keep } => {
+            format!("{word} {}{} at={at}", number(node), keep_argument(keep))
+        }
         Choice::Disk { node, outcome, at } => {
             let at = if at == 1 { String::new() } else { format!(" at={at}") };
             format!("{word} {} {}{at}", number(node), outcome.word())
@@ -69,7 +71,7 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
 }
 
 /// The client that asks, counted from 1.
-fn asking(client: u8) -> String {
+fn client_argument(client: u8) -> String {
     format!(" client={}", u16::from(client) + 1)
 }
 
@@ -83,7 +85,7 @@ fn keyed(values: KeyedValues, Keyed { key, from, value }: Keyed) -> String {
 }
 
 /// The ` keep=` argument of a crash. It is omitted if the crash keeps nothing.
-fn kept(keep: Keep) -> String {
+fn keep_argument(keep: Keep) -> String {
     if keep == Keep::NONE { String::new() } else { format!(" keep={keep}") }
 }
 

@@ -54,13 +54,13 @@ fn renumbered(mut choice: Choice, named: Operation, wider: &mut Vocabulary) -> O
     let name = named.name;
     match &mut choice {
         Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) if !wider.open_kinds => {
-            *id = MessageId::new(id.from, id.to, entered(&mut wider.kinds, name)?, id.count());
+            *id = MessageId::new(id.from, id.to, find_or_insert(&mut wider.kinds, name)?, id.count());
         }
-        Choice::Timer { timer, .. } => *timer = entered(&mut wider.timers, name)?,
-        Choice::Local { step, .. } => *step = entered(&mut wider.locals, name)?,
-        Choice::Request { operation, .. } => *operation = entered(&mut wider.operations, named)?,
+        Choice::Timer { timer, .. } => *timer = find_or_insert(&mut wider.timers, name)?,
+        Choice::Local { step, .. } => *step = find_or_insert(&mut wider.locals, name)?,
+        Choice::Request { operation, .. } => *operation = find_or_insert(&mut wider.operations, named)?,
         Choice::Draw { name: draw, .. } => {
-            *draw = entered(&mut wider.draws, DrawName { name, below: u32::MAX })?;
+            *draw = find_or_insert(&mut wider.draws, DrawName { name, below: u32::MAX })?;
         }
         _ => {}
     }
@@ -68,7 +68,7 @@ fn renumbered(mut choice: Choice, named: Operation, wider: &mut Vocabulary) -> O
 }
 
 /// The position of an item, which is added if it is new. `None` if the list is full.
-fn entered<T: PartialEq>(list: &mut Vec<T>, item: T) -> Option<u8> {
+fn find_or_insert<T: PartialEq>(list: &mut Vec<T>, item: T) -> Option<u8> {
     let at = list.iter().position(|known| *known == item).unwrap_or(list.len());
     let number = u8::try_from(at).ok()?;
     if at == list.len() {

@@ -1,9 +1,9 @@
 //! Hides the target's types behind the traits that the environment calls.
 
-use super::Beside;
+use super::ModelFollower;
 use crate::checker::Checker;
 use crate::enabled::Enabled;
-use crate::environment::{Progress, StepData, Which};
+use crate::environment::{Progress, StepData, StepMessage};
 use crate::observe::Datum;
 use crate::recovery::{Direction, Duty, Recovering, Recovers};
 use crate::system::{Input, System};
@@ -11,26 +11,26 @@ use misrule_models::{Fields, NodeId};
 use std::fmt::Display;
 
 /// The target's values at the end of a step.
-pub(super) struct Finished<'a, S: System, J> {
+pub(super) struct FinishedStep<'a, S: System, J> {
     pub(super) system: &'a S,
     pub(super) checker: &'a J,
-    pub(super) model: Option<&'a Beside<S>>,
+    pub(super) model: Option<&'a ModelFollower<S>>,
     pub(super) views: &'a [S::View],
     pub(super) input: Option<&'a Input<S::Message>>,
     pub(super) sends: &'a [(NodeId, S::Message)],
 }
 
-impl<S: System, J> Finished<'_, S, J> {
-    fn message(&self, which: Which) -> &S::Message {
+impl<S: System, J> FinishedStep<'_, S, J> {
+    fn message(&self, which: StepMessage) -> &S::Message {
         match (which, self.input) {
-            (Which::Sent(at), _) => &self.sends[at].1,
-            (Which::Got, Some(Input::Message { message, .. })) => message,
-            (Which::Got, _) => unreachable!("the environment looks at the input first"),
+            (StepMessage::Sent(at), _) => &self.sends[at].1,
+            (StepMessage::Got, Some(Input::Message { message, .. })) => message,
+            (StepMessage::Got, _) => unreachable!("the environment looks at the input first"),
         }
     }
 }
 
-impl<S: System, J: Checker<S>> StepData for Finished<'_, S, J> {
+impl<S: System, J: Checker<S>> StepData for FinishedStep<'_, S, J> {
     fn input(&self) -> Option<Input<()>> {
         Some(match *self.input? {
             Input::Message { from, .. } => Input::Message { from, message: () },
@@ -50,11 +50,11 @@ impl<S: System, J: Checker<S>> StepData for Finished<'_, S, J> {
         self.sends[at].0
     }
 
-    fn kind(&self, which: Which) -> u8 {
+    fn kind(&self, which: StepMessage) -> u8 {
         self.system.kind(self.message(which))
     }
 
-    fn message_datum(&self, which: Which) -> Datum {
+    fn message_datum(&self, which: StepMessage) -> Datum {
         self.system.message_datum(self.message(which))
     }
 
@@ -75,12 +75,12 @@ impl<S: System, J: Checker<S>> StepData for Finished<'_, S, J> {
 }
 
 /// A checker's recovery rules, and the state that they apply to.
-pub(super) struct Asked<'a, S: System> {
+pub(super) struct RecoveryQuery<'a, S: System> {
     pub(super) recovers: &'a dyn Recovers<S>,
     pub(super) now: Recovering<'a, S>,
 }
 
-impl<S: System> Progress for Asked<'_, S> {
+impl<S: System> Progress for RecoveryQuery<'_, S> {
     fn progressed(&self) -> bool {
         self.recovers.progressed(&self.now)
     }

@@ -9,7 +9,7 @@ mod run;
 mod snapshot;
 
 use crate::checker::{Checker, Seen};
-use crate::context::{Context, Turn};
+use crate::context::{CallState, Context};
 use crate::contract::Contract;
 use crate::environment::{self, Environment, Next, Observing, Outgoing, Threads};
 use crate::links::Messages;
@@ -17,10 +17,10 @@ use crate::panics::{Unwound, guard};
 use crate::report::Report;
 use crate::slab::Slab;
 use crate::system::{Input, System};
-use erased::Finished;
+use erased::FinishedStep;
 use misrule_interpose::CHECKER;
 use misrule_models::NodeId;
-pub(crate) use model::Beside;
+pub(crate) use model::ModelFollower;
 
 /// Copies a node for a snapshot, where the system does not [fork](System::fork) it.
 pub(crate) type CloneNode<S> = fn(&<S as System>::Node) -> <S as System>::Node;
@@ -29,7 +29,7 @@ pub(crate) type CloneNode<S> = fn(&<S as System>::Node) -> <S as System>::Node;
 pub struct World<S: System, J> {
     system: S,
     checker: J,
-    model: Option<Beside<S>>,
+    model: Option<ModelFollower<S>>,
     clone_node: Option<CloneNode<S>>,
     /// `None` for a node that is down.
     nodes: Vec<Option<S::Node>>,
@@ -56,7 +56,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             nodes.push(None);
             views.push(S::View::default());
         }
-        let cx = Context { contents: Slab::new(), turn: Turn::new(&env.vocabulary, &contract) };
+        let cx = Context { contents: Slab::new(), call_state: CallState::new(&env.vocabulary, &contract) };
         Self {
             system,
             checker,
@@ -74,7 +74,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// Adds the parts that a [`Target`](crate::Target) has opened beside the system and its checker.
     pub(crate) fn attach(
         &mut self,
-        model: Option<Beside<S>>,
+        model: Option<ModelFollower<S>>,
         clone_node: Option<CloneNode<S>>,
         observing: Option<Box<Observing>>,
         built: Threads,
@@ -103,10 +103,10 @@ impl<S: System, J: Checker<S>> World<S, J> {
     #[inline(never)]
     fn start(&mut self, node: NodeId, report: &mut Report) -> bool {
         let at = usize::from(node);
-        self.env.begin_start(node, &mut self.cx.turn);
+        self.env.begin_start(node, &mut self.cx.call_state);
         let result = environment::guard_start(node, &mut || {
             let running = self.nodes[at].insert(self.system.boot(&mut self.cx)?);
-            if !self.cx.turn.has_crashed() {
+            if !self.cx.call_state.has_crashed() {
                 self.system.view(running, &mut self.views[at]);
             }
             Ok(())
@@ -117,20 +117,20 @@ impl<S: System, J: Checker<S>> World<S, J> {
 
     /// Hands an input to a node. A message comes as the number of its content.
     #[inline]
-    fn give(&mut self, node: NodeId, input: Input<u32>, report: &mut Report) {
+    fn handle_input(&mut self, node: NodeId, input: Input<u32>, report: &mut Report) {
         if self.env.keeps_messages || (self.env.watch.keys && self.checker.reads_input()) {
             self.input = Some(input.with(|number| self.cx.contents.get(number).clone()));
         }
         let at = usize::from(node);
         let slot = &mut self.nodes[at];
         let view = &mut self.views[at];
-        self.env.begin_handling(node, &input, &mut self.cx.turn);
+        self.env.begin_handling(node, &input, &mut self.cx.call_state);
         let result = guard(node, || {
             let Some(running) = slot else { return };
             let input = input.with(|number| self.cx.contents.take(number));
             self.system.handle(running, input, &mut self.cx);
             // The state beyond a crash point never existed, so checkers must not see it.
-            if !self.cx.turn.has_crashed() {
+            if !self.cx.call_state.has_crashed() {
                 self.system.view(running, view);
             }
         });
@@ -140,7 +140,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// Executes the system's [inner choices](System::inner_choice). For most systems this compiles to
     /// nothing.
     #[inline]
-    fn run_inside(&mut self, report: &mut Report) {
+    fn run_inner_choices(&mut self, report: &mut Report) {
         let mut outer = None;
         while report.violation.is_none()
             && let Some(choice) = self.system.inner_choice(
@@ -149,8 +149,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
             )
         {
             outer.get_or_insert_with(|| self.env.begin_inner(report));
-            match self.env.act_inside(choice, &mut self.cx.turn, &mut self.cx.contents, report) {
-                Next::Give(node, input) => self.give(node, input, report),
+            match self.env.apply_inner(choice, &mut self.cx.call_state, &mut self.cx.contents, report) {
+                Next::Handle(node, input) => self.handle_input(node, input, report),
                 Next::Done => {}
                 _ => unreachable!("an inner choice is enabled"),
             }
@@ -163,22 +163,22 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// Applies the effects of a call. They stand even if the node panicked or crashed afterward.
     #[inline]
     fn end_call(&mut self, node: NodeId, result: Result<(), Box<Unwound>>, report: &mut Report) {
-        let crash = self.env.end_call(node, result, &mut self.cx.turn, report);
-        if !self.cx.turn.outbox.is_empty() {
+        let crash = self.env.end_call(node, result, &mut self.cx.call_state, report);
+        if !self.cx.call_state.outbox.is_empty() {
             self.flush(node, report);
         }
-        if !self.cx.turn.answers.is_empty() {
-            self.env.take_answers(&mut self.cx.turn);
+        if !self.cx.call_state.answers.is_empty() {
+            self.env.take_answers(&mut self.cx.call_state);
         }
         if let Some(keep) = crash {
-            self.env.die(node, keep, &mut self.nodes, &mut self.cx.contents);
+            self.env.crash_in_call(node, keep, &mut self.nodes, &mut self.cx.contents);
         }
     }
 
     /// Moves the messages of a call onto the links.
     fn flush(&mut self, from: NodeId, report: &mut Report) {
-        for at in 0..self.cx.turn.outbox.len() {
-            let (to, number) = self.cx.turn.outbox[at];
+        for at in 0..self.cx.call_state.outbox.len() {
+            let (to, number) = self.cx.call_state.outbox[at];
             let message = self.cx.contents.get(number);
             let kind = self.system.kind(message);
             if self.env.keeps_messages {
@@ -186,7 +186,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             }
             self.env.send(Outgoing { from, to, kind, number }, &mut self.cx.contents, report);
         }
-        self.cx.turn.outbox.clear();
+        self.cx.call_state.outbox.clear();
     }
 
     /// Shows the step to the checker, the model, the observer and the trace. `is_first` marks the step in
@@ -195,7 +195,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     fn finish(&mut self, node: Option<NodeId>, is_first: bool, report: &mut Report) {
         // After a failure of the node itself, its view may be half written.
         let node_failed = report.violation.is_some();
-        if !node_failed && !self.env.is_silenced {
+        if !node_failed && !self.env.skips_checker {
             self.check(node, is_first, report);
         }
         if self.env.needs_review() {
@@ -231,7 +231,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
                 self.checker.after(&seen, report);
             }
             if is_watched && let Some(model) = &mut self.model {
-                model.look(&seen, is_first, report);
+                model.follow(&seen, is_first, report);
             }
         });
         if let Err(unwound) = result {
@@ -241,7 +241,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
 
     #[inline(never)]
     fn review(&mut self, node: Option<NodeId>, is_first: bool, node_failed: bool, report: &mut Report) {
-        let step = Finished {
+        let step = FinishedStep {
             system: &self.system,
             checker: &self.checker,
             model: self.model.as_ref(),

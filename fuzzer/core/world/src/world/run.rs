@@ -1,7 +1,7 @@
 //! The world as a [`Run`].
 
 use super::World;
-use super::erased::Asked;
+use super::erased::RecoveryQuery;
 use crate::checker::Checker;
 use crate::choice::Choice;
 use crate::disk::CrashStates;
@@ -20,7 +20,7 @@ use std::rc::Rc;
 
 impl<S: System, J: Checker<S>> World<S, J> {
     /// `None` outside a recovery, or if the checker promises none.
-    fn asked(&self) -> Option<Asked<'_, S>> {
+    fn recovery_query(&self) -> Option<RecoveryQuery<'_, S>> {
         let ongoing = self.env.recovery.as_deref()?;
         let now = Recovering {
             system: &self.system,
@@ -29,14 +29,14 @@ impl<S: System, J: Checker<S>> World<S, J> {
             views: &self.views,
             links: Messages { links: &self.env.enabled.links, contents: &self.cx.contents },
         };
-        Some(Asked { recovers: self.checker.recovers()?, now })
+        Some(RecoveryQuery { recovers: self.checker.recovers()?, now })
     }
 }
 
 impl<S: System, J: Checker<S>> Run for World<S, J> {
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
-        self.env.end_execution(watch, &mut self.cx.turn, &mut self.nodes);
-        self.env.begin_execution(seed, &mut self.cx.turn, report);
+        self.env.end_execution(watch, &mut self.cx.call_state, &mut self.nodes);
+        self.env.begin_execution(seed, &mut self.cx.call_state, report);
         self.drop_copies();
         self.cx.contents.clear();
         for node in 0..self.env.nodes() {
@@ -48,7 +48,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
                 report.violation = earlier;
             }
         }
-        self.run_inside(report);
+        self.run_inner_choices(report);
         self.env.after_first_starts();
         self.finish(None, true, report);
     }
@@ -59,9 +59,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
         self.forget_copies();
-        let node = match self.env.begin_choice(choice, &mut self.cx.turn, &mut self.cx.contents, report) {
-            Next::Give(node, input) => {
-                self.give(node, input, report);
+        let node = match self.env.begin_choice(choice, &mut self.cx.call_state, &mut self.cx.contents, report)
+        {
+            Next::Handle(node, input) => {
+                self.handle_input(node, input, report);
                 Some(node)
             }
             Next::Restart(node) => {
@@ -79,7 +80,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
                 return;
             }
         };
-        self.run_inside(report);
+        self.run_inner_choices(report);
         self.env.end_choice(choice, node, report);
         self.finish(node, false, report);
     }
@@ -113,7 +114,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
     }
 
     fn recovery(&self) -> Option<Recovery> {
-        if self.env.is_alone() {
+        if self.env.ignores_checkers() {
             return None;
         }
         Some(self.checker.recovers()?.policy())
@@ -126,48 +127,48 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
     }
 
     fn standing(&self) -> Result<Standing, Violation> {
-        match self.asked() {
-            Some(asked) => self.env.standing(&asked),
+        match self.recovery_query() {
+            Some(recovery_query) => self.env.standing(&recovery_query),
             None => Ok(Standing::default()),
         }
     }
 
     fn remaining(&self) -> Option<u64> {
-        crate::environment::remaining(&self.asked()?)
+        crate::environment::remaining(&self.recovery_query()?)
     }
 
     fn keeps_pace(&self) -> bool {
-        self.asked().is_some_and(|asked| crate::environment::keeps_pace(&asked))
+        self.recovery_query().is_some_and(|recovery_query| crate::environment::keeps_pace(&recovery_query))
     }
 
     fn duty(&self, operation: u8, node: NodeId) -> Result<Duty, Violation> {
-        self.asked().map_or(Ok(Duty::None), |asked| duty(&asked, operation, node))
+        self.recovery_query().map_or(Ok(Duty::None), |recovery_query| duty(&recovery_query, operation, node))
     }
 
     fn owes(&self, operation: u8, argument: u32) -> Result<bool, Violation> {
-        self.asked().map_or(Ok(false), |asked| owes(&asked, operation, argument))
+        self.recovery_query().map_or(Ok(false), |recovery_query| owes(&recovery_query, operation, argument))
     }
 
     fn direct(&self) -> Option<Direction> {
-        self.env.direction(&self.asked()?)
+        self.env.direction(&self.recovery_query()?)
     }
 
     fn waits(&self) -> Vec<String> {
-        match self.asked() {
-            Some(asked) => self.env.waits(&asked),
+        match self.recovery_query() {
+            Some(recovery_query) => self.env.waits(&recovery_query),
             None => Vec::new(),
         }
     }
 
     fn stall(&self) -> String {
-        match self.asked() {
-            Some(asked) => self.env.stall_text(&asked),
+        match self.recovery_query() {
+            Some(recovery_query) => self.env.stall_text(&recovery_query),
             None => String::new(),
         }
     }
 
     fn take_armed(&mut self) -> u32 {
-        std::mem::take(&mut self.cx.turn.armed)
+        std::mem::take(&mut self.cx.call_state.armed)
     }
 
     fn vocabulary(&self) -> &Vocabulary {

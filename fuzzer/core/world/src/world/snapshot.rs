@@ -33,7 +33,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             None => None,
         };
         let nodes = self.fork(&self.nodes)?;
-        let env = self.env.save(&self.cx.turn);
+        let env = self.env.save(&self.cx.call_state);
         let views = self.views.clone();
         let contents = self.cx.contents.clone();
         Some(Snapshot::new(Saved::<S> { nodes, views, contents, checker, model, env }))
@@ -47,11 +47,11 @@ impl<S: System, J: Checker<S>> World<S, J> {
         }
         // This is the last thing that can fail, so it comes before the first change.
         let Some(nodes) = self.fork(&saved.nodes) else { return false };
-        self.env.end_execution(watch, &mut self.cx.turn, &mut self.nodes);
+        self.env.end_execution(watch, &mut self.cx.call_state, &mut self.nodes);
         self.nodes = nodes;
         self.views.clone_from(&saved.views);
         self.cx.contents.clone_from(&saved.contents);
-        self.env.load(&saved.env, &mut self.cx.turn);
+        self.env.load(&saved.env, &mut self.cx.call_state);
         self.checker.load(&*saved.checker);
         if let (Some(model), Some(saved)) = (&mut self.model, &saved.model) {
             model.follower.load(&**saved);

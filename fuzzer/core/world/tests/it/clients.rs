@@ -1,4 +1,4 @@
-//! Clients: what they may do, and what is told of it.
+//! Clients: their choices, and how steps report them.
 
 use misrule_world::{
     Answer, Argument, BootError, Call, CallCounts, Checker, Choice, ChoiceKind, ClientEvent, Context,

@@ -78,7 +78,7 @@ fn sender() -> Target {
     })
 }
 
-/// An execution under a contract, told step by step.
+/// An execution under a contract, driven step by step.
 struct Told {
     run: Box<dyn Run>,
     report: Report,

@@ -45,12 +45,14 @@ fn first_lines() {
         (
             "misrule schedule 99999999999999999999999\n",
             newer(u64::MAX),
-            "line 1, column 18: format 99999999999999999999999 is newer than this build, which reads format 4",
+            "line 1, column 18: format 99999999999999999999999 is newer than this build, which \
+             reads format 4",
         ),
         (
             "{\"failure\": 1}\n",
             Kind::NotASchedule,
-            "line 1, column 1: not a misrule schedule: expected `misrule schedule 2`, found `{\"failure\": 1}`",
+            "line 1, column 1: not a misrule schedule: expected `misrule schedule 2`, found \
+             `{\"failure\": 1}`",
         ),
         (
             "hello",
@@ -111,12 +113,14 @@ const HEADERS: &[(&str, &str, &str)] = &[
     (
         "contract",
         "contract fifo,capacity=5000",
-        "line 5, column 15: expected a contract word, found `capacity=5000` (did you mean `capacity=1..4096`?)",
+        "line 5, column 15: expected a contract word, found `capacity=5000` (did you mean \
+         `capacity=1..4096`?)",
     ),
     (
         "contract",
         "contract fifo,immediate,tear=any",
-        "line 5, column 10: expected a contract that does not contradict itself (completed operations are durable, so a crash has nothing to lose or to tear), found `fifo,immediate,tear=any`",
+        "line 5, column 10: expected a contract that does not contradict itself (completed \
+         operations are durable, so a crash has nothing to lose or to tear), found `fifo,immediate,tear=any`",
     ),
     ("seed", "timer 1 tick", "line 6, column 1: expected `seed`, found `timer`"),
     ("seed", "seed -1", "line 6, column 6: expected a seed from 0 to 18446744073709551615, found `-1`"),
@@ -173,7 +177,8 @@ fn headers_that_end_too_early() {
         (cut("eed"), "line 6, column 1: expected `seed`, found `s` at the end of the file"),
         (
             cut("00aa\ntrace"),
-            "line 7, column 32: expected 16 hex digits (0-9, a-f), found `8d1f00aa8d1f` at the end of the file",
+            "line 7, column 32: expected 16 hex digits (0-9, a-f), found `8d1f00aa8d1f` at the end \
+             of the file",
         ),
     ] {
         check(text, Kind::Truncated, message);
@@ -209,11 +214,13 @@ const CHOICES: &[(&str, &str)] = &[
     ("deliver 1->2 Accept 1 1", "23: expected the end of the line, found `1`"),
     (
         "deliver 1->2 Accept@7",
-        "14: expected a kind and a count like `Append 1` (`@` is how reports name the step that sent a message; the failure's minimized.schedule has the count), found `Accept@7`",
+        "14: expected a kind and a count like `Append 1` (`@` is how reports name the step that \
+         sent a message; the failure's minimized.schedule has the count), found `Accept@7`",
     ),
     (
         " >  18  n1  gets Accept@4 from n2",
-        "5: expected a choice (a report numbers its steps and leaves some out; use the failure's minimized.schedule), found `18`",
+        "5: expected a choice (a report numbers its steps and leaves some out; use the failure's \
+         minimized.schedule), found `18`",
     ),
     ("timer 1\u{200b} tick", "7: expected a node from 1 to 3, found `1\\u{200b}`"),
     ("drop 1->2 Acept 1", "11: expected a message kind, found `Acept` (did you mean `Accept`?)"),
@@ -245,11 +252,13 @@ const CHOICES: &[(&str, &str)] = &[
     ("crash 1 1", "9: expected `keep=…`, found `1`"),
     (
         "crash 1 keep=65536",
-        "14: expected a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, `none`, `all-but-2`, `all-but-last-[0,2]`, `torn-last` or `sent`, found `65536`",
+        "14: expected a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, \
+         `none`, `all-but-2`, `all-but-last-[0,2]`, `torn-last` or `sent`, found `65536`",
     ),
     (
         "crash 1 keep=[1,31]",
-        "14: expected a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, `none`, `all-but-2`, `all-but-last-[0,2]`, `torn-last` or `sent`, found `[1,31]`",
+        "14: expected a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, \
+         `none`, `all-but-2`, `all-but-last-[0,2]`, `torn-last` or `sent`, found `[1,31]`",
     ),
     ("crash 1 keep=1 2", "16: expected `at=…`, found `2`"),
     ("crash 1 at=1 keep=1", "14: expected the end of the line, found `keep=1`"),

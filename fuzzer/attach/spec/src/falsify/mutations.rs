@@ -65,24 +65,24 @@ enum Edit {
     Change(Vec<Value>),
 }
 
-pub(super) struct Lie {
+pub(super) struct Mutation {
     pub at: At,
     edit: Edit,
 }
 
-/// A uniform sample of the possible lies of one kind.
+/// A uniform sample of the possible mutations of one kind.
 #[derive(Default)]
-struct Drawn {
+struct Reservoir {
     possible: u32,
-    lies: Vec<Lie>,
+    mutations: Vec<Mutation>,
     /// The true values of the subject, in all steps.
     values: BTreeSet<Value>,
 }
 
-pub(super) struct Lies<'a> {
+pub(super) struct Mutations<'a> {
     spec: &'a Spec,
     tries: u32,
-    kinds: BTreeMap<Kind, Drawn>,
+    kinds: BTreeMap<Kind, Reservoir>,
 }
 
 pub(super) fn list<'a>(record: &'a Value, field: &str) -> &'a [Value] {
@@ -93,10 +93,10 @@ fn text<'a>(record: &'a Value, field: &str) -> &'a str {
     record.field(field).and_then(Value::as_str).unwrap_or_default()
 }
 
-impl<'a> Lies<'a> {
-    /// Draws up to `tries` lies of every kind that the executions allow.
+impl<'a> Mutations<'a> {
+    /// Draws up to `tries` mutations of every kind that the executions allow.
     pub(super) fn draw(spec: &'a Spec, executions: &[&[Recorded]], tries: u32, rng: &mut Rng) -> Self {
-        let mut lies = Self { spec, tries, kinds: BTreeMap::new() };
+        let mut mutations = Self { spec, tries, kinds: BTreeMap::new() };
         for (execution, records) in executions.iter().enumerate() {
             let mut by_node: BTreeMap<Option<&Value>, BTreeSet<(List, String)>> = BTreeMap::new();
             for Recorded { record, .. } in *records {
@@ -112,23 +112,23 @@ impl<'a> Lies<'a> {
                 }
                 let at = At { execution, record: index };
                 for (of, subject) in &by_node[&record.field("node")] {
-                    lies.offer(Verb::Add, subject, Lie { at, edit: Edit::Add(*of) }, rng);
+                    mutations.offer(Verb::Add, subject, Mutation { at, edit: Edit::Add(*of) }, rng);
                 }
-                lies.offer_record(at, record, rng);
+                mutations.offer_record(at, record, rng);
             }
         }
-        lies
+        mutations
     }
 
-    fn offer(&mut self, verb: Verb, subject: &str, lie: Lie, rng: &mut Rng) -> &mut Drawn {
-        let drawn = self.kinds.entry(Kind { verb, subject: subject.to_owned() }).or_default();
-        drawn.possible = drawn.possible.saturating_add(1);
-        if drawn.possible <= self.tries {
-            drawn.lies.push(lie);
-        } else if let Some(slot) = drawn.lies.get_mut(rng.below(drawn.possible) as usize) {
-            *slot = lie;
+    fn offer(&mut self, verb: Verb, subject: &str, mutation: Mutation, rng: &mut Rng) -> &mut Reservoir {
+        let reservoir = self.kinds.entry(Kind { verb, subject: subject.to_owned() }).or_default();
+        reservoir.possible = reservoir.possible.saturating_add(1);
+        if reservoir.possible <= self.tries {
+            reservoir.mutations.push(mutation);
+        } else if let Some(slot) = reservoir.mutations.get_mut(rng.below(reservoir.possible) as usize) {
+            *slot = mutation;
         }
-        drawn
+        reservoir
     }
 
     fn offer_record(&mut self, at: At, record: &Value, rng: &mut Rng) {
@@ -136,7 +136,7 @@ impl<'a> Lies<'a> {
         for of in LISTS {
             for (index, item) in list(record, of.field).iter().enumerate() {
                 let subject = of.subject(item);
-                self.offer(Verb::Drop, &subject, Lie { at, edit: Edit::Drop(of, index) }, rng);
+                self.offer(Verb::Drop, &subject, Mutation { at, edit: Edit::Drop(of, index) }, rng);
                 let path = [spec.string(of.field), Value::Int(i64::try_from(index + 1).unwrap_or(0))];
                 self.offer_parts(at, &subject, &path, item, &[of.tag, "from"], rng);
             }
@@ -152,8 +152,8 @@ impl<'a> Lies<'a> {
 
     /// Offers to change a value, and each part of it.
     fn offer_value(&mut self, at: At, subject: &str, path: &[Value], value: &Value, rng: &mut Rng) {
-        let lie = Lie { at, edit: Edit::Change(path.to_vec()) };
-        self.offer(Verb::Change, subject, lie, rng).values.insert(value.clone());
+        let mutation = Mutation { at, edit: Edit::Change(path.to_vec()) };
+        self.offer(Verb::Change, subject, mutation, rng).values.insert(value.clone());
         self.offer_parts(at, subject, path, value, &["tag"], rng);
     }
 
@@ -179,11 +179,14 @@ impl<'a> Lies<'a> {
         }
     }
 
-    /// All lies, by their step.
-    pub(super) fn in_order(&self) -> Vec<(&Kind, &Lie)> {
-        let all = self.kinds.iter().flat_map(|(kind, drawn)| drawn.lies.iter().map(move |lie| (kind, lie)));
+    /// All mutations, by their step.
+    pub(super) fn in_order(&self) -> Vec<(&Kind, &Mutation)> {
+        let all = self
+            .kinds
+            .iter()
+            .flat_map(|(kind, reservoir)| reservoir.mutations.iter().map(move |mutation| (kind, mutation)));
         let mut all: Vec<_> = all.collect();
-        all.sort_by_key(|(_, lie)| lie.at);
+        all.sort_by_key(|(_, mutation)| mutation.at);
         all
     }
 
@@ -191,18 +194,18 @@ impl<'a> Lies<'a> {
     pub(super) fn apply(
         &self,
         kind: &Kind,
-        lie: &Lie,
+        mutation: &Mutation,
         records: &[Recorded],
         rng: &mut Rng,
     ) -> Option<(Value, Example)> {
-        let at = lie.at;
-        let record = &records[lie.at.record].record;
+        let at = mutation.at;
+        let record = &records[mutation.at.record].record;
         let with_list = |of: List, items: Vec<Value>| {
             replaced(record, &[self.spec.string(of.field)], &Value::sequence(items))
         };
-        match &lie.edit {
+        match &mutation.edit {
             Edit::Add(of) => {
-                let added = borrowed(records, at.record, *of, &kind.subject, rng)?;
+                let added = nearby_item(records, at.record, *of, &kind.subject, rng)?;
                 let items = [list(record, of.field), std::slice::from_ref(added)].concat();
                 Some((with_list(*of, items), Example { at, before: None, after: Some(added.clone()) }))
             }
@@ -227,7 +230,7 @@ impl<'a> Lies<'a> {
 }
 
 /// A message or an event of the same node, from a step near this one.
-fn borrowed<'a>(
+fn nearby_item<'a>(
     records: &'a [Recorded],
     here: usize,
     of: List,
@@ -244,7 +247,7 @@ fn borrowed<'a>(
 }
 
 /// A value next to the true one, among those of other steps. A record or sequence is replaced only by one with another
-/// tag or length: other lies change its parts.
+/// tag or length: other mutations change its parts.
 fn neighbor(value: &Value, others: &BTreeSet<Value>, rng: &mut Rng) -> Option<Value> {
     let shape = |value: &Value| value.pairs().map(|pairs| (pairs.count(), value.field("tag").cloned()));
     let own = shape(value);

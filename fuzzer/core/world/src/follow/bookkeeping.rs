@@ -8,14 +8,14 @@ use misrule_models::{NodeId, Outcomes};
 use std::fmt::Debug;
 
 /// A follower's counts, and its state in the current execution.
-pub(super) struct Ledger {
+pub(super) struct Bookkeeping {
     /// Counted over all executions.
     pub(super) tally: Tally,
-    pub(super) notes: Notes,
+    pub(super) execution: ExecutionState,
 }
 
 /// The part of the bookkeeping that belongs to one execution, and so goes into snapshots.
-pub(super) struct Notes {
+pub(super) struct ExecutionState {
     /// Bit set of the nodes that stopped at a crash point and have not started again.
     cut_short: u64,
     pub(super) stale: StaleViews,
@@ -24,13 +24,13 @@ pub(super) struct Notes {
     /// For each `sometimes` property, whether this execution has reached it.
     pub(super) reached: Vec<bool>,
 }
-crate::clone_in_place!(Notes { cut_short, stale, has_stopped, reached });
+crate::clone_in_place!(ExecutionState { cut_short, stale, has_stopped, reached });
 
-impl Ledger {
+impl Bookkeeping {
     pub(super) fn new() -> Self {
         Self {
             tally: Tally::default(),
-            notes: Notes {
+            execution: ExecutionState {
                 cut_short: 0,
                 stale: StaleViews::default(),
                 has_stopped: false,
@@ -42,14 +42,14 @@ impl Ledger {
     /// Adds a `sometimes` property. They are numbered in this order.
     pub(super) fn declare_goal(&mut self, name: &'static str) {
         self.tally.sometimes.push((name, 0));
-        self.notes.reached.push(false);
+        self.execution.reached.push(false);
     }
 
     pub(super) fn reset(&mut self) {
-        self.notes.cut_short = 0;
-        self.notes.stale = StaleViews::default();
-        self.notes.has_stopped = false;
-        self.notes.reached.fill(false);
+        self.execution.cut_short = 0;
+        self.execution.stale = StaleViews::default();
+        self.execution.has_stopped = false;
+        self.execution.reached.fill(false);
     }
 
     /// Notes a step. Returns whether it starts a node that had stopped in the middle of a call.
@@ -57,11 +57,11 @@ impl Ledger {
     pub(super) fn resumes(&mut self, node: Option<NodeId>, died: bool, up: u64) -> bool {
         let Some(node) = node else { return false };
         let bit = 1 << node;
-        let was_cut_short = self.notes.cut_short & bit != 0;
+        let was_cut_short = self.execution.cut_short & bit != 0;
         if died {
-            self.notes.cut_short |= bit;
+            self.execution.cut_short |= bit;
         } else if up & bit != 0 {
-            self.notes.cut_short &= !bit;
+            self.execution.cut_short &= !bit;
         }
         was_cut_short && !died
     }
@@ -74,8 +74,8 @@ impl Ledger {
     }
 
     pub(super) fn reach_goal(&mut self, number: usize, name: &'static str) {
-        debug_assert!(!self.notes.reached[number], "a goal counts once per execution");
-        self.notes.reached[number] = true;
+        debug_assert!(!self.execution.reached[number], "a goal counts once per execution");
+        self.execution.reached[number] = true;
         step_goals::model_reaches(name);
         self.tally.sometimes[number].1 += 1;
     }

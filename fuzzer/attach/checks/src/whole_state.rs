@@ -35,13 +35,13 @@ impl<V: Replicas> Lens<V> for OfReplicas {
 
 /// The whole-state lenses of a campaign.
 #[derive(Default)]
-pub(crate) struct Wholes {
+pub(crate) struct WholeStateLenses {
     at_impl: Vec<(u8, Detail)>,
     /// The position of `detailed@model`. Models have no timers or links, so the kit adds those to its keys.
     detailed_at_model: Option<u8>,
 }
 
-impl Wholes {
+impl WholeStateLenses {
     /// Picks the whole-state lenses from `lenses`.
     pub(crate) fn new(lenses: &[String]) -> Self {
         let detail = |name: &str| Detail::named(name.strip_suffix("@impl")?);
@@ -53,7 +53,12 @@ impl Wholes {
 
     /// Makes the keys of a step, after the model has made its own. The cluster must know which messages wait.
     #[inline]
-    pub(crate) fn look<S: Replicated>(&self, cluster: &Cluster, seen: &Seen<'_, S>, keys: &mut Vec<Key>) {
+    pub(crate) fn append_keys<S: Replicated>(
+        &self,
+        cluster: &Cluster,
+        seen: &Seen<'_, S>,
+        keys: &mut Vec<Key>,
+    ) {
         if let Some(position) = self.detailed_at_model {
             for key in keys.iter_mut().filter(|key| key.lens == position) {
                 key.code =

@@ -6,15 +6,15 @@ use misrule_world::Choice;
 
 /// The checker, with its state in one execution.
 #[derive(Debug)]
-pub(crate) struct Silence {
+pub(crate) struct ElectionTimeout {
     timer: u8,
     ticks_max: u32,
     /// How often that timer has fired at each node since the node last changed or got a message.
     ticks: Vec<u32>,
 }
-misrule_world::clone_in_place!(Silence { timer, ticks_max, ticks });
+misrule_world::clone_in_place!(ElectionTimeout { timer, ticks_max, ticks });
 
-impl Silence {
+impl ElectionTimeout {
     pub(crate) fn new(timer: u8, ticks_max: u32) -> Self {
         Self { timer, ticks_max, ticks: Vec::new() }
     }
@@ -48,7 +48,7 @@ impl Silence {
 
 #[cfg(test)]
 mod tests {
-    use super::{Choice, Replica, Silence};
+    use super::{Choice, ElectionTimeout, Replica};
 
     #[test]
     fn only_a_voter_that_stays_as_it_is_waits_too_long() {
@@ -61,11 +61,15 @@ mod tests {
             (Replica { halted: true, ..voter }, 0, false, false),
             (Replica { electable: false, ..voter }, 0, false, false),
         ] {
-            let mut silence = Silence::new(0, 1);
-            silence.reset(1);
+            let mut election_timeout = ElectionTimeout::new(0, 1);
+            election_timeout.reset(1);
             let tick = Choice::Timer { node: 0, timer };
-            assert_eq!(silence.check(0, tick, &replica, false), None);
-            assert_eq!(silence.check(0, tick, &replica, has_changed).is_some(), fails, "{replica:?}");
+            assert_eq!(election_timeout.check(0, tick, &replica, false), None);
+            assert_eq!(
+                election_timeout.check(0, tick, &replica, has_changed).is_some(),
+                fails,
+                "{replica:?}"
+            );
         }
     }
 }
