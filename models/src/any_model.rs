@@ -1,8 +1,8 @@
-//! A model without its types, for commands: numbers and text come out.
+//! A type-erased model for the command line, which needs only counts and text.
 
 use crate::{Checked, Exploration, Kind, Limits, Model, ModelError, Path, explore, state_graph, to_dot};
 
-/// Any [`Model`], behind a pointer.
+/// The object-safe form of a [`Model`].
 pub trait AnyModel {
     /// The names of its `always` properties.
     fn invariants(&self) -> Vec<&'static str>;
@@ -19,7 +19,8 @@ pub trait AnyModel {
     /// Those of [`state_graph`].
     fn dot(&self, states_max: u32) -> Result<String, ModelError>;
 
-    /// The path with these picks, as positions in [`Path::next`]; `None` if one of them does not exist.
+    /// Follows a path from the initial state. Each pick is an index into [`Path::next`]; returns `None` if
+    /// one is out of range.
     fn picked(&self, picks: &[usize]) -> Option<Path>;
 }
 

@@ -1,9 +1,9 @@
-//! What can go wrong when models are looked up and explored.
+//! Errors from looking up and exploring models.
 
 use crate::Refusal;
 
-/// Why a model could not be checked or drawn. A violated property is no error but a
-/// [`Verdict`](crate::Verdict).
+/// Why a model could not be checked or drawn. A violated property is a [`Verdict`](crate::Verdict), not an
+/// error.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ModelError {
     /// No model has this name; nothing was explored.
@@ -11,7 +11,7 @@ pub enum ModelError {
     UnknownModel {
         /// The name asked for.
         name: String,
-        /// The names there are, separated by commas.
+        /// The known names, separated by commas.
         known: String,
     },
     /// The model exists but not at this size; nothing was explored.
@@ -28,25 +28,29 @@ pub enum ModelError {
         /// What a size counts.
         meaning: &'static str,
     },
-    /// The graph is larger than the caller wants it; the part built so far is dropped.
+    /// The graph exceeds the caller's limit. The partial graph is dropped.
     #[error("the graph has more than {limit} states; use a smaller model or raise the limit")]
     TooManyStates {
         /// The limit given.
         limit: u32,
     },
-    /// The model lists an action as enabled and then refuses it: an error of the model. The exploration
-    /// stopped, its counts would mean nothing.
-    #[error("the model lists {action} as enabled and refuses it ({}): its `enabled` and `step` differ", refusal.0)]
+    /// The model lists an action as enabled and then refuses it, which is a bug in the model. The exploration
+    /// stops, because its counts would be meaningless.
+    #[error(
+        "the model lists {action} as enabled and refuses it ({}): its `enabled` and `step` differ",
+        refusal.0
+    )]
     EnabledRefused {
         /// The action, as its `Debug` form.
         action: String,
-        /// What `step` said.
+        /// The refusal that `step` returned.
         refusal: Refusal,
     },
-    /// A state was reached and the way to it cannot be found again: an error of the model. The verdicts would
-    /// have no evidence, so there are none.
+    /// The path to a visited state cannot be reconstructed, which is a bug in the model. No verdicts are
+    /// returned, because they would lack their counterexamples.
     #[error(
-        "the path to a state cannot be found again: the model is not deterministic (does it iterate over a hash map?)"
+        "the path to a state cannot be found again: the model is not deterministic \
+         (does it iterate over a hash map?)"
     )]
     PathLost,
 }

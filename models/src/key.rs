@@ -1,9 +1,9 @@
-//! Keys: what a lens makes of an abstract state.
+//! Coverage points, and helpers that encode a state as one.
 
 use std::hash::Hash;
 
-/// One key. `lens` is the position of the lens in its [`LensSet`](crate::LensSet), `facet` the kind of key
-/// within that lens, `code` the value. Keys are equal across processes, builds and machines.
+/// One coverage point of a lens. The same point has the same key in every process and build, and on every
+/// machine.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
 )]
@@ -27,8 +27,8 @@ pub struct KeyWriter {
 }
 
 impl KeyWriter {
-    /// Appends the lowest `bits` bits of `value`; larger values are cut to the largest that fits, so that a
-    /// count beyond the range shares one key.
+    /// Appends `value` as a field of `bits` bits. The value saturates, so all counts beyond the field's range
+    /// share one key.
     ///
     /// # Panics
     /// When more than 64 bits are written in all: an error of the lens.

@@ -1,4 +1,4 @@
-//! Lenses: the granularity at which states are told apart.
+//! Lenses, which reduce a state to the parts that should guide the search.
 
 use crate::Key;
 
@@ -46,13 +46,13 @@ impl<V: ?Sized> LensSet<V> {
     }
 }
 
-/// The lenses of one campaign over a projection of the implementation, apart by what makes them look again.
+/// A campaign's lenses over a projection of the implementation, grouped by when they must be evaluated again.
 pub struct ProjectionLenses<V: ?Sized> {
-    /// Over the nodes themselves: they need a look only where one changed.
+    /// Lenses over node state, evaluated only when a node changes.
     pub states: LensSet<V>,
-    /// Over waiting messages: they need a look only where their set is another.
+    /// Lenses over messages in flight, evaluated only when a node's inbox changes.
     pub inboxes: LensSet<V>,
-    /// Over deliveries and whole states: they look at every step.
+    /// Lenses over deliveries and whole states, evaluated at every step.
     pub steps: LensSet<V>,
 }
 
@@ -63,18 +63,18 @@ impl<V: ?Sized> Default for ProjectionLenses<V> {
 }
 
 impl<V: ?Sized> ProjectionLenses<V> {
-    /// Appends the keys of the lenses that need a look, where `states` is the bit set of nodes that changed,
-    /// and `inboxes` that of nodes for which other messages wait.
+    /// Appends the keys of the lenses whose input changed. `states` is the bit set of nodes whose state
+    /// changed, and `inboxes` is the bit set of nodes whose inbox changed.
     #[inline]
     pub fn keys(&self, view: &V, (states, inboxes): (u64, u64), out: &mut Vec<Key>) {
         if states | inboxes != 0 || !self.steps.is_empty() {
-            self.look(view, states, inboxes, out);
+            self.evaluate(view, states, inboxes, out);
         }
     }
 
     /// Never inlined: most steps change nothing that lenses read.
     #[inline(never)]
-    fn look(&self, view: &V, states: u64, inboxes: u64, out: &mut Vec<Key>) {
+    fn evaluate(&self, view: &V, states: u64, inboxes: u64, out: &mut Vec<Key>) {
         if states != 0 {
             self.states.keys(view, states, out);
         }

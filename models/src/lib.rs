@@ -1,11 +1,12 @@
-//! Abstract models of protocols, the lenses that say how finely their states are told apart, and the
-//! explorer of their state graphs. A model knows nothing of the simulated world.
+//! Abstract models of protocols, lenses that turn their states into coverage, and an explorer of their state
+//! graphs. A model knows nothing of the simulated world.
 //!
-//! What lives where: [`Model`] is the trait; [`Predicates`], [`Lens`] and [`Key`] are the granularity;
-//! [`Walk`] follows an implementation through a model and counts the six outcomes; [`explore`] counts and
-//! checks all states of a model; [`registry`] has the built-in models by name.
+//! Start with the trait [`Model`]. [`Predicates`], [`Lens`] and [`Key`] define a model's coverage. [`Walk`]
+//! checks an implementation's steps against a model, and [`explore`] counts and checks all of a model's
+//! states. [`registry`] finds the built-in models by name.
 //!
-//! Two nodes that pass a token, explored and followed:
+//! This example models two nodes that pass a token. It explores the model, and then checks a trace against
+//! it:
 //!
 //! ```
 //! use misrule_models::*;

@@ -1,10 +1,10 @@
-//! A log with running prefix hashes, so that equal, prefix and conflict cost one comparison. Models of replicated logs
-//! share it.
+//! The log that the models of replicated logs share. It stores the hash of each prefix, so one comparison
+//! shows whether two logs conflict.
 
 use crate::LogRelation;
 use std::hash::{Hash, Hasher};
 
-/// Entries, each told by a number, and the hash of every prefix.
+/// A list of entries, each identified by a number, with the hash of every prefix.
 #[derive(Debug)]
 pub struct Log<E = u32> {
     entries: Vec<E>,
@@ -42,7 +42,7 @@ impl<E: Copy + Eq + Into<u64>> Log<E> {
         &self.entries
     }
 
-    /// The entries from `index` on; none where the log ends before.
+    /// The entries from `index` on; empty if the log is shorter.
     pub fn suffix(&self, index: u32) -> &[E] {
         self.entries.get(index as usize..).unwrap_or(&[])
     }
@@ -76,14 +76,14 @@ impl<E: Copy + Eq + Into<u64>> Log<E> {
         self.hashes.truncate(index as usize);
     }
 
-    /// Makes the log equal to `entries`; only what differs is written.
+    /// Makes the log equal to `entries`, rewriting only the suffix that differs.
     pub fn assign(&mut self, entries: &[E]) {
         let same = self.entries.iter().zip(entries).take_while(|(a, b)| a == b).count();
         self.truncate(same as u32);
         self.extend(&entries[same..]);
     }
 
-    /// The number of entries with which both logs begin.
+    /// The length of the longest common prefix.
     pub fn common(&self, other: &Self) -> u32 {
         let mut low = 0;
         let mut high = self.len().min(other.len());
@@ -98,12 +98,12 @@ impl<E: Copy + Eq + Into<u64>> Log<E> {
         low
     }
 
-    /// Whether both logs have the same first `len` entries, and no fewer.
+    /// Whether both logs have at least `len` entries and agree on the first `len`.
     pub fn shares(&self, other: &Self, len: u32) -> bool {
         self.len() >= len && other.len() >= len && self.prefix_hash(len) == other.prefix_hash(len)
     }
 
-    /// Makes the log equal to `other`; only what differs is written.
+    /// Makes the log equal to `other`, rewriting only the suffix that differs.
     pub fn follow(&mut self, other: &Self) {
         let common = self.common(other);
         self.truncate(common);
@@ -117,7 +117,7 @@ impl<E: Copy + Eq + Into<u64>> Log<E> {
         !entries.starts_with(kept)
     }
 
-    /// How two logs relate whose first `decided` entries, of one or the other, are decided.
+    /// How two logs relate, given that at least one of them has decided its first `decided` entries.
     pub fn relation(&self, other: &Self, decided: u32) -> LogRelation {
         let common = self.len().min(other.len());
         if self.prefix_hash(common) == other.prefix_hash(common) {

@@ -7,17 +7,17 @@ use std::hash::{Hash, Hasher};
 /// Ends the full name of every lens that reads a model's state.
 const SUFFIX: &str = "@model";
 
-/// The name without `@model`, if the full name is that of a lens at the model.
+/// Strips `@model` from the full name of a lens. Returns `None` if the name lacks that suffix.
 pub fn model_lens_name(full: &str) -> Option<&str> {
     full.strip_suffix(SUFFIX)
 }
 
-/// Whether any of these full names is that of a lens at the model.
+/// Whether any of these lens names ends in `@model`.
 pub fn has_model_lens(lenses: &[impl AsRef<str>]) -> bool {
     lenses.iter().any(|lens| model_lens_name(lens.as_ref()).is_some())
 }
 
-/// The full name of a lens at the model: `pairs` becomes `pairs@model`.
+/// The full name of a model's lens: `pairs` becomes `pairs@model`.
 pub fn at_model(name: &str) -> String {
     format!("{name}{SUFFIX}")
 }

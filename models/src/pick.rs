@@ -1,13 +1,13 @@
-//! Paths through a model that somebody picks, action by action.
+//! Paths through a model that the user picks, one action at a time.
 
 use crate::{Fields, Kind, Model, Step};
 
-/// A path through a model, and what can follow.
+/// A path through a model, and the actions that can extend it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Path {
     /// The initial state, then one state for each action taken.
     pub states: Vec<Stop>,
-    /// The actions that the last state enables; one with several outcomes comes once for each.
+    /// The actions enabled in the last state. An action appears once for each of its outcomes.
     pub next: Vec<String>,
 }
 
@@ -22,7 +22,8 @@ pub struct Stop {
     pub broken: Option<&'static str>,
 }
 
-/// The path on which the action with each of these positions in [`Path::next`] is taken; `None` if one does not exist.
+/// Follows a path from the initial state. Each pick is an index into [`Path::next`]; returns `None` if one is
+/// out of range.
 pub(crate) fn path<M: Model>(model: &M, picks: &[usize]) -> Option<Path> {
     let mut initial = Vec::new();
     model.initial(&mut initial);

@@ -33,9 +33,9 @@ pub fn find(name: &str) -> Result<Box<dyn Entry>, ModelError> {
     Err(ModelError::UnknownModel { name: name.to_owned(), known: known.join(", ") })
 }
 
-/// A model under a name.
+/// A named model in the registry.
 pub trait Entry {
-    /// What `model list` shows.
+    /// The description that `model list` shows.
     fn about(&self) -> &About;
 
     /// Explores the model.
@@ -50,7 +50,8 @@ pub trait Entry {
     /// [`ModelError::SizeOutOfRange`], and those of [`state_graph`](crate::state_graph).
     fn graph(&self, size: u8, states_max: u32) -> Result<String, ModelError>;
 
-    /// The path with these picks, as positions in [`Path::next`]; `None` if one of them does not exist.
+    /// Follows a path from the initial state. Each pick is an index into [`Path::next`]; returns `None` if
+    /// one is out of range.
     ///
     /// # Errors
     /// [`ModelError::SizeOutOfRange`].
@@ -81,7 +82,7 @@ pub struct Sizes {
     pub default: u8,
 }
 
-/// What [`Entry::check`] found. Counts are as the `graph` module's documentation defines them.
+/// The result of [`Entry::check`]. [`Exploration`] defines the counts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CheckReport {
     /// The model's name.
@@ -165,8 +166,8 @@ fn two_phase_commit_faults() -> Box<dyn Entry> {
 
 const NODES: Sizes = Sizes { meaning: "nodes", min: 2, max: 3, default: 2 };
 
-/// Bounds within which a size is explored in seconds. With two nodes there is a fault to recover from, but no log
-/// that conflicts; with three it is the other way round.
+/// Bounds that keep an exploration to seconds. Two nodes cover recovery from a fault, but no conflicting
+/// logs. Three nodes cover conflicting logs, but no fault.
 fn sequence_paxos_bounds(nodes: u8) -> Option<Bounds> {
     match nodes {
         2 => Some(Bounds { ballot_max: 1, entries_max: 2, faults_max: 1 }),
@@ -211,13 +212,14 @@ fn raft() -> Box<dyn Entry> {
 fn raft_lagging() -> Box<dyn Entry> {
     Registered::entry(
         "raft-lagging",
-        "Raft whose disks lag behind memory, so that a crash may lose what no answer has told of",
+        "Raft whose disks lag behind memory, so that a crash may lose unacknowledged writes",
         NODES,
         |nodes| Raft::new(nodes, raft::Rules::lagging(), raft_bounds(nodes, 1)?),
     )
 }
 
-/// Any message may arrive again, so that states are many: with two nodes there is a crash, with three there is none.
+/// Any message may be duplicated, which makes the state space large. So only two nodes are explored with a
+/// crash.
 fn raft_bounds(nodes: u8, term_max: u32) -> Option<raft::Bounds> {
     let none = raft::Bounds::default();
     match nodes {

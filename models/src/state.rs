@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-/// A place in a cluster, counted from 0. Text and pages count from 1.
+/// A node's index in its cluster, counted from 0. Reports count from 1.
 pub type NodeId = u8;
 
 /// A value that can be shown field by field: states of models, views of nodes.
@@ -12,8 +12,8 @@ pub trait Fields {
     fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display));
 }
 
-/// Implements [`Fields`] for a struct: shows these fields as `Debug` prints them. A field of a field has the
-/// name of the last.
+/// Implements [`Fields`] for a struct, showing the listed fields as `Debug` prints them. A nested field such
+/// as `node.term` is named `term`.
 ///
 /// ```
 /// struct Node { term: u64 }

@@ -1,15 +1,16 @@
 //! The state graph of a model: a breadth-first explorer that counts and checks, and the whole graph on
 //! petgraph for drawing.
 //!
-//! The explorer keeps each distinct state once, in a hash map that is looked up and never iterated, and eight
-//! bytes of ancestry a state; paths are found again by stepping. Edges are kept only by [`state_graph`].
+//! The explorer stores each distinct state once, in a hash map that it never iterates, plus an eight-byte
+//! link to the state's parent. It reconstructs a path by running the steps again. Only [`state_graph`] keeps
+//! edges.
 //!
 //! # How things are counted
-//! *States* are the distinct reachable ones, the initial ones included. *Transitions* are counted as TLC counts
-//! "states generated" and Stateright its `state_count`: one for the way into each initial state, and one for
-//! each pair of a state and an enabled action (one for each branch of the action), whether or not the state
-//! reached is new, self-loops included. *Edges* are the transitions without the ways into initial states.
-//! *Depth* is the number of actions on the longest shortest path.
+//! *States* are the distinct reachable states, including the initial ones. *Transitions* are counted like
+//! TLC's "states generated" and Stateright's `state_count`: one for each initial state, and one for each
+//! outcome of each enabled action in each state, even if it leads to a known state or is a self-loop. *Edges*
+//! are the transitions minus the number of initial states. *Depth* is the number of actions on the longest
+//! shortest path.
 
 mod dot;
 mod search;
@@ -23,9 +24,9 @@ use search::{Search, Visitor};
 /// Where an exploration stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Stop when there is a distinct state beyond this many.
+    /// The maximum number of distinct states.
     pub stop_after_states: u32,
-    /// Leave out the states that no path of this many actions reaches.
+    /// The maximum number of actions on the shortest path to a state. Deeper states are skipped.
     pub stop_after_depth: u32,
 }
 
@@ -55,7 +56,7 @@ impl Bound {
     }
 }
 
-/// What an exploration says of a property.
+/// The result of checking one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// `always`, and it holds in every reachable state.
@@ -83,28 +84,28 @@ impl Verdict {
     }
 }
 
-/// A property and what became of it. `A` is the model's action, or text.
+/// A property with its verdict. `A` is the model's action type, or a string.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checked<A> {
     /// The property's name.
     pub name: &'static str,
-    /// How it is meant.
+    /// Whether the property must hold always or sometimes.
     pub kind: Kind,
-    /// What the exploration says.
+    /// The result of the check.
     pub verdict: Verdict,
-    /// The shortest path to the violation, or to the state that was to be seen; empty where there is none and
-    /// where the initial state is the one.
+    /// The shortest path to a state that violates an `always` property or satisfies a `sometimes` property.
+    /// Empty if there is no such state, or if it is an initial state.
     pub path: Vec<A>,
 }
 
-/// The result of [`explore`]. The counts are of what lies within the limits.
+/// The result of [`explore`]. The counts cover only the states within the limits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exploration<A> {
     /// Initial states.
     pub initial: u64,
     /// Distinct states.
     pub states: u64,
-    /// Transitions to them as TLC counts, self-loops and the ways into initial states included.
+    /// Transitions as TLC counts them, including self-loops and one for each initial state.
     pub transitions: u64,
     /// Length of the longest shortest path.
     pub depth: u32,
@@ -115,7 +116,7 @@ pub struct Exploration<A> {
 }
 
 impl<A> Exploration<A> {
-    /// Transitions from one of the states to another or itself: what a [`StateGraph`] has as edges.
+    /// The number of edges that the [`StateGraph`] would have, including self-loops.
     pub fn edges(&self) -> u64 {
         self.transitions - self.initial
     }
@@ -178,7 +179,7 @@ impl<M: Model> Visitor<M> for Counter<'_, M> {
 pub struct StateGraph<M: Model> {
     /// The graph.
     pub graph: DiGraph<M::State, M::Action>,
-    /// The first nodes, this many, are the initial states.
+    /// The number of initial states. They are the graph's first nodes.
     pub initial: u32,
 }
 

@@ -5,7 +5,7 @@ use crate::{Model, ModelError, Step};
 use rustc_hash::FxHashMap;
 use std::ops::ControlFlow;
 
-/// Told of each state once, in the order of the search, and of each transition after both of its ends.
+/// Visits each state once, in search order, and each transition after its source and destination.
 pub(super) trait Visitor<M: Model> {
     /// A state not seen before; ids count from 0.
     fn state(&mut self, id: u32, state: &M::State);
@@ -13,21 +13,22 @@ pub(super) trait Visitor<M: Model> {
     fn transition(&mut self, from: u32, action: &M::Action, to: u32);
 }
 
-/// How far a search came.
+/// The extent of a finished search.
 pub(super) struct Reached {
     pub(super) initial: u32,
     pub(super) depth: u32,
     pub(super) bound: Option<Bound>,
 }
 
-/// Where a state was first met: as the `successor`-th successor of `parent`, or among the initial states.
+/// How a state was discovered: `successor` is its index among the successors of `parent`, or among the
+/// initial states if it has no parent.
 #[derive(Clone, Copy)]
 struct Origin {
     parent: Option<std::num::NonZeroU32>,
     successor: u32,
 }
 
-/// The search and what it remembers.
+/// The state of a breadth-first search.
 pub(super) struct Search<'a, M: Model> {
     successors: Successors<'a, M>,
     /// Looked up, never iterated.

@@ -9,13 +9,13 @@ use crate::{Fields, Lens, ModelLens};
 use std::fmt::Debug;
 use std::hash::Hash;
 
-/// An abstract protocol: a labelled transition system.
+/// An abstract protocol: a labeled transition system.
 ///
 /// `Target::model` attaches one to a target.
 pub trait Model: 'static {
     /// All variables of the protocol.
     type State: Clone + Eq + Hash + Fields + 'static;
-    /// A transition with its parameters. Its `Debug` form is its name on pages and in files.
+    /// A transition with its parameters. Reports and files show its `Debug` form.
     type Action: Clone + Eq + Hash + Debug + 'static;
 
     /// Appends the initial states to `out`.
@@ -28,20 +28,19 @@ pub trait Model: 'static {
     /// never while an implementation is followed.
     fn enabled(&self, state: &Self::State, out: &mut Vec<Self::Action>);
 
-    /// What must always hold and what should be seen sometimes.
+    /// The model's invariants and reachability goals; see [`Kind`].
     fn properties(&self) -> &'static [Property<Self>]
     where
         Self: Sized;
 
     /// The names of the transitions that an implementation can make the model take, so that a campaign can
-    /// say which were never taken; empty where the model does not name them. What only the explorer takes is
-    /// left out.
+    /// report the ones that it never took. Omit transitions that only the explorer takes. Empty by default.
     fn transitions(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// The position of `action` among the [`transitions`](Self::transitions); beyond them where it is left
-    /// out.
+    /// The index of `action` in [`transitions`](Self::transitions), or an index past the end if the action is
+    /// not listed.
     fn transition(&self, _action: &Self::Action) -> usize {
         0
     }
@@ -77,7 +76,7 @@ pub trait Model: 'static {
     }
 }
 
-/// What became of an action.
+/// The result of applying an action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step<S> {
     /// The state was changed in place.
@@ -97,13 +96,13 @@ pub struct Refusal(pub &'static str);
 pub struct Property<M: Model> {
     /// Kebab-case name, shown to users and part of fingerprints.
     pub name: &'static str,
-    /// How the predicate is meant.
+    /// Whether the predicate must hold always or sometimes.
     pub kind: Kind,
     /// The predicate.
     pub holds: fn(&M, &M::State) -> bool,
 }
 
-/// How a property is meant.
+/// Whether a property is an invariant or a reachability goal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// Holds in every reachable state; a state where it does not is a failure.

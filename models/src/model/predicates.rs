@@ -67,8 +67,8 @@ impl<M: Model> Predicates<M> {
         self
     }
 
-    /// Tells roles apart: the same predicates are other coverage points at a node of another role. Ignored
-    /// for a replicated log.
+    /// Sets the function that returns a node's role. The same predicates give different coverage points in
+    /// different roles. Ignored for a replicated log.
     #[must_use]
     pub fn role(mut self, role: OfNode<M, u8>) -> Self {
         self.role = Some(role);
@@ -128,8 +128,8 @@ impl<M: Model> Predicates<M> {
         self.branch.map_or("", |branch| branch(before, action))
     }
 
-    /// The model's part in a step that ended in `state`; `taken` joins what [`taken`](Self::taken) returned
-    /// for its actions.
+    /// Evaluates the table for a step that ended in `state`. `taken` is the union of the results of
+    /// [`taken`](Self::taken) for the step's actions.
     pub fn with<'a>(&'a self, state: &'a M::State, taken: u64) -> impl ModelPart + 'a {
         Evaluated { table: self, state, taken }
     }

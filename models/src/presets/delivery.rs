@@ -2,8 +2,8 @@
 
 use crate::{Key, KeyWriter, Lens};
 
-/// The delivery that made the state. Relations are 0, 1 or 2 as [`relation`](crate::relation) gives them,
-/// from the message's side, against the receiver before the delivery.
+/// The delivery that led to the current state. Each comparison is 0, 1 or 2, as [`relation`](crate::relation)
+/// returns it. The message is compared with the receiver's state before the delivery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Delivered {
     /// Message kind, below 32.
@@ -22,7 +22,7 @@ pub struct Delivered {
     pub commit: u8,
 }
 
-/// A view that knows which delivery made it.
+/// A view that remembers the delivery that led to it.
 pub trait LastDelivery {
     /// The last step's delivery, if it was one.
     fn delivered(&self) -> Option<Delivered>;

@@ -1,9 +1,9 @@
-//! Facets: parts of `pairs`, which users combine to a custom lens on the command line.
+//! Facets are the parts of `pairs`. Users combine them into a custom lens on the command line.
 
 use super::{Replica, Replicas};
 use crate::{Key, KeyWriter, Lens, LensSet, NodeId};
 
-/// The facets with one sentence each. A lens is some of them, joined by `+`: `role+commit`.
+/// The name and description of each facet. Join names with `+` to make a lens: `role+commit`.
 pub const FACETS: [(&str, &str); 8] = [
     ("up", "whether each of the two nodes runs"),
     ("role", "role and phase of each"),
@@ -11,14 +11,11 @@ pub const FACETS: [(&str, &str); 8] = [
     ("log-term", "which has the higher term at the end of its log"),
     ("length", "which has the longer log"),
     ("commit", "which has decided more"),
-    (
-        "logs",
-        "whether the logs are equal, one is the beginning of the other, they differ, or differ in what is decided",
-    ),
-    ("members", "who of the two is a member in whose eyes"),
+    ("logs", "whether the logs are equal, one is a prefix, they conflict, or their decided entries conflict"),
+    ("members", "which of the two is a member in each one's configuration"),
 ];
 
-/// A lens of some facets: for each pair of nodes one key, the same for (a, b) and (b, a).
+/// A lens made of selected facets. It gives one key for each unordered pair of nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Facets {
     /// Bit set of positions in [`FACETS`].
@@ -26,7 +23,7 @@ pub struct Facets {
 }
 
 impl Facets {
-    /// The lens of a name such as `role+commit`; `None` where a part is no facet, or stands there twice.
+    /// Parses a name such as `role+commit`. Returns `None` if a facet is unknown or repeated.
     pub fn named(name: &str) -> Option<Self> {
         let mut set = 0;
         for part in name.split('+') {
@@ -39,7 +36,7 @@ impl Facets {
         Some(Self { set })
     }
 
-    /// As [`named`](Self::named), of a name with its view behind: `role+commit@impl`.
+    /// Like [`named`](Self::named), for a name that ends in `@` and `view`, such as `role+commit@impl`.
     pub fn at(name: &str, view: &str) -> Option<Self> {
         Self::named(name.strip_suffix(view)?.strip_suffix('@')?)
     }

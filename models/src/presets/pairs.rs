@@ -21,7 +21,7 @@ pub enum LogRelation {
 pub trait Replicas {
     /// How many nodes, at most 64.
     fn count(&self) -> NodeId;
-    /// What the presets read of `node`.
+    /// The state of `node`.
     fn replica(&self, node: NodeId) -> Replica;
     /// How the logs of two nodes relate; constant time where logs carry running prefix hashes.
     fn logs(&self, a: NodeId, b: NodeId) -> LogRelation;

@@ -1,10 +1,11 @@
-//! What lenses and checkers read of one node of a replicated log.
+//! The view of one replica that lenses and checkers read.
 
 use crate::NodeId;
 
 /// One node of a replicated log. Lenses compare numbers, and never put them into a key.
 ///
-/// Everything but the first six fields may stay at its default: lenses and checkers that need more are then silent.
+/// Only the first six fields are required. If another field keeps its default, the lenses and checkers that
+/// need it report nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools, reason = "independent facts, each read alone")]
 pub struct Replica {
@@ -16,28 +17,28 @@ pub struct Replica {
     pub term: u64,
     /// Term or ballot of the last entry, or of the round in which the log was accepted.
     pub log_term: u64,
-    /// Length of the log, with what a snapshot stands for.
+    /// Length of the log, including the entries that a snapshot has replaced.
     pub length: u64,
     /// Length of the log's committed prefix.
     pub commit: u64,
-    /// Whether it leads its term.
+    /// Whether the node is the leader of its term.
     pub leads: bool,
-    /// Who has its vote in its term.
+    /// The node that it voted for in its current term.
     pub vote: Option<NodeId>,
-    /// Who decides, as far as it knows. Nobody stands for all nodes.
+    /// The node's current configuration. An empty one means that all nodes vote.
     pub members: Members,
-    /// Whether its log may become the leader's where it is the newest of a majority: it wins the election (Raft, section
-    /// 5.4.1), or whoever does takes its log over (Sequence Paxos).
+    /// Whether the node's log can become the leader's log if it is the newest in a majority: either the node
+    /// wins the election (Raft, section 5.4.1), or the winner adopts its log (Sequence Paxos).
     pub electable: bool,
-    /// Whether it does nothing more until it starts again, as after an error of its disk.
+    /// Whether the node has stopped working until its next restart, for example after a disk error.
     pub halted: bool,
-    /// What a crash leaves of it.
+    /// The state that survives a crash.
     pub durable: Durable,
 }
 
 impl Replica {
-    /// The same node where its term, its vote and its log are on the disk at the end of each step: it syncs what it has
-    /// written before it returns.
+    /// Marks the term, the vote and the whole log as durable. Use it for a node that syncs its writes before
+    /// each step ends.
     #[must_use]
     pub fn synced(self) -> Self {
         let durable = Durable { term: self.term, vote: self.vote, length: self.length, commit: 0 };
@@ -45,44 +46,45 @@ impl Replica {
     }
 }
 
-/// What is on a node's disk for sure.
+/// The state that a node has synced to disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Durable {
     /// Its term.
     pub term: u64,
-    /// Who has its vote in that term.
+    /// The node that it voted for in that term.
     pub vote: Option<NodeId>,
-    /// How many entries of the log that it has in memory.
+    /// How many entries of the in-memory log are durable.
     pub length: u64,
-    /// Its commit index; 0 where it is kept in memory only.
+    /// The durable commit index; 0 if the node keeps that index only in memory.
     pub commit: u64,
 }
 
-/// Who decides: sets of nodes, as bits.
+/// A cluster configuration. Each set of nodes is a bit set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Members {
-    /// Those that vote.
+    /// The voting members.
     pub voters: u64,
-    /// In a joint configuration those that voted before it, and still do; else nobody.
+    /// The old voters of a joint configuration, which still vote. Empty if the configuration is not joint.
     pub outgoing: u64,
-    /// Those that are sent entries and do not vote.
+    /// The members that receive entries but do not vote.
     pub learners: u64,
 }
 
 impl Members {
-    /// The first so many nodes vote.
+    /// A configuration in which the first `count` nodes vote.
     pub fn first(count: NodeId) -> Self {
         Self { voters: u64::MAX >> (64 - u32::from(count.clamp(1, 64))), ..Self::default() }
     }
 
-    /// Whether a set of nodes decides: a majority of the voters, and of those before a joint configuration.
+    /// Whether `set` contains a majority of the voters and, in a joint configuration, a majority of the
+    /// outgoing voters.
     pub fn is_quorum(self, set: u64) -> bool {
-        let is_most = |of: u64| of == 0 || 2 * (set & of).count_ones() > of.count_ones();
-        is_most(self.voters) && is_most(self.outgoing)
+        let has_majority = |of: u64| of == 0 || 2 * (set & of).count_ones() > of.count_ones();
+        has_majority(self.voters) && has_majority(self.outgoing)
     }
 
-    /// What a node is: 0 for no member, 1 for a learner, 2 for a voter, 3 for one that votes only until a joint
-    /// configuration is left.
+    /// A node's membership: 0 for a non-member, 1 for a learner, 2 for a voter, 3 for a node that is only an
+    /// outgoing voter.
     pub(super) fn rank(self, node: NodeId) -> u64 {
         let has = |set: u64| set >> node & 1 != 0;
         match (has(self.voters), has(self.outgoing), has(self.learners)) {

@@ -13,8 +13,8 @@ pub struct WaitingMessage {
     pub index: u8,
 }
 
-/// A set of waiting messages. A projection keeps one for each receiver, so that lenses need a look only where it is
-/// another.
+/// A set of waiting messages. A projection keeps one for each receiver, so that lenses run again only when
+/// the set changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WaitingSet(u128);
 
@@ -44,8 +44,9 @@ pub trait Inbox: Replicas {
     fn waiting(&self, to: NodeId, each: &mut dyn FnMut(WaitingMessage));
 }
 
-/// The lens `waiting`: one key for each touched receiver, made of its role and of the first and the last kind that waits for it,
-/// each with whether its term is newer. The whole set would tell more apart, and goes on growing: omnipaxos fills 10,000 cells.
+/// The lens `waiting`. It gives one key for each touched receiver, made of its role and the lowest and
+/// highest kind of message that waits for it, each with whether its term is newer. A key for the whole set
+/// would be finer, but its coverage keeps growing: omnipaxos reaches 10,000 points.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Waiting;
 

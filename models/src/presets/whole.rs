@@ -45,8 +45,8 @@ impl Detail {
         more: impl Fn(NodeId) -> u64,
         hasher: &mut StableHasher,
     ) {
-        let mut led = Newest::default();
-        let mut terms = Newest::default();
+        let mut led = HighestTerms::default();
+        let mut terms = HighestTerms::default();
         let mut longest = 0;
         let mut best = ((0, 0), 0);
         for at in 0..view.count() {
@@ -83,9 +83,9 @@ impl Detail {
 
 /// The three highest terms, highest first.
 #[derive(Default)]
-struct Newest([u64; 3]);
+struct HighestTerms([u64; 3]);
 
-impl Newest {
+impl HighestTerms {
     fn add(&mut self, mut term: u64) {
         for known in &mut self.0 {
             if term == *known {
@@ -95,7 +95,7 @@ impl Newest {
         }
     }
 
-    /// How many of them are higher.
+    /// How many of the three terms are higher than `term`.
     fn age(&self, term: u64) -> u64 {
         self.0.iter().map(|known| u64::from(*known > term)).sum()
     }

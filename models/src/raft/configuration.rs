@@ -1,32 +1,32 @@
-//! Configurations of the cluster, and changes of them as entries of the log.
+//! Cluster configurations, and the log entries that change them.
 
 use crate::NodeId;
 use crate::presets::Members;
 use std::fmt;
 
-/// Who decides: sets of nodes, as bits.
+/// A cluster configuration. Each set of nodes is a bit set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Configuration {
-    /// Those that vote.
+    /// The voting members.
     pub voters: u8,
-    /// In a joint configuration those that voted before it, and still do; else empty.
+    /// The old voters of a joint configuration, which still vote. Empty if the configuration is not joint.
     pub outgoing: u8,
-    /// Those that are sent entries and do not vote.
+    /// The members that receive entries but do not vote.
     pub learners: u8,
-    /// Those that become learners when the joint configuration is left.
+    /// The outgoing voters that become learners when the joint configuration ends.
     pub learners_next: u8,
     /// Whether the leader leaves the joint configuration without being asked. The model lets it do so at any time.
     pub leaves_itself: bool,
 }
 
 impl Configuration {
-    /// The first so many nodes vote, up to 8.
+    /// A configuration in which the first `count` nodes vote, up to 8.
     pub const fn of_voters(count: NodeId) -> Self {
         let voters = ((1_u16 << count) - 1) as u8;
         Self { voters, outgoing: 0, learners: 0, learners_next: 0, leaves_itself: false }
     }
 
-    /// What lenses and checkers see of it.
+    /// The configuration as lenses and checkers see it.
     pub fn members(self) -> Members {
         let [voters, outgoing, learners] = [self.voters, self.outgoing, self.learners].map(u64::from);
         Members { voters, outgoing, learners }
@@ -42,28 +42,31 @@ impl Configuration {
         (self.voters | self.outgoing) & bit(node) != 0
     }
 
-    /// Whether a node is sent entries.
+    /// Whether a node is a voter or a learner.
     pub fn has_member(self, node: NodeId) -> bool {
         (self.voters | self.outgoing | self.learners) & bit(node) != 0
     }
 
-    /// Whether a set of nodes, as bits, decides: the majority of the voters, and of those before a joint configuration
-    /// (paper, section 6). Where nobody votes, any set does.
+    /// Whether the bit set contains a majority of the voters and, in a joint configuration, a majority of the
+    /// outgoing voters (paper, section 6). If there are no voters, any set is a quorum.
     pub fn is_quorum(self, set: u64) -> bool {
-        let is_most = |of: u8| of == 0 || 2 * (set & u64::from(of)).count_ones() > of.count_ones();
-        is_most(self.voters) && is_most(self.outgoing)
+        let has_majority = |of: u8| of == 0 || 2 * (set & u64::from(of)).count_ones() > of.count_ones();
+        has_majority(self.voters) && has_majority(self.outgoing)
     }
 
-    /// Whether two configurations have a set of voters in common, so that a majority of one meets each of the other
-    /// (Ongaro and Ousterhout, section 6, of which a joint configuration and the two on its sides are a case).
+    /// Whether two configurations have a voter set in common, so that their quorums intersect. For example, a
+    /// joint configuration shares a set with both its predecessor and its successor (Ongaro and Ousterhout,
+    /// section 6).
     fn shares(self, other: Self) -> bool {
         let sets = |of: Self| [of.voters, of.outgoing].into_iter().filter(|set| *set != 0);
         sets(self).any(|set| sets(other).any(|its| its == set))
     }
 
-    /// The configuration after a change; `None` where this one does not allow it: no voter would be left, a simple
-    /// change would change two voters, the way into a joint configuration begins in one, or out of one elsewhere, or a
-    /// whole one has no set of voters of this one.
+    /// The configuration after a change, or `None` if the change is invalid:
+    /// - no voter would be left;
+    /// - a simple change would add or remove more than one voter;
+    /// - the change is `Simple` or `Enter` in a joint configuration, or `Leave` outside one;
+    /// - a whole configuration shares no voter set with this one.
     pub fn after(self, change: Change) -> Option<Self> {
         if change.kind != ChangeKind::Whole && self.is_joint() != (change.kind == ChangeKind::Leave) {
             return None;
@@ -90,7 +93,7 @@ impl Configuration {
         }
         let touched = change.voters | change.learners | change.removed;
         new.voters = new.voters & !touched | change.voters;
-        // Who votes in the old configuration listens only when that is over.
+        // An outgoing voter becomes a learner only when the joint configuration ends.
         let listening = change.learners & !new.outgoing;
         new.learners = new.learners & !touched | listening;
         new.learners_next = new.learners_next & !touched | change.learners & new.outgoing;
@@ -129,18 +132,18 @@ pub enum ChangeKind {
     },
     /// The joint configuration is left.
     Leave,
-    /// The entry says all of the configuration, which may be joint, whatever the one before is.
+    /// The entry holds the entire new configuration, which may be joint.
     Whole,
 }
 
-/// A change of the configuration: sets of nodes, as bits, of which none has a node of another but in a whole one.
+/// A configuration change. Its bit sets of nodes are disjoint, except with [`ChangeKind::Whole`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Change {
-    /// Those that vote from now on.
+    /// The nodes that become voters.
     pub voters: u8,
-    /// Those that only listen from now on.
+    /// The nodes that become learners.
     pub learners: u8,
-    /// Those that are no members any more; of a whole configuration that is joint, those that voted before it.
+    /// The nodes that leave the cluster. With [`ChangeKind::Whole`], the outgoing voters instead.
     pub removed: u8,
     /// How it is made.
     pub kind: ChangeKind,
@@ -150,22 +153,22 @@ pub struct Change {
 const MARK: u32 = 1 << 31;
 
 impl Change {
-    /// A node votes from now on.
+    /// A change that makes `node` a voter.
     pub fn adds(node: NodeId) -> Self {
         Self { voters: bit(node), ..Self::default() }
     }
 
-    /// A node is no member any more.
+    /// A change that removes `node`.
     pub fn removes(node: NodeId) -> Self {
         Self { removed: bit(node), ..Self::default() }
     }
 
-    /// A joint configuration is left.
+    /// A change that leaves the joint configuration.
     pub fn leaves() -> Self {
         Self { kind: ChangeKind::Leave, ..Self::default() }
     }
 
-    /// A configuration is said as a whole: its voters, those before it where it is joint, and its learners.
+    /// A change that replaces the voters, the outgoing voters and the learners.
     pub fn whole(configuration: Configuration) -> Self {
         let Configuration { voters, outgoing, learners, .. } = configuration;
         Self { voters, learners, removed: outgoing, kind: ChangeKind::Whole }
@@ -180,8 +183,8 @@ impl Change {
         }
     }
 
-    /// The number of an entry with this change. Other entries of a model with changes need numbers that are odd, or
-    /// below 2^31.
+    /// Encodes the change as the value of a log entry. In a model with membership changes, all other entries
+    /// need values that are odd or below 2^31.
     pub fn value(self) -> u32 {
         let kind = match self.kind {
             ChangeKind::Simple => 0,
@@ -193,7 +196,7 @@ impl Change {
         MARK | sets << 1
     }
 
-    /// The change of an entry's number; `None` where it is none.
+    /// Decodes the value of a log entry. Returns `None` if the entry is not a change.
     pub fn of(value: u32) -> Option<Self> {
         if value & (MARK | 1) != MARK {
             return None;

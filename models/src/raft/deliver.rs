@@ -1,4 +1,4 @@
-//! What a node does with a message that arrives.
+//! Handlers of incoming messages.
 
 use super::message::{Envelope, LogEntry, Message};
 use super::state::{NodeState, Role, State};
@@ -67,15 +67,15 @@ impl Raft {
                 }
             }
             Message::Append { .. } | Message::Heartbeat { .. } | Message::Snapshot { .. } => {
-                self.led(state, envelope);
+                self.handle_leader_message(state, envelope);
             }
             Message::AppendReply { matched, hint, .. } => {
-                if !is_stale && node.role == Role::Leader && self.is_sent(node, *from) {
+                if !is_stale && node.role == Role::Leader && self.replicates_to(node, *from) {
                     self.acknowledged(node, usize::from(*from), matched, hint);
                 }
             }
             Message::HeartbeatReply { read, .. } => {
-                if !is_stale && node.role == Role::Leader && self.is_sent(node, *from) {
+                if !is_stale && node.role == Role::Leader && self.replicates_to(node, *from) {
                     node.acknowledge_reads(*from, read);
                 }
             }
@@ -107,14 +107,14 @@ impl Raft {
         (last.1, last.0) >= (node.last().1, node.last().0) || !self.rules.votes_compare_logs
     }
 
-    /// In an open network it is the implementation that answers.
+    /// Queues a reply, unless the network is open: there the implementation sends the replies.
     fn reply(&self, node: &mut NodeState, to: &Envelope, message: Message) {
         if !self.is_open() {
             node.pending.insert(Envelope { from: to.to, to: to.from, message });
         }
     }
 
-    /// A leader counts an acknowledgement, or goes back.
+    /// Records a follower's acknowledgment, or lowers its next index after a rejection.
     fn acknowledged(&self, node: &mut NodeState, peer: usize, matched: Option<u32>, hint: (u32, u32)) {
         match matched {
             Some(index) => {
@@ -129,8 +129,9 @@ impl Raft {
         }
     }
 
-    /// Takes entries of the term's leader; says up to where the logs agree, if they do at the entry before.
-    fn take_entries(
+    /// Appends the leader's entries, and returns the index up to which the logs now match. Returns `None` if
+    /// they differ at `previous`.
+    fn append_entries(
         &self,
         state: &mut State,
         me: NodeId,
@@ -166,12 +167,12 @@ impl Raft {
         Some(matched)
     }
 
-    /// A leader's message arrives.
-    fn led(&self, state: &mut State, envelope: &Envelope) {
+    /// Handles a message that only leaders send.
+    fn handle_leader_message(&self, state: &mut State, envelope: &Envelope) {
         let me = envelope.to;
         let node = state.node_mut(me);
         let is_stale = envelope.message.term() < node.term;
-        // Only another leader of the same term comes here while this one leads.
+        // A leader accepts such a message only from a second leader of the same term.
         let led = node.role == Role::Leader;
         if !is_stale && node.role != Role::Follower {
             node.follow();
@@ -181,7 +182,7 @@ impl Raft {
                 let matched = if is_stale {
                     None
                 } else {
-                    self.take_entries(state, me, previous, entries, commit, led)
+                    self.append_entries(state, me, previous, entries, commit, led)
                 };
                 let node = state.node_mut(me);
                 if self.is_open() {
@@ -215,8 +216,8 @@ impl Raft {
     }
 }
 
-/// Takes what committed entries have made in place of the log, unless the node has these entries already. Returns whether
-/// it did.
+/// Installs a snapshot, and returns whether it replaced the log. A node that already has the snapshot's
+/// entries keeps its log.
 fn install(state: &mut State, me: NodeId, last: (u32, u32)) -> bool {
     let node = &mut state.nodes[usize::from(me)];
     let reached = last.0.min(state.committed.len());
@@ -225,7 +226,7 @@ fn install(state: &mut State, me: NodeId, last: (u32, u32)) -> bool {
     }
     let replaces = node.term_at(last.0) != Some(last.1);
     if replaces {
-        // What is behind it is none of this leader's: the node has another entry there, or none.
+        // The log lacks the snapshot's last entry, so no later entry can match the leader's log.
         state.marks.truncated |= !state.committed.shares(&node.log, node.length());
         node.log.follow(&state.committed);
         node.log.truncate(reached);

@@ -1,4 +1,4 @@
-//! The actions of a bounded network that are enabled.
+//! Lists the enabled actions in a bounded network.
 
 use super::state::{NodeState, Role, State};
 use super::step::restarts;
@@ -7,7 +7,7 @@ use crate::NodeId;
 
 impl Raft {
     pub(super) fn enumerate(&self, state: &State, out: &mut Vec<Action>) {
-        // What an open network can do is known to the implementation only.
+        // In an open network, only the implementation knows which actions are possible.
         let Some(bounds) = self.bounds else { return };
         for node in 0..self.nodes {
             let it = state.node(node);
@@ -16,9 +16,9 @@ impl Raft {
                 continue;
             }
             if it.role == Role::Leader {
-                self.leading(state, node, bounds, out);
+                self.leader_actions(state, node, bounds, out);
             } else {
-                self.waiting(it, node, bounds, out);
+                self.election_actions(it, node, bounds, out);
             }
             let known = if self.rules.learns_commit { it.length() } else { 0 };
             let learned = (it.commit + 1..=known).filter(|index| self.may_learn(state, node, *index));
@@ -39,34 +39,34 @@ impl Raft {
         out.extend(arrivals.filter(begins).cloned().map(Action::Deliver));
     }
 
-    fn leading(&self, state: &State, node: NodeId, bounds: Bounds, out: &mut Vec<Action>) {
+    fn leader_actions(&self, state: &State, node: NodeId, bounds: Bounds, out: &mut Vec<Action>) {
         let it = state.node(node);
         if state.proposed < bounds.entries_max {
             out.push(Action::Propose { node, value: state.proposed + 1 });
             self.changes(it, &mut |value| out.push(Action::Propose { node, value }));
         }
-        for peer in (0..self.nodes).filter(|peer| *peer != node && self.is_sent(it, *peer)) {
+        for peer in (0..self.nodes).filter(|peer| *peer != node && self.replicates_to(it, *peer)) {
             if self.may_append(it, peer) {
                 out.push(Action::Append { node, peer });
             }
-            if self.beats(it) {
+            if self.sends_heartbeats(it) {
                 out.push(Action::Heartbeat { node, peer });
             }
             if self.rules.snapshots && it.commit > 0 {
                 out.push(Action::Snapshot { node, peer });
             }
-            if self.may_hand_over(it, peer) {
+            if self.may_transfer(it, peer) {
                 out.push(Action::TimeoutNow { node, peer });
             }
         }
         out.extend(self.commits(it).map(|_| Action::AdvanceCommit { node }));
-        self.reading(state, node, bounds.reads_max, out);
+        self.read_actions(state, node, bounds.reads_max, out);
         if self.may_step_down(it, node) {
             out.push(Action::StepDown { node });
         }
     }
 
-    fn waiting(&self, it: &NodeState, node: NodeId, bounds: Bounds, out: &mut Vec<Action>) {
+    fn election_actions(&self, it: &NodeState, node: NodeId, bounds: Bounds, out: &mut Vec<Action>) {
         if self.next_term(it, node) <= bounds.term_max {
             if self.rules.pre_vote && self.may_campaign(it, node) {
                 out.push(Action::PreVote { node });

@@ -12,7 +12,7 @@ impl Replicas for State {
     fn replica(&self, node: NodeId) -> Replica {
         let me = node;
         let node = self.node(node);
-        // Who does not vote, or in a joint configuration, has another role.
+        // Non-voters and nodes in a joint configuration get separate role codes.
         let votes = node.configuration.has_voter(me) && !node.configuration.is_joint();
         Replica {
             up: node.up,
@@ -47,7 +47,7 @@ impl LastDelivery for State {
     }
 }
 
-/// Empty where the network is open: the world then knows what waits.
+/// Empty in an open network, where only the world knows the messages in flight.
 impl Inbox for State {
     fn waiting(&self, to: NodeId, each: &mut dyn FnMut(WaitingMessage)) {
         let node = self.node(to);

@@ -5,9 +5,9 @@ use crate::NodeId;
 /// An entry of the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogEntry {
-    /// The term in which a leader took it.
+    /// The term in which a leader appended the entry.
     pub term: u32,
-    /// Which entry it is; 0 for the empty one of a new leader.
+    /// Identifies the entry; 0 for a new leader's empty entry.
     pub value: u32,
 }
 
@@ -38,21 +38,21 @@ pub enum Message {
     Append {
         /// The leader's term.
         term: u32,
-        /// Index and term of the entry before.
+        /// Index and term of the entry that precedes `entries`.
         previous: (u32, u32),
-        /// What follows.
+        /// The entries to append.
         entries: Vec<LogEntry>,
-        /// The leader's commit index, as far as the message reaches.
+        /// The leader's commit index, capped at the message's last entry.
         commit: u32,
     },
     /// The answer to `Append`.
     AppendReply {
         /// The follower's term.
         term: u32,
-        /// Up to which index the logs agree; `None` where the entry before was another.
+        /// The index up to which the logs match; `None` if the follower rejects the `Append`.
         matched: Option<u32>,
-        /// Of a refusal with [`Rules::hints`](super::Rules::hints): the last entry of the follower that may be in the
-        /// leader's log, as index and term; otherwise zeros.
+        /// In a rejection with [`Rules::hints`](super::Rules::hints), the index and term of the follower's
+        /// last entry that may be in the leader's log. Otherwise zeros.
         hint: (u32, u32),
     },
     /// A leader says that it leads; see [`Rules::heartbeats`](super::Rules::heartbeats) and
@@ -62,14 +62,14 @@ pub enum Message {
         term: u32,
         /// The leader's commit index, as far as the follower's log is known to agree.
         commit: u32,
-        /// The newest read that waits at the leader; 0 where none does.
+        /// The leader's newest pending read; 0 if there is none.
         read: u32,
     },
     /// The answer to `Heartbeat`.
     HeartbeatReply {
         /// The follower's term.
         term: u32,
-        /// The read of the heartbeat; 0 where it had none, or was of an older term.
+        /// The read that the heartbeat carried; 0 if it carried none or had an older term.
         read: u32,
     },
     /// A node asks whether it would get a vote; see [`Rules::pre_vote`](super::Rules::pre_vote).
@@ -81,7 +81,7 @@ pub enum Message {
     },
     /// The answer to `PreVote`.
     PreVoteReply {
-        /// The term of the request where it is granted, the voter's own where it is not.
+        /// The request's term if the pre-vote is granted, and otherwise the voter's term.
         term: u32,
         /// Whether the node would get the vote.
         granted: bool,
@@ -91,14 +91,14 @@ pub enum Message {
         /// The leader's term.
         term: u32,
     },
-    /// A leader sends what its committed entries have made; see [`Rules::snapshots`](super::Rules::snapshots).
+    /// A leader sends a snapshot of committed entries; see [`Rules::snapshots`](super::Rules::snapshots).
     Snapshot {
         /// The leader's term.
         term: u32,
         /// Index and term of the last of these entries.
         last: (u32, u32),
     },
-    /// What else a node may say, of which the model has the term only. In an open network.
+    /// Any other message. The model reads only its term. Only in an open network.
     Note {
         /// The sender's term.
         term: u32,
@@ -140,7 +140,8 @@ impl Message {
         }
     }
 
-    /// The index of the log that the message speaks of: the last one that it brings, or that its sender has.
+    /// The log index that the message refers to: the last entry that it carries or that its sender has, or a
+    /// heartbeat's commit index.
     pub fn index(&self) -> Option<u32> {
         match *self {
             Self::Vote { last, .. } | Self::PreVote { last, .. } | Self::Snapshot { last, .. } => {
@@ -153,7 +154,7 @@ impl Message {
         }
     }
 
-    /// Whether it carries nothing but that its sender leads, or answers that.
+    /// Whether the message is a heartbeat, a reply to one, or an empty `Append`.
     pub fn is_heartbeat(&self) -> bool {
         match self {
             Self::Append { entries, .. } => entries.is_empty(),
@@ -162,18 +163,19 @@ impl Message {
         }
     }
 
-    /// Whether only the leader of its term sends it to those that follow.
+    /// Whether the message makes its receiver a follower of the sender.
     pub(super) fn leads(&self) -> bool {
         matches!(self, Self::Append { .. } | Self::Heartbeat { .. } | Self::Snapshot { .. })
     }
 
-    /// Whether a receiver in an older term enters the message's. The term of a pre-vote has not begun.
+    /// Whether a receiver with an older term adopts the message's term. It does not for a pre-vote, whose
+    /// term has not begun.
     pub(super) fn begins_term(&self) -> bool {
         !matches!(self, Self::PreVote { .. } | Self::PreVoteReply { granted: true, .. })
     }
 }
 
-/// A message on its way.
+/// A message with its sender and receiver.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Envelope {
     /// The sender.

@@ -132,12 +132,12 @@ pub enum Action {
         /// The node.
         node: NodeId,
     },
-    /// The node hears of no leader, or would get the votes, and asks for votes in the next term.
+    /// The node starts an election in the next term, after a timeout or a successful pre-vote.
     Timeout {
         /// The node.
         node: NodeId,
     },
-    /// A candidate has the votes of a majority, or a node has started that led in its term.
+    /// A candidate with a majority of votes becomes leader, or a restarted leader resumes its term.
     BecomeLeader {
         /// The node.
         node: NodeId,
@@ -147,7 +147,7 @@ pub enum Action {
         /// The node.
         node: NodeId,
     },
-    /// A leader takes an entry.
+    /// A leader appends an entry.
     Propose {
         /// The leader.
         node: NodeId,
@@ -161,7 +161,7 @@ pub enum Action {
         /// The follower.
         peer: NodeId,
     },
-    /// A leader says that it leads. In a bounded network.
+    /// A leader sends a heartbeat. Only in a bounded network.
     Heartbeat {
         /// The leader.
         node: NodeId,
@@ -182,20 +182,20 @@ pub enum Action {
         /// The follower.
         peer: NodeId,
     },
-    /// A leader counts copies and commits what a majority has.
+    /// A leader commits the entries that a majority has.
     AdvanceCommit {
         /// The leader.
         node: NodeId,
     },
-    /// A node learns otherwise that what it has is committed. In an open network, a leader may also commit a part
-    /// of what `AdvanceCommit` would.
+    /// A node learns by some other means that entries in its log are committed. In an open network, a leader
+    /// may also use this action to commit fewer entries than `AdvanceCommit` would.
     LearnCommit {
         /// The node.
         node: NodeId,
         /// The commit index.
         index: u32,
     },
-    /// A node puts in force what the changes of its log up to an index make of the configuration, with
+    /// A node applies the configuration changes in its log up to an index. Requires
     /// [`Rules::applied_configuration`].
     Reconfigure {
         /// The node.
@@ -203,34 +203,34 @@ pub enum Action {
         /// The index, which is committed.
         index: u32,
     },
-    /// A leader takes a read, and notes its commit index for it.
+    /// A leader accepts a read, and records its commit index as the read index.
     TakeRead {
         /// The leader.
         node: NodeId,
-        /// Which read it is; not 0.
+        /// The read's ID, which must not be 0.
         read: u32,
     },
     /// A leader confirms a read, which may be answered once its index is applied.
     ConfirmRead {
         /// The leader.
         node: NodeId,
-        /// Which read it is.
+        /// The read's ID.
         read: u32,
         /// Its index.
         index: u32,
     },
-    /// The disk catches up with memory, and what waited for it leaves.
+    /// The node syncs its state to disk, and releases the messages that waited for the sync.
     Persist {
         /// The node.
         node: NodeId,
     },
-    /// A message arrives and is heeded.
+    /// A node receives and handles a message.
     Deliver(Envelope),
-    /// A message arrives of which only the term, and who leads, is heeded. In an open network.
+    /// A node receives a message, but learns only the term and the leader from it. Only in an open network.
     Hear(Envelope),
     /// A node sends a message. In an open network.
     Send(Envelope),
-    /// A node has a message to send, once its disk has caught up. In an open network.
+    /// A node queues a message until its next sync. Only in an open network.
     Hold(Envelope),
     /// The node stops.
     Crash {
@@ -273,7 +273,8 @@ impl Action {
     }
 }
 
-/// Raft for a fixed set of nodes, all of which vote at first, or so many of them.
+/// The Raft model for a fixed set of nodes. All of them start as voters, unless you call
+/// [`with_voters`](Self::with_voters).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Raft {
     nodes: NodeId,
@@ -284,7 +285,7 @@ pub struct Raft {
 }
 
 impl Raft {
-    /// The most nodes.
+    /// The maximum number of nodes.
     pub const NODES_MAX: NodeId = 7;
 
     /// A cluster of 1 to [`NODES_MAX`](Self::NODES_MAX) nodes, to explore; `None` for other numbers.
@@ -297,13 +298,14 @@ impl Raft {
         })
     }
 
-    /// The same, to follow an implementation. Its disk lags, whatever the rules say.
+    /// Like [`new`](Self::new), but for checking an implementation's trace. It always sets
+    /// [`Rules::disk_lags`].
     pub fn open(nodes: NodeId, rules: Rules) -> Option<Self> {
         let rules = Rules { disk_lags: true, ..rules };
         (1..=Self::NODES_MAX).contains(&nodes).then_some(Self { nodes, voters: nodes, rules, bounds: None })
     }
 
-    /// The same, of which only the first so many vote at first: all, where there are no more.
+    /// Makes only the first `voters` nodes start as voters. The number is capped at the cluster size.
     #[must_use]
     pub fn with_voters(self, voters: NodeId) -> Self {
         Self { voters: voters.min(self.nodes), ..self }
@@ -313,14 +315,14 @@ impl Raft {
         self.bounds.is_none()
     }
 
-    /// From here on the transitions of reads.
-    fn read_names(&self) -> usize {
-        USUAL.len() + usize::from(self.has_changes())
+    /// The index of the first read transition.
+    fn reads_offset(&self) -> usize {
+        COMMON.len() + usize::from(self.has_changes())
     }
 
-    /// From here on the transitions of pre-votes.
-    fn pre_votes(&self) -> usize {
-        self.read_names() + if self.has_reads() { READS.len() } else { 0 }
+    /// The index of the first pre-vote transition.
+    fn pre_votes_offset(&self) -> usize {
+        self.reads_offset() + if self.has_reads() { READS.len() } else { 0 }
     }
 }
 
@@ -377,8 +379,8 @@ impl Model for Raft {
                 Message::TimeoutNow { .. } => 6,
                 Message::Snapshot { .. } => 7,
                 Message::Note { .. } => 8,
-                Message::PreVote { .. } => self.pre_votes(),
-                Message::PreVoteReply { .. } => self.pre_votes() + 1,
+                Message::PreVote { .. } => self.pre_votes_offset(),
+                Message::PreVoteReply { .. } => self.pre_votes_offset() + 1,
             },
             Action::Hear(_) => 9,
             Action::Send(_) | Action::Hold(_) => 10,
@@ -391,10 +393,10 @@ impl Model for Raft {
             Action::Persist { .. } => 17,
             Action::Crash { .. } => 18,
             Action::Restart { .. } => 19,
-            Action::Reconfigure { .. } => USUAL.len(),
-            Action::TakeRead { .. } => self.read_names(),
-            Action::ConfirmRead { .. } => self.read_names() + 1,
-            Action::PreVote { .. } => self.pre_votes() + 2,
+            Action::Reconfigure { .. } => COMMON.len(),
+            Action::TakeRead { .. } => self.reads_offset(),
+            Action::ConfirmRead { .. } => self.reads_offset() + 1,
+            Action::PreVote { .. } => self.pre_votes_offset() + 2,
             Action::Append { .. }
             | Action::Heartbeat { .. }
             | Action::TimeoutNow { .. }
@@ -403,8 +405,8 @@ impl Model for Raft {
     }
 }
 
-/// Deliveries by kind, and what else an implementation does.
-const USUAL: [&str; 20] = [
+/// The transitions that are listed under any rules.
+const COMMON: [&str; 20] = [
     "Deliver Vote",
     "Deliver VoteReply",
     "Deliver Append",
@@ -427,19 +429,19 @@ const USUAL: [&str; 20] = [
     "Restart",
 ];
 
-/// What stands at the end, with pre-votes only.
+/// The transitions of pre-votes. They come last, so that a model without pre-votes can slice them off.
 const PRE_VOTES: [&str; 3] = ["Deliver PreVote", "Deliver PreVoteReply", "PreVote"];
 
-/// What there is where the configuration may change, and where there are reads.
+/// The transitions of membership changes.
 const CHANGES: [&str; 1] = ["Reconfigure"];
 const READS: [&str; 2] = ["TakeRead", "ConfirmRead"];
 
-const TRANSITIONS: [&str; 23] = joined([&USUAL, &[], &[], &PRE_VOTES]);
-const WITH_CHANGES: [&str; 24] = joined([&USUAL, &CHANGES, &[], &PRE_VOTES]);
-const WITH_READS: [&str; 25] = joined([&USUAL, &[], &READS, &PRE_VOTES]);
-const WITH_BOTH: [&str; 26] = joined([&USUAL, &CHANGES, &READS, &PRE_VOTES]);
+const TRANSITIONS: [&str; 23] = joined([&COMMON, &[], &[], &PRE_VOTES]);
+const WITH_CHANGES: [&str; 24] = joined([&COMMON, &CHANGES, &[], &PRE_VOTES]);
+const WITH_READS: [&str; 25] = joined([&COMMON, &[], &READS, &PRE_VOTES]);
+const WITH_BOTH: [&str; 26] = joined([&COMMON, &CHANGES, &READS, &PRE_VOTES]);
 
-/// One list of four, of `N` names in all.
+/// Concatenates four lists that have `N` names in total.
 const fn joined<const N: usize>(lists: [&[&'static str]; 4]) -> [&'static str; N] {
     let (mut out, mut at, mut list) = ([""; N], 0, 0);
     while list < lists.len() {

@@ -1,25 +1,30 @@
-//! What the crate `openraft` 0.9 does otherwise than the paper: [`Rules::owned_terms`], [`Rules::leads_again`].
+//! Rules in which the crate `openraft` 0.9 differs from the paper: [`Rules::owned_terms`] and
+//! [`Rules::leads_again`].
 //!
-//! There a vote is for a term and a node, votes are ordered by both, and of two candidates in one term the one with the
-//! greater number wins where the other has not yet led. That is the paper's protocol with finer terms: each of
-//! them has one node that may ask for votes in it, and who enters it can vote for nobody else.
+//! In `openraft`, votes are ordered by term and then by node. Of two candidates in one term, the one with the
+//! higher ID wins, unless the other has already become leader. This equals the paper's protocol with finer
+//! terms: each term has one owner that may campaign in it, and a node that enters the term can vote only for
+//! that owner.
 
 use super::state::{NodeState, Role, State};
 use super::{Raft, Rules};
 use crate::NodeId;
 
-/// Terms of the model to a term of the implementation: more than there may be nodes.
+/// Model terms per implementation term: one for each possible node, and one without an owner.
 const TERMS: u32 = Raft::NODES_MAX as u32 + 1;
 
-/// The term of the model in which `node` asks for votes in a `term` of the implementation; of nobody, 0 is term 0.
+/// The model term in which `node` campaigns during the implementation's `term`. Term 0 without a node maps to
+/// 0.
 pub fn owned_term(term: u32, node: Option<NodeId>) -> u32 {
     term * TERMS + node.map_or(0, |node| u32::from(node) + 1)
 }
 
 impl Rules {
-    /// What the crate `openraft` 0.9 does, with changes of the configuration off, which are settings of the target. Its
-    /// heartbeats are `Append`s. Since each configuration has a set of voters of the one before, a leader need not commit an
-    /// entry of its term before it changes one: of two changes of the same configuration only one gets its majority.
+    /// The rules of the crate `openraft` 0.9. Membership changes are off, because they are a setting of the
+    /// target. Heartbeats are `Append`s.
+    ///
+    /// A leader may change the configuration before it commits an entry of its term. Each configuration
+    /// shares a voter set with its predecessor, so only one of two competing changes can get a majority.
     pub const fn openraft_0_9() -> Self {
         Self {
             empty_entry: true,
@@ -45,22 +50,22 @@ impl Raft {
         if self.rules.owned_terms { owned_term(node.term / TERMS + 1, Some(me)) } else { node.term + 1 }
     }
 
-    /// A disk that has a term which is another's has the vote in it.
+    /// With owned terms, a term implies the vote for its owner, so the vote is durable if the term is.
     pub(super) fn own_vote(&self, node: &mut NodeState) {
         if self.rules.owned_terms && node.disk.term == node.term {
             node.disk.vote = node.vote;
         }
     }
 
-    /// Whether a node has started that led in its term.
+    /// Whether the node led its current term before a restart, and may resume.
     pub(super) fn may_lead_again(&self, node: &NodeState) -> bool {
         self.rules.leads_again && node.role == Role::Follower && node.term > 0 && node.disk.led == node.term
     }
 }
 
 impl State {
-    /// Lets a leader that has just started know of no acknowledgement but its own disk's; see
-    /// [`resync_node`](State::resync_node).
+    /// Clears the acknowledgments that a restarted leader has from its followers, which
+    /// [`resync_node`](State::resync_node) assumes.
     pub fn forget_acknowledged(&mut self, node: NodeId) {
         let it = self.node_mut(node);
         if it.role == Role::Leader {

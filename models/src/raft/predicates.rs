@@ -1,5 +1,5 @@
-//! What the model knows beyond the replicas: risky states, guards that barely hold, and the branches of
-//! actions.
+//! The model's own predicates, beyond those of any replicated log: risky states, guards that barely hold, and
+//! the branches of actions.
 
 use super::membership::change_in;
 use super::{Action, Envelope, LogEntry, Message, NodeState, Raft, Role, State};
@@ -43,7 +43,7 @@ fn delivered<'a>(state: &'a State, action: &'a Action) -> Option<(&'a NodeState,
 }
 
 /// Bit set of the nodes that pass a test.
-fn those(state: &State, test: impl Fn(&NodeState) -> bool) -> u64 {
+fn nodes_where(state: &State, test: impl Fn(&NodeState) -> bool) -> u64 {
     bit_set(state.nodes.iter().map(test))
 }
 
@@ -78,7 +78,7 @@ fn change_pending(state: &State, node: NodeId) -> bool {
 fn bare_election(state: &State, action: &Action) -> bool {
     let Action::BecomeLeader { node } = *action else { return false };
     let Some(it) = state.nodes.get(usize::from(node)) else { return false };
-    let willing = those(state, |peer| end(peer.last()) <= end(it.last()));
+    let willing = nodes_where(state, |peer| end(peer.last()) <= end(it.last()));
     willing.count_ones() < u32::from(state.count()) && is_bare(it, willing)
 }
 
@@ -87,10 +87,11 @@ fn bare_election(state: &State, action: &Action) -> bool {
 fn bare_commit(state: &State, action: &Action) -> bool {
     let Action::AdvanceCommit { node } = *action else { return false };
     let Some(it) = state.nodes.get(usize::from(node)) else { return false };
-    let rivals =
-        those(state, |peer| peer.term > it.term || matches!(peer.role, Role::Candidate | Role::PreCandidate));
+    let rivals = nodes_where(state, |peer| {
+        peer.term > it.term || matches!(peer.role, Role::Candidate | Role::PreCandidate)
+    });
     rivals != 0 && {
-        let stored = those(state, |peer| peer.disk.log.shares(&it.log, it.commit + 1));
+        let stored = nodes_where(state, |peer| peer.disk.log.shares(&it.log, it.commit + 1));
         rivals & !stored != 0 && is_bare(it, stored)
     }
 }

@@ -6,16 +6,16 @@ use super::state::{Role, State};
 use super::step::commit;
 use crate::NodeId;
 
-/// What can be read of a node of an implementation.
+/// The observable state of one node of an implementation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Projection {
-    /// Whether it runs.
+    /// Whether the node is running.
     pub up: bool,
-    /// What it is.
+    /// The node's role.
     pub role: Role,
     /// The current term.
     pub term: u32,
-    /// Who has the vote of that term.
+    /// The node that it voted for in that term.
     pub vote: Option<NodeId>,
     /// The commit index.
     pub commit: u32,
@@ -25,7 +25,7 @@ pub struct Projection {
     pub log: u64,
 }
 
-/// What a running node has in memory only; see [`State::resync_volatile`].
+/// The part of a running node's state that a [`Projection`] omits; see [`State::resync_volatile`].
 #[derive(Clone, Copy, Debug)]
 pub struct Volatile<'a> {
     /// The term and the vote on its disk.
@@ -39,7 +39,7 @@ pub struct Volatile<'a> {
 }
 
 impl State {
-    /// What the model says of `node`, to compare.
+    /// The model's state of `node`, for comparison with the implementation.
     pub fn projection(&self, node: NodeId) -> Projection {
         let node = self.node(node);
         Projection {
@@ -53,9 +53,9 @@ impl State {
         }
     }
 
-    /// Sets `node` from what was seen of an implementation, with this log. All of it counts as being on the disk: exact
-    /// for a node that has just started. What cannot be seen starts anew; of a leader's followers, what both have
-    /// on their disks counts as acknowledged.
+    /// Overwrites `node` with the implementation's state and log. All of it counts as durable, which is exact
+    /// for a node that has just started. Unobservable state is reset. For a leader, the prefix that it shares
+    /// with each follower's disk counts as acknowledged.
     pub fn resync_node(&mut self, node: NodeId, seen: &Projection, log: &[LogEntry]) {
         self.marks.resynced |= 1 << node;
         let ours = self.node_mut(node);
@@ -71,9 +71,9 @@ impl State {
         disk.led = if seen.role == Role::Leader { seen.term } else { 0 };
         disk.log.follow(&ours.log);
         let reached = seen.commit.min(ours.log.len());
-        let is_news = reached > self.committed.len();
+        let commits_more = reached > self.committed.len();
         commit(self, node, reached);
-        if is_news {
+        if commits_more {
             // The model has not seen the step that committed this, and that step may have changed the members too.
             // Without members, `commit-needs-durable-quorum` holds until the next commit.
             self.committed_in = Configuration::default();
@@ -87,7 +87,7 @@ impl State {
     }
 
     /// Corrects [`resync_node`](Self::resync_node) for a node that has not just started: its disk may lag behind its
-    /// memory, and it may have counted votes or acknowledgements.
+    /// memory, and it may have counted votes or acknowledgments.
     pub fn resync_volatile(&mut self, node: NodeId, seen: &Volatile<'_>) {
         let ours = self.node_mut(node);
         (ours.disk.term, ours.disk.vote) = seen.synced;

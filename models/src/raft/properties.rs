@@ -1,5 +1,5 @@
-//! What must always hold (Figure 3 of the paper, and durability) and what should be seen sometimes. Logs are compared by
-//! their hashes, so that each costs a few comparisons a pair of nodes.
+//! The invariants (Figure 3 of the paper, and durability) and the reachability goals. Logs are compared by
+//! hash, so a property costs a few comparisons per pair of nodes.
 
 use super::Raft;
 use super::configuration::Configuration;
@@ -25,8 +25,8 @@ const PROPERTIES: &[Property<Raft>] = &[
 
 /// The properties of a model: the first one only where configurations change, the last two only where there are reads.
 pub(super) fn of(raft: &Raft) -> &'static [Property<Raft>] {
-    let behind = PROPERTIES.len() - if raft.has_reads() { 0 } else { 2 };
-    &PROPERTIES[usize::from(!raft.has_changes())..behind]
+    let end = PROPERTIES.len() - if raft.has_reads() { 0 } else { 2 };
+    &PROPERTIES[usize::from(!raft.has_changes())..end]
 }
 
 fn election_safety(_: &Raft, state: &State) -> bool {
@@ -41,7 +41,7 @@ fn leader_append_only(_: &Raft, state: &State) -> bool {
 fn log_matching(_: &Raft, state: &State) -> bool {
     let agree = |a: &NodeState, b: &NodeState| {
         let common = a.length().min(b.length());
-        // From the end, where logs that do not conflict agree at once.
+        // Search from the end, because logs without a conflict match there immediately.
         let same = (1..=common).rev().find(|index| a.term_at(*index) == b.term_at(*index));
         same.is_none_or(|last| a.log.shares(&b.log, last))
     };
@@ -62,8 +62,8 @@ fn state_machine_safety(_: &Raft, state: &State) -> bool {
     !state.marks.disagreed && state.nodes.iter().all(|node| node.log.shares(&state.committed, node.commit))
 }
 
-/// The disks of a quorum have what is committed, for ever: of the configuration in force when the last of it was committed.
-/// Where all nodes vote that is more than half of them.
+/// The committed entries stay on the disks of a quorum. With membership changes, the quorum is that of the
+/// configuration that committed the last entry.
 fn commit_is_durable(raft: &Raft, state: &State) -> bool {
     let committed = &state.committed;
     let holds = |node: &NodeState| u64::from(node.disk.log.shares(committed, committed.len()));
@@ -72,7 +72,8 @@ fn commit_is_durable(raft: &Raft, state: &State) -> bool {
     (if raft.has_changes() { state.committed_in } else { all }).is_quorum(disks)
 }
 
-/// A node's term never falls below what others have heard of, and its vote in that term is no other.
+/// A node never falls behind a term that it has announced, and never changes an announced vote within that
+/// term.
 fn vote_and_term_stay(_: &Raft, state: &State) -> bool {
     state.nodes.iter().all(|node| {
         let (term, vote) = node.told;
@@ -96,7 +97,7 @@ fn configuration_changed(_: &Raft, state: &State) -> bool {
     state.marks.reconfigured
 }
 
-/// A read has the index of all that was committed when it came (thesis, section 6.4).
+/// A read's index covers every entry that was committed when the read arrived (thesis, section 6.4).
 fn reads_never_stale(_: &Raft, state: &State) -> bool {
     !state.marks.read_stale
 }

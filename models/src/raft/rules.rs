@@ -1,7 +1,7 @@
 //! Which rules a model has, and how far its exploration goes.
 
-/// Rules of the protocol. The first ones are the paper's, for a test to break; see the module's documentation for the
-/// others.
+/// Switches for the protocol's rules. Tests turn off the paper's safety rules to see what breaks. The [module
+/// documentation](super) explains the extensions.
 #[expect(clippy::struct_excessive_bools, reason = "each is a rule of its own")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rules {
@@ -17,15 +17,15 @@ pub struct Rules {
     pub votes_once: bool,
     /// A new leader appends an empty entry.
     pub empty_entry: bool,
-    /// The most entries of an `Append` in a bounded network.
+    /// The maximum number of entries per `Append` in a bounded network.
     pub batch: u32,
-    /// Heartbeats are messages of their own.
+    /// Heartbeats are separate messages, rather than empty `Append`s.
     pub heartbeats: bool,
-    /// A refusal of an `Append` says where to go on.
+    /// The rejection of an `Append` says where to retry.
     pub hints: bool,
-    /// A node asks before it begins a term.
+    /// A node asks whether it would win before it starts a term.
     pub pre_vote: bool,
-    /// An answer to the pre-vote for the term before counts.
+    /// A pre-vote for a term that has since begun counts for the next term.
     pub late_pre_votes: bool,
     /// A leader may step down.
     pub check_quorum: bool,
@@ -33,17 +33,18 @@ pub struct Rules {
     pub transfer: bool,
     /// A leader may send snapshots.
     pub snapshots: bool,
-    /// What is committed may be learned by any message.
+    /// A node may learn from any message that its entries are committed.
     pub learns_commit: bool,
     /// The commit index is on the disk.
     pub commit_kept: bool,
-    /// With `commit_kept`, no sync is sure to reach the commit index.
+    /// With `commit_kept`, a sync does not make the commit index durable, so a node may restart with any
+    /// earlier one.
     pub commit_unsynced: bool,
     /// A term belongs to one node.
     pub owned_terms: bool,
-    /// A refused `Append` cuts off what conflicts with it.
+    /// A node that rejects an `Append` truncates its log at the conflict.
     pub cuts_refused: bool,
-    /// A leader leads again after a start.
+    /// A leader resumes its term after a restart.
     pub leads_again: bool,
     /// In an open network, messages may wait for the disk while the node goes on. In a bounded one they do so with
     /// [`disk_lags`](Self::disk_lags).
@@ -52,15 +53,17 @@ pub struct Rules {
     pub membership: Membership,
     /// A change takes effect when it is applied, rather than when it is in the log.
     pub applied_configuration: bool,
-    /// A change waits for the one before it to be committed; where changes take effect when applied, for that.
+    /// A leader proposes a change only after the previous one is committed, or applied under
+    /// `applied_configuration`.
     pub one_change: bool,
     /// A leader changes the configuration once it has committed an entry of its term.
     pub change_in_own_term: bool,
-    /// An entry of a change says the whole configuration, which has a set of voters of the one before.
+    /// A configuration entry holds the whole configuration, which must share a voter set with the previous
+    /// one.
     pub whole_configurations: bool,
-    /// A joint configuration decides by the majorities of both.
+    /// A joint configuration needs majorities of both the old and the new voters.
     pub both_majorities: bool,
-    /// How reads are confirmed that do not go into the log.
+    /// How a leader confirms reads that bypass the log.
     pub reads: Reads,
     /// A leader takes reads once it has committed an entry of its term.
     pub read_in_own_term: bool,
@@ -69,22 +72,22 @@ pub struct Rules {
 /// How the configuration of the cluster changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Membership {
-    /// All nodes vote, for ever.
+    /// All nodes vote, forever.
     #[default]
     Off,
     /// By one voter at a time (thesis, section 4.1).
     Single,
-    /// The same, and through joint configurations (paper, section 6).
+    /// By one voter at a time, or through joint configurations (paper, section 6).
     Joint,
 }
 
-/// How a leader confirms reads that do not go into the log.
+/// How a leader confirms reads that bypass the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Reads {
-    /// There are none.
+    /// No read bypasses the log.
     #[default]
     Off,
-    /// A quorum says that it follows the leader still (thesis, section 6.4).
+    /// A quorum confirms that it still follows the leader (thesis, section 6.4).
     Index,
     /// The leader relies on its lease (thesis, section 6.4.1): it may confirm a read at any time.
     Lease,
@@ -131,8 +134,8 @@ impl Rules {
         Self { disk_lags: true, ..Self::paper() }
     }
 
-    /// What the crate `raft` 0.7 of tikv does, with pre-vote, check-quorum, changes of the configuration and reads off, which
-    /// are settings there.
+    /// The rules of tikv's crate `raft` 0.7. Pre-vote, check-quorum, membership changes and reads are off,
+    /// because they are optional there.
     pub const fn crate_0_7() -> Self {
         Self {
             empty_entry: true,
@@ -156,10 +159,10 @@ impl Rules {
 pub struct Bounds {
     /// The highest term.
     pub term_max: u32,
-    /// Proposals in all.
+    /// The maximum number of proposals.
     pub entries_max: u32,
-    /// Crashes in all.
+    /// The maximum number of crashes.
     pub faults_max: u8,
-    /// Reads in all, with [`Rules::reads`].
+    /// The maximum number of reads, with [`Rules::reads`].
     pub reads_max: u32,
 }

@@ -1,13 +1,13 @@
-//! What a node of an implementation may send: in an open network the model says of each message whether the protocol
-//! lets this node send it now, not which messages there must be.
+//! Validates the messages that an implementation sends in an open network. The model checks that the protocol
+//! allows each message now. It never requires a message to be sent.
 
 use super::Raft;
 use super::message::{Envelope, Message};
 use super::state::{NodeState, Role, State};
 
-/// Whether the disk must back a message now, or backs it before the message leaves.
+/// When the state behind a message must be durable: now, or by the time the message is released.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Backed {
+enum Durability {
     Now,
     Later,
 }
@@ -18,56 +18,64 @@ impl Raft {
         if state.nodes.get(usize::from(envelope.from)).is_some_and(waited) {
             return Ok(());
         }
-        self.may_send(state, envelope, Backed::Now)?;
-        if !is_leaders(&envelope.message) && envelope.message.begins_term() {
+        self.may_send(state, envelope, Durability::Now)?;
+        if !is_leader_only(&envelope.message) && envelope.message.begins_term() {
             let node = state.node_mut(envelope.from);
             node.told = (node.term, node.vote);
         }
         Ok(())
     }
 
-    /// What waits is checked when it is said. By the time that it leaves the node may be in a newer term, and the
-    /// message is then as one that was slow on its way: its disk has either what the message says, or a newer term.
+    /// Checks a message when the node queues it for the next sync. The node may enter a newer term before the
+    /// message leaves. That is equivalent to a delay in the network: the disk then has either the message's
+    /// state or a newer term.
     pub(super) fn hold(&self, state: &mut State, envelope: &Envelope) -> Result<(), &'static str> {
         if !self.rules.late_flush {
             return Err("no message waits for a later sync");
         }
-        self.may_send(state, envelope, Backed::Later)?;
+        self.may_send(state, envelope, Durability::Later)?;
         let node = state.node_mut(envelope.from);
         node.held.drain(..std::mem::take(&mut node.freed));
         node.held.push(envelope.clone());
         Ok(())
     }
 
-    fn may_send(&self, state: &State, envelope: &Envelope, backed: Backed) -> Result<(), &'static str> {
+    fn may_send(
+        &self,
+        state: &State,
+        envelope: &Envelope,
+        durability: Durability,
+    ) -> Result<(), &'static str> {
         if !self.is_open() || envelope.to >= self.nodes || envelope.to == envelope.from {
             return Err("the network is bounded, or the message is for nobody else");
         }
         let node = state.node(envelope.from);
-        let leads = is_leaders(&envelope.message);
+        let leads = is_leader_only(&envelope.message);
         let is_of_next_term = !envelope.message.begins_term();
         let may = match envelope.message {
             _ if is_of_next_term => Ok(()),
             _ if envelope.message.term() != node.term => Err("the term is not the node's"),
             _ if leads && node.role != Role::Leader => Err("only a leader sends this"),
-            _ if !leads && !self.may_tell(node, None, backed) => Err("the term is not on the disk"),
+            _ if !leads && !self.may_reveal(node, None, durability) => Err("the term is not on the disk"),
             _ => Ok(()),
         };
         may?;
-        self.may_say(state, node, envelope, backed)
+        self.check_contents(state, node, envelope, durability)
     }
 
-    /// Whether others may hear of the node's term, and of this vote in it.
-    fn may_tell(&self, node: &NodeState, vote: Option<crate::NodeId>, backed: Backed) -> bool {
-        backed == Backed::Later || !self.rules.persist_before_reply || node.has_on_disk(node.term, vote)
+    /// Whether the node may reveal its term and this vote to others.
+    fn may_reveal(&self, node: &NodeState, vote: Option<crate::NodeId>, durability: Durability) -> bool {
+        durability == Durability::Later
+            || !self.rules.persist_before_reply
+            || node.has_on_disk(node.term, vote)
     }
 
-    fn may_say(
+    fn check_contents(
         &self,
         state: &State,
         node: &NodeState,
         envelope: &Envelope,
-        backed: Backed,
+        durability: Durability,
     ) -> Result<(), &'static str> {
         let Envelope { from, to, ref message } = *envelope;
         let known = node.matched[usize::from(to)];
@@ -75,11 +83,11 @@ impl Raft {
             Message::Vote { last, .. } => (
                 node.role == Role::Candidate
                     && last == node.last()
-                    && self.may_tell(node, Some(from), backed),
+                    && self.may_reveal(node, Some(from), durability),
                 "only a candidate asks for votes, for its log and with its own vote on the disk",
             ),
             Message::VoteReply { granted, .. } => (
-                !granted || node.vote == Some(to) && self.may_tell(node, node.vote, backed),
+                !granted || node.vote == Some(to) && self.may_reveal(node, node.vote, durability),
                 "the vote is another's, or not on the disk",
             ),
             Message::Append { previous, ref entries, commit, .. } => (
@@ -89,7 +97,7 @@ impl Raft {
                 "the entries are not the leader's, or it has committed less",
             ),
             Message::AppendReply { matched: Some(index), .. } => {
-                let on_disk = backed == Backed::Later
+                let on_disk = durability == Durability::Later
                     || !self.rules.persist_before_reply
                     || node.disk.log.shares(&node.log, index);
                 (
@@ -121,14 +129,14 @@ impl Raft {
                 "the vote would not be given, or nobody asked for it",
             ),
             Message::TimeoutNow { .. } => {
-                (self.may_hand_over(node, to), "the node is not known to have the whole log")
+                (self.may_transfer(node, to), "the node is not known to have the whole log")
             }
         };
         if allowed { Ok(()) } else { Err(why) }
     }
 }
 
-/// Whether only a leader sends it, which need not wait for its disk.
-fn is_leaders(message: &Message) -> bool {
+/// Whether only leaders send the message. Such a message need not wait for the disk.
+fn is_leader_only(message: &Message) -> bool {
     message.leads() || matches!(message, Message::TimeoutNow { .. })
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::hash::{Hash, Hasher};
 
-/// What a node is.
+/// A node's role.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Role {
     /// Follows a leader, or waits for one.
@@ -22,12 +22,12 @@ pub enum Role {
     PreCandidate,
 }
 
-/// What is on a node's disk.
+/// The node's durable state.
 #[derive(Debug, Default, PartialEq, Eq, Hash)]
 pub struct Disk {
     /// The current term.
     pub term: u32,
-    /// Who has the vote of that term.
+    /// The node that it voted for in that term.
     pub vote: Option<NodeId>,
     /// The commit index, with [`Rules::commit_kept`](super::Rules::commit_kept).
     pub commit: u32,
@@ -35,7 +35,7 @@ pub struct Disk {
     pub log: Log<LogEntry>,
     /// The last term in which the node led, with [`Rules::leads_again`](super::Rules::leads_again); else 0.
     pub led: u32,
-    /// Up to where changes of the configuration are applied, with
+    /// The index of the last applied configuration change, with
     /// [`Rules::applied_configuration`](super::Rules::applied_configuration); else 0.
     pub configured: u32,
 }
@@ -43,53 +43,53 @@ pub struct Disk {
 /// A read that a leader has taken and not confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Read {
-    /// Which read it is; not 0.
+    /// The read's ID, which must not be 0.
     pub number: u32,
-    /// The commit index of the leader when it took the read: what must be applied before the read is
-    /// answered.
+    /// The leader's commit index when it accepted the read. The read may be answered once this index is
+    /// applied.
     pub index: u32,
-    /// Bit set of nodes that have said since then that they follow this leader, with itself.
+    /// Bit set of the nodes that have since confirmed the leader, including the leader itself.
     pub acknowledged: u64,
-    /// History: how much was committed then, by any node.
+    /// History: the highest index that any node had committed when the read arrived.
     pub floor: u32,
 }
 
 /// One node.
 #[derive(Debug, Default, PartialEq, Eq, Hash)]
 pub struct NodeState {
-    /// Whether it runs.
+    /// Whether the node is running.
     pub up: bool,
-    /// What it is.
+    /// The node's role.
     pub role: Role,
     /// The current term.
     pub term: u32,
-    /// Who has the vote of that term.
+    /// The node that it voted for in that term.
     pub vote: Option<NodeId>,
     /// The log.
     pub log: Log<LogEntry>,
     /// The commit index.
     pub commit: u32,
-    /// Bit set of nodes whose votes a candidate has, or whose promises of a vote.
+    /// Bit set of the nodes that have granted this candidate a vote or pre-vote.
     pub votes: u64,
     /// For a leader of a bounded network, the next index to send to each node.
     pub next: Vec<u32>,
-    /// For a leader, up to where each node's disk is known to agree.
+    /// For a leader, the index up to which each node's disk is known to match its log.
     pub matched: Vec<u32>,
-    /// What is on its disk.
+    /// The node's durable state.
     pub disk: Disk,
-    /// What leaves once the disk has caught up; in a bounded network.
+    /// In a bounded network, the messages that wait for the next sync.
     pub pending: BTreeSet<Envelope>,
-    /// In an open network, what the node has said and its disk must back before it leaves.
+    /// In an open network, the messages that the node has queued until a sync.
     pub held: Vec<Envelope>,
-    /// How many of these, from the front, the disk has backed: they may leave now.
+    /// How many messages at the front of `held` have had their sync and may be sent.
     pub freed: usize,
-    /// In an open network, up to where the log is known to agree with the leader's of this term.
+    /// In an open network, the index up to which the log is known to match the current leader's.
     pub verified: u32,
-    /// History: the term and the vote of which others may have heard.
+    /// History: the last term and vote that the node announced to others.
     pub told: (u32, Option<NodeId>),
     /// For a leader, the reads that wait, oldest first.
     pub reads: Vec<Read>,
-    /// The configuration that the node goes by.
+    /// The node's current configuration.
     pub configuration: Configuration,
     /// The index of the last change that it has applied, with
     /// [`Rules::applied_configuration`](super::Rules::applied_configuration); else 0.
@@ -108,7 +108,7 @@ impl NodeState {
         self.log.len()
     }
 
-    /// The term at an index; 0 at 0, `None` behind the log.
+    /// The term of the entry at `index`; 0 for index 0, and `None` past the end of the log.
     pub fn term_at(&self, index: u32) -> Option<u32> {
         let Some(at) = index.checked_sub(1) else { return Some(0) };
         self.log.entries().get(at as usize).map(|entry| entry.term)
@@ -125,18 +125,19 @@ impl NodeState {
         open.find(|index| self.term_at(*index).is_some_and(|at| at <= term)).unwrap_or(0)
     }
 
-    /// Whether the disk is behind memory; the commit index does not count, and may always be.
+    /// Whether the node has unsynced state, or messages that wait for a sync. The commit index is ignored,
+    /// because it may always lag.
     pub fn waits_for_disk(&self) -> bool {
         let disk = &self.disk;
         !self.pending.is_empty() || disk.term != self.term || disk.vote != self.vote || disk.log != self.log
     }
 
-    /// Whether the disk has this term, and in it this vote where there is one to be had.
+    /// Whether the disk has this term and, if one is given, this vote.
     pub(super) fn has_on_disk(&self, term: u32, vote: Option<NodeId>) -> bool {
         self.disk.term == term && (vote.is_none() || self.disk.vote == vote)
     }
 
-    /// Forgets what only candidates and leaders know.
+    /// Becomes a follower, and clears the state of candidates and leaders.
     pub(super) fn follow(&mut self) {
         self.role = Role::Follower;
         self.votes = 0;
@@ -153,7 +154,7 @@ impl NodeState {
         self.verified = 0;
     }
 
-    /// Forgets what waits for the disk.
+    /// Drops the messages that wait for a sync.
     pub(super) fn drop_waiting(&mut self) {
         self.pending.clear();
         self.held.clear();
@@ -167,7 +168,7 @@ impl Clone for NodeState {
         out.clone_from(self);
         out
     }
-    /// Uses the memory that is there.
+    /// Reuses existing allocations.
     fn clone_from(&mut self, source: &Self) {
         self.up = source.up;
         self.role = source.role;
@@ -197,7 +198,7 @@ impl Clone for NodeState {
     }
 }
 
-/// All variables. Equality and hash leave out what only the last action and lenses need.
+/// The state of the whole cluster. `Eq` and `Hash` ignore the fields that only describe the last action.
 #[derive(Debug)]
 pub struct State {
     pub(super) nodes: Vec<NodeState>,
@@ -209,29 +210,28 @@ pub struct State {
     pub(super) faults: u8,
     /// History: who was elected in which term, in order.
     pub(super) elected: Vec<(u32, NodeId)>,
-    /// History: what is committed.
+    /// History: the committed entries.
     pub(super) committed: Log<LogEntry>,
     /// History: for each committed entry the term of the node that committed it first.
     pub(super) committed_by: Vec<u32>,
-    /// History: the configuration by which the last of it was committed; an empty one where that is not
-    /// known.
+    /// History: the configuration that committed the last entry; empty if unknown.
     pub(super) committed_in: Configuration,
     pub(super) marks: Marks,
-    /// What the last action delivered, for lenses.
+    /// The last action's delivery, for lenses.
     pub(super) delivered: Option<Delivered>,
-    /// In an open network, the vote that was promised in this step: by whom, to whom, for which term.
+    /// In an open network, the pre-vote granted in this step: (voter, candidate, term).
     pub(super) promised: Option<(NodeId, NodeId, u32)>,
-    /// In an open network, the read that a heartbeat brought in this step: to whom, from whom, in which term.
+    /// In an open network, the heartbeat delivered in this step: (receiver, sender, term, read).
     pub(super) asked_for: Option<(NodeId, NodeId, u32, u32)>,
 }
 
-/// History: what has happened.
+/// History variables that record events for the properties.
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Marks {
     /// A term had two leaders.
     pub(super) elected_twice: bool,
-    /// A node took back entries that its leader does not have.
+    /// A node truncated entries that its leader does not have.
     pub(super) truncated: bool,
     /// A leader lost or replaced an entry of its own.
     pub(super) leader_rewritten: bool,
@@ -241,13 +241,13 @@ pub(super) struct Marks {
     pub(super) disagreed: bool,
     /// The node that was asked last to take over, and its term then.
     pub(super) asked: Option<(NodeId, u32)>,
-    /// It was elected.
+    /// The node in `asked` was elected.
     pub(super) transferred: bool,
-    /// A node has come to go by another configuration.
+    /// A node has switched to another configuration.
     pub(super) reconfigured: bool,
     /// A read was confirmed.
     pub(super) read: bool,
-    /// Its index was below what was committed when the read came.
+    /// A confirmed read missed an entry that was committed before the read arrived.
     pub(super) read_stale: bool,
     /// Bit set of nodes that were set from an implementation and have not acted since.
     pub(super) resynced: u8,
@@ -289,8 +289,8 @@ impl State {
         &mut self.nodes[usize::from(node)]
     }
 
-    /// Leaves out what no action reads and only properties of ways do, so that states can be counted as a
-    /// version of the protocol without such variables counts them.
+    /// Clears the history variables, which only properties read. State counts are then comparable with those
+    /// of a model without such variables.
     pub fn forget_history(&mut self) {
         self.elected.clear();
         self.committed.truncate(0);
@@ -303,7 +303,7 @@ impl State {
         }
     }
 
-    /// What is committed.
+    /// The entries that any node has committed.
     pub fn committed(&self) -> &Log<LogEntry> {
         &self.committed
     }
@@ -320,7 +320,7 @@ impl Clone for State {
         out.clone_from(self);
         out
     }
-    /// Uses the memory that is there.
+    /// Reuses existing allocations.
     fn clone_from(&mut self, source: &Self) {
         self.nodes.clone_from(&source.nodes);
         self.messages.clone_from(&source.messages);

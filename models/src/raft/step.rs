@@ -1,4 +1,5 @@
-//! Which action is enabled and what it does; what arrives is in `deliver`, what an implementation sends in `send`.
+//! The guards and effects of actions. `deliver` handles incoming messages, and `send` validates an
+//! implementation's outgoing ones.
 
 use super::configuration::Configuration;
 use super::message::{Envelope, LogEntry, Message};
@@ -14,7 +15,7 @@ impl Raft {
         node.role == role && self.decides(node.configuration, node.votes)
     }
 
-    /// The index that a leader may commit now, where that is more than it has.
+    /// The highest index that the leader may commit now, if it is above the commit index.
     pub(super) fn commits(&self, node: &NodeState) -> Option<u32> {
         let copies = |index: u32| {
             let matched = node.matched.iter().enumerate();
@@ -57,7 +58,8 @@ impl Raft {
                 delivered = Some(before.delivered(&envelope.message, state.node(me)));
             }
             Action::Send(envelope) => {
-                // What is sent after a delivery belongs to it.
+                // A send belongs to the same step as the preceding delivery, so lenses must still see that
+                // delivery.
                 delivered = state.delivered;
                 self.send(state, envelope)?;
             }
@@ -77,7 +79,7 @@ impl Raft {
         Ok(())
     }
 
-    /// What a node does by itself.
+    /// Applies a local action, as opposed to a delivery or an implementation's send.
     fn act(&self, state: &mut State, me: NodeId, action: &Action) -> Taken {
         match *action {
             Action::PreVote { .. } => self.pre_vote(state, me),
@@ -88,13 +90,13 @@ impl Raft {
                 self.time_out(state, me);
                 Ok(())
             }
-            Action::BecomeLeader { .. } => self.lead(state, me),
+            Action::BecomeLeader { .. } => self.become_leader(state, me),
             Action::StepDown { .. } => self.step_down(state.node_mut(me), me),
             Action::Propose { value, .. } => self.propose(state, me, value),
             Action::Append { peer, .. }
             | Action::Heartbeat { peer, .. }
             | Action::TimeoutNow { peer, .. }
-            | Action::Snapshot { peer, .. } => self.lead_on(state, me, peer, action),
+            | Action::Snapshot { peer, .. } => self.send_as_leader(state, me, peer, action),
             Action::AdvanceCommit { .. } => {
                 let it = state.node(me);
                 let index = self.commits(it).filter(|_| it.role == Role::Leader);
@@ -144,7 +146,8 @@ impl Raft {
         Ok(())
     }
 
-    /// What follows an action by itself: a disk that does not lag, and answers that do not wait.
+    /// Ends an action in a bounded network: syncs if the disk never lags, or releases replies if they need no
+    /// sync.
     fn settle(&self, state: &mut State, me: NodeId) {
         if self.is_open() || !state.node(me).up {
             return;
@@ -165,8 +168,8 @@ impl Raft {
         node.role = Role::PreCandidate;
         node.votes = 1 << me;
         let message = Message::PreVote { term: node.term + 1, last: node.last() };
-        // It promises nothing that a crash could break.
-        self.tell_others(me, &message, |envelope| {
+        // A pre-vote promises nothing that a crash could break, so it does not wait for the disk.
+        self.broadcast(me, &message, |envelope| {
             state.messages.insert(envelope);
         });
         Ok(())
@@ -178,20 +181,20 @@ impl Raft {
         node.enter(self.next_term(node, me), Some(me));
         node.role = Role::Candidate;
         let message = Message::Vote { term: node.term, last: node.last() };
-        self.tell_others(me, &message, |envelope| {
+        self.broadcast(me, &message, |envelope| {
             node.pending.insert(envelope);
         });
     }
 
     /// In a bounded network, calls `each` with the message to every other node.
-    fn tell_others(&self, me: NodeId, message: &Message, mut each: impl FnMut(Envelope)) {
+    fn broadcast(&self, me: NodeId, message: &Message, mut each: impl FnMut(Envelope)) {
         if !self.is_open() {
             let others = (0..self.nodes).filter(|peer| *peer != me);
             others.for_each(|to| each(Envelope { from: me, to, message: message.clone() }));
         }
     }
 
-    fn lead(&self, state: &mut State, me: NodeId) -> Taken {
+    fn become_leader(&self, state: &mut State, me: NodeId) -> Taken {
         let node = state.node_mut(me);
         if !self.has_won(node, Role::Candidate) && !self.may_lead_again(node) {
             return Err("the node has no majority of votes");
@@ -204,7 +207,7 @@ impl Raft {
         // Its disk may still have a suffix that its log has lost.
         node.matched[usize::from(me)] = node.log.common(&node.disk.log);
         let term = node.term;
-        // Who leads again may have its entry already.
+        // A leader that resumes its term may already have its empty entry.
         if self.rules.empty_entry && node.last().1 < term {
             node.log.extend(&[LogEntry { term, value: 0 }]);
         }
@@ -235,29 +238,29 @@ impl Raft {
         if node.role != Role::Leader {
             return Err("only a leader takes entries");
         }
-        self.may_take(node, value)?;
+        self.may_propose(node, value)?;
         node.log.extend(&[LogEntry { term: node.term, value }]);
         state.proposed += u32::from(!self.is_open());
         Ok(())
     }
 
-    /// What a leader sends in a bounded network.
-    fn lead_on(&self, state: &mut State, me: NodeId, peer: NodeId, action: &Action) -> Taken {
+    /// Sends a leader's message to `peer` in a bounded network.
+    fn send_as_leader(&self, state: &mut State, me: NodeId, peer: NodeId, action: &Action) -> Taken {
         let node = state.node(me);
         if node.role != Role::Leader || peer == me || peer >= self.nodes || self.is_open() {
             return Err("only a leader sends entries, and to others");
         }
-        if !self.is_sent(node, peer) {
+        if !self.replicates_to(node, peer) {
             return Err("the peer is no member");
         }
         let term = node.term;
         let to = usize::from(peer);
         let message = match action {
-            Action::Heartbeat { .. } if self.beats(node) => {
+            Action::Heartbeat { .. } if self.sends_heartbeats(node) => {
                 let commit = if self.rules.heartbeats { node.commit.min(node.matched[to]) } else { 0 };
                 Message::Heartbeat { term, commit, read: node.newest_read() }
             }
-            Action::TimeoutNow { .. } if self.may_hand_over(node, peer) => Message::TimeoutNow { term },
+            Action::TimeoutNow { .. } if self.may_transfer(node, peer) => Message::TimeoutNow { term },
             Action::Snapshot { .. } if self.rules.snapshots && node.commit > 0 => {
                 let last = (node.commit, node.term_at(node.commit).unwrap_or(0));
                 Message::Snapshot { term, last }
@@ -276,12 +279,12 @@ impl Raft {
         Ok(())
     }
 
-    /// Whether a leader has something to append, or says that it leads in this way.
+    /// Whether the leader has entries for `peer`, or uses empty `Append`s as heartbeats.
     pub(super) fn may_append(&self, node: &NodeState, peer: NodeId) -> bool {
         !self.rules.heartbeats || node.next[usize::from(peer)] <= node.length()
     }
 
-    pub(super) fn may_hand_over(&self, node: &NodeState, peer: NodeId) -> bool {
+    pub(super) fn may_transfer(&self, node: &NodeState, peer: NodeId) -> bool {
         self.rules.transfer && node.matched[usize::from(peer)] == node.length()
     }
 
@@ -314,8 +317,8 @@ impl Raft {
         node.enter(node.disk.term, node.disk.vote);
         node.up = false;
         node.drop_waiting();
-        // Of a commit index on the disk some may be lost, which a restart decides. What is committed of a log that the
-        // disk has not, is lost with it: an older suffix may stand there.
+        // The restart decides how much of a stored commit index survives. It cannot cover unsynced entries,
+        // because the disk may hold an older suffix in their place.
         let kept = if self.rules.commit_kept { node.log.common(&node.disk.log) } else { 0 };
         node.commit = node.commit.min(kept);
         node.log.follow(&node.disk.log);
@@ -325,7 +328,7 @@ impl Raft {
 
     fn restart(&self, state: &mut State, me: NodeId, commit: u32) -> Taken {
         let node = state.node_mut(me);
-        // A projection takes the commit index for synced, though these rules never sync it.
+        // A resync marks the commit index as durable, although these rules never sync it.
         let is_lost = self.rules.commit_unsynced && commit <= node.commit;
         if !is_lost && !restarts(node).contains(&commit) {
             return Err("no disk of the node had this commit index");
@@ -342,7 +345,7 @@ pub(super) fn restarts(node: &NodeState) -> std::ops::RangeInclusive<u32> {
     node.disk.commit.min(node.commit)..=node.commit
 }
 
-/// What waited leaves, and others may hear of term and vote.
+/// Releases the messages that waited for a sync, which announces the node's term and vote.
 fn release(state: &mut State, me: NodeId) {
     let node = &mut state.nodes[usize::from(me)];
     if !node.pending.is_empty() || node.freed < node.held.len() {
@@ -352,7 +355,7 @@ fn release(state: &mut State, me: NodeId) {
     }
 }
 
-/// Heeds only the term of a message, and that its sender leads.
+/// Learns only the term and the leader from a message.
 pub(super) fn hear(node: &mut NodeState, message: &Message) {
     if message.term() > node.term && message.begins_term() {
         node.enter(message.term(), None);
@@ -376,7 +379,7 @@ pub(super) fn commit(state: &mut State, me: NodeId, index: u32) {
     node.commit = index;
 }
 
-/// What the preset `delivery` needs of the receiver before the delivery.
+/// The receiver's state before a delivery, for the lens `delivery`.
 struct Before {
     role: Role,
     term: u32,

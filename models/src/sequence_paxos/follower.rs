@@ -1,12 +1,12 @@
-//! What a node does as a follower, and on losing and regaining a connection.
+//! A follower's handlers, and reconnection.
 
 use super::message::{Ballot, LogSync, Message, Sequence};
 use super::state::{Phase, PromiseMeta, Role};
-use super::step::Turn;
+use super::step::Handler;
 use crate::{NodeId, Refusal};
 use std::cmp::Ordering;
 
-impl Turn<'_> {
+impl Handler<'_> {
     pub(super) fn handle_prepare(&mut self, from: NodeId, n: Ballot, theirs: PromiseMeta) {
         let again = n == self.node.promise && self.node.phase == Phase::Recover;
         if n <= self.node.promise && !again {
@@ -19,7 +19,7 @@ impl Turn<'_> {
         self.send_promise(from, theirs);
     }
 
-    /// A promise that brings what the leader lacks, going by what its `Prepare` said of its own log.
+    /// Sends a promise with the entries that the leader lacks according to its `Prepare`.
     pub(super) fn send_promise(&mut self, to: NodeId, theirs: PromiseMeta) {
         let node = &self.node;
         let at = match node.accepted_round.cmp(&theirs.accepted_round) {
@@ -89,7 +89,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Stores less than a batch, because of time.
+    /// Stores an incomplete batch when the flush timer fires.
     pub(super) fn flush_follower(&mut self) {
         self.flush();
         self.reply_accepted(self.node.promise);
@@ -105,9 +105,9 @@ impl Turn<'_> {
         }
     }
 
-    /// Raises the decided index; says whether it was beyond the log, which makes the crate store what it has
-    /// collected, answer with an `Accepted`, and cap the index by the log. The paper has no such cap:
-    /// `decided-within-log` shows where it would matter.
+    /// Raises the decided index, and returns whether it was past the end of the log. In that case omnipaxos
+    /// flushes its batch, replies with `Accepted`, and caps the index at the log's length. The paper has no
+    /// such cap; `decided-within-log` shows where it would matter.
     fn learn(&mut self, decided: u32) -> bool {
         let length = self.node.accepted();
         let beyond = self.rules.decided_in_accept && decided > length && decided > self.node.decided;
@@ -180,7 +180,8 @@ impl Turn<'_> {
         }
     }
 
-    /// The paper has no forwarding: what waits stays until the node leads again.
+    /// Forwards the buffered proposals. The paper has no forwarding, so there they wait until the node leads
+    /// again.
     fn forward_buffered(&mut self) {
         if self.node.buffered.is_empty() || !self.rules.forwarding {
             return;
@@ -188,7 +189,7 @@ impl Turn<'_> {
         let mut entries = std::mem::take(&mut self.node.buffered);
         self.forward(&entries);
         entries.clear();
-        // Keeps the space; nothing was put back, since the owner of a synchronized round is another node.
+        // Reuse the allocation. `forward` buffered nothing, because another node owns the synchronized round.
         self.node.buffered = entries;
     }
 

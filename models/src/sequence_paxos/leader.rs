@@ -1,11 +1,11 @@
-//! What a node does as a leader.
+//! A leader's handlers.
 
 use super::message::{Ballot, LogSync, Message, Sequence};
 use super::state::{Phase, PromiseMeta, Promised, Role};
-use super::step::Turn;
+use super::step::Handler;
 use crate::{NodeId, Refusal};
 
-impl Turn<'_> {
+impl Handler<'_> {
     /// The leader election elected the owner of `ballot`, which is above the promise.
     pub(super) fn elect(&mut self, ballot: Ballot) {
         if ballot.owner() != Some(self.me) {
@@ -81,7 +81,8 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// A majority has promised: takes over the most up-to-date log, adds what waits, brings all in line.
+    /// Starts the accept phase once a majority has promised: adopts the most up-to-date log, appends the
+    /// buffered proposals, and synchronizes the followers.
     fn start_accepting(&mut self) {
         if let Some(sync) = self.node.leading.max_sync.take() {
             self.sync_log(sync.at, &sync.entries);
@@ -107,7 +108,7 @@ impl Turn<'_> {
         }
     }
 
-    /// What `peer`, another node, has promised.
+    /// The promise of `peer`; `None` if it has not promised or is the leader itself.
     fn promised(&self, peer: NodeId) -> Option<PromiseMeta> {
         match self.node.leading.promises[usize::from(peer)] {
             Promised::Yes(meta) if peer != self.me => Some(meta),
@@ -163,7 +164,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Appends what is collected and sends it to all that have promised.
+    /// Appends the batch to the log, and sends it to every follower that has promised.
     pub(super) fn flush_leader(&mut self) {
         let mut entries = std::mem::take(&mut self.node.batch);
         self.node.log.extend(&entries);

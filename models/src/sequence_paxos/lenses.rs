@@ -39,7 +39,7 @@ impl LastDelivery for State {
     }
 }
 
-/// Empty where the network is open: the world then knows what waits.
+/// Empty in an open network, where only the world knows the messages in flight.
 impl Inbox for State {
     fn waiting(&self, to: NodeId, each: &mut dyn FnMut(WaitingMessage)) {
         let node = self.node(to);

@@ -1,4 +1,4 @@
-//! Ballots, sequence numbers, messages and the outbox in which an action leaves what it sends.
+//! Ballots, sequence numbers, messages, and the outbox that collects an action's messages.
 
 use crate::NodeId;
 use std::fmt;
@@ -21,7 +21,7 @@ impl Ballot {
         Self { n, pid: node + 1 }
     }
 
-    /// The place of the owner, counted from 0; `None` for the zero ballot.
+    /// The node that owns the ballot, counted from 0; `None` for the zero ballot.
     pub fn owner(self) -> Option<NodeId> {
         self.pid.checked_sub(1)
     }
@@ -59,11 +59,11 @@ pub struct Sequence {
 pub struct LogSync {
     /// How much of the receiver's log stays.
     pub at: u32,
-    /// What follows.
+    /// The entries that follow the kept prefix.
     pub entries: Vec<u32>,
 }
 
-/// A message with its contents, spelled as omnipaxos spells it.
+/// A message with its contents. The names are those of omnipaxos.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Message {
     /// A leader asks for a promise and says how far its own log goes.
@@ -77,7 +77,7 @@ pub enum Message {
         /// The leader's decided index.
         decided: u32,
     },
-    /// The answer to `Prepare`, with what the leader lacks.
+    /// The reply to `Prepare`, with the entries that the leader lacks.
     Promise {
         /// The promised ballot.
         n: Ballot,
@@ -87,7 +87,7 @@ pub enum Message {
         accepted: u32,
         /// The sender's decided index.
         decided: u32,
-        /// What the leader lacks, where the sender's log is more up to date.
+        /// The entries that the leader lacks, if the sender's log is more up to date.
         sync: Option<LogSync>,
     },
     /// The leader brings a promised follower's log in line with its own.
@@ -189,7 +189,7 @@ impl Message {
         }
     }
 
-    /// The place in the accept sequence, where the kind has one.
+    /// The sequence number, if this kind of message has one.
     pub fn sequence(&self) -> Option<Sequence> {
         match *self {
             Self::AcceptSync { sequence, .. }
@@ -211,7 +211,7 @@ impl Message {
         }
     }
 
-    /// Gives up the message for the space of its entries.
+    /// Consumes the message and returns its entries, so that their allocation can be reused.
     pub fn into_entries(self) -> Option<Vec<u32>> {
         match self {
             Self::Promise { sync: Some(sync), .. } | Self::AcceptSync { sync, .. } => Some(sync.entries),
@@ -221,7 +221,7 @@ impl Message {
     }
 }
 
-/// A message on its way.
+/// A message with its sender and receiver.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Envelope {
     /// The sender, counted from 0.
@@ -232,7 +232,7 @@ pub struct Envelope {
     pub message: Message,
 }
 
-/// What the last action sent, in the order in which it was sent. Space for entries is used again.
+/// The messages that the last action sent, in order, and a pool of buffers for their entries.
 #[derive(Debug, Default)]
 pub(super) struct Outbox {
     sent: Vec<Envelope>,
@@ -248,13 +248,13 @@ impl Outbox {
         }
     }
 
-    /// Takes back used space.
+    /// Returns a buffer to the pool.
     pub(super) fn give(&mut self, mut entries: Vec<u32>) {
         entries.clear();
         self.spare.push(entries);
     }
 
-    /// A copy of `entries` in used space.
+    /// Copies `entries` into a buffer from the pool.
     pub(super) fn copy(&mut self, entries: &[u32]) -> Vec<u32> {
         let mut space = self.spare.pop().unwrap_or_default();
         space.extend_from_slice(entries);

@@ -1,27 +1,34 @@
 //! Sequence Paxos with ballot leader election.
 //!
-//! After Ng, Haridi and Carbone, "Omni-Paxos: Breaking the Barriers of Partial Connectivity" (2023):
-//! the Sequence Paxos pseudocode, with the election abstracted to its outcome ([`Action::Elect`]), and the
-//! authors' `PlusCal` module of the same algorithm. [`Rules::paper`] is that; [`Rules::crate_0_2`] adds what the
-//! published crate omnipaxos 0.2.4 does, and follows it step by step.
+//! The model follows the Sequence Paxos pseudocode in Ng, Haridi and Carbone, "Omni-Paxos: Breaking the
+//! Barriers of Partial Connectivity" (2023), and the authors' `PlusCal` module. The election is abstracted to
+//! its outcome ([`Action::Elect`]). [`Rules::paper`] gives that algorithm. [`Rules::crate_0_2`] adds the
+//! behavior of the crate omnipaxos 0.2.4, so that the model can follow it step by step.
 //!
 //! # Variables
 //!
-//! Of each node, durable: promise, accepted round, log, decided index. Volatile: up, role, phase, buffered
-//! proposals; of a leader, each node's promise (round, length, decided index), accepted lengths, and the round
-//! and length of the best promise, with what the leader lacks of it while it prepares. The crate's rules add
-//! sequence numbers and the `Prepare` last answered. A leader's variables are cleared when it stops to lead.
-//! Bounded networks add the messages, the number of entries proposed and of faults.
+//! A node's promise, accepted round, log and decided index are durable. Whether it is up, its role, its phase
+//! and its buffered proposals are volatile.
+//!
+//! A leader also keeps each node's promise (round, length and decided index) and accepted length, and the
+//! round and length of the best promise. During the prepare phase, it keeps the entries of that promise that
+//! it lacks. These variables are cleared when it stops leading.
+//!
+//! The crate's rules add sequence numbers and the last `Prepare` that a node answered. A bounded network adds
+//! the messages, and counts proposals and faults.
 //!
 //! # Networks
 //!
-//! The paper assumes links that keep order within a session and tell both ends when a session ended:
-//! [`Network::Fifo`]. [`Network::Tracked`] drops that assumption (any message may be lost, late or repeated)
-//! and the protocol is *not* safe there: an old `AcceptSync` truncates what was accepted since. The always
-//! properties hold under `Fifo` and show the damage under `Tracked`; both are tests.
-//! [`Network::Open`] keeps no messages, for following an implementation: a delivery carries its contents, and
-//! whoever follows compares [`State::sent`] with what the implementation sent. It refuses what no correct sender
-//! can have sent over links that keep order; [`SequencePaxos::over_unordered_links`] takes that too.
+//! [`Network::Fifo`] is the paper's assumption: links keep order within a session, and both ends learn when a
+//! session ends. All invariants hold there.
+//!
+//! With [`Network::Tracked`], any message may be lost, delayed or duplicated. The protocol is *not* safe
+//! there, because an old `AcceptSync` truncates entries that were accepted since. Tests confirm both results.
+//!
+//! [`Network::Open`] keeps no messages, and serves to follow an implementation. A delivery carries its
+//! contents, and the mapping compares [`State::sent`] with the implementation's messages. The model refuses a
+//! message that no correct sender could have sent over ordered links, unless you call
+//! [`SequencePaxos::over_unordered_links`].
 //!
 //! # Rules beyond the paper
 //!
@@ -37,16 +44,17 @@
 //! | [`counted_accepted`](Rules::counted_accepted) | the accepted index is counted beside the log, and after a synchronization beyond the log's end stands above its length; with ordered links there is none | it is the length of the log |
 //! | [`guarded_prepare_req`](Rules::guarded_prepare_req) | `PrepareReq` carries the sender's promise; a leader answers if it is not above its own, and forgets the sender's promise | always answered, nothing forgotten |
 //!
-//! In both: a `Prepare` of the promised ballot itself is answered only while recovering, and a late promise of
-//! the best round is synchronized from the shorter of its log and the best promise's (the `PlusCal` module takes
-//! the best promise's length, which leaves a hole where the late log is shorter).
+//! Under either set of rules, a node answers a `Prepare` for its promised ballot only while it recovers. A
+//! follower whose promise is late and has the best round is synchronized from the end of its own log or of
+//! the best promise's, whichever is shorter. The `PlusCal` module always uses the best promise's length,
+//! which leaves a hole if the late log is shorter.
 //!
 //! # What this model leaves out
 //!
 //! - The election itself (heartbeats, connectivity, priorities): any own ballot above the promise may be
-//!   elected. A ballot is (n, pid); a custom priority between the two is not modelled.
+//!   elected. A ballot is (n, pid); a custom priority between the two is not modeled.
 //! - Trimming, snapshots, reconfiguration and stop signs.
-//! - Merged messages: a step is taken to be followed by taking its outgoing messages, so that messages of
+//! - Merged messages. The model assumes that outgoing messages are collected after each step, so messages of
 //!   different steps are never merged.
 //! - Flexible quorums: majorities only.
 //! - The moments between two writes of one handler: a crash falls between actions. A restart always finds a
@@ -80,7 +88,7 @@ pub enum Network {
     Fifo,
     /// The set of messages ever sent, part of the state: any may arrive at any time, again and again.
     Tracked,
-    /// No messages in the state; a delivery is believed.
+    /// The state holds no messages, and the model trusts each delivery.
     Open,
 }
 
@@ -90,7 +98,7 @@ pub enum Network {
 pub struct Rules {
     /// `AcceptSync` and `AcceptDecide` carry the decided index.
     pub decided_in_accept: bool,
-    /// What a leader sends to a follower is numbered.
+    /// A leader numbers its messages to each follower.
     pub sequence_numbers: bool,
     /// There is a resend timer.
     pub resend: bool,
@@ -102,7 +110,7 @@ pub struct Rules {
     pub same_round_sync: bool,
     /// `PrepareReq` carries a ballot and resets the promise.
     pub guarded_prepare_req: bool,
-    /// The accepted index is counted beside the log.
+    /// The accepted index is a separate counter, which can exceed the length of the log.
     pub counted_accepted: bool,
     /// How many entries are collected before they are stored.
     pub batch: u32,
@@ -140,7 +148,7 @@ impl Rules {
     }
 }
 
-/// Limits of exploration. Following an implementation knows none.
+/// Limits of an exploration. They do not apply when the model follows an implementation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bounds {
     /// The highest ballot number.
@@ -158,8 +166,8 @@ pub struct SequencePaxos {
     rules: Rules,
     network: Network,
     bounds: Bounds,
-    /// Whether to refuse what no correct sender can have sent over links that keep order. A bounded network
-    /// takes it as the paper says, so that the properties show where it leads.
+    /// Whether to refuse messages that no correct sender could have sent over ordered links. A bounded
+    /// network handles them as the paper says, so that the properties show the consequences.
     strict: bool,
 }
 
@@ -197,17 +205,17 @@ impl SequencePaxos {
     }
 }
 
-/// What a node does, as omnipaxos or the paper spells it. Nodes are counted from 0.
+/// A transition, named as in omnipaxos or the paper. Nodes are counted from 0.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Action {
     /// The leader election tells `node` that the owner of `ballot` leads.
     Elect {
-        /// Who is told.
+        /// The node that is notified.
         node: NodeId,
-        /// Above the node's promise.
+        /// The elected ballot, which must be above the node's promise.
         ballot: Ballot,
     },
-    /// A message is handled; where nothing in it concerns the receiver, nothing changes.
+    /// A node handles a message. An irrelevant message changes nothing.
     Deliver {
         /// The sender.
         from: NodeId,
@@ -218,42 +226,43 @@ pub enum Action {
     },
     /// A client proposes an entry at `node`.
     Append {
-        /// Where.
+        /// The node that receives the proposal.
         node: NodeId,
         /// The entry's id.
         entry: u32,
     },
     /// The resend timer of `node` fires.
     Resend {
-        /// Whose timer.
+        /// The node.
         node: NodeId,
     },
-    /// What the crate does in one tick, in this order; for following, exploring has the parts.
+    /// One tick of omnipaxos, whose parts run in the order of the fields. Only mappings use it; the explorer
+    /// uses `Elect` and `Resend`.
     Tick {
-        /// Whose tick.
+        /// The node.
         node: NodeId,
-        /// An election told to the node, as in [`Elect`](Self::Elect).
+        /// The outcome of an election, as in [`Elect`](Self::Elect).
         elected: Option<Ballot>,
         /// Whether the resend timer fires, as in [`Resend`](Self::Resend).
         resend: bool,
-        /// Whether the flush timer fires: what is collected is stored, even where it is less than a batch.
+        /// Whether the flush timer fires, which stores an incomplete batch.
         flush: bool,
     },
     /// `node` is told that its connection to `peer` was lost and is back.
     Reconnected {
-        /// Who is told.
+        /// The node that is notified.
         node: NodeId,
-        /// About whom.
+        /// The other end of the connection.
         peer: NodeId,
     },
-    /// `node` stops; what is volatile is lost.
+    /// `node` stops and loses its volatile state.
     Crash {
-        /// Who.
+        /// The node.
         node: NodeId,
     },
-    /// `node` starts again from what is durable.
+    /// `node` restarts from its durable state.
     Restart {
-        /// Who.
+        /// The node.
         node: NodeId,
     },
     /// Everything in flight between two nodes is lost, and both reconnect. In a FIFO network only.
@@ -315,8 +324,8 @@ impl Model for SequencePaxos {
     }
 }
 
-/// Deliveries by kind, in the order of [`Message::KINDS`], and what else an implementation does. Parts of a tick and
-/// cuts are the explorer's.
+/// Deliveries in the order of [`Message::KINDS`], then an implementation's other actions. `Elect`, `Resend`
+/// and `Cut` are omitted, because only the explorer takes them.
 const TRANSITIONS: [&str; Message::KINDS.len() + 6] = [
     "Deliver Prepare",
     "Deliver Promise",

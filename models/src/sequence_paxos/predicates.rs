@@ -1,4 +1,5 @@
-//! What the model knows beyond the replicas: risky states, guards that barely hold, and the branches of actions.
+//! The model's own predicates, beyond those of any replicated log: risky states, guards that barely hold, and
+//! the branches of actions.
 
 use super::{Action, Message, NodeState, Phase, Promised, Role, Sequence, SequencePaxos, State};
 use crate::Predicates;

@@ -1,4 +1,4 @@
-//! What must always hold and what should be seen sometimes. Each costs one pass over the nodes.
+//! The invariants and the reachability goals. Each costs one pass over the nodes.
 
 use super::SequencePaxos;
 use super::state::{NodeState, Phase, Role, State};
@@ -17,7 +17,7 @@ pub(super) const PROPERTIES: &[Property<SequencePaxos>] = &[
     Property { name: "recovered", kind: Kind::Sometimes, holds: recovered },
 ];
 
-/// The node that knows most to be decided.
+/// The node with the highest decided index.
 fn furthest(state: &State) -> Option<&NodeState> {
     state.nodes.iter().max_by_key(|node| node.decided)
 }
@@ -47,8 +47,8 @@ fn one_leader_per_ballot(_: &SequencePaxos, state: &State) -> bool {
     nodes.all(|(index, node)| node.role == Role::Follower || node.promise.owner() == Some(index))
 }
 
-/// A majority has accepted what any node knows to be decided. Logs are durable and a later round keeps what was
-/// chosen, so this holds in every state and not only when the decision falls.
+/// A majority has accepted every decided entry. Logs are durable and later rounds keep chosen entries, so
+/// this holds in every state, not only at the moment of the decision.
 fn decided_needs_accept_quorum(_: &SequencePaxos, state: &State) -> bool {
     furthest(state).is_none_or(|longest| {
         let decided = longest.decided.min(longest.log.len());
@@ -58,7 +58,7 @@ fn decided_needs_accept_quorum(_: &SequencePaxos, state: &State) -> bool {
     })
 }
 
-/// The same for one node over time, where no other has decided the entry.
+/// A node never changes an entry that it has decided, even if no other node has decided it.
 fn decided_entries_stay(_: &SequencePaxos, state: &State) -> bool {
     !state.marks.rewritten
 }

@@ -9,7 +9,7 @@ use crate::{Fields, NodeId};
 use std::fmt::Display;
 use std::hash::{Hash, Hasher};
 
-/// What a node is in its promised ballot.
+/// A node's role in its promised ballot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Role {
     /// It follows the owner of its promise.
@@ -19,7 +19,7 @@ pub enum Role {
     Leader,
 }
 
-/// How far a node has come in its promised ballot.
+/// A node's phase in its promised ballot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Phase {
     /// No ballot yet, or down.
@@ -47,7 +47,7 @@ pub fn role_code(role: Role, phase: Phase) -> u8 {
     }
 }
 
-/// What a promise says of its sender's log.
+/// The summary of its sender's log that a promise carries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct PromiseMeta {
     /// The round in which the log was accepted.
@@ -58,10 +58,10 @@ pub struct PromiseMeta {
     pub decided: u32,
 }
 
-/// What a leader knows of a node's promise.
+/// The status of a node's promise, as the leader knows it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Promised {
-    /// Nothing.
+    /// The leader has no promise from the node.
     #[default]
     No,
     /// It has promised the leader's ballot.
@@ -83,11 +83,11 @@ impl Display for Promised {
     }
 }
 
-/// What a node knows as a leader. Cleared whenever it stops to lead, so that states do not differ in what can
-/// never be read again.
+/// A leader's variables. They are cleared when it stops leading, so that dead values do not make states
+/// differ.
 #[derive(Debug, Default, PartialEq, Eq, Hash)]
 pub struct Leading {
-    /// By node.
+    /// Each node's promise.
     pub promises: Vec<Promised>,
     /// Accepted length by node.
     pub accepted: Vec<u32>,
@@ -97,7 +97,7 @@ pub struct Leading {
     pub max_round: Ballot,
     /// The longest log of that round.
     pub max_accepted: u32,
-    /// What the leader lacks of that log, until the prepare phase ends.
+    /// The entries of that log that the leader lacks. Kept until the prepare phase ends.
     pub max_sync: Option<LogSync>,
 }
 
@@ -131,7 +131,7 @@ impl Clone for Leading {
 /// The variables of one node.
 #[derive(Debug, Default, PartialEq, Eq, Hash)]
 pub struct NodeState {
-    /// Whether it runs.
+    /// Whether the node is running.
     pub up: bool,
     /// Durable: the highest ballot it has promised.
     pub promise: Ballot,
@@ -141,23 +141,23 @@ pub struct NodeState {
     pub decided: u32,
     /// Durable: the log.
     pub log: Log,
-    /// Volatile.
+    /// Volatile: the role.
     pub role: Role,
-    /// Volatile.
+    /// Volatile: the phase.
     pub phase: Phase,
     /// Volatile: the last number seen of the leader's accept sequence; zero outside the accept phase.
     pub sequence: Sequence,
-    /// Volatile: what the last `Prepare` said of the leader's log, for sending the promise again; kept in the
-    /// prepare phase only, and only with [`Rules::resend`](super::Rules::resend).
+    /// Volatile: the summary of the leader's log from the last `Prepare`, needed to resend the promise. Kept
+    /// only in the prepare phase, and only with [`Rules::resend`](super::Rules::resend).
     pub cached: Option<PromiseMeta>,
     /// Volatile: proposals that wait for a leader.
     pub buffered: Vec<u32>,
     /// Volatile: accepted entries that do not make a batch yet.
     pub batch: Vec<u32>,
-    /// Volatile: by how much the node believes its log to be longer than it is, after entries that would leave
-    /// a hole; only with [`Rules::counted_accepted`](super::Rules::counted_accepted).
+    /// Volatile: how far the accepted index exceeds the log's length, after a synchronization that starts
+    /// past the end of the log. Only with [`Rules::counted_accepted`](super::Rules::counted_accepted).
     pub hole: u32,
-    /// Volatile: what it knows as a leader.
+    /// Volatile: the leader's variables.
     pub leading: Leading,
 }
 
@@ -172,7 +172,7 @@ impl NodeState {
         self.log.len() + self.hole
     }
 
-    /// Becomes a follower in `phase`; forgets what only a leader or the old session needs.
+    /// Becomes a follower in `phase`, and clears the leader's variables and the old session.
     pub(super) fn follow(&mut self, phase: Phase) {
         if self.role == Role::Leader {
             self.leading.clear();
@@ -207,10 +207,10 @@ impl Clone for NodeState {
     }
 }
 
-/// What can be read of a node of an implementation.
+/// The observable state of one node of an implementation.
 #[derive(Clone, Copy, Debug)]
 pub struct Projection<'a> {
-    /// Whether it runs.
+    /// Whether the node is running.
     pub up: bool,
     /// The highest ballot it has promised.
     pub promise: Ballot,
@@ -226,20 +226,20 @@ pub struct Projection<'a> {
     pub phase: Phase,
 }
 
-/// Things that happened on the way to a state, for properties of ways; not part of the state's identity, so that
-/// exploring sees them on the first way to a state only.
+/// History variables for properties of paths. They are not part of a state's identity, so the explorer sees
+/// only their values on the first path to a state.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Marks {
     /// Nodes that have restarted or lost their leader and not yet accepted again.
     pub(super) recovering: u64,
     pub(super) recovered: bool,
     pub(super) truncated: bool,
-    /// A node has changed what it knew to be decided.
+    /// A node has changed an entry that it had decided.
     pub(super) rewritten: bool,
 }
 
-/// The whole cluster. Equality and hash take in the nodes, the messages of a bounded network and the budgets;
-/// not the outbox, the marks or the last delivery.
+/// The state of the whole cluster. `Eq` and `Hash` cover the nodes, the messages of a bounded network and the
+/// budgets. They ignore the outbox, the history variables and the last delivery.
 #[derive(Debug)]
 pub struct State {
     pub(super) nodes: Vec<NodeState>,
@@ -290,7 +290,7 @@ impl State {
         &self.nodes[usize::from(node)]
     }
 
-    /// One node, to be changed from outside: for projections that see more than [`Projection`] holds.
+    /// Mutable access to a node, for mappings that observe more than a [`Projection`] holds.
     ///
     /// # Panics
     /// When there is no such node.
@@ -298,15 +298,17 @@ impl State {
         &mut self.nodes[usize::from(node)]
     }
 
-    /// What the last action sent, in order. Empty in a clone.
+    /// The messages that the last action sent, in order. Empty in a clone.
     pub fn sent(&self) -> &[Envelope] {
         self.out.sent()
     }
 
-    /// Sets `node` from what was seen of an implementation. What cannot be seen (sequence numbers, promises,
-    /// buffered proposals) starts anew, except that a leader knows its own log to be accepted: correct what
-    /// is known better with [`node_mut`](Self::node_mut). Exact for a node that is down, and so for one that
-    /// crashed in the middle of a handler, since then all of that is lost anyway.
+    /// Overwrites `node` with the implementation's state. Unobservable state (sequence numbers, promises,
+    /// buffered proposals) is reset, except that a leader counts its own log as accepted. If you know more,
+    /// set it through [`node_mut`](Self::node_mut).
+    ///
+    /// The result is exact for a node that is down, even one that crashed inside a handler, because a crash
+    /// loses all the unobservable state.
     pub fn resync_node(&mut self, node: NodeId, seen: &Projection<'_>) {
         let ours = &mut self.nodes[usize::from(node)];
         ours.up = seen.up;

@@ -1,4 +1,4 @@
-//! Which action is enabled and what it does; the handlers are in `leader` and `follower`.
+//! The guards and effects of actions. The message handlers are in `leader` and `follower`.
 
 use super::message::{Ballot, Envelope, Message, Outbox};
 use super::state::{Marks, NodeState, Phase, Role, State};
@@ -7,7 +7,7 @@ use crate::presets::Delivered;
 use crate::{NodeId, Refusal, relation};
 
 /// One node while it handles one action.
-pub(super) struct Turn<'a> {
+pub(super) struct Handler<'a> {
     pub(super) rules: Rules,
     /// See [`SequencePaxos`].
     pub(super) strict: bool,
@@ -17,7 +17,7 @@ pub(super) struct Turn<'a> {
     pub(super) marks: &'a mut Marks,
 }
 
-impl Turn<'_> {
+impl Handler<'_> {
     pub(super) fn nodes(&self) -> NodeId {
         self.node.leading.promises.len() as NodeId
     }
@@ -49,7 +49,7 @@ impl Turn<'_> {
         log.extend(entries);
     }
 
-    /// Stores what is collected.
+    /// Appends the batch to the log.
     pub(super) fn flush(&mut self) {
         let node = &mut *self.node;
         node.log.extend(&node.batch);
@@ -157,16 +157,16 @@ impl SequencePaxos {
         let before = self.network == Network::Open && matches!(action, Action::Deliver { .. });
         let before = before.then(|| Before::of(state.node(node)));
         state.delivered = None;
-        let mut turn = self.turn(state, node);
+        let mut handler = self.handler(state, node);
         match *action {
-            Action::Elect { ballot, .. } => turn.elect(ballot),
-            Action::Deliver { ref message, .. } => turn.deliver(peer, message)?,
-            Action::Append { entry, .. } => turn.propose(&[entry]),
-            Action::Resend { .. } => turn.resend(),
-            Action::Tick { elected, resend, flush, .. } => turn.tick(elected, resend, flush),
-            Action::Reconnected { .. } => turn.reconnected(peer),
-            Action::Crash { .. } => turn.crash(),
-            Action::Restart { .. } => turn.restart(),
+            Action::Elect { ballot, .. } => handler.elect(ballot),
+            Action::Deliver { ref message, .. } => handler.deliver(peer, message)?,
+            Action::Append { entry, .. } => handler.propose(&[entry]),
+            Action::Resend { .. } => handler.resend(),
+            Action::Tick { elected, resend, flush, .. } => handler.tick(elected, resend, flush),
+            Action::Reconnected { .. } => handler.reconnected(peer),
+            Action::Crash { .. } => handler.crash(),
+            Action::Restart { .. } => handler.restart(),
             Action::Cut { .. } => self.cut(state, node, peer),
         }
         if let (Some(before), Action::Deliver { message, .. }) = (before, action) {
@@ -178,8 +178,8 @@ impl SequencePaxos {
         Ok(())
     }
 
-    fn turn<'a>(&self, state: &'a mut State, me: NodeId) -> Turn<'a> {
-        Turn {
+    fn handler<'a>(&self, state: &'a mut State, me: NodeId) -> Handler<'a> {
+        Handler {
             rules: self.rules,
             strict: self.strict,
             me,
@@ -189,7 +189,7 @@ impl SequencePaxos {
         }
     }
 
-    /// What can be refused before anything is touched; deliveries have guards of their own.
+    /// Checks an action's preconditions before any state changes. Message handlers have further guards.
     fn guard(&self, state: &State, action: &Action, node: NodeId) -> Result<(), Refusal> {
         let subject = state.node(node);
         match *action {
@@ -226,12 +226,12 @@ impl SequencePaxos {
         Ok(())
     }
 
-    /// Loses what is in flight between two nodes; both notice.
+    /// Drops the messages in flight between two nodes, and notifies both.
     fn cut(&self, state: &mut State, a: NodeId, b: NodeId) {
         state.traffic.cut(a, b);
         for (me, peer) in [(a, b), (b, a)] {
             if state.node(me).up {
-                self.turn(state, me).reconnected(peer);
+                self.handler(state, me).reconnected(peer);
             }
         }
     }
@@ -307,7 +307,7 @@ impl SequencePaxos {
     }
 }
 
-/// Moves messages and budgets of a bounded network.
+/// Updates the messages in flight and the budgets of a bounded network.
 fn account(state: &mut State, action: &Action) {
     match *action {
         Action::Deliver { from, to, .. } => state.traffic.arrived(from, to),
@@ -324,7 +324,7 @@ fn account(state: &mut State, action: &Action) {
     state.traffic.send(state.out.sent());
 }
 
-/// What the preset `delivery` needs of the receiver before the delivery.
+/// The receiver's state before a delivery, for the lens `delivery`.
 struct Before {
     role: u8,
     promise: Ballot,

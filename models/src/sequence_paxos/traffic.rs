@@ -1,4 +1,4 @@
-//! Messages between nodes, where the model keeps them.
+//! The messages in flight, for networks that are part of the model's state.
 
 use super::message::{Envelope, Message};
 use super::{Network, NodeId};
@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, VecDeque};
 /// The messages of a bounded network.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Traffic {
-    /// None: whoever drives the model guarantees that only sent messages arrive.
+    /// No messages are stored. The caller guarantees that only sent messages arrive.
     Open,
     /// One queue for each ordered pair of nodes, at `from * nodes + to`.
     Fifo(Vec<VecDeque<Message>>),
@@ -42,13 +42,13 @@ impl Traffic {
             Self::Open => true,
             Self::Fifo(_) => self.link(from, to).and_then(VecDeque::front) == Some(message),
             Self::Tracked(ever) => {
-                // A clone for the look-up: only the explorer comes here.
+                // The lookup needs a clone, which is acceptable because only the explorer gets here.
                 ever.contains(&Envelope { from, to, message: message.clone() })
             }
         }
     }
 
-    /// Takes the first message off a queue; elsewhere messages stay.
+    /// Removes the first message of a FIFO link. Does nothing in other networks.
     pub(super) fn arrived(&mut self, from: NodeId, to: NodeId) {
         if let Some(link) = self.link_mut(from, to) {
             link.pop_front();
@@ -78,7 +78,7 @@ impl Traffic {
         }
     }
 
-    /// Appends what can arrive.
+    /// Appends the messages that can arrive now.
     pub(super) fn arrivals(&self, out: &mut Vec<Envelope>) {
         match self {
             Self::Open => {}
@@ -93,7 +93,7 @@ impl Traffic {
         }
     }
 
-    /// Calls `visit` for every message, with its place.
+    /// Calls `visit` for every message, with its index.
     pub(super) fn each(&self, visit: &mut dyn FnMut(usize, &Envelope)) {
         match self {
             Self::Open => {}

@@ -22,7 +22,7 @@ impl Whole for State {
     }
 }
 
-/// Proposals that wait for a leader, and the promises and acknowledgements counted so far.
+/// Proposals that wait for a leader, and the promises and acknowledgments counted so far.
 fn buffers(node: &NodeState, key: &mut KeyWriter) {
     key.put(node.buffered.len() as u64, 2).put(node.cached.is_some().into(), 1).put(node.hole.into(), 1);
     if node.role == Role::Leader {

@@ -23,15 +23,17 @@ impl Granularity {
     /// The name of the lens.
     pub const LENS: &'static str = "predicates";
 
-    /// Whether a name without its view is this lens, with or without parameters. They may still be wrong.
+    /// Whether a lens name, without its `@` suffix, refers to this lens. Parameters are allowed but not
+    /// validated.
     pub fn is_named(name: &str) -> bool {
         name.split(':').next() == Some(Self::LENS)
     }
 
-    /// Reads a name without its view against the predicates of a target.
+    /// Parses a lens name without its `@` suffix. `known` lists the target's predicates.
     ///
     /// # Errors
-    /// The reason why the name is no lens of these predicates.
+    /// Returns a message if the name is malformed, picks an unknown predicate or leaves none, or if `known`
+    /// has more than 64 predicates.
     pub fn parse(name: &str, known: &[PredicateName]) -> Result<Self, String> {
         if known.len() > PREDICATES_MAX {
             return Err(format!("there are {} predicates, and room for {PREDICATES_MAX}", known.len()));
@@ -46,7 +48,9 @@ impl Granularity {
         };
         let combined = number.map_or(Ok(COMBINED_MAX), |text| {
             let number = text.parse().ok().filter(|it| is_number(text) && (1..=COMBINED_MAX).contains(it));
-            number.ok_or_else(|| format!("a cell combines 1 to {COMBINED_MAX} predicates, not `{text}`"))
+            number.ok_or_else(|| {
+                format!("a coverage point combines 1 to {COMBINED_MAX} predicates, not `{text}`")
+            })
         })?;
         let matching = |is: &dyn Fn(&PredicateName) -> bool| bit_set(known.iter().map(is));
         let named = |pick: &str| matching(&|it| it.name == pick || it.class == pick);
@@ -77,7 +81,8 @@ fn unknown(pick: &str, known: &[PredicateName]) -> String {
     classes.sort_unstable();
     classes.dedup();
     format!(
-        "no predicate or class is called `{pick}`; the classes are {}, and `list TARGET` shows their predicates",
+        "no predicate or class is called `{pick}`; the classes are {}, \
+         and `list TARGET` shows their predicates",
         classes.join(", ")
     )
 }

@@ -16,7 +16,7 @@ pub struct Holding {
 }
 
 impl Holding {
-    /// What a key of the lens `predicates` says of its node. `None` for the size of a backlog.
+    /// Decodes a key of the lens `predicates`. Returns `None` for a key that encodes the size of a backlog.
     pub fn of(key: Key) -> Option<Self> {
         let count = usize::from(key.facet) + 1;
         let bytes = key.code.to_le_bytes();

@@ -7,7 +7,9 @@ use crate::{LogRelation, NodeId, Replica, Replicas};
 /// Declares the names of some predicates, and a function that evaluates them all to a bit set without an
 /// indirect call.
 macro_rules! table {
-    ($names:ident, $evaluate:ident($it:ident: $subject:ty) { $($class:literal $name:literal => $holds:expr,)+ }) => {
+    ($names:ident, $evaluate:ident($it:ident: $subject:ty) {
+        $($class:literal $name:literal => $holds:expr,)+
+    }) => {
         pub(super) const $names: &[PredicateName] = &[$(PredicateName { name: $name, class: $class }),+];
 
         #[inline]
@@ -18,21 +20,21 @@ macro_rules! table {
 }
 
 /// A node among its peers.
-struct Standing<'a> {
+struct NodeView<'a> {
     node: NodeId,
     me: &'a Replica,
-    all: &'a Standings,
-    /// The other node that has its vote.
-    choice: Option<&'a Replica>,
+    all: &'a Cluster,
+    /// The node that it voted for, unless it voted for itself.
+    voted_for: Option<&'a Replica>,
     /// For a leader whose voters are not all nodes, their number; else 0.
     voters: u32,
 }
 
-table!(STATES, states(it: &Standing<'_>) {
+table!(STATES, states(it: &NodeView<'_>) {
     "election" "deposed" => it.me.term < it.all.led,
-    "election" "backs-older-log" => it.choice.is_some_and(|peer| end(peer) < end(it.me)),
-    "election" "backs-incomplete-log" => it.choice.is_some_and(|peer| peer.length < it.all.commit),
-    "election" "backs-older-term" => it.choice.is_some_and(|peer| peer.term < it.me.term),
+    "election" "backs-older-log" => it.voted_for.is_some_and(|peer| end(peer) < end(it.me)),
+    "election" "backs-incomplete-log" => it.voted_for.is_some_and(|peer| peer.length < it.all.commit),
+    "election" "backs-older-term" => it.voted_for.is_some_and(|peer| peer.term < it.me.term),
     "log" "lacks-committed" => it.me.length < it.all.commit,
     "log" "conflicts" => it.all.conflicts >> it.node & 1 != 0,
     "log" "long-backlog" => backlog(it.me) >= LONG_BACKLOG,
@@ -60,7 +62,8 @@ struct Change<'a> {
 
 table!(CHANGES, changes(it: &Change<'_>) {
     "election" "granted-vote" => it.before.vote.is_none() && it.now.vote.is_some_and(|peer| peer != it.node),
-    "election" "changed-vote" => it.now.term == it.before.term && it.before.vote.zip(it.now.vote).is_some_and(|(a, b)| a != b),
+    "election" "changed-vote" =>
+     it.now.term == it.before.term && it.before.vote.zip(it.now.vote).is_some_and(|(a, b)| a != b),
     "election" "became-leader" => it.now.leads && !it.before.leads,
     "election" "stepped-down" => it.before.up && it.before.leads && !it.now.leads,
     "log" "committed" => it.now.commit > it.before.commit,
@@ -68,18 +71,20 @@ table!(CHANGES, changes(it: &Change<'_>) {
     "log" "truncated" => it.now.length < it.before.length || it.repaired,
     "members" "reconfigured" => it.now.members != it.before.members,
     "disk" "stored-commit" => it.now.durable.commit > it.before.durable.commit,
-    "recovery" "restart-lost-state" => !it.before.up && (it.now.length, it.now.term) != (it.before.length, it.before.term),
+    "recovery" "restart-lost-state" =>
+     !it.before.up && (it.now.length, it.now.term) != (it.before.length, it.before.term),
 });
 
 table!(MESSAGES, messages(it: (&StepFacts, Option<&Replica>)) {
     "election" "handled-older-term" => it.0.got_stale,
-    "election" "wrote-to-candidate" => it.1.is_some_and(|choice| !choice.leads),
+    "election" "wrote-to-candidate" => it.1.is_some_and(|voted_for| !voted_for.leads),
 });
 
-/// Not a predicate, but picked like one: a coverage point for each doubling of a node's uncommitted entries.
+/// A coverage point for each doubling of a node's uncommitted entries. It is not a predicate, but a lens
+/// selects it like one.
 pub(super) const BACKLOG: PredicateName = PredicateName { name: "backlog", class: "log" };
 
-/// Uncommitted entries from which a backlog is long.
+/// A backlog is long if it has at least this many uncommitted entries.
 const LONG_BACKLOG: u64 = 8;
 
 fn backlog(replica: &Replica) -> u64 {
@@ -93,7 +98,7 @@ fn end(replica: &Replica) -> (u64, u64) {
 
 /// All nodes after the last step, and how they compare.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Standings {
+pub(super) struct Cluster {
     nodes: Vec<Replica>,
     /// The highest commit index.
     commit: u64,
@@ -103,7 +108,7 @@ pub(super) struct Standings {
     conflicts: u64,
 }
 
-/// What a step did to the node that ran.
+/// The effect of a step on the node that ran.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Changed {
     /// Whether the node is different in any way.
@@ -111,10 +116,10 @@ pub(super) struct Changed {
     /// Whether that may change the predicates of its peers.
     pub(super) for_peers: bool,
     /// Bit set of [`CHANGES`].
-    pub(super) deeds: u64,
+    pub(super) actions: u64,
 }
 
-impl Standings {
+impl Cluster {
     /// Reads all nodes.
     pub(super) fn load<V: Replicas + ?Sized>(&mut self, view: &V) {
         self.nodes.clear();
@@ -143,8 +148,8 @@ impl Standings {
             self.rank(view);
         }
         let repaired = (conflicted & !self.conflicts) >> node & 1 != 0;
-        let deeds = changes(&Change { node, before: &before, now: &now, repaired });
-        Changed { at_all: true, for_peers, deeds }
+        let actions = changes(&Change { node, before: &before, now: &now, repaired });
+        Changed { at_all: true, for_peers, actions }
     }
 
     fn rank<V: Replicas + ?Sized>(&mut self, view: &V) {
@@ -192,10 +197,11 @@ impl Standings {
     #[inline]
     pub(super) fn states(&self, node: NodeId) -> u64 {
         let me = &self.nodes[usize::from(node)];
-        let choice = me.vote.filter(|peer| *peer != node).and_then(|peer| self.nodes.get(usize::from(peer)));
+        let voted_for =
+            me.vote.filter(|peer| *peer != node).and_then(|peer| self.nodes.get(usize::from(peer)));
         let voters = me.members.voters.count_ones();
         let voters = if me.leads && voters as usize != self.nodes.len() { voters } else { 0 };
-        states(&Standing { node, me, all: self, choice, voters })
+        states(&NodeView { node, me, all: self, voted_for, voters })
     }
 
     /// Bit set of [`MESSAGES`].

@@ -1,8 +1,8 @@
-//! What predicates read of one step: the world's part, and the model's.
+//! The inputs that predicates get for one step, from the world and from the model.
 
 use crate::NodeId;
 
-/// What the world knows of a step, whatever the protocol.
+/// Facts about a step that do not depend on the protocol.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, each read alone")]
@@ -17,7 +17,7 @@ pub struct StepFacts {
     pub sent_at: Option<u32>,
     /// The receiver of the last message that the node sent.
     pub sent_to: Option<NodeId>,
-    /// The node may be different now.
+    /// The node's state may have changed.
     pub moved: bool,
     /// The node started again.
     pub restarted: bool,

@@ -1,6 +1,6 @@
 //! Turns the steps of an execution into the keys of the lenses `predicates` and `branches`.
 
-use super::log::{CHANGES, Changed, MESSAGES, STATES, Standings};
+use super::log::{CHANGES, Changed, Cluster, MESSAGES, STATES};
 use super::step::{ModelPart, StepFacts};
 use super::{Granularity, Holding, OF_STEPS, bit_set, pop};
 use crate::{Key, NodeId, Replicas};
@@ -25,15 +25,16 @@ pub struct Tracker {
     lenses: Vec<(u8, Granularity)>,
     branches: Option<u8>,
     nodes: Vec<Node>,
-    log: Standings,
+    log: Cluster,
     reported: Reported,
-    /// The node that ran last, and the predicates of what it did.
-    deeds: (NodeId, u64),
+    /// The node that ran last, and the action predicates that held in its step.
+    actions: (NodeId, u64),
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Node {
-    /// The state predicates and the role at the last look. All their coverage points have been reported.
+    /// The state predicates and the role at the last evaluation. All their coverage points have been
+    /// reported.
     states: u64,
     role: u8,
     /// The step of its last start.
@@ -42,7 +43,7 @@ struct Node {
     branch: u64,
 }
 
-/// A direct-mapped cache of what the execution has reported. A miss only costs a repeated key.
+/// A direct-mapped cache of the values that the execution has reported. A miss only costs a repeated key.
 #[derive(Clone, Debug, Default)]
 struct Reported(Vec<u32>);
 
@@ -97,7 +98,7 @@ impl Tracker {
         if self.has_predicates() || self.has_branches() {
             self.nodes.clear();
             self.nodes.resize(nodes, Node::default());
-            self.deeds = (0, 0);
+            self.actions = (0, 0);
             self.reported.0.clear();
             self.reported.0.resize(Reported::SLOTS, 0);
         }
@@ -108,21 +109,22 @@ impl Tracker {
         self.log.load(log);
     }
 
-    /// What holds of a node after the last step that ran one. `None` if a node of a replicated log does not work.
+    /// The predicates that hold of `node` after the last step in which any node ran. Returns `None` for a
+    /// node of a replicated log that is down or halted.
     pub fn holding(&self, node: NodeId) -> Option<Holding> {
         let known = self.nodes.get(usize::from(node))?;
-        let deeds = if self.deeds.0 == node { self.deeds.1 } else { 0 };
+        let actions = if self.actions.0 == node { self.actions.1 } else { 0 };
         if !self.log.is_loaded() {
-            return Some(Holding { role: known.role, predicates: known.states | deeds });
+            return Some(Holding { role: known.role, predicates: known.states | actions });
         }
         self.log.working(node)?;
-        // Its peers may have moved since the last look at it.
+        // The node's peers may have changed since its predicates were last evaluated.
         let states = self.log.states(node) << STATES_AT | known.states >> OWN_AT << OWN_AT;
-        Some(Holding { role: self.log.role(node), predicates: states | deeds })
+        Some(Holding { role: self.log.role(node), predicates: states | actions })
     }
 
-    /// Appends the keys of a branch that `node` takes: facet 0 for the branch, facet 1 for it after the one
-    /// before.
+    /// Appends the keys of a branch that `node` takes: facet 0 for the branch alone, and facet 1 for the pair
+    /// of the node's previous branch and this one.
     pub fn branch(&mut self, node: NodeId, transition: usize, name: &str, out: &mut Vec<Key>) {
         let Some(lens) = self.branches else { return };
         let code = xxhash_rust::xxh3::xxh3_64(name.as_bytes()) ^ mix(transition as u64);
@@ -141,12 +143,12 @@ impl Tracker {
     /// Appends the keys of a step of a target that is not a replicated log.
     pub fn step(&mut self, step: &StepFacts, model: &impl ModelPart, out: &mut Vec<Key>) {
         let own = model.deeds() << OF_STEPS.len();
-        let deeds = own | self.of_step(step, step.moved);
-        self.deeds = (step.node, deeds);
+        let actions = own | self.of_step(step, step.moved);
+        self.actions = (step.node, actions);
         for node in (0..self.nodes.len() as NodeId).filter(|node| step.up >> node & 1 != 0) {
-            let deeds = if node == step.node { deeds } else { 0 };
-            if step.moved || deeds != 0 {
-                self.report(node, model.role(node), model.states(node) << OF_STEPS.len(), deeds, out);
+            let actions = if node == step.node { actions } else { 0 };
+            if step.moved || actions != 0 {
+                self.report(node, model.role(node), model.states(node) << OF_STEPS.len(), actions, out);
             }
         }
     }
@@ -162,23 +164,23 @@ impl Tracker {
     ) {
         let node = step.node;
         let changed = if step.moved { self.log.update(log, node) } else { Changed::default() };
-        let mut deeds = self.of_step(step, changed.at_all) | model.deeds() << OWN_AT;
-        self.deeds = (node, 0);
-        // A node that was cut short or has met a disk error says nothing about the protocol.
+        let mut actions = self.of_step(step, changed.at_all) | model.deeds() << OWN_AT;
+        self.actions = (node, 0);
+        // A node that crashed mid-step or halted on a disk error says nothing about the protocol.
         let Some(me) = self.log.working(node) else { return };
         if changed.at_all || step.has_output() {
-            deeds |= changed.deeds << CHANGES_AT | self.log.messages(me, step) << MESSAGES_AT;
-        } else if deeds == 0 {
+            actions |= changed.actions << CHANGES_AT | self.log.messages(me, step) << MESSAGES_AT;
+        } else if actions == 0 {
             return;
         }
-        self.deeds = (node, deeds);
-        let states = |log: &Standings, node| log.states(node) << STATES_AT | model.states(node) << OWN_AT;
-        if changed.at_all || deeds != 0 {
-            self.report(node, self.log.role(node), states(&self.log, node), deeds, out);
+        self.actions = (node, actions);
+        let states = |log: &Cluster, node| log.states(node) << STATES_AT | model.states(node) << OWN_AT;
+        if changed.at_all || actions != 0 {
+            self.report(node, self.log.role(node), states(&self.log, node), actions, out);
         }
         if changed.for_peers {
             self.report_backlog(node, out);
-            // Others depose a leader, or commit what it lacks.
+            // Another node's step can depose a leader, or commit entries that the leader lacks.
             let mut leaders = self.log.leaders().fold(0_u64, |set, leader| set | 1 << leader) & !(1 << node);
             while let Some(leader) = pop(&mut leaders) {
                 self.report(leader, self.log.role(leader), states(&self.log, leader), 0, out);
@@ -206,19 +208,19 @@ impl Tracker {
         }
     }
 
-    /// Reports the coverage points of a node that contain a deed, or a state predicate that did not hold at
-    /// the last look.
+    /// Reports a node's coverage points that contain an action predicate, or a state predicate that has newly
+    /// become true.
     #[inline]
-    fn report(&mut self, node: NodeId, role: u8, states: u64, deeds: u64, out: &mut Vec<Key>) {
+    fn report(&mut self, node: NodeId, role: u8, states: u64, actions: u64, out: &mut Vec<Key>) {
         let Some(known) = self.nodes.get_mut(usize::from(node)) else { return };
         // The role is part of every point, so all predicates are new in a new role.
         let new_states = if known.role == role { states & !known.states } else { states };
-        let fresh = deeds | new_states;
+        let fresh = actions | new_states;
         known.role = role;
         known.states = states;
-        if fresh != 0 && self.reported.insert(role.into(), states | deeds) {
+        if fresh != 0 && self.reported.insert(role.into(), states | actions) {
             for (lens, granularity) in &self.lenses {
-                subsets(*lens, *granularity, role, (states | deeds, fresh), out);
+                subsets(*lens, *granularity, role, (states | actions, fresh), out);
             }
         }
     }

@@ -9,16 +9,18 @@
 //! have 288, 8,832 and 296,448 distinct states, and TLC generates 1,146, 58,146 and 2,744,706.
 //!
 //! # What the switches add
-//! `crash`: any node may crash and restart. A resource manager keeps its state, a coordinator only its
-//! decision: it forgets which Prepared messages it has received. A resource manager that restarts prepared is
-//! *in doubt* until it learns the outcome. `timeout`: the coordinator may give up waiting. That leads where
-//! `TmAbort` leads and is a name of its own, so that an implementation whose timer fires although every
-//! resource manager is known to be prepared is refused.
+//! With `crash`, any node may crash and restart. A resource manager keeps its state. The coordinator keeps
+//! only its decision, and forgets which Prepared messages it has received. A resource manager that restarts
+//! prepared is *in doubt* until it learns the outcome.
+//!
+//! With `timeout`, the coordinator may give up waiting. `TmTimeout` has the same effect as `TmAbort`. It is a
+//! separate action so that the model can refuse a timeout after every resource manager is known to be
+//! prepared.
 //!
 //! # What this model leaves out
 //! - One transaction only: no identifiers, no locks, no reuse of a coordinator.
 //! - The coordinator's request to prepare, and a vote against: a resource manager prepares or aborts unasked
-//!   and says nothing when it aborts; the coordinator then aborts of its own accord. Acknowledgements, and the
+//!   and says nothing when it aborts; the coordinator then aborts of its own accord. Acknowledgments, and the
 //!   forgetting of decided transactions after them, are left out too.
 //! - Messages are never lost for good, and a sent message is never forgotten: the model allows everything that
 //!   a lossy link allows, since a message need not be received, but cannot say that a message *must* be sent
@@ -28,7 +30,7 @@
 //!   shows as a refusal after the crash.
 //! - A working resource manager restarts working. One that aborts on restart (it has lost its work) is
 //!   followed by `Restart` and `RmAbort`.
-//! - Heuristic decisions: a resource manager in doubt waits for ever.
+//! - Heuristic decisions: a resource manager in doubt waits forever.
 //! - Time: a timeout may come at any moment.
 
 mod predicates;
@@ -43,7 +45,7 @@ use crate::{Kind, Model, NodeId, Predicates, Property, Refusal, Step};
 /// The most resource managers that a state has room for.
 pub const RESOURCE_MANAGERS_MAX: u8 = 15;
 
-/// What the model allows beyond the published one.
+/// Extensions to the published model.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Switches {
     /// Nodes crash and restart.
@@ -59,14 +61,15 @@ pub struct TwoPhaseCommit {
     switches: Switches,
 }
 
-/// A transition. Resource managers are named by node, from 1. Named as in the paper, the coordinator `Tm`.
+/// A transition, named as in the paper, where `Tm` is the coordinator. Resource managers are the nodes from 1
+/// up.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Action {
     /// A working resource manager becomes prepared and says so.
     RmPrepare(NodeId),
     /// A working resource manager aborts on its own.
     RmAbort(NodeId),
-    /// The coordinator receives that a resource manager is prepared.
+    /// The coordinator receives a resource manager's Prepared message.
     TmRcvPrepared(NodeId),
     /// The coordinator knows every resource manager to be prepared, and commits.
     TmCommit,
@@ -80,7 +83,7 @@ pub enum Action {
     RmRcvAbort(NodeId),
     /// A node crashes.
     Crash(NodeId),
-    /// A crashed node comes back with what it had written.
+    /// A crashed node restarts from its durable state.
     Restart(NodeId),
 }
 
@@ -145,10 +148,10 @@ impl TwoPhaseCommit {
     fn refusal(self, state: &State, action: Action) -> Option<Refusal> {
         match action {
             Action::RmPrepare(rm) | Action::RmAbort(rm) => self
-                .unable(state, rm, 1)
+                .node_refusal(state, rm, 1)
                 .or_else(|| unless(state.resource_manager(rm) == ResourceManager::Working, NOT_WORKING)),
             Action::TmRcvPrepared(rm) => self
-                .unable(state, rm, 1)
+                .node_refusal(state, rm, 1)
                 .filter(|refusal| *refusal != DOWN)
                 .or_else(|| undecided(state))
                 .or_else(|| unless(state.sent_prepared(rm), "no Prepared message was sent")),
@@ -159,20 +162,20 @@ impl TwoPhaseCommit {
                 .or_else(|| undecided(state))
                 .or_else(|| unless(!state.all_received(), "every resource manager is known to be prepared")),
             Action::RmRcvCommit(rm) => self
-                .unable(state, rm, 1)
+                .node_refusal(state, rm, 1)
                 .or_else(|| unless(state.sent_commit(), "no Commit message was sent")),
-            Action::RmRcvAbort(rm) => {
-                self.unable(state, rm, 1).or_else(|| unless(state.sent_abort(), "no Abort message was sent"))
-            }
+            Action::RmRcvAbort(rm) => self
+                .node_refusal(state, rm, 1)
+                .or_else(|| unless(state.sent_abort(), "no Abort message was sent")),
             Action::Crash(node) => unless(self.switches.crash, "crashes are switched off")
-                .or_else(|| self.unable(state, node, 0)),
+                .or_else(|| self.node_refusal(state, node, 0)),
             Action::Restart(node) => unless(self.switches.crash, "crashes are switched off")
-                .or_else(|| unless(self.unable(state, node, 0) == Some(DOWN), "the node is up")),
+                .or_else(|| unless(self.node_refusal(state, node, 0) == Some(DOWN), "the node is up")),
         }
     }
 
-    /// Why `node`, numbered from `first` on, can do nothing.
-    fn unable(self, state: &State, node: NodeId, first: NodeId) -> Option<Refusal> {
+    /// Refuses a node that is down, or outside the range from `first` to the last resource manager.
+    fn node_refusal(self, state: &State, node: NodeId, first: NodeId) -> Option<Refusal> {
         unless((first..=self.resource_managers).contains(&node), "there is no such node")
             .or_else(|| (!state.up(node)).then_some(DOWN))
     }
@@ -262,7 +265,7 @@ impl Model for TwoPhaseCommit {
     }
 }
 
-/// The last one only where nodes crash.
+/// The last property applies only if nodes can crash.
 static PROPERTIES: [Property<TwoPhaseCommit>; 5] = [
     Property {
         name: "consistent",

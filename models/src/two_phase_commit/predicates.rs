@@ -22,7 +22,7 @@ impl Instances for TwoPhaseCommit {
     }
 }
 
-/// Adds the predicates of such a model. One holds of a node if it does in some transaction.
+/// Adds the predicates of two-phase commit. A predicate holds of a node if it holds in any transaction.
 pub fn predicates<M: Instances>(table: Predicates<M>) -> Predicates<M> {
     table
         .role(|_, node| u8::from(node == 0))
@@ -40,7 +40,9 @@ pub fn predicates<M: Instances>(table: Predicates<M>) -> Predicates<M> {
             M::instances(all).any(|it| it.sent_abort() && is(it, node, ResourceManager::Prepared))
         })
         .state("outcome-half-known", "outcome", |all, node| {
-            node == 0 && M::instances(all).any(|it| it.any(ResourceManager::Committed) && it.any(ResourceManager::Prepared))
+            let is_split =
+                |it: &State| it.any(ResourceManager::Committed) && it.any(ResourceManager::Prepared);
+            node == 0 && M::instances(all).any(is_split)
         })
         .state("doomed", "vote", |all, node| {
             let waits = |it: &State| node == 0 || is(it, node, ResourceManager::Prepared);
@@ -61,9 +63,14 @@ pub fn predicates<M: Instances>(table: Predicates<M>) -> Predicates<M> {
                 _ => matches!(action, Action::TmAbort | Action::TmTimeout | Action::RmAbort(_)),
             })
         })
-        .action("prepared", "vote", |all, action| matches!(M::within(all, action), Some((_, Action::RmPrepare(_)))))
+        .action("prepared", "vote", |all, action| {
+            matches!(M::within(all, action), Some((_, Action::RmPrepare(_))))
+        })
         .action("aborted-all-prepared", "guard", |all, action| {
-            matches!(M::within(all, action), Some((it, Action::TmAbort | Action::TmTimeout)) if all_prepared(it))
+            match M::within(all, action) {
+                Some((it, Action::TmAbort | Action::TmTimeout)) => all_prepared(it),
+                _ => false,
+            }
         })
         .action("prepared-after-abort", "guard", |all, action| {
             matches!(M::within(all, action), Some((it, Action::RmPrepare(_))) if it.sent_abort())
@@ -75,7 +82,7 @@ fn managers(state: &State) -> impl Iterator<Item = NodeId> {
     1..=state.resource_managers()
 }
 
-/// Whether a node is a resource manager that has come this far.
+/// Whether `node` is a resource manager in this stage.
 fn is(state: &State, node: NodeId, stage: ResourceManager) -> bool {
     (1..=state.resource_managers()).contains(&node) && state.resource_manager(node) == stage
 }

@@ -1,9 +1,9 @@
-//! The variables of the protocol, as sets of nodes in bits: eighteen bytes, no heap.
+//! The variables of the protocol. Sets of nodes are bit sets, so a state takes eighteen bytes and no heap.
 
 use super::RESOURCE_MANAGERS_MAX;
 use crate::NodeId;
 
-/// What the coordinator has decided; durable.
+/// The coordinator's decision, which is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Coordinator {
     /// Nothing yet.
@@ -14,7 +14,7 @@ pub enum Coordinator {
     Aborted,
 }
 
-/// How far a resource manager has come; durable.
+/// The state of a resource manager, which is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum ResourceManager {
     /// It may still abort on its own.
@@ -72,12 +72,12 @@ impl State {
         self.resource_managers
     }
 
-    /// What the coordinator has decided.
+    /// The coordinator's decision.
     pub fn coordinator(&self) -> Coordinator {
         self.coordinator
     }
 
-    /// How far a resource manager has come.
+    /// The state of a resource manager.
     pub fn resource_manager(&self, rm: NodeId) -> ResourceManager {
         let bit = bit(rm);
         if self.committed & bit != 0 {
@@ -101,17 +101,17 @@ impl State {
         self.in_doubt & bit(rm) != 0
     }
 
-    /// Whether the coordinator has received that a resource manager is prepared.
+    /// Whether the coordinator has received Prepared from `rm`.
     pub fn received(&self, rm: NodeId) -> bool {
         self.received & bit(rm) != 0
     }
 
-    /// Whether the coordinator has received that every resource manager is prepared.
+    /// Whether the coordinator has received Prepared from every resource manager.
     pub fn all_received(&self) -> bool {
         self.received == self.all()
     }
 
-    /// Whether a resource manager has sent that it is prepared.
+    /// Whether `rm` has sent Prepared.
     pub fn sent_prepared(&self, rm: NodeId) -> bool {
         self.sent_prepared & bit(rm) != 0
     }
@@ -126,7 +126,7 @@ impl State {
         self.sent_abort
     }
 
-    /// Whether some resource manager has come this far.
+    /// Whether any resource manager is in exactly this state.
     pub fn any(&self, state: ResourceManager) -> bool {
         match state {
             ResourceManager::Working => (self.prepared | self.committed | self.aborted) != self.all(),
@@ -136,13 +136,13 @@ impl State {
         }
     }
 
-    /// Back to the initial state, from which a projection of an implementation sets what it sees.
+    /// Resets to the initial state, so that a mapping can rebuild the state from the implementation.
     pub fn clear(&mut self) {
         *self = Self::new(self.resource_managers);
     }
 
-    /// Sets how far a resource manager has come. One that is prepared or has committed has said that it is
-    /// prepared; one that has an outcome is no longer in doubt.
+    /// Sets the state of a resource manager. `Prepared` and `Committed` imply that it has sent Prepared. Any
+    /// state other than `Prepared` ends its doubt.
     pub fn set_resource_manager(&mut self, rm: NodeId, state: ResourceManager) {
         let bit = bit(rm);
         for set in [&mut self.prepared, &mut self.committed, &mut self.aborted] {
@@ -162,20 +162,20 @@ impl State {
         }
     }
 
-    /// Sets what the coordinator has decided; a decision is sent at once.
+    /// Sets the coordinator's decision, which counts as sent immediately.
     pub fn set_coordinator(&mut self, state: Coordinator) {
         self.coordinator = state;
         self.sent_commit |= state == Coordinator::Committed;
         self.sent_abort |= state == Coordinator::Aborted;
     }
 
-    /// The coordinator has received that a resource manager is prepared.
+    /// Records that the coordinator has received Prepared from `rm`.
     pub fn set_received(&mut self, rm: NodeId) {
         self.sent_prepared |= bit(rm);
         self.received |= bit(rm);
     }
 
-    /// A node stops and loses what is volatile.
+    /// Stops a node, which loses its volatile state.
     pub fn crash(&mut self, node: NodeId) {
         self.down |= bit(node);
         self.in_doubt &= !bit(node);

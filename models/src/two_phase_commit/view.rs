@@ -1,4 +1,4 @@
-//! How the state is shown and what the lens presets read of it.
+//! The views of the state for reports and for the preset lenses.
 
 use super::{Coordinator, ResourceManager, State};
 use crate::presets::{Inbox, WaitingMessage};
@@ -6,7 +6,7 @@ use crate::{Fields, LogRelation, NodeId, Replica, Replicas};
 use std::fmt::{Display, Formatter, Result};
 
 impl Coordinator {
-    /// The name in files and on pages.
+    /// The name used in files and reports.
     pub fn name(self) -> &'static str {
         match self {
             Self::Undecided => "undecided",
@@ -17,7 +17,7 @@ impl Coordinator {
 }
 
 impl ResourceManager {
-    /// The name in files and on pages.
+    /// The name used in files and reports.
     pub fn name(self) -> &'static str {
         match self {
             Self::Working => "working",
@@ -76,7 +76,7 @@ impl Fields for State {
 }
 
 impl State {
-    /// The decision that a node knows of, as its log of no or one entry.
+    /// The decision that a node knows. Lenses treat it as a log of at most one entry.
     fn decision(&self, node: NodeId) -> Coordinator {
         if node == 0 {
             return self.coordinator();
@@ -89,8 +89,9 @@ impl State {
     }
 }
 
-/// Role: how far a resource manager has come (0 to 3, 4 in doubt) or the coordinator (5 to 7). The log is the
-/// decision; there are no terms. `length` is the number of resource managers that a node knows to be prepared.
+/// The role encodes the state of a resource manager (0 to 3, or 4 if in doubt) or of the coordinator (5 to
+/// 7). The log is the decision, and there are no terms. `length` is the number of resource managers that a
+/// node knows to be prepared.
 impl Replicas for State {
     fn count(&self) -> NodeId {
         self.resource_managers() + 1

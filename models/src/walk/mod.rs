@@ -1,8 +1,8 @@
 //! Follows an implementation through a model, event by event.
 //!
-//! A mapping turns what an implementation did into [`Event`]s. The walk takes each through the model and
-//! counts what became of it. Where an action has several outcomes it keeps all of them as candidates until
-//! later events decide; the published tool takes the first and hides the rest.
+//! A mapping turns an implementation's steps into [`Event`]s. The walk applies each event to the model and
+//! counts the outcomes. If an action has several successor states, the walk keeps all of them as candidates
+//! until later events decide. Taking only the first would hide the others.
 
 use crate::{Model, Refusal, Step};
 use serde::{Deserialize, Serialize};
@@ -10,18 +10,18 @@ use serde::{Deserialize, Serialize};
 /// Candidates kept at once; beyond this the walk is out of bounds.
 pub(crate) const CANDIDATES_MAX: usize = 16;
 
-/// What an implementation did, as far as the model is concerned.
+/// A step of the implementation, in the model's terms.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event<A> {
     /// An action of the model.
     Action(A),
-    /// Nothing that the model speaks of, by declaration; the text says what.
+    /// A step that the mapping declares irrelevant to the model. The text describes it.
     Ignored(&'static str),
-    /// A rule that the model does not have, by declaration; the text names the deviation.
+    /// A step that the mapping declares to deviate from the model. The text names the deviation.
     Deviation(&'static str),
-    /// Nothing that the mapping knows; the text says what was seen.
+    /// A step that the mapping does not recognize. The text describes it.
     Unmapped(&'static str),
-    /// Beyond the bounds of the model; the text says which.
+    /// A step beyond the model's bounds. The text names the bound.
     OutOfBounds(&'static str),
 }
 
@@ -36,7 +36,7 @@ pub enum Outcome {
     Unmapped,
     /// The model refused the action: a failure unless declared.
     Refused,
-    /// The model took the action in more than one way.
+    /// The model took the action, and several states are now possible.
     Ambiguous,
     /// Beyond the model's bounds, or more than 16 candidates.
     OutOfBounds,
@@ -68,24 +68,25 @@ impl Outcomes {
         self.0[outcome as usize] += 1;
     }
 
-    /// Adds what was counted elsewhere.
+    /// Adds the counts of `other`.
     pub fn join(&mut self, other: Self) {
         self.0.iter_mut().zip(other.0).for_each(|(count, more)| *count += more);
     }
 
-    /// What was counted after `earlier`.
+    /// The counts since `earlier`.
     #[must_use]
     pub fn since(self, earlier: Self) -> Self {
         Self(std::array::from_fn(|at| self.0[at].saturating_sub(earlier.0[at])))
     }
 }
 
-/// What the walk says of one event.
+/// The result of following one event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Walked {
     /// The model is in step with the implementation.
     Followed,
-    /// The model has lost the implementation: resynchronize with [`Walk::resync`], or the walk has stopped.
+    /// The model's state no longer tracks the implementation. The walk ignores events until you call
+    /// [`Walk::resync`].
     Lost,
     /// The model refused the action: a failure. The walk has stopped.
     Refused(Refusal),
@@ -103,7 +104,7 @@ pub struct Walk<M: Model> {
     taken: Vec<u64>,
 }
 
-/// Where a walk stands: [`Walk::position`].
+/// A saved state of a walk; see [`Walk::position`].
 pub struct Position<State> {
     candidates: Vec<State>,
     lost: bool,
@@ -130,7 +131,7 @@ impl<M: Model> Walk<M> {
         }
     }
 
-    /// Back to the initial state; the counts stay.
+    /// Returns to the initial state, and keeps the counts.
     pub fn reset(&mut self) {
         self.candidates.truncate(1);
         if let Some(state) = self.candidates.first_mut() {
@@ -141,12 +142,12 @@ impl<M: Model> Walk<M> {
         self.lost = false;
     }
 
-    /// Where it stands, to go back there.
+    /// Saves the walk's state for [`go_to`](Self::go_to).
     pub fn position(&self) -> Position<M::State> {
         Position { candidates: self.candidates.clone(), lost: self.lost }
     }
 
-    /// Back to where it stood; the counts stay.
+    /// Restores a saved state, and keeps the counts.
     pub fn go_to(&mut self, position: &Position<M::State>) {
         self.candidates.clone_from(&position.candidates);
         self.lost = position.lost;
@@ -232,7 +233,8 @@ impl<M: Model> Walk<M> {
         self.lost = false;
     }
 
-    /// Drops the candidates that do not satisfy `keep`; returns false, and keeps them, when none does.
+    /// Drops the candidates that do not satisfy `keep`. If none satisfies it, keeps them all and returns
+    /// false.
     pub fn narrow(&mut self, mut keep: impl FnMut(&M::State) -> bool) -> bool {
         if self.lost {
             return true;
@@ -253,7 +255,7 @@ impl<M: Model> Walk<M> {
                 Step::Refused(refusal) => Err(refusal),
                 Step::Branches(states) => {
                     self.candidates = states;
-                    Ok(self.settle())
+                    Ok(self.deduplicate())
                 }
             };
         }
@@ -267,11 +269,11 @@ impl<M: Model> Walk<M> {
             }
         }
         std::mem::swap(&mut self.candidates, &mut self.spare);
-        if self.candidates.is_empty() { Err(refusal) } else { Ok(self.settle()) }
+        if self.candidates.is_empty() { Err(refusal) } else { Ok(self.deduplicate()) }
     }
 
-    /// Removes equal candidates and says how many are left.
-    fn settle(&mut self) -> Outcome {
+    /// Removes duplicate candidates, and returns the outcome for the number that remain.
+    fn deduplicate(&mut self) -> Outcome {
         let mut at = 0;
         while at < self.candidates.len() {
             let state = self.candidates.swap_remove(at);

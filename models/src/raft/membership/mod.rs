@@ -1,10 +1,11 @@
 //! Changes of membership: when they may be proposed, and when they take effect.
 //!
-//! As published, a node goes by the latest configuration in its log, committed or not, and a log that is cut takes it back
-//! (paper, section 6; thesis, section 4.1). With [`Rules::applied_configuration`](super::Rules::applied_configuration) it
-//! goes by what it has applied, as the crate `raft` does; that is safe as long as a node that has a change in its log
-//! knows that the one before is committed, and does not ask for votes before it has applied what it knows to be
-//! committed.
+//! In published Raft, a node uses the latest configuration in its log, committed or not, and truncating the
+//! log reverts it (paper, section 6; thesis, section 4.1). With
+//! [`Rules::applied_configuration`](super::Rules::applied_configuration), a node uses the last configuration
+//! that it applied, as the crate `raft` does. That is safe under two conditions: a node with a change in its
+//! log knows that the previous change is committed, and it campaigns only after applying all changes that it
+//! knows to be committed.
 
 use super::configuration::{Change, ChangeKind, Configuration};
 use super::message::LogEntry;
@@ -18,14 +19,14 @@ impl Raft {
         self.rules.membership != Membership::Off
     }
 
-    /// Whether a set of nodes decides in a configuration.
+    /// Whether a set of nodes is a quorum of the configuration under the model's rules.
     pub(super) fn decides(&self, configuration: Configuration, set: u64) -> bool {
         let outgoing = if self.rules.both_majorities { configuration.outgoing } else { 0 };
         Configuration { outgoing, ..configuration }.is_quorum(set)
     }
 
-    /// Whether a node asks for votes. As published all do, since those that a change removes may be needed until it is
-    /// committed (thesis, section 4.2.2).
+    /// Whether a node may ask for votes. In published Raft every node may, because a removed node can be
+    /// needed until its removal is committed (thesis, section 4.2.2).
     pub(super) fn may_campaign(&self, node: &NodeState, me: NodeId) -> bool {
         let applied = !self.rules.applied_configuration
             || node.configuration.has_voter(me)
@@ -33,13 +34,13 @@ impl Raft {
         !self.has_changes() || applied
     }
 
-    /// Whether a node is sent what a leader sends.
-    pub(super) fn is_sent(&self, leader: &NodeState, peer: NodeId) -> bool {
+    /// Whether the leader replicates its log to `peer`.
+    pub(super) fn replicates_to(&self, leader: &NodeState, peer: NodeId) -> bool {
         !self.has_changes() || leader.configuration.has_member(peer)
     }
 
-    /// Whether a leader may take an entry of this number.
-    pub(super) fn may_take(&self, leader: &NodeState, value: u32) -> Result<(), &'static str> {
+    /// Checks that the leader may append an entry with this value.
+    pub(super) fn may_propose(&self, leader: &NodeState, value: u32) -> Result<(), &'static str> {
         let Some(change) = Change::of(value).filter(|_| self.has_changes()) else { return Ok(()) };
         let effective = if self.rules.applied_configuration { leader.configured } else { leader.commit };
         let is_leave = change.kind == ChangeKind::Leave;
@@ -75,39 +76,39 @@ impl Raft {
             configuration = changed(configuration, &node.log.entries()[at as usize - 1..at as usize]);
             node.configured = at;
         }
-        self.put_in_force(state, me, configuration);
+        self.adopt_configuration(state, me, configuration);
         Ok(())
     }
 
-    /// A snapshot has the configuration that its entries make (paper, section 7).
+    /// Adopts the configuration of a newly installed snapshot (paper, section 7).
     pub(super) fn take_configuration(&self, state: &mut State, me: NodeId) {
         if self.has_changes() && self.rules.applied_configuration {
             let node = state.node_mut(me);
             let log = &node.log.entries()[..node.commit as usize];
             let configuration = self.configuration(log);
             node.configured = last_change(log);
-            self.put_in_force(state, me, configuration);
+            self.adopt_configuration(state, me, configuration);
         }
     }
 
-    /// After an action: as published, the log has the configuration.
+    /// Adopts the latest configuration in the node's log, unless changes take effect only when applied.
     pub(super) fn follow_log(&self, state: &mut State, me: NodeId) {
         if self.has_changes() && !self.rules.applied_configuration {
             let configuration = self.configuration(state.node(me).log.entries());
-            self.put_in_force(state, me, configuration);
+            self.adopt_configuration(state, me, configuration);
         }
     }
 
-    /// The configuration that a log makes.
+    /// The configuration that results from all changes in a log.
     fn configuration(&self, log: &[LogEntry]) -> Configuration {
         changed(Configuration::of_voters(self.voters), log)
     }
 
-    fn put_in_force(&self, state: &mut State, me: NodeId, configuration: Configuration) {
+    fn adopt_configuration(&self, state: &mut State, me: NodeId, configuration: Configuration) {
         let node = state.node_mut(me);
         let before = std::mem::replace(&mut node.configuration, configuration);
         if node.role == Role::Leader {
-            // Of who joins, a leader knows nothing.
+            // The leader knows nothing about a new member's log.
             let joins = |peer: &NodeId| !before.has_member(*peer) && configuration.has_member(*peer);
             for peer in (0..self.nodes).filter(|peer| *peer != me).filter(joins) {
                 node.matched[usize::from(peer)] = 0;
@@ -117,7 +118,7 @@ impl Raft {
         state.marks.reconfigured |= before != configuration;
     }
 
-    /// What a crash takes back: what is applied is on the disk as of its last sync.
+    /// Reverts the applied configuration to that of the last sync, after a crash.
     pub(super) fn forget_applied(&self, node: &mut NodeState) {
         if self.has_changes() && self.rules.applied_configuration {
             node.configured = node.disk.configured;
@@ -125,11 +126,12 @@ impl Raft {
         }
     }
 
-    /// Changes that a leader may propose in a bounded network, as entries: of voters only.
+    /// Calls `each` with the entry value of every change of voters that the leader may propose in a bounded
+    /// network.
     pub(super) fn changes(&self, leader: &NodeState, each: &mut dyn FnMut(u32)) {
         let voters = leader.configuration.voters;
         let mut offer = |change: Change| {
-            if self.may_take(leader, change.value()).is_ok() {
+            if self.may_propose(leader, change.value()).is_ok() {
                 each(change.value());
             }
         };
@@ -174,8 +176,8 @@ impl Raft {
 }
 
 impl State {
-    /// Sets the configuration of `node` from what was seen of an implementation: what it goes by, and up to where it has
-    /// applied its log. It counts as being on the disk.
+    /// Sets the configuration and the applied index of `node` to those of the implementation. Both count as
+    /// durable.
     pub fn resync_configuration(&mut self, node: NodeId, seen: Configuration, applied: u32) {
         let it = self.node_mut(node);
         let reached = applied.min(it.log.len()) as usize;
@@ -185,10 +187,10 @@ impl State {
     }
 }
 
-/// The index of the first change behind an index of a log.
-pub(super) fn change_in(log: &[LogEntry], behind: u32) -> Option<u32> {
-    let rest = log.get(behind as usize..)?;
-    rest.iter().position(|entry| Change::of(entry.value).is_some()).map(|at| behind + at as u32 + 1)
+/// The index of the first change after the index `after`.
+pub(super) fn change_in(log: &[LogEntry], after: u32) -> Option<u32> {
+    let rest = log.get(after as usize..)?;
+    rest.iter().position(|entry| Change::of(entry.value).is_some()).map(|at| after + at as u32 + 1)
 }
 
 /// The index of the last change of a log; 0 where there is none.
@@ -197,7 +199,7 @@ fn last_change(log: &[LogEntry]) -> u32 {
     log.iter().rposition(is_change).map_or(0, |at| at as u32 + 1)
 }
 
-/// The configuration after the entries of a log. A change that the configuration does not allow is none, at every node.
+/// The configuration after the entries of a log. Every node ignores an invalid change.
 fn changed(before: Configuration, log: &[LogEntry]) -> Configuration {
     let changes = log.iter().filter_map(|entry| Change::of(entry.value));
     changes.fold(before, |configuration, change| configuration.after(change).unwrap_or(configuration))

@@ -1,10 +1,12 @@
 //! Reads that do not go into the log (thesis, section 6.4).
 //!
-//! A leader that has committed an entry of its term notes its commit index for a read, and asks the others
-//! whether it still leads: its heartbeats say which read is the newest, and an answer counts for that one and
-//! all before it. Once a quorum has answered, the leader has led after the read came, so that nobody can have
-//! committed more by then. With a lease (section 6.4.1) it asks nobody and relies on time, which the model
-//! does not have: whether that was right the property `reads-never-stale` says.
+//! A leader that has committed an entry of its term records its commit index for each read, and then checks
+//! that it still leads. Its heartbeats carry the newest read, and a reply counts for that read and all
+//! earlier ones. Replies from a quorum prove that the node still led after the read arrived, so no other node
+//! can have committed more by then.
+//!
+//! With a lease (section 6.4.1), the leader skips this check and relies on time. The model has no time, so it
+//! allows the read, and the property `reads-never-stale` checks the result.
 
 use super::rules::Reads;
 use super::state::{NodeState, Read, Role, State};
@@ -21,7 +23,7 @@ impl State {
 }
 
 impl NodeState {
-    /// The newest read that waits, which heartbeats carry; 0 where none does.
+    /// The newest pending read, which heartbeats carry; 0 if there is none.
     pub(super) fn newest_read(&self) -> u32 {
         self.reads.last().map_or(0, |read| read.number)
     }
@@ -30,11 +32,10 @@ impl NodeState {
         self.reads.iter().any(|read| read.number == number)
     }
 
-    /// A node follows this leader still, by its answer to a heartbeat that came after this read and all
-    /// before it.
+    /// Counts a heartbeat reply from `from` toward the read `number` and all earlier reads.
     pub(super) fn acknowledge_reads(&mut self, from: NodeId, number: u32) {
-        let behind = self.reads.iter().position(|read| read.number == number).map_or(0, |at| at + 1);
-        for read in &mut self.reads[..behind] {
+        let end = self.reads.iter().position(|read| read.number == number).map_or(0, |at| at + 1);
+        for read in &mut self.reads[..end] {
             read.acknowledged |= 1 << from;
         }
     }
@@ -66,7 +67,7 @@ impl Raft {
         Ok(())
     }
 
-    /// Whether the leader need not wait any more to confirm a read.
+    /// Whether the leader may confirm the read now.
     pub(super) fn may_confirm(&self, node: &NodeState, read: &Read) -> bool {
         self.rules.reads == Reads::Lease || self.decides(node.configuration, read.acknowledged)
     }
@@ -89,8 +90,8 @@ impl Raft {
         Ok(())
     }
 
-    /// What a leader of a bounded network may do with reads.
-    pub(super) fn reading(&self, state: &State, node: NodeId, reads_max: u32, out: &mut Vec<Action>) {
+    /// Appends a leader's enabled read actions in a bounded network.
+    pub(super) fn read_actions(&self, state: &State, node: NodeId, reads_max: u32, out: &mut Vec<Action>) {
         let it = state.node(node);
         if state.reads < reads_max && self.may_read(it) {
             out.push(Action::TakeRead { node, read: state.reads + 1 });
@@ -99,9 +100,9 @@ impl Raft {
         out.extend(due.map(|read| Action::ConfirmRead { node, read: read.number, index: read.index }));
     }
 
-    /// Whether a leader of a bounded network sends heartbeats of their own: where it always does, and for a
-    /// read.
-    pub(super) fn beats(&self, leader: &NodeState) -> bool {
+    /// Whether a leader in a bounded network sends `Heartbeat` messages: the rules use them, or a read is
+    /// pending.
+    pub(super) fn sends_heartbeats(&self, leader: &NodeState) -> bool {
         self.rules.heartbeats || !leader.reads.is_empty()
     }
 }
