@@ -9,22 +9,23 @@ use crate::whole::Whole;
 use crate::{History, Misfit, Operation, Specification, Value};
 use std::collections::BTreeMap;
 
-/// In which order operations must appear to have taken effect.
+/// The consistency condition: the order in which operations must appear to take effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// Linearizability (Herlihy and Wing 1990): each at one moment between its beginning and its end.
+    /// Linearizability (Herlihy and Wing 1990): each operation takes effect at one instant between its
+    /// invocation and its response.
     RealTime,
-    /// Sequential consistency (Lamport 1979): those of each client in its order. An operation without an answer may
-    /// take effect after later ones of its client.
+    /// Sequential consistency (Lamport 1979): each client's operations take effect in that client's order. An
+    /// operation without a response may take effect after the client's later operations.
     PerClient,
 }
 
 /// Whether a history is one that the specification allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// It is.
+    /// The specification allows the history.
     Pass,
-    /// It is not.
+    /// The specification forbids the history.
     Fail,
     /// Undecided within the limits.
     Unknown,
@@ -41,44 +42,43 @@ impl Verdict {
     }
 }
 
-/// What a check found.
+/// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checked {
     /// The verdict.
     pub verdict: Verdict,
-    /// How many objects were checked by themselves.
+    /// The number of objects that were checked independently.
     pub partitions: usize,
     /// How many steps were taken.
     pub steps: u64,
-    /// Where it passes: for each partition, an order that the specification allows, as positions in
-    /// [`History::operations`]. Operations that tell nothing, and those without an answer that took no effect, are
-    /// left out.
+    /// For a passing history, one valid order per partition, as indexes into [`History::operations`]. It
+    /// omits operations that neither observe nor change the state, and unanswered ones that took no effect.
     pub orders: Vec<Vec<usize>>,
-    /// Where it fails: as much as can be explained, and what cannot.
+    /// For a failing history, the longest valid order and the operation that does not fit.
     pub explanation: Option<Explanation>,
 }
 
 /// Why a history fails. Numbers are positions in [`History::operations`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
-    /// The object.
+    /// The key of the failing object.
     pub key: Option<Value>,
-    /// A longest order that the specification allows: in real-time order, of everything that was answered before the
-    /// operation that cannot be placed; in clients' order, the longest that was tried.
+    /// A longest valid order. With [`Order::RealTime`], it covers every operation that returned before the
+    /// misplaced one. With [`Order::PerClient`], it is the longest order that the search tried.
     pub order: Vec<usize>,
     /// The operation that cannot be placed.
     pub misplaced: usize,
-    /// What it could have been answered in that order instead, without repetition; at most
+    /// The distinct responses that this order would allow instead; at most
     /// [`ALLOWED_MAX`](Self::ALLOWED_MAX).
     pub allowed: Vec<String>,
 }
 
 impl Explanation {
-    /// The most answers that are listed.
+    /// The maximum length of `allowed`.
     pub const ALLOWED_MAX: usize = 8;
 }
 
-/// What one search had to say.
+/// The result for one partition.
 enum Part {
     Pass(Vec<usize>),
     Fail(Explanation),
@@ -189,14 +189,14 @@ fn in_history(order: &[usize], positions: &[usize]) -> Vec<usize> {
     order.iter().map(|at| positions[*at]).collect()
 }
 
-/// The positions by their moments. Those with one moment keep their order.
+/// Sorts history positions by their linearization points. The sort is stable.
 fn by_moment(mut moments: Vec<(u64, usize)>) -> Vec<usize> {
     sort_by_number(&mut moments, |(moment, _)| *moment);
     moments.iter().map(|(_, position)| *position).collect()
 }
 
-/// One order of all objects' operations in real time, if half of the steps find one. It also keeps each client's order, and
-/// is far easier to find than one that only does that.
+/// Looks for a linearization of all objects, using at most half of the budget. A linearization also proves
+/// sequential consistency, and is far easier to find.
 fn linearization<S: Specification>(
     specification: &S,
     objects: &[Object<S::Call>],
@@ -229,10 +229,11 @@ fn real_time<S: Specification>(
         Found::Unknown => return Part::Unknown,
         Found::Nothing { longest, stuck } => (longest, stuck),
     };
-    let (order, misplaced) = explainable(specification, items, stuck, budget).unwrap_or((longest, stuck));
+    let (order, misplaced) =
+        longest_valid_prefix(specification, items, stuck, budget).unwrap_or((longest, stuck));
     let before = items[misplaced].invoked;
     let earlier = |at: usize| items[at].returned.is_some_and(|returned| returned < before);
-    let allowed = allowed(specification, items, &order, misplaced, behind(&order, &earlier));
+    let allowed = allowed(specification, items, &order, misplaced, first_position_after(&order, &earlier));
     let key = specification.partition(&history.operations()[positions[misplaced]]).cloned();
     Part::Fail(Explanation {
         key,
@@ -254,7 +255,8 @@ fn per_client<S: Specification>(
         Found::Unknown => Part::Unknown,
         Found::Nothing { longest, stuck } => {
             let same = |at: usize| items[at].process == items[stuck].process;
-            let allowed = allowed(specification, items, &longest, stuck, behind(&longest, &same));
+            let allowed =
+                allowed(specification, items, &longest, stuck, first_position_after(&longest, &same));
             let key = specification.partition(&history.operations()[positions[stuck]]).cloned();
             Part::Fail(Explanation {
                 key,
@@ -266,10 +268,10 @@ fn per_client<S: Specification>(
     }
 }
 
-/// The first answer that cannot be explained, and an order of everything answered before it. Whether a beginning of
-/// the history can be explained only changes once, as linearizability is closed under prefixes; operations that are
-/// open where it ends need not be placed. None when the budget is over.
-fn explainable<S: Specification>(
+/// Finds the first response that is not linearizable, and a valid order of all operations that returned
+/// before it. Linearizability is prefix-closed, so bisection works. Operations that are pending at the end of
+/// a prefix need not be placed. Returns `None` if the budget runs out.
+fn longest_valid_prefix<S: Specification>(
     specification: &S,
     items: &[Item<S::Call>],
     suspect: usize,
@@ -280,7 +282,7 @@ fn explainable<S: Specification>(
     // The first `low` answers can be explained, the first `high` cannot.
     let mut low = 0;
     let mut high = answers.len();
-    // The operation at which the search got stuck is often the one; otherwise bisect.
+    // The operation at which the search got stuck is often the culprit, so try it before bisecting.
     let suspect = answers.iter().position(|(_, at)| *at as usize == suspect).unwrap_or_default();
     while low + 1 < high {
         let likely = [suspect, suspect + 1].into_iter().find(|count| (low + 1..high).contains(count));
@@ -306,12 +308,12 @@ fn explainable<S: Specification>(
     answers.get(low).map(|(_, misplaced)| (best, *misplaced as usize))
 }
 
-/// The first position in an order that is behind all items that must come before the misplaced one.
-fn behind(order: &[usize], comes_before: &dyn Fn(usize) -> bool) -> usize {
+/// The first position in `order` after all items that must precede the misplaced one.
+fn first_position_after(order: &[usize], comes_before: &dyn Fn(usize) -> bool) -> usize {
     order.iter().rposition(|at| comes_before(*at)).map_or(0, |at| at + 1)
 }
 
-/// What the misplaced operation could have been answered along an order, from its position `first` on.
+/// The responses that the misplaced operation could have had at each position of `order`, from `first` on.
 fn allowed<S: Specification>(
     specification: &S,
     items: &[Item<S::Call>],

@@ -1,9 +1,9 @@
 //! The cycle workload: a ring of pairs that concurrent transactions rearrange.
 //!
-//! After the workload `Cycle` of FoundationDB (Zhou et al., "FoundationDB: a distributed unbundled transactional
-//! key value store", 2021, section 4). Every element names the next one, and each transaction takes an element out
-//! of its place and puts it back one further. Under serializable isolation whoever reads the whole ring sees one
-//! cycle of all elements. Where two transactions see each other's work in part, the ring falls apart, and it never
+//! This is the workload `Cycle` of FoundationDB (Zhou et al., "FoundationDB: a distributed unbundled
+//! transactional key value store", 2021, section 4). Every element points to its successor, and each
+//! transaction swaps two neighbors. Under serializable isolation, a read of the whole ring always sees one
+//! cycle of all elements. If two transactions see only part of each other's writes, the ring breaks and never
 //! heals.
 //!
 //! ```
@@ -28,22 +28,22 @@ pub enum Broken {
     /// An element is there more than once, or was never in the ring.
     #[error("element {0} does not belong there")]
     Surplus(u64),
-    /// An element's next is no element.
+    /// An element's successor is not in the ring.
     #[error("element {element} is followed by {next}, which is no element")]
     Stray {
         /// The element.
         element: u64,
-        /// What it names as its next.
+        /// Its successor.
         next: u64,
     },
-    /// Two elements have the same next: one transaction's write was lost.
+    /// Two elements have the same successor, because a transaction's write was lost.
     #[error("elements {first} and {second} are both followed by {next}")]
     Joined {
-        /// The one.
+        /// The first element.
         first: u64,
-        /// The other.
+        /// The second element.
         second: u64,
-        /// Their next.
+        /// Their common successor.
         next: u64,
     },
     /// There is more than one cycle.
@@ -56,7 +56,7 @@ pub enum Broken {
     },
 }
 
-/// A ring at first: elements `0..elements`, each followed by the next number.
+/// The initial ring: the elements `0..elements`, each followed by the next number.
 pub fn ring(elements: u64) -> BTreeMap<u64, u64> {
     let mut pairs = BTreeMap::new();
     for element in 0..elements {
@@ -65,9 +65,9 @@ pub fn ring(elements: u64) -> BTreeMap<u64, u64> {
     pairs
 }
 
-/// What one transaction writes: the element behind `from` changes its place with the one behind it. `next` is what
-/// the transaction reads: the element behind one; it is asked for `from` and the two elements behind it. None where
-/// something that was read is missing, or the ring has fewer than three elements.
+/// The writes of a transaction that swaps the two elements after `from`. `next` reads an element's successor,
+/// and is called for `from` and those two elements. Returns `None` if a read finds nothing, or if the ring
+/// has fewer than three elements.
 pub fn rearranged(next: impl Fn(u64) -> Option<u64>, from: u64) -> Option<[(u64, u64); 3]> {
     let second = next(from)?;
     let third = next(second)?;
@@ -79,8 +79,8 @@ pub fn rearranged(next: impl Fn(u64) -> Option<u64>, from: u64) -> Option<[(u64,
     ])
 }
 
-/// Checks one snapshot of a ring with the elements `0..elements`. As a checker, on what a transaction that read all
-/// elements was told:
+/// Checks one snapshot of a ring with the elements `0..elements`. Call it on the result of a transaction that
+/// read all elements:
 ///
 /// ```
 /// use misrule_history::cycle::{Broken, check_ring, rearranged, ring};
@@ -115,7 +115,7 @@ pub fn check_ring(elements: u64, pairs: impl IntoIterator<Item = (u64, u64)>) ->
     if let Some(missing) = (0..elements).find(|element| !after.contains_key(element)) {
         return Err(Broken::Missing(missing));
     }
-    // Every element has one next and is one's next: these are cycles.
+    // Every element has one successor and one predecessor, so the elements form cycles.
     let mut cycle = Vec::new();
     let mut at = 0;
     while let Some(next) = after.remove(&at) {

@@ -1,4 +1,4 @@
-//! Histories: what clients asked, what they were told, and in which order.
+//! Histories: the invocations and responses of clients, in order.
 
 use crate::Value;
 use std::borrow::Cow;
@@ -13,12 +13,12 @@ pub enum Outcome {
     Ok(Value),
     /// It did not happen, and never will.
     Failed {
-        /// Why, where that is known. A compare-and-set without a reason failed because of its comparison, which tells
-        /// something of the value; one that was refused for another reason must have one.
+        /// The reason, if known. A compare-and-set without a reason counts as a failed comparison, which
+        /// constrains the value. If it failed for any other reason, you must give one.
         error: Option<String>,
     },
-    /// Nobody knows: it may have taken effect, may still do so at any later time, or never. Abandoned operations
-    /// are of this kind too.
+    /// The operation may have taken effect, may do so at any later time, or may never do so. This includes
+    /// abandoned operations.
     Unknown,
 }
 
@@ -27,11 +27,11 @@ pub enum Outcome {
 pub struct Operation {
     /// The client, which has at most one operation open at a time.
     pub process: u64,
-    /// The name of what was asked: `read`, `enqueue`. A name that the program knows takes no memory.
+    /// The operation's name, such as `read` or `enqueue`. A static name needs no allocation.
     pub function: Cow<'static, str>,
-    /// Which object it was asked of, where there are several; objects are independent.
+    /// The object that the operation acts on, if there are several. Objects are independent.
     pub key: Option<Value>,
-    /// What was given.
+    /// The operation's argument.
     pub argument: Value,
     /// How it ended.
     pub outcome: Outcome,
@@ -42,7 +42,7 @@ pub struct Operation {
 }
 
 impl Operation {
-    /// What was asked: `cas [1,2]`.
+    /// The invocation as text, such as `cas [1,2]`.
     pub fn question(&self) -> String {
         let values = self.key.iter().chain([&self.argument]).filter(|value| **value != Value::Nil);
         let words = [self.function.to_string()].into_iter().chain(values.map(Value::to_string));
@@ -85,7 +85,8 @@ pub enum OrderError {
     },
 }
 
-/// What clients asked and were told, in real-time order. Operations without an answer are unknown.
+/// The invocations and responses of clients, in real-time order. An operation without a response has the
+/// outcome [`Outcome::Unknown`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct History {
     operations: Vec<Operation>,
@@ -94,7 +95,7 @@ pub struct History {
 }
 
 impl History {
-    /// Without operations.
+    /// An empty history.
     pub fn new() -> Self {
         Self::default()
     }
@@ -104,12 +105,12 @@ impl History {
         &self.operations
     }
 
-    /// The operation for whose answer this client waits.
+    /// The client's pending operation, if it has one.
     pub fn open(&self, process: u64) -> Option<&Operation> {
         self.open.get(&process).map(|at| &self.operations[*at])
     }
 
-    /// Records that a client asks; the result is the operation's position.
+    /// Records an invocation, and returns the operation's index.
     ///
     /// # Errors
     /// When the client has an operation open.
@@ -138,8 +139,8 @@ impl History {
         Ok(at)
     }
 
-    /// Records the answer to a client's open operation, or that the client abandons it ([`Outcome::Unknown`]); the
-    /// result is the operation's position.
+    /// Records the response to a client's pending operation, and returns the operation's index. Pass
+    /// [`Outcome::Unknown`] if the client abandons the operation.
     ///
     /// # Errors
     /// When the client has no operation open.
@@ -152,7 +153,7 @@ impl History {
         Ok(at)
     }
 
-    /// The operations, to change what they say. Their clients and the order of their events must stay.
+    /// Mutable access to the operations. Callers must not change their clients or the order of their events.
     pub(crate) fn operations_mut(&mut self) -> &mut [Operation] {
         &mut self.operations
     }
@@ -167,7 +168,8 @@ impl History {
         }
     }
 
-    /// Makes the next event at least this one: lines of a file that hold no event are numbers left out.
+    /// Gives the next event a number of at least `event`, so that numbers can skip the lines of a file that
+    /// hold no event.
     pub(crate) fn skip_to(&mut self, event: u64) {
         self.events = self.events.max(event.saturating_sub(1));
     }

@@ -1,10 +1,11 @@
-//! Histories of client operations, and checkers of what clients may see. No files, no clock, no threads, and nothing
-//! known of worlds or engines.
+//! Histories of client operations, and consistency checkers for them. This crate uses no files, clock or
+//! threads, and does not depend on the simulator.
 //!
 //! [`check`] decides whether a [`History`] is linearizable, or sequentially consistent, against a
-//! [`Specification`]; [`specifications`] come with it. [`read`] and [`print()`] know the text form, and [`jepsen`] knows
-//! Jepsen's. [`transactions`] checks isolation by cycles of dependencies, and [`workloads`] the reads of banks, counters and sets.
-//! Two more checkers need no history: [`cycle`] and [`survival`].
+//! [`Specification`]. [`specifications`] has the built-in ones. [`read`] and [`print()`] handle misrule's
+//! text format, and [`jepsen`] handles Jepsen's formats. [`transactions`] checks isolation by finding
+//! dependency cycles, and [`workloads`] checks the reads of banks, counters and sets. Two more checkers need
+//! no history: [`cycle`] and [`survival`].
 //!
 //! ```
 //! use misrule_history::{Limits, Order, Verdict, read, specifications::Named};

@@ -1,25 +1,26 @@
-//! How far a check may go, and how much of that it has used.
+//! Limits on the steps and the time of a check.
 
-/// How far a check may go; beyond, the verdict is [`Verdict::Unknown`](crate::Verdict::Unknown).
+/// The limits of a check. If it exceeds one, the verdict is [`Verdict::Unknown`](crate::Verdict::Unknown).
 pub struct Limits<'a> {
-    /// Stop after this many looks at an operation.
+    /// The maximum number of steps. A step examines one operation.
     pub stop_after_steps: u64,
-    /// Whether the time is over. Asked about once in a thousand steps; this crate reads no clock.
+    /// Returns true once time is up. It is called about every thousand steps, because this crate reads no
+    /// clock itself.
     pub expired: &'a mut dyn FnMut() -> bool,
 }
 
-/// How far a search may go. Shared by the searches of one check.
+/// Counts the steps of all searches in one check against its limits.
 pub struct Budget<'a> {
     pub(crate) steps: u64,
     pub(crate) limits: Limits<'a>,
     pub(crate) over: bool,
 }
 
-/// How often the deadline is asked for.
-const STEPS_PER_LOOK: u64 = 1024;
+/// The number of steps between calls to `expired`.
+const STEPS_PER_POLL: u64 = 1024;
 
 impl Budget<'_> {
-    /// Does something with at most so many more steps.
+    /// Calls `run` with a budget of at most `steps` further steps.
     pub(crate) fn within<T>(&mut self, steps: u64, run: impl FnOnce(&mut Self) -> T) -> T {
         let all = self.limits.stop_after_steps;
         self.limits.stop_after_steps = all.min(self.steps.saturating_add(steps));
@@ -29,14 +30,14 @@ impl Budget<'_> {
         result
     }
 
-    /// Counts one step; false when it is one too many.
+    /// Counts one step. Returns false if the steps or the time are used up.
     #[inline]
     pub(crate) fn step(&mut self) -> bool {
         if self.over || self.steps >= self.limits.stop_after_steps {
             self.over = true;
             return false;
         }
-        if self.steps.is_multiple_of(STEPS_PER_LOOK) && (self.limits.expired)() {
+        if self.steps.is_multiple_of(STEPS_PER_POLL) && (self.limits.expired)() {
             self.over = true;
             return false;
         }

@@ -1,9 +1,9 @@
-//! What can be known of all allowed orders before one is looked for.
+//! Constraints that a specification derives before the search, to prune it.
 
 /// One operation to be placed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Item<C> {
-    /// What was asked and answered.
+    /// The invocation and its response.
     pub call: C,
     /// The client.
     pub process: u64,
@@ -41,29 +41,30 @@ pub(crate) fn answers(items: &[Item<()>]) -> Vec<(u64, u64)> {
     answers
 }
 
-/// Whether an operation that can be placed is placed.
+/// How the search treats an operation that could be placed next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// At once, without alternative: if any order leads on from here, one does that begins with it.
+    /// Place it now, and try nothing else. If a valid order continues from here, one of them starts with this
+    /// operation.
     AtOnce,
-    /// It is tried, and so are the others.
+    /// Try it as one of the alternatives.
     Maybe,
-    /// Not here: if any order leads on from here, one does that does not begin with it.
+    /// Skip it here. If a valid order continues from here, one of them starts with another operation.
     Never,
 }
 
-/// Whether an item that is possible in a state is placed there.
+/// Returns the [`Turn`] of an item that is possible in the given state.
 pub type Turns<'a, T> = Box<dyn Fn(usize, &T) -> Turn + 'a>;
 
-/// What a specification knows of all allowed orders of the items; see
-/// [`Specification::plan`](crate::Specification::plan). Items are meant by their positions.
+/// Constraints on all valid orders of the items; see [`Specification::plan`](crate::Specification::plan).
+/// Items are identified by index.
 pub struct Plan<'a, T> {
     /// No order is allowed.
     pub impossible: bool,
-    /// The first takes effect in every allowed order, the second never before it.
+    /// Pairs `(a, b)` such that every valid order contains `a`, and none has `b` before `a`.
     pub before: Vec<(usize, usize)>,
-    /// Whether an item that is possible in a state is placed there.
+    /// Returns the [`Turn`] of an item that is possible in the given state.
     pub turn: Turns<'a, T>,
-    /// A narrower plan that is tried first. An order that it leads to is allowed; that it leads to none says nothing.
+    /// A narrower plan to try first. Any order that it finds is valid, but its failure proves nothing.
     pub guess: Option<Box<Plan<'a, T>>>,
 }

@@ -13,7 +13,7 @@ use thiserror::Error;
 /// [`read`] refuses larger texts. [`jepsen::Recorded`](crate::jepsen::Recorded) reads them.
 pub const BYTES_MAX: usize = 64 << 20;
 
-/// What is wrong with the text of a history. Nothing of it is used.
+/// An error in the text of a history. No partial history is returned.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("line {line}, column {column}: {text}")]
 pub struct ReadError {
@@ -25,7 +25,7 @@ pub struct ReadError {
     pub text: String,
 }
 
-/// The fields of one line, in their order, not yet understood.
+/// The fields of one line, in order and still unparsed.
 pub(crate) struct Fields<'a>(pub(crate) Vec<(Cow<'a, str>, &'a RawValue)>);
 
 impl<'de> Deserialize<'de> for Fields<'de> {
@@ -52,7 +52,7 @@ impl<'de> Deserialize<'de> for Fields<'de> {
 #[derive(Deserialize)]
 struct Name<'a>(#[serde(borrow)] Cow<'a, str>);
 
-/// One line, with the place for errors.
+/// One line, with its number for error messages.
 struct Line<'a> {
     number: usize,
     text: &'a str,
@@ -122,13 +122,13 @@ impl<'a> Line<'a> {
     }
 }
 
-/// What the error says, without its position.
+/// The error's message, without its position.
 pub(crate) fn reason(error: &serde_json::Error) -> String {
     let reason = error.to_string();
     reason.rsplit_once(" at line ").map_or(reason.as_str(), |(reason, _)| reason).to_owned()
 }
 
-/// An operation's name; a common one takes no memory.
+/// An operation's name. Common names need no allocation.
 pub(crate) fn function_name(name: &str) -> Cow<'static, str> {
     let common =
         ["read", "write", "cas", "txn", "get", "put", "append", "enqueue", "dequeue", "acquire", "release"];

@@ -15,7 +15,7 @@ pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> u64) {
 /// Sorts pairs of a number and a position, and has the items at those positions swapped into the same order.
 fn arrange(keys: &mut [(u64, u64)], swap: &mut dyn FnMut(usize, usize)) {
     keys.sort_unstable();
-    // The item from `start` travels along its cycle of the permutation, until a position wants it.
+    // Swap the item at `start` along its cycle of the permutation until it reaches its destination.
     for start in 0..keys.len() {
         let mut at = start;
         loop {

@@ -1,4 +1,4 @@
-//! What an object may answer.
+//! The trait for sequential specifications.
 
 use crate::limits::Budget;
 use crate::search::{self, Found, Machine};
@@ -6,28 +6,28 @@ use crate::{Item, Operation, Plan, Value};
 use std::hash::Hash;
 use thiserror::Error;
 
-/// An operation that a specification does not know, or whose argument or result cannot be one.
+/// An operation that the specification does not have, or whose argument or result is malformed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("event {event}: {text}")]
 pub struct Misfit {
-    /// The event, in a file the line.
+    /// The event's number. For a history that was read from a file, this is the line.
     pub event: u64,
     /// Which field is wrong, as in a file: `f`, `key` or `value`.
     pub field: &'static str,
-    /// What was expected, and what stands there.
+    /// A message that says what was expected and what was found.
     pub text: String,
 }
 
-/// A sequential object. Four methods say what it does; the others, which may stay as they are, let the search see
-/// dead ends early.
+/// A sequential object. The four required methods define its behavior. The optional ones mostly help the
+/// search to detect dead ends early.
 pub trait Specification {
     /// The object's state.
     type State: Clone + Eq + Hash;
-    /// What was asked and what was answered, understood once.
+    /// A parsed invocation with its response.
     type Call: Clone + PartialEq;
 
-    /// Understands an operation. `None` when it tells nothing and does nothing, whenever it took effect: a write that
-    /// failed, a read without an answer.
+    /// Parses an operation. Returns `None` if it neither observes nor changes the state, such as a failed
+    /// write or a read without a response.
     ///
     /// # Errors
     /// When no such operation exists.
@@ -36,24 +36,25 @@ pub trait Specification {
     /// The state before all operations.
     fn init(&self) -> Self::State;
 
-    /// The state after the operation, or `None` where it could not have been answered so. A call without an answer
-    /// is possible in every state.
+    /// The state after the call, or `None` if its response is impossible in `state`. A call without a
+    /// response is possible in every state.
     fn step(&self, state: &Self::State, call: &Self::Call) -> Option<Self::State>;
 
-    /// What would have been answered in this state, for people.
+    /// Describes the response that the call would get in `state`, for failure reports.
     fn allowed(&self, state: &Self::State, call: &Self::Call) -> String;
 
-    /// The object that is asked. Objects do not know of each other, and each begins in the same state.
+    /// The key of the operation's object. Objects are independent, and all start in the same state.
     fn partition<'a>(&self, operation: &'a Operation) -> Option<&'a Value> {
         operation.key.as_ref()
     }
 
-    /// Whether the call never changes the state, whatever that is. May say no too often.
+    /// Whether the call is read-only in every state. Returning false is always safe.
     fn only_looks(&self, _call: &Self::Call) -> bool {
         false
     }
 
-    /// Whether the call is possible in every state and leads to the same one from each. May say no too often.
+    /// Whether the call is possible in every state, and always leads to the same state. Returning false is
+    /// always safe.
     fn overwrites(&self, _call: &Self::Call) -> bool {
         false
     }
@@ -63,18 +64,19 @@ pub trait Specification {
         None
     }
 
-    /// Whether the call may lead to this state from some other one. May say yes too often, never no wrongly.
+    /// Whether the call may lead to `state` from some other state. Returning true is always safe.
     fn may_give(&self, _call: &Self::Call, _state: &Self::State) -> bool {
         true
     }
 
-    /// What is known of all allowed orders of one object's operations; none where that is nothing. Asked for real-time
-    /// order only.
+    /// Constraints on all valid orders of one object's operations, if any are known. Used only for real-time
+    /// order.
     fn plan<'a>(&'a self, _items: &'a [Item<Self::Call>]) -> Option<Plan<'a, Self::State>> {
         None
     }
 
-    /// Whether the call is answered alike in all states that it changes. May say no too often.
+    /// Whether the call gets the same response in every state that it changes. Returning false is always
+    /// safe.
     fn answers_alike(&self, _call: &Self::Call) -> bool {
         false
     }
@@ -91,7 +93,7 @@ pub trait Specification {
     }
 }
 
-/// A specification with its own states.
+/// Adapts a specification to [`Machine`], using the specification's own states.
 pub(crate) struct Plain<'a, S: ?Sized>(pub(crate) &'a S);
 
 impl<S: Specification + ?Sized> Machine for Plain<'_, S> {
@@ -123,19 +125,19 @@ impl<S: Specification + ?Sized> Machine for Plain<'_, S> {
     }
 }
 
-/// `function` is none of `known`.
+/// The error for an operation whose function is not in `known`.
 pub(crate) fn unknown_function(operation: &Operation, known: &[&str]) -> Misfit {
     let text = format!("expected {}, found `{}`", known.join(", "), operation.function);
     Misfit { event: operation.invoked, field: "f", text }
 }
 
-/// The argument is not what was expected.
+/// The error for a malformed argument.
 pub(crate) fn wrong_argument(operation: &Operation, expected: &str) -> Misfit {
     let text = format!("`{}` takes {expected}, found {}", operation.function, operation.argument);
     Misfit { event: operation.invoked, field: "value", text }
 }
 
-/// The result is not what was expected.
+/// The error for a malformed result.
 pub(crate) fn wrong_result(operation: &Operation, expected: &str, found: &Value) -> Misfit {
     let text = format!("`{}` answers {expected}, found {found}", operation.function);
     Misfit { event: operation.returned.unwrap_or(operation.invoked), field: "value", text }

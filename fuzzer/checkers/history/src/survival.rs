@@ -1,4 +1,4 @@
-//! Acknowledged writes survive: what clients were promised is there at the end.
+//! Checks that every acknowledged write is in the final contents.
 //!
 //! ```
 //! use misrule_history::survival::check_survival;
@@ -11,14 +11,14 @@
 
 use std::collections::BTreeMap;
 
-/// What is wrong with final contents; nothing, where all lists are empty. Each list is sorted.
+/// The errors in the final contents. Each list is sorted, and the check passes if all are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Survival<'a, T> {
-    /// Acknowledged, and not there (as often as it was acknowledged).
+    /// Values that are present less often than they were acknowledged.
     pub lost: Vec<&'a T>,
-    /// There, although nobody wrote it.
+    /// Values that are present although no client wrote them.
     pub invented: Vec<&'a T>,
-    /// There more often than it was written.
+    /// Values that are present more often than they were written.
     pub repeated: Vec<&'a T>,
 }
 
@@ -29,9 +29,9 @@ impl<T> Survival<'_, T> {
     }
 }
 
-/// Checks final contents against what clients wrote: every `acknowledged` write must be there, every write of
-/// `unknown` outcome may be, nothing else is. A write that is known to have failed belongs to neither. Order is not
-/// looked at; what was written twice may be there twice.
+/// Checks the final contents against the clients' writes. Every `acknowledged` write must be present, a write
+/// of `unknown` outcome may be, and nothing else may. Leave writes that are known to have failed out of both
+/// lists. Order is ignored, and a value that was written twice may appear twice.
 pub fn check_survival<'a, T: Ord>(
     acknowledged: &'a [T],
     contents: &'a [T],

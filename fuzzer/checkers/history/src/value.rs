@@ -3,7 +3,7 @@
 use serde_json::Value as Json;
 use std::fmt;
 
-/// A key, an argument or a result. What JSON can say, without fractions and objects.
+/// A key, an argument or a result: any JSON value except fractions and objects.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Value {
     /// Nothing: JSON's null, or a value that is not given.
@@ -20,7 +20,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// From JSON; the error says what cannot be a value.
+    /// Converts from JSON. The error describes the unsupported value.
     pub(crate) fn from_json(json: Json) -> Result<Self, &'static str> {
         match json {
             Json::Null => Ok(Self::Nil),

@@ -2,8 +2,9 @@
 
 use crate::{Misfit, Operation, Specification, Value};
 
-/// The objects of a specification as one. Sequential consistency needs it: unlike linearizability it is not local,
-/// each object alone may be sequentially consistent and all together not (Herlihy and Wing 1990, section 3.3).
+/// Combines all objects of a specification into one. Unlike linearizability, sequential consistency is not
+/// local: each object may be sequentially consistent while their combination is not (Herlihy and Wing 1990,
+/// section 3.3).
 pub(crate) struct Whole<'a, S>(pub(crate) &'a S);
 
 /// Where an object stands in a state, or would be inserted.
@@ -12,7 +13,7 @@ fn find<T>(state: &[(Option<Value>, T)], key: Option<&Value>) -> Result<usize, u
 }
 
 impl<S: Specification> Specification for Whole<'_, S> {
-    /// The states of the objects, sorted by key, without those that are as at first.
+    /// The states of the objects, sorted by key. Objects in the initial state are omitted.
     type State = Vec<(Option<Value>, S::State)>;
     type Call = (Option<Value>, S::Call);
 
@@ -36,7 +37,7 @@ impl<S: Specification> Specification for Whole<'_, S> {
             Ok(at) => whole[at].1 = after,
             Err(_) if after == init => {}
             Err(at) => {
-                // The search keeps every state, so none may have room to spare.
+                // The search keeps every state, so spare capacity would waste memory.
                 whole.reserve_exact(1);
                 whole.insert(at, (key.clone(), after));
             }

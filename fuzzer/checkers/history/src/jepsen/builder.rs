@@ -14,9 +14,9 @@ pub(super) struct Builder<'a> {
     /// Its events are numbered in the order of the file.
     history: History,
     counter: Lines<'a>,
-    /// By event: its line.
+    /// The line of each event.
     lines: Vec<u64>,
-    /// By client: where its last invocation is.
+    /// The source text of each client's last invocation.
     invocations: FxHashMap<u64, &'a str>,
     /// The last `index`.
     index: Option<i64>,
@@ -80,10 +80,11 @@ impl<'a> Builder<'a> {
         if kind == "invoke" { self.invoke(event, process) } else { self.complete(event, process, kind) }
     }
 
-    /// Refuses a field without which the event would mean something else. `answered` is the client, if the event is an `ok`.
+    /// Rejects an unknown field if ignoring it could change the event's meaning. `answered` is the client, if
+    /// the event is an `ok`.
     fn check_unknown(&self, event: &Event<'a>, answered: Option<u64>) -> Result<(), Problem<'a>> {
         let lacks = |known: &&str| Field::find(known).is_some_and(|field| event.get(field).is_none());
-        // Programs write EDN, and may mean `:keys` or `:errors`.
+        // EDN is written by programs, so `:keys` or `:errors` may be intended and not a typo.
         let meant: &[&str] = if self.format == Format::Edn { &["value"] } else { &["value", "key", "error"] };
         for (name, at) in &event.unknown {
             let open = answered.and_then(|process| self.history.open(process));

@@ -19,7 +19,7 @@ pub fn split_pairs(history: &mut History) -> Result<(), Misfit> {
                 Outcome::Ok(result) => pair(result)
                     .ok_or_else(|| wrong_result(operation, "a pair of key and value", result))?[0]
                     .clone(),
-                // Without a result, it tells nothing of any key.
+                // A read without a result constrains no key.
                 _ => Value::Nil,
             };
             operation.argument = Value::List(vec![key, Value::Nil]);
@@ -88,8 +88,8 @@ pub fn ignore_nil_reads(history: &mut History) -> bool {
     found
 }
 
-/// Gives every `cas` that failed without a stated error the other meaning: misrule's, that it found another value, or
-/// Jepsen's, that it did not happen. Returns whether there was one.
+/// Switches each `cas` that failed without a stated error to its other interpretation. In misrule's, the
+/// comparison failed; in Jepsen's, the operation did not happen. Returns whether there was such a `cas`.
 pub fn swap_failed_cas(history: &mut History) -> bool {
     let mut found = false;
     for operation in history.operations_mut().iter_mut().filter(|operation| operation.function == "cas") {

@@ -1,4 +1,5 @@
-//! EDN, and what else Clojure's printer writes: `#object[…]`, `#error {…}`, `#"regex"`, `#'var`, `##Inf`, `#<…>`.
+//! Parses EDN and the other forms that Clojure prints: `#object[…]`, `#error {…}`, `#"regex"`, `#'var`,
+//! `##Inf`, `#<…>`.
 //!
 //! Much of that is not EDN, and Jepsen puts it into errors and nemesis events. So forms are only matched by their brackets,
 //! and become values only in the fields that matter.
@@ -169,15 +170,16 @@ pub(super) fn event<'a>(rest: &mut &'a str) -> Result<Event<'a>, Problem<'a>> {
     }
 }
 
-/// The value of one form. A keyword is the text of its name, as in JSON. What [`Value`] has no kind for becomes a text that is
-/// equal for equal values: fractions, tagged values, and maps and sets unless they are to be lists.
+/// Converts one form to a value. A keyword becomes its name, as in JSON. Forms that [`Value`] cannot
+/// represent become canonical strings: fractions, tagged values, and maps and sets unless `collections` asks
+/// for lists.
 pub(super) fn value(text: &str, collections: Collections) -> Result<Value, Problem<'_>> {
     let mut rest = text;
     let value = next_value(&mut rest, 0, collections)?.ok_or_else(|| Problem::expected("a value", text))?;
     if blank(rest).is_empty() { Ok(value) } else { Err(Problem::expected("one value", text)) }
 }
 
-/// None at a closing bracket.
+/// Parses the next value. Returns `None` at a closing bracket.
 fn next_value<'a>(
     rest: &mut &'a str,
     depth: usize,

@@ -34,10 +34,10 @@ impl Field {
     }
 }
 
-/// Jepsen's fields that say nothing of what an operation did.
+/// Fields of Jepsen's that do not affect an operation's meaning.
 pub(super) const HARMLESS: [&str; 2] = ["node", "exception"];
 
-/// Whether a name is a known one, or one slip away from it.
+/// Whether `name` equals `known`, or differs from it by one typo.
 pub(super) fn resembles(name: &str, known: &str) -> bool {
     name.len().abs_diff(known.len()) <= 4 && strsim::osa_distance(&name.to_lowercase(), known) <= 1
 }
@@ -46,7 +46,7 @@ pub(super) fn resembles(name: &str, known: &str) -> bool {
 pub(super) struct Event<'a> {
     pub(super) start: &'a str,
     fields: [Option<&'a str>; 9],
-    /// The names and values of its other fields, but the harmless ones.
+    /// The names and values of unrecognized fields, except those in [`HARMLESS`].
     pub(super) unknown: Vec<(String, &'a str)>,
 }
 
@@ -70,7 +70,7 @@ impl<'a> Event<'a> {
         self.fields[field as usize]
     }
 
-    /// The field is wrong, or missing.
+    /// The error for a field that is wrong or missing.
     pub(super) fn wrong(&self, field: Field, name: &str, expected: &str) -> Problem<'a> {
         let missing = || Problem { at: self.start, text: format!("expected a field `{name}`: {expected}") };
         self.get(field).map_or_else(missing, |value| Problem::expected(expected, value))

@@ -24,7 +24,8 @@ pub(super) fn event<'a>(rest: &mut &'a str) -> Result<Event<'a>, Problem<'a>> {
     Ok(event)
 }
 
-/// A fraction becomes a text that is equal for equal values. So does an object, unless it is to be a list.
+/// Parses a JSON value. A fraction becomes a canonical string. So does an object, unless `collections` asks
+/// for lists.
 pub(super) fn value(text: &str, collections: Collections) -> Result<Value, Problem<'_>> {
     fn convert(mut json: Json, collections: Collections) -> Value {
         match json {

@@ -47,7 +47,7 @@ pub enum Format {
     Text,
 }
 
-/// What maps and sets become, for which [`Value`] has no kind.
+/// How to represent maps and sets, which [`Value`] lacks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Collections {
     Texts,
@@ -63,7 +63,8 @@ pub struct Recorded<'a> {
     pub format: Format,
     /// Whether the events are numbered by their lines.
     pub is_by_line: bool,
-    /// Whether it is JSON lines in no given format, so that a failed `cas` could mean either.
+    /// Whether the text is JSON lines and no format was given. A failed `cas` may then have misrule's meaning
+    /// or Jepsen's; see [`swap_failed_cas`].
     pub is_ambiguous: bool,
     text: &'a str,
 }
@@ -73,8 +74,8 @@ impl<'a> Recorded<'a> {
     /// events of a nemesis.
     ///
     /// # Errors
-    /// The first error, with its position. An unknown field is one if it looks like a misspelled `value` (in
-    /// JSON also `key` or `error`), or if it is in the `ok` of a read that has no `value`.
+    /// Returns the first error, with its position. An unknown field is an error if it looks like a misspelled
+    /// `value` (in JSON also `key` or `error`), or if it is in the `ok` of a read that has no `value`.
     pub fn read(text: &'a str, given: Option<Format>) -> Result<Self, ReadError> {
         Self::read_with(text, given, Collections::Texts)
     }
@@ -116,7 +117,8 @@ impl<'a> Recorded<'a> {
         Ok(Self { history, format, is_by_line, is_ambiguous, text })
     }
 
-    /// Line and column of a field of an event, such as a [`Misfit`](crate::Misfit) names; of the event, if it has no such field.
+    /// The line and column of an event's field, for example to locate a [`Misfit`](crate::Misfit). If the
+    /// event lacks the field, returns the position of the event.
     pub fn position(&self, number: u64, field: &str) -> (usize, usize) {
         if self.is_ambiguous && self.format == Format::Misrule {
             return (number as usize, read::column(self.text, number, field));
@@ -149,7 +151,7 @@ pub fn value(text: &str) -> Option<Value> {
     json::value(text, Collections::Texts).or_else(|_| edn::value(text, Collections::Texts)).ok()
 }
 
-/// What is wrong, at the start of a part of the text.
+/// A parse error, located at the start of the slice `at`.
 struct Problem<'a> {
     at: &'a str,
     text: String,

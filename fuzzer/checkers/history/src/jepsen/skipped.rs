@@ -1,4 +1,4 @@
-//! What a file says besides its history. It may show that a failure comes from how the file was read.
+//! The parts of a file that its history omits. They may show that a failure comes from misreading the file.
 
 use super::Recorded;
 use super::event::Field;
@@ -15,16 +15,16 @@ const FIELDS_MAX: usize = 10;
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Skipped {
-    /// The first few names, but Jepsen's usual ones.
+    /// The first few names of skipped fields, except Jepsen's usual ones.
     pub fields: BTreeSet<String>,
     /// The first line whose `time` is less than the one before. An event with an `index` is in order, whatever its time.
     pub backward: Option<u64>,
-    /// By event.
+    /// The `time` of each event, by event number.
     times: FxHashMap<u64, f64>,
 }
 
 impl Recorded<'_> {
-    /// Reads the text again for what was skipped.
+    /// Parses the text again to collect the skipped fields.
     pub fn skipped(&self) -> Skipped {
         let mut used = Vec::new();
         for operation in self.history.operations() {

@@ -12,7 +12,8 @@ pub(super) fn is_event(line: &str) -> bool {
         || (!process.starts_with(['{', '[', '(']) && [":invoke", ":ok", ":fail", ":info"].contains(&kind))
 }
 
-/// Whether a line is rather an event, whole or damaged, than the rest of an error.
+/// Whether a line looks like an event, possibly a damaged one, rather than the continuation of an error
+/// message.
 fn resembles_event(line: &str) -> bool {
     let is_kind = |word: &str| {
         let word = word.trim_matches(|c: char| !c.is_alphabetic());

@@ -76,7 +76,8 @@ pub fn to_edn(history: &History, specification: Option<Named>) -> Exported {
     writer.exported
 }
 
-/// A store takes the empty text for nil, and appends to texts; a register does neither.
+/// Whether the operation uses a string. A register cannot stand in for a store then: only a store appends to
+/// strings, and treats the empty string as nil.
 fn has_text(operation: &Operation) -> bool {
     fn is_text(value: &Value) -> bool {
         matches!(value, Value::Text(_)) || matches!(value, Value::List(values) if values.iter().any(is_text))
@@ -119,7 +120,7 @@ impl Writer {
             Outcome::Unknown => ("info", None, ""),
         };
         let held = |value: &Value| if *value == Value::Nil { UNSET.to_owned() } else { edn(value) };
-        // Knossos takes an operation's value from its completion, so that repeats the argument.
+        // Knossos takes an operation's value from its completion, so the completion repeats the argument.
         let value = match (function, &operation.argument) {
             ("read", _) if self.is_register => result.map_or_else(|| "nil".to_owned(), held),
             ("write", _) if operation.function == "delete" => UNSET.to_owned(),

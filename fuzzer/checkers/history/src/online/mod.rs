@@ -1,10 +1,10 @@
 //! Linearizability while the history grows, one event at a time.
 //!
-//! After the just-in-time linearization of Lowe ("Testing for linearizability", 2017): an operation is placed when
-//! its answer comes, with others that are open before it where that is needed. Lowe's graph search keeps all
-//! configurations that explain the answers so far. Here one order is kept that does ([`witness`]), and with it the
-//! configurations that were given up: what could not explain the answers so far cannot explain them and some more.
-//! So none is ever tried twice, and an answer that fits the kept order costs no search.
+//! This is Lowe's just-in-time linearization ("Testing for linearizability", 2017). An operation is placed
+//! when its response arrives, after any pending operations that it needs. Lowe's graph search keeps all
+//! configurations that explain the responses so far. This checker keeps only one valid order ([`witness`]),
+//! and the configurations that have failed. Further responses cannot make a failed configuration valid, so
+//! none is tried twice. A response that fits the current order needs no search.
 //!
 //! ```
 //! use misrule_history::specifications::Cell;
@@ -43,26 +43,27 @@ mod witness;
 
 use crate::{Misfit, Operation, Outcome, Specification, Value};
 use rustc_hash::FxHashMap;
-use witness::{Ended, Found, Witness};
+use witness::{Found, Response, Witness};
 
-/// A search asks whether it is stopped each time that it has given up this many configurations.
-const ASK_EVERY: usize = 256;
+/// The number of abandoned configurations between calls to `is_stopped`.
+const POLL_EVERY: usize = 256;
 
-/// Whether the answers so far can be explained.
+/// Whether the history so far is linearizable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnlineVerdict {
-    /// They can.
+    /// The history is linearizable.
     Holds,
-    /// They cannot, and no later event changes that.
+    /// The history is not linearizable, and no later event can change that.
     Broken,
-    /// Nobody knows: the limit was exceeded, here or before.
+    /// The search has exceeded its limit or was stopped, at this event or an earlier one.
     Unknown,
 }
 
-/// Checks a history while it grows. Objects are checked by themselves, as [`check`](crate::check) does.
+/// Checks a history for linearizability while it grows. Like [`check`](crate::check), it checks each object
+/// independently.
 ///
-/// Buffers are kept over [`reset`](Self::reset): where values are whole numbers, nothing is allocated once the
-/// buffers are as large as the histories. Within one history they grow with every operation.
+/// [`reset`](Self::reset) keeps the buffers. With integer values, the checker stops allocating once its
+/// buffers fit the histories. Within one history, they grow with every operation.
 pub struct Online<S: Specification> {
     specification: S,
     limit: usize,
@@ -70,27 +71,28 @@ pub struct Online<S: Specification> {
     now: OnlineState<S>,
 }
 
-/// What an [`Online`] knows of a history so far; see [`Online::fork`].
+/// A snapshot of an [`Online`] checker; see [`Online::fork`].
 pub struct OnlineState<S: Specification> {
     /// How many configurations may still be given up.
     left: usize,
     events: u64,
     verdict: OnlineVerdict,
-    /// The objects: first those of this history, then those that are kept for their memory.
+    /// The first `used` objects belong to this history. The rest are kept to reuse their allocations.
     objects: Vec<Witness<S>>,
     used: usize,
-    /// The object of operations without a key, and those of each key.
+    /// The index of the object for operations without a key.
     plain: Option<usize>,
     keyed: FxHashMap<Value, usize>,
-    /// By number of the operation: its object, and its number there.
+    /// For each operation, its object and its index within that object.
     operations: Vec<(usize, usize)>,
     /// The object and the operation whose answer could not be placed.
     misplaced: Option<(usize, usize)>,
 }
 
 impl<S: Specification> Online<S> {
-    /// Without operations. After more than `limit_of_configurations` that were tried and given up since the last
-    /// reset, all is unknown; each takes some 50 bytes while it is remembered, and the states that occur in them.
+    /// A checker with an empty history. The verdict becomes unknown if the search abandons more than
+    /// `limit_of_configurations` configurations between resets. Each one costs about 50 bytes, plus its
+    /// state.
     pub fn new(specification: S, limit_of_configurations: usize) -> Self {
         let now = OnlineState {
             left: limit_of_configurations,
@@ -106,13 +108,13 @@ impl<S: Specification> Online<S> {
         Self { specification, limit: limit_of_configurations, is_stopped: || false, now }
     }
 
-    /// A long search asks this now and then. Once it says yes, all is unknown.
+    /// Sets a function that long searches poll. Once it returns true, the verdict is unknown.
     #[must_use]
     pub fn stopped_by(self, is_stopped: fn() -> bool) -> Self {
         Self { is_stopped, ..self }
     }
 
-    /// A copy of all that depends on the history so far.
+    /// Takes a snapshot of the checker's state, for [`resume`](Self::resume).
     pub fn fork(&self) -> OnlineState<S> {
         let now = &self.now;
         let objects = now.objects[..now.used].to_vec();
@@ -165,14 +167,14 @@ impl<S: Specification> Online<S> {
         self.limit - self.now.left
     }
 
-    /// An operation begins, whose outcome is still [`Outcome::Unknown`]. The result is its number, counted from 0
-    /// since the last reset. Its fields `process`, `invoked` and `returned` are not looked at: the order is that of
-    /// the calls to this and to [`answer`](Self::answer).
+    /// Records the invocation of an operation, whose outcome is still [`Outcome::Unknown`]. Returns its
+    /// number, counted from 0 since the last reset. The fields `process`, `invoked` and `returned` are
+    /// ignored: events are ordered by the calls to this method and to [`answer`](Self::answer).
     ///
-    /// Nothing is to be told when a client abandons an operation: it stays open.
+    /// If a client abandons an operation, call nothing. The operation stays pending.
     ///
     /// # Errors
-    /// When no such operation exists. It has no number then, and nothing has changed.
+    /// The specification has no such operation. The checker is then unchanged.
     pub fn invoke(&mut self, operation: &Operation) -> Result<usize, Misfit> {
         let call = self.specification.call(operation)?;
         self.now.events += 1;
@@ -182,9 +184,9 @@ impl<S: Specification> Online<S> {
         Ok(self.now.operations.len() - 1)
     }
 
-    /// An operation ends: it is the one that was given to [`invoke`](Self::invoke), with its outcome. The result is
-    /// [`Broken`](OnlineVerdict::Broken) exactly when the history up to here is not linearizable, and stays so. An
-    /// unknown outcome, a number that does not exist and a second answer change nothing.
+    /// Records a response. Pass the number from [`invoke`](Self::invoke), and the same operation with its
+    /// outcome. Returns [`Broken`](OnlineVerdict::Broken) if the history so far is not linearizable; that
+    /// verdict is final. An unknown outcome, an unknown number and a second response are ignored.
     ///
     /// # Errors
     /// When the operation cannot have that result. The operation is then still open.
@@ -197,26 +199,26 @@ impl<S: Specification> Online<S> {
         }
         let call = self.specification.call(operation)?;
         self.now.events += 1;
-        let ended = Ended { operation: at, call, event: self.now.events };
+        let response = Response { operation: at, call, event: self.now.events };
         let mut may_give_up = || {
             let left = self.now.left;
             self.now.left = left.saturating_sub(1);
-            left > 0 && !(left.is_multiple_of(ASK_EVERY) && (self.is_stopped)())
+            left > 0 && !(left.is_multiple_of(POLL_EVERY) && (self.is_stopped)())
         };
-        self.now.verdict = match self.now.objects[object].answer(&self.specification, ended, &mut may_give_up)
-        {
-            Found::Order => OnlineVerdict::Holds,
-            Found::Nothing => {
-                self.now.misplaced = Some((object, at));
-                OnlineVerdict::Broken
-            }
-            Found::Unknown => OnlineVerdict::Unknown,
-        };
+        self.now.verdict =
+            match self.now.objects[object].answer(&self.specification, response, &mut may_give_up) {
+                Found::Order => OnlineVerdict::Holds,
+                Found::Nothing => {
+                    self.now.misplaced = Some((object, at));
+                    OnlineVerdict::Broken
+                }
+                Found::Unknown => OnlineVerdict::Unknown,
+            };
         Ok(self.now.verdict)
     }
 
-    /// What the operation that broke the history could have been answered, along the order that explained all
-    /// answers before it; without repetition, and empty where nothing is broken.
+    /// The distinct responses that the offending operation could have had, given the last valid order. Empty
+    /// unless the verdict is `Broken`.
     pub fn allowed(&self) -> Vec<String> {
         let mut answers = Vec::new();
         if let Some((object, at)) = self.now.misplaced {
@@ -229,7 +231,7 @@ impl<S: Specification> Online<S> {
         answers
     }
 
-    /// The object that is asked.
+    /// The index of the operation's object, which is created on first use.
     fn object(&mut self, operation: &Operation) -> usize {
         let key = self.specification.partition(operation);
         let known = key.map_or(self.now.plain, |key| self.now.keyed.get(key).copied());

@@ -1,39 +1,41 @@
 //! An order of one object's operations that explains all answers so far, and the search for another one.
 //!
-//! Operations that are answered and change the state, and open ones where they are needed, stand in the order as
-//! choices that can be taken back. Four rules keep the search short, and keep the verdict:
-//! - an answered operation that never changes the state ([`Specification::only_looks`]) is put where it first fits,
-//!   without alternative: it disturbs no other;
-//! - an open operation is placed only where it changes the state, and of equal ones the first; it may be needed for
-//!   that, or not at all;
-//! - what an open operation did is not overwritten at once: the order without it explains as much;
-//! - where an operation needs a state that no other can bring about any more, the search turns back at once.
+//! The order holds the answered operations, and the open ones that they need. Each operation that changes the
+//! state is a choice on which the search can backtrack. Four rules prune the search without changing the
+//! verdict:
+//! - An answered read-only operation ([`Specification::only_looks`]) goes where it first fits. It affects no
+//!   other operation, so no alternative is tried.
+//! - An open operation is placed only where it changes the state, since it is useless elsewhere. Of several
+//!   equal ones, only the first is tried.
+//! - No operation overwrites the effect of an open one immediately, because the order would be just as valid
+//!   without the open one.
+//! - The search backtracks as soon as an operation needs a state that no remaining operation can produce.
 
 use crate::Specification;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// An operation of the object.
-struct Asked<S: Specification> {
-    /// None where the operation tells nothing and does nothing.
+struct Entry<S: Specification> {
+    /// `None` if the operation neither observes nor changes the state.
     call: Option<S::Call>,
     invoked: u64,
-    /// The largest number while it is open.
+    /// `u64::MAX` while the operation is open.
     returned: u64,
-    /// It is answered, and never changes the state.
-    looks: bool,
-    /// It is answered, and possible in this state only.
+    /// Whether the operation is answered and never changes the state.
+    is_read_only: bool,
+    /// For an answered operation, the only state in which it is possible.
     needs: Option<S::State>,
-    /// As an open operation it was placed where it stands for this: what its answer depends on.
-    promise: u128,
+    /// For an open operation that is placed, a hash of the state on which its answer depends; else 0.
+    assumption: u128,
 }
 
-impl<S: Specification> Clone for Asked<S> {
+impl<S: Specification> Clone for Entry<S> {
     fn clone(&self) -> Self {
         Self { call: self.call.clone(), needs: self.needs.clone(), ..*self }
     }
 }
 
-impl<S: Specification> Asked<S> {
+impl<S: Specification> Entry<S> {
     fn answered(&self) -> bool {
         self.returned != u64::MAX
     }
@@ -46,22 +48,22 @@ struct Frame<T> {
     before: T,
 }
 
-/// When a search tries an operation: those that are likeliest to lead on come first.
+/// The priority of a candidate operation. The most promising ones come first.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Turn {
+enum Priority {
     Answered,
     Needed,
     Other,
 }
 
 /// The answer to an operation.
-pub(super) struct Ended<C> {
+pub(super) struct Response<C> {
     pub(super) operation: usize,
     pub(super) call: Option<C>,
     pub(super) event: u64,
 }
 
-/// What a search found.
+/// The result of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Found {
     Order,
@@ -70,18 +72,18 @@ pub(super) enum Found {
 }
 
 pub(super) struct Witness<S: Specification> {
-    operations: Vec<Asked<S>>,
+    operations: Vec<Entry<S>>,
     frames: Vec<Frame<S::State>>,
-    /// The state behind all frames.
+    /// The state after all frames.
     state: S::State,
-    /// Operations that may be placed and are not, in the order in which they began.
+    /// The operations that are not placed yet, in order of invocation.
     waiting: Vec<usize>,
-    /// How many of those are answered.
-    owed: usize,
-    /// The configuration but for the state: a sum of marks of the operations that are placed and change the state,
-    /// of those that look and wait, and of what the answers of open ones depend on.
-    marks: u128,
-    /// The configurations that were given up, with the number of the state.
+    /// How many waiting operations are answered, and so must be placed.
+    required: usize,
+    /// A hash of the configuration without its state. It sums the hashes of the placed updates, of the
+    /// waiting read-only operations, and of the states on which the answers of open operations depend.
+    fingerprint: u128,
+    /// The abandoned configurations, each as its hash and the number of its state.
     failed: FxHashSet<(u128, u32)>,
     numbers: FxHashMap<S::State, u32>,
     /// The states in which the operation answered last could have been placed, before a search.
@@ -96,13 +98,13 @@ impl<S: Specification> Clone for Witness<S> {
     }
 
     fn clone_from(&mut self, other: &Self) {
-        let Self { operations, frames, state, waiting, owed, marks, failed, numbers, seen } = other;
+        let Self { operations, frames, state, waiting, required, fingerprint, failed, numbers, seen } = other;
         self.operations.clone_from(operations);
         self.frames.clone_from(frames);
         self.state.clone_from(state);
         self.waiting.clone_from(waiting);
-        self.owed = *owed;
-        self.marks = *marks;
+        self.required = *required;
+        self.fingerprint = *fingerprint;
         self.seen.clone_from(seen);
         // A table that an earlier history has blown up would make every copy as expensive as that one.
         refill(&mut self.failed, failed);
@@ -126,8 +128,8 @@ impl<S: Specification> Witness<S> {
             frames: Vec::new(),
             state: init,
             waiting: Vec::new(),
-            owed: 0,
-            marks: 0,
+            required: 0,
+            fingerprint: 0,
             failed: FxHashSet::default(),
             numbers: FxHashMap::default(),
             seen: Vec::new(),
@@ -139,8 +141,8 @@ impl<S: Specification> Witness<S> {
         self.frames.clear();
         self.state.clone_from(init);
         self.waiting.clear();
-        self.owed = 0;
-        self.marks = 0;
+        self.required = 0;
+        self.fingerprint = 0;
         self.failed.clear();
         self.numbers.clear();
         self.seen.clear();
@@ -148,26 +150,27 @@ impl<S: Specification> Witness<S> {
 
     pub(super) fn invoke(&mut self, specification: &S, call: Option<S::Call>, event: u64) -> usize {
         let at = self.operations.len();
-        // What never changes anything explains no other answer.
+        // An open read-only operation cannot help to explain another answer.
         if call.as_ref().is_some_and(|call| !specification.only_looks(call)) {
             self.waiting.push(at);
         }
         let returned = u64::MAX;
-        let looks = false;
+        let is_read_only = false;
         let needs = None;
-        let promise = 0;
-        self.operations.push(Asked { call, invoked: event, returned, looks, needs, promise });
+        let assumption = 0;
+        self.operations.push(Entry { call, invoked: event, returned, is_read_only, needs, assumption });
         at
     }
 
-    /// Whether there is an order that explains this answer too. `goes_on` is asked before a configuration is given up.
+    /// Looks for an order that also explains this answer. Before the search abandons a configuration, it
+    /// calls `may_continue`.
     pub(super) fn answer(
         &mut self,
         specification: &S,
-        ended: Ended<S::Call>,
-        goes_on: &mut dyn FnMut() -> bool,
+        response: Response<S::Call>,
+        may_continue: &mut dyn FnMut() -> bool,
     ) -> Found {
-        let Ended { operation: at, call, event } = ended;
+        let Response { operation: at, call, event } = response;
         if self.operations[at].answered() {
             return Found::Order;
         }
@@ -176,54 +179,54 @@ impl<S: Specification> Witness<S> {
         if let (Some(place), Some(call)) = (place, &call)
             && specification.step(&self.frames[place].before, call).as_ref() == Some(self.after(place))
         {
-            let asked = &mut self.operations[at];
-            self.marks = self.marks.wrapping_sub(std::mem::take(&mut asked.promise));
-            asked.call = Some(call.clone());
-            asked.returned = event;
+            let entry = &mut self.operations[at];
+            self.fingerprint = self.fingerprint.wrapping_sub(std::mem::take(&mut entry.assumption));
+            entry.call = Some(call.clone());
+            entry.returned = event;
             return Found::Order;
         }
         self.seen.clear();
         if let Some(place) = place {
-            // It was placed for another answer than it got.
-            self.look_back(at);
+            // The operation's actual answer does not fit the position that it got while it was open.
+            self.record_states(at);
             while self.frames.len() > place {
-                self.take_back();
+                self.undo();
             }
         }
         if let Ok(place) = self.waiting.binary_search(&at) {
             self.waiting.remove(place);
         }
-        let asked = &mut self.operations[at];
-        asked.returned = event;
-        asked.looks = call.as_ref().is_some_and(|call| specification.only_looks(call));
-        asked.needs = call.as_ref().and_then(|call| specification.needs(call));
-        asked.call = call;
-        if self.operations[at].call.is_some() && !self.insert_look(specification, at) {
+        let entry = &mut self.operations[at];
+        entry.returned = event;
+        entry.is_read_only = call.as_ref().is_some_and(|call| specification.only_looks(call));
+        entry.needs = call.as_ref().and_then(|call| specification.needs(call));
+        entry.call = call;
+        if self.operations[at].call.is_some() && !self.insert_read(specification, at) {
             self.wait(at);
         }
-        self.search(specification, at, goes_on)
+        self.search(specification, at, may_continue)
     }
 
-    /// What the operation could have been answered, where the last search began.
+    /// The answers that the operation could have had in the order from before the last search.
     pub(super) fn allowed(&self, specification: &S, at: usize) -> impl Iterator<Item = String> {
         let call = self.operations[at].call.as_ref();
         self.seen.iter().rev().filter_map(move |state| call.map(|call| specification.allowed(state, call)))
     }
 
-    /// The state behind a frame.
+    /// The state after a frame.
     fn after(&self, place: usize) -> &S::State {
         self.frames.get(place + 1).map_or(&self.state, |frame| &frame.before)
     }
 
-    /// The first frame before which an operation may stand: it comes after all that was answered before it began.
+    /// The earliest position for an operation: after all operations that returned before its invocation.
     fn first_place(&self, at: usize) -> usize {
         let invoked = self.operations[at].invoked;
         let before = |frame: &Frame<S::State>| self.operations[frame.operation].returned < invoked;
         self.frames.iter().rposition(before).map_or(0, |place| place + 1)
     }
 
-    /// Remembers the states in which the operation could stand.
-    fn look_back(&mut self, at: usize) {
+    /// Records the states in which the operation could be placed, for `allowed`.
+    fn record_states(&mut self, at: usize) {
         self.seen.clear();
         let others = |frame: &&Frame<S::State>| frame.operation != at;
         let first = self.first_place(at);
@@ -232,9 +235,9 @@ impl<S: Specification> Witness<S> {
     }
 
     /// Places an answered operation that never changes the state where it first fits, if it does.
-    fn insert_look(&mut self, specification: &S, at: usize) -> bool {
-        let asked = &self.operations[at];
-        let Some(call) = asked.call.as_ref().filter(|_| asked.looks) else { return false };
+    fn insert_read(&mut self, specification: &S, at: usize) -> bool {
+        let entry = &self.operations[at];
+        let Some(call) = entry.call.as_ref().filter(|_| entry.is_read_only) else { return false };
         let first = self.first_place(at);
         let fits = |state: &S::State| specification.step(state, call).is_some();
         let found = (first..self.frames.len()).find(|place| fits(&self.frames[*place].before));
@@ -250,26 +253,30 @@ impl<S: Specification> Witness<S> {
     fn wait(&mut self, at: usize) {
         let place = self.waiting.partition_point(|other| *other < at);
         self.waiting.insert(place, at);
-        let asked = &self.operations[at];
-        self.owed += usize::from(asked.answered());
-        if asked.looks {
-            self.marks = self.marks.wrapping_add(mark(LOOKS, at, 0));
+        let entry = &self.operations[at];
+        self.required += usize::from(entry.answered());
+        if entry.is_read_only {
+            self.fingerprint = self.fingerprint.wrapping_add(zobrist(WAITING_READ, at, 0));
         }
     }
 
-    /// Looks for an order, from the kept one on, after the operation was answered. Depth first; nothing that was
-    /// given up is tried again.
-    fn search(&mut self, specification: &S, answered: usize, goes_on: &mut dyn FnMut() -> bool) -> Found {
-        while self.owed > 0 {
-            self.settle(specification);
-            if self.owed == 0 || (self.alive(specification) && self.descend(specification)) {
+    /// Searches depth first from the current order, after a new answer. Abandoned configurations are skipped.
+    fn search(
+        &mut self,
+        specification: &S,
+        answered: usize,
+        may_continue: &mut dyn FnMut() -> bool,
+    ) -> Found {
+        while self.required > 0 {
+            self.place_reads(specification);
+            if self.required == 0 || (self.is_feasible(specification) && self.descend(specification)) {
                 continue;
             }
-            if !goes_on() {
+            if !may_continue() {
                 return Found::Unknown;
             }
             if self.seen.is_empty() {
-                self.look_back(answered);
+                self.record_states(answered);
             }
             if !self.give_up() {
                 return Found::Nothing;
@@ -278,18 +285,18 @@ impl<S: Specification> Witness<S> {
         Found::Order
     }
 
-    /// Places whatever looks and fits.
-    fn settle(&mut self, specification: &S) {
+    /// Places every read-only operation that fits the current state.
+    fn place_reads(&mut self, specification: &S) {
         let mut next = 0;
         let mut deadline = self.deadline();
         while let Some(at) = self.waiting.get(next).copied() {
-            let Asked { call: Some(call), invoked, looks, .. } = &self.operations[at] else { return };
+            let Entry { call: Some(call), invoked, is_read_only, .. } = &self.operations[at] else { return };
             if *invoked >= deadline {
                 return;
             }
-            if *looks && specification.step(&self.state, call).is_some() {
+            if *is_read_only && specification.step(&self.state, call).is_some() {
                 self.place(next, self.state.clone());
-                // Others may be free now, also those before.
+                // This may unblock other operations, including earlier ones.
                 next = 0;
                 deadline = self.deadline();
             } else {
@@ -298,24 +305,26 @@ impl<S: Specification> Witness<S> {
         }
     }
 
-    /// Before this an operation must have begun that is placed next.
+    /// The earliest response of a waiting operation. The next operation to be placed must have begun before
+    /// it.
     fn deadline(&self) -> u64 {
-        if self.owed == 0 {
+        if self.required == 0 {
             return u64::MAX;
         }
         self.waiting.iter().map(|at| self.operations[*at].returned).min().unwrap_or(u64::MAX)
     }
 
-    /// Whether all states that are needed are there or can still be brought about.
-    fn alive(&self, specification: &S) -> bool {
+    /// Whether every needed state is the current one or can still be produced.
+    fn is_feasible(&self, specification: &S) -> bool {
         let gives = |at: &usize, needed: &S::State| {
-            let Asked { call, looks, .. } = &self.operations[*at];
-            !looks && call.as_ref().is_some_and(|call| specification.may_give(call, needed))
+            let Entry { call, is_read_only, .. } = &self.operations[*at];
+            !is_read_only && call.as_ref().is_some_and(|call| specification.may_give(call, needed))
         };
-        // A search that has gone far back has thousands waiting. Both scans run backward: the newest answer is
-        // the likeliest to lack its state, and what gives a state mostly began just before it was seen.
+        // After deep backtracking, thousands of operations wait. Both scans run backward: the newest answer
+        // is the likeliest to lack its state, and a state's producer usually began just before the state was
+        // observed.
         self.waiting.iter().rev().all(|at| {
-            let Asked { needs, returned, .. } = &self.operations[*at];
+            let Entry { needs, returned, .. } = &self.operations[*at];
             let Some(needed) = needs.as_ref().filter(|needed| **needed != self.state) else { return true };
             let in_time = self.waiting.partition_point(|other| self.operations[*other].invoked < *returned);
             self.waiting[..in_time].iter().rev().any(|at| gives(at, needed))
@@ -328,23 +337,23 @@ impl<S: Specification> Witness<S> {
         let deadline = self.deadline();
         let is_open = self.is_open_last();
         let needed = self.waiting.iter().find_map(|at| self.operations[*at].needs.clone());
-        for turn in [Turn::Answered, Turn::Needed, Turn::Other] {
+        for priority in [Priority::Answered, Priority::Needed, Priority::Other] {
             for next in 0..self.waiting.len() {
                 let at = self.waiting[next];
-                let asked = &self.operations[at];
-                if asked.invoked >= deadline {
+                let entry = &self.operations[at];
+                if entry.invoked >= deadline {
                     break;
                 }
-                let Some(call) = asked.call.as_ref().filter(|_| !asked.looks) else { continue };
+                let Some(call) = entry.call.as_ref().filter(|_| !entry.is_read_only) else { continue };
                 let gives = || needed.as_ref().is_some_and(|needed| specification.may_give(call, needed));
-                let own = if asked.answered() {
-                    Turn::Answered
+                let own = if entry.answered() {
+                    Priority::Answered
                 } else if gives() {
-                    Turn::Needed
+                    Priority::Needed
                 } else {
-                    Turn::Other
+                    Priority::Other
                 };
-                if own != turn || (is_open && specification.overwrites(call)) {
+                if own != priority || (is_open && specification.overwrites(call)) {
                     continue;
                 }
                 let Some(state) = specification.step(&self.state, call) else { continue };
@@ -356,30 +365,34 @@ impl<S: Specification> Witness<S> {
         false
     }
 
-    /// Places an operation unless it is open and changes nothing, was tried here, or has a twin.
+    /// Places an operation, unless it was already tried here, or it is open and either changes nothing or
+    /// equals an earlier open one.
     fn try_place(&mut self, specification: &S, next: usize, state: S::State) -> bool {
         let at = self.waiting[next];
-        let asked = &self.operations[at];
-        if !asked.answered() && state == self.state {
+        let entry = &self.operations[at];
+        if !entry.answered() && state == self.state {
             return false;
         }
         let depends = |call| !specification.answers_alike(call);
-        let promise = if !asked.answered() && asked.call.as_ref().is_some_and(depends) {
-            mark(PROMISES, at, number(&mut self.numbers, &self.state))
+        let assumption = if !entry.answered() && entry.call.as_ref().is_some_and(depends) {
+            zobrist(ASSUMED_STATE, at, number(&mut self.numbers, &self.state))
         } else {
             0
         };
-        let last = if asked.answered() { 0 } else { LAST_OPEN };
-        let marks = self.marks.wrapping_add(mark(PLACED, at, 0)).wrapping_add(promise).wrapping_add(last);
-        if !self.failed.is_empty() && self.failed.contains(&(marks, number(&mut self.numbers, &state))) {
+        let last = if entry.answered() { 0 } else { LAST_OPEN };
+        let fingerprint =
+            self.fingerprint.wrapping_add(zobrist(PLACED, at, 0)).wrapping_add(assumption).wrapping_add(last);
+        if !self.failed.is_empty() && self.failed.contains(&(fingerprint, number(&mut self.numbers, &state)))
+        {
             return false;
         }
-        // This scans all that wait, and most were tried already. So it comes last.
-        if self.has_twin(next) {
+        // This check comes last because it scans all waiting operations, and the cache rejects most
+        // candidates.
+        if self.has_earlier_duplicate(next) {
             return false;
         }
-        self.operations[at].promise = promise;
-        self.marks = self.marks.wrapping_add(promise);
+        self.operations[at].assumption = assumption;
+        self.fingerprint = self.fingerprint.wrapping_add(assumption);
         self.place(next, state);
         true
     }
@@ -389,55 +402,55 @@ impl<S: Specification> Witness<S> {
         self.frames.last().is_some_and(|frame| !self.operations[frame.operation].answered())
     }
 
-    /// Whether an equal operation, open like this one, began before: it does for both.
-    fn has_twin(&self, next: usize) -> bool {
-        let asked = &self.operations[self.waiting[next]];
+    /// Whether this operation is open and equals an earlier open one, which can take its place.
+    fn has_earlier_duplicate(&self, next: usize) -> bool {
+        let entry = &self.operations[self.waiting[next]];
         let equal = |at: &usize| {
             let other = &self.operations[*at];
-            !other.answered() && other.call == asked.call
+            !other.answered() && other.call == entry.call
         };
-        !asked.answered() && self.waiting[..next].iter().any(equal)
+        !entry.answered() && self.waiting[..next].iter().any(equal)
     }
 
     /// Places an operation that waits.
     fn place(&mut self, next: usize, state: S::State) {
         let at = self.waiting.remove(next);
-        let asked = &self.operations[at];
-        self.owed -= usize::from(asked.answered());
-        self.marks = if asked.looks {
-            self.marks.wrapping_sub(mark(LOOKS, at, 0))
+        let entry = &self.operations[at];
+        self.required -= usize::from(entry.answered());
+        self.fingerprint = if entry.is_read_only {
+            self.fingerprint.wrapping_sub(zobrist(WAITING_READ, at, 0))
         } else {
-            self.marks.wrapping_add(mark(PLACED, at, 0))
+            self.fingerprint.wrapping_add(zobrist(PLACED, at, 0))
         };
         let before = std::mem::replace(&mut self.state, state);
         self.frames.push(Frame { operation: at, before });
     }
 
-    /// Takes back the last placed operation; whether there was one that changes the state.
-    fn take_back(&mut self) -> bool {
+    /// Undoes the last placement. Returns whether it removed an operation that changes the state.
+    fn undo(&mut self) -> bool {
         let Some(Frame { operation: at, before }) = self.frames.pop() else { return false };
         self.state = before;
-        let asked = &mut self.operations[at];
-        let promise = std::mem::take(&mut asked.promise);
-        if !asked.looks {
-            self.marks = self.marks.wrapping_sub(promise).wrapping_sub(mark(PLACED, at, 0));
+        let entry = &mut self.operations[at];
+        let assumption = std::mem::take(&mut entry.assumption);
+        if !entry.is_read_only {
+            self.fingerprint = self.fingerprint.wrapping_sub(assumption).wrapping_sub(zobrist(PLACED, at, 0));
         }
-        let changes = !asked.looks;
+        let changes = !entry.is_read_only;
         self.wait(at);
         changes
     }
 
-    /// Remembers that nothing leads on from here, and takes back the last operation that changes the state. False
-    /// where there is none.
+    /// Records the configuration as failed, and undoes the last operation that changes the state. Returns
+    /// false if there is none.
     fn give_up(&mut self) -> bool {
         while let Some(frame) = self.frames.last() {
-            if !self.operations[frame.operation].looks {
+            if !self.operations[frame.operation].is_read_only {
                 let number = number(&mut self.numbers, &self.state);
                 let last = if self.is_open_last() { LAST_OPEN } else { 0 };
-                self.failed.insert((self.marks.wrapping_add(last), number));
-                return self.take_back();
+                self.failed.insert((self.fingerprint.wrapping_add(last), number));
+                return self.undo();
             }
-            self.take_back();
+            self.undo();
         }
         false
     }
@@ -455,18 +468,18 @@ fn number<T: Clone + Eq + std::hash::Hash>(numbers: &mut FxHashMap<T, u32>, stat
 
 /// An operation is placed and changes the state.
 const PLACED: u64 = 0;
-/// An operation looks and waits.
-const LOOKS: u64 = 1;
+/// A read-only operation is waiting.
+const WAITING_READ: u64 = 1;
 /// An open operation is placed, and its answer depends on the state with that number.
-const PROMISES: u64 = 2;
+const ASSUMED_STATE: u64 = 2;
 
-/// Added to the marks where the last placed operation is open: less may follow then.
+/// Added to the hash if the last placed operation is open, because fewer operations may follow it.
 const LAST_OPEN: u128 = 1;
 
-/// A number of 128 bits for what is true of an operation. Sums of them stand for sets: as with the hashing of Zobrist
-/// ("A new hashing method with application for game playing", 1970), two sets have one sum by mere chance only, once
-/// in 2^128.
-fn mark(what: u64, operation: usize, state: u32) -> u128 {
+/// A 128-bit hash of one fact about an operation. A sum of such hashes identifies a set of facts, as in
+/// Zobrist hashing ("A new hashing method with application for game playing", 1970). Two sets collide with
+/// probability 2^-128.
+fn zobrist(what: u64, operation: usize, state: u32) -> u128 {
     let seed = (operation as u64) << 34 | u64::from(state) << 2 | what;
     u128::from(mix(seed)) << 64 | u128::from(mix(!seed))
 }

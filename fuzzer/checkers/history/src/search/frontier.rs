@@ -1,7 +1,7 @@
 //! Which operations may be placed next.
 
-/// The operations that may be placed next. They are walked by position, and a position stays valid while operations are
-/// lifted and put back.
+/// The operations that may be placed next. The search iterates over them by position. A position stays valid
+/// while operations are *lifted* (removed because they are placed) and put back.
 pub(crate) trait Frontier {
     /// Whether operations are ordered by time; otherwise only within a client.
     const REAL_TIME: bool;
@@ -12,7 +12,7 @@ pub(crate) trait Frontier {
     fn lift(&mut self, item: usize);
     /// Undoes the last [`lift`](Self::lift).
     fn unlift(&mut self, item: usize);
-    /// Identifies the set of lifted operations. Its length does not grow with theirs.
+    /// Identifies the set of lifted operations. The key does not grow with their number.
     fn key(&self) -> Box<[u32]>;
     /// The operation that was answered first, of those not lifted.
     fn most_urgent(&self) -> Option<usize>;

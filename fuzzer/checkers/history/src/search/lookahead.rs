@@ -1,30 +1,31 @@
-//! Which operations need a state that no other can bring about any more.
+//! Detects dead ends: an operation needs a state that no remaining operation can produce.
 
 use super::Machine;
 use super::lists::Lists;
 use super::states::{StateId, States};
 use crate::plan::Item;
 
-/// The lookahead is off if it would ask [`crate::Specification::may_give`] more often than this,
-const QUESTIONS_MAX: usize = 20_000_000;
-/// or keep more pairs of operation and state than this, plus 16 for each operation.
+/// The lookahead is disabled if it would call [`crate::Specification::may_give`] more often than this.
+const QUERIES_MAX: usize = 20_000_000;
+/// The lookahead is disabled if it would store more (operation, state) pairs than this, plus 16 per
+/// operation.
 const PAIRS_MAX: usize = 1_000_000;
 
-/// For each needed state, how many operations need it and how many may bring it about, of those still to be placed.
-/// Needed states have the first numbers.
+/// For each needed state, counts the unplaced operations that need it and those that may produce it. The
+/// needed states get the lowest IDs.
 pub(super) struct Lookahead {
     needing: Vec<u32>,
-    giving: Vec<u32>,
+    producing: Vec<u32>,
     /// By operation: the state that it needs.
     needs: Vec<Option<u32>>,
-    /// By operation: the states that it may bring about.
+    /// For each operation, the states that it may produce.
     gives: Lists,
-    /// Too large: nothing is known.
+    /// Whether the lookahead is disabled because the history is too large.
     off: bool,
 }
 
 impl Lookahead {
-    /// Numbers the needed states, for which `states` must be empty.
+    /// Assigns IDs to the needed states. `states` must be empty.
     pub(super) fn new<M: Machine>(
         machine: &M,
         items: &[Item<M::Call>],
@@ -35,7 +36,7 @@ impl Lookahead {
             let needed = if item.returned.is_some() { machine.needs(&item.call) } else { None };
             needs.push(needed.map(|state| states.id(state).0));
         }
-        let pairs = givers(machine, items, states);
+        let pairs = producers(machine, items, states);
         Self::count(needs, pairs, states.len())
     }
 
@@ -48,15 +49,15 @@ impl Lookahead {
         }
         let count = if off { 0 } else { states };
         let mut needing = vec![0; count];
-        let mut giving = vec![0; count];
+        let mut producing = vec![0; count];
         for id in needs.iter().flatten() {
             needing[*id as usize] += 1;
         }
         for (_, id) in &pairs {
-            giving[*id] += 1;
+            producing[*id] += 1;
         }
         let gives = Lists::of_pairs(needs.len(), &pairs);
-        Self { needing, giving, needs, gives, off }
+        Self { needing, producing, needs, gives, off }
     }
 
     pub(super) fn place(&mut self, item: usize) {
@@ -64,7 +65,7 @@ impl Lookahead {
             self.needing[id as usize] -= 1;
         }
         for id in self.gives.of(item) {
-            self.giving[*id as usize] -= 1;
+            self.producing[*id as usize] -= 1;
         }
     }
 
@@ -73,11 +74,11 @@ impl Lookahead {
             self.needing[id as usize] += 1;
         }
         for id in self.gives.of(item) {
-            self.giving[*id as usize] += 1;
+            self.producing[*id as usize] += 1;
         }
     }
 
-    /// Whether no other operation needs any more what this one may bring about.
+    /// Whether no remaining operation needs a state that this one may produce.
     pub(super) fn is_needless(&self, item: usize) -> bool {
         !self.off && !self.is_needed(item)
     }
@@ -87,30 +88,31 @@ impl Lookahead {
         self.gives.of(item).iter().any(|id| self.needing[*id as usize] > 0)
     }
 
-    /// Whether everything may be possible, from this state.
-    pub(super) fn alive_at_first(&self, state: StateId) -> bool {
-        let given = |id: usize| self.giving[id] > 0 || id == state.0 as usize;
+    /// Whether every needed state is the initial `state` or has a producer.
+    pub(super) fn is_initially_feasible(&self, state: StateId) -> bool {
+        let given = |id: usize| self.producing[id] > 0 || id == state.0 as usize;
         (0..self.needing.len()).all(given)
     }
 
-    /// Whether what remains may still be possible, after this operation was placed and led from one state to another.
-    pub(super) fn alive(&self, item: usize, from: StateId, to: StateId) -> bool {
+    /// Whether every needed state may still be reached after `item` has changed the state from `from` to
+    /// `to`.
+    pub(super) fn is_feasible(&self, item: usize, from: StateId, to: StateId) -> bool {
         let lost = |id: u32| {
             let at = id as usize;
-            id != to.0 && self.needing.get(at).is_some_and(|count| *count > 0) && self.giving[at] == 0
+            id != to.0 && self.needing.get(at).is_some_and(|count| *count > 0) && self.producing[at] == 0
         };
         !lost(from.0) && !self.gives.of(item).iter().any(|id| lost(*id))
     }
 }
 
-/// Each operation with each needed state that it may bring about. None if there are too many.
-fn givers<M: Machine>(
+/// All pairs of an operation and a needed state that it may produce; `None` if there are too many.
+fn producers<M: Machine>(
     machine: &M,
     items: &[Item<M::Call>],
     states: &States<M::State>,
 ) -> Option<Vec<(usize, usize)>> {
     let mut pairs = Vec::new();
-    let mut questions = 0;
+    let mut queries = 0;
     for (at, item) in items.iter().enumerate() {
         if let Some(given) = machine.gives(&item.call) {
             for state in &given {
@@ -119,14 +121,14 @@ fn givers<M: Machine>(
                 }
             }
         } else {
-            questions += states.len();
+            queries += states.len();
             for id in 0..states.len() {
                 if machine.may_give(&item.call, states.state(StateId(id as u32))) {
                     pairs.push((at, id));
                 }
             }
         }
-        if questions > QUESTIONS_MAX || pairs.len() > PAIRS_MAX + 16 * items.len() {
+        if queries > QUERIES_MAX || pairs.len() > PAIRS_MAX + 16 * items.len() {
             return None;
         }
     }

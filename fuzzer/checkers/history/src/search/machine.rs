@@ -2,8 +2,8 @@
 
 use std::hash::Hash;
 
-/// States and steps. The methods mean what those of [`crate::Specification`] mean. This crate's
-/// specifications build a machine for each search, with states made for that history.
+/// A state machine, with the methods of [`crate::Specification`]. The built-in specifications construct one
+/// for each search, with compact states tailored to the history.
 pub(crate) trait Machine {
     type State: Eq + Hash;
     type Call: PartialEq;

@@ -1,20 +1,20 @@
 //! The search for an order of the operations that a specification allows.
 //!
-//! After Wing and Gong ("Testing and verifying concurrent objects", 1993): take an operation that no operation
-//! still to be placed must precede, apply it, go on, and come back where nothing fits. With the cache of Lowe
-//! ("Testing for linearizability", 2017), which tries no pair of placed operations and state twice.
+//! The algorithm is Wing and Gong's ("Testing and verifying concurrent objects", 1993): pick an operation
+//! that no unplaced operation must precede, apply it, and backtrack when nothing fits. Lowe's cache ("Testing
+//! for linearizability", 2017) ensures that no combination of placed operations and state is tried twice.
 //!
-//! These rules are added, each of which keeps the verdict:
-//! - an answered operation that never changes the state ([`crate::Specification::only_looks`]) is placed as soon as it can
-//!   be, without alternative: put earlier, it disturbs no other;
-//! - where all others either look for one state or overwrite whatever there is, an operation that overwrites it with
-//!   a state for which none looks any more is placed as soon as no look is possible, without alternative: the next
-//!   one would overwrite its state in any case;
-//! - operations without an answer need not be placed, are placed only where they change the state;
-//! - of equal operations that may be next, only the one that was answered first is tried;
-//! - what a specification knows of all allowed orders is kept to ([`crate::Specification::plan`]);
-//! - where an operation still to be placed needs a state that no other can bring about any more, the search turns
-//!   back at once ([`crate::Specification::needs`]).
+//! These rules prune the search without changing the verdict:
+//! - An answered read-only operation ([`crate::Specification::only_looks`]) is placed as early as possible.
+//!   It affects no other operation, so no alternative is tried.
+//! - If all operations either read one state or overwrite the state, a write that no remaining read observes
+//!   is placed as soon as no read fits. No alternative is tried, because the next operation would overwrite
+//!   the state anyway.
+//! - An unanswered operation is optional, and is placed only where it changes the state.
+//! - Of several equal candidates, only the one that was answered first is tried.
+//! - The search obeys the specification's constraints ([`crate::Specification::plan`]).
+//! - The search backtracks as soon as an operation needs a state that no remaining operation can produce
+//!   ([`crate::Specification::needs`]).
 //!
 //! No step takes time in proportion to the length of the history.
 
@@ -37,24 +37,24 @@ use rustc_hash::FxHashSet;
 use sequential::Sequential;
 use states::{StateId, States};
 
-/// What a search found. Orders are of positions in the items.
+/// The result of a search. An order is a list of indexes into the items.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Found {
     /// An order of all operations that had to be placed.
     Order(Vec<usize>),
-    /// There is none. The longest order that was tried, and the operation at which it ended.
+    /// No valid order exists. Holds the longest order tried, and the operation at which it got stuck.
     Nothing { longest: Vec<usize>, stuck: usize },
-    /// The budget was over before.
+    /// The budget ran out.
     Unknown,
 }
 
-/// A guess that takes more steps for each operation than this was a bad one.
+/// The steps per operation after which a guessed plan is abandoned.
 const STEPS_PER_GUESS: u64 = 100;
 
-/// An unanswered operation that never fits would be tried at every step. So a first search gives up on the oldest, once
-/// more than this many are waiting
+/// An unanswered operation that never fits would be tried at every step. So the first search drops the oldest
+/// one once more than this many are waiting, and it is older than [`AGE_MAX`].
 const WAITING_MAX: usize = 8;
-/// and this many later operations have begun.
+/// How many later operations must have begun before the search drops an unanswered one.
 const AGE_MAX: usize = 1_000;
 
 /// Looks for an order in real time, along the plan if there is one. `items` are in the order in which they began.
@@ -89,24 +89,25 @@ pub(crate) fn in_real_time<M: Machine>(
     run(plan, budget)
 }
 
-/// Looks for an order that keeps each client's.
+/// Looks for a sequentially consistent order.
 pub(crate) fn per_client<M: Machine>(machine: &M, items: &[Item<M::Call>], budget: &mut Budget<'_>) -> Found {
     let search = || Search::new(machine, items, Sequential::new(&without_calls(items)));
     let found = search().run(budget);
     if !matches!(found, Found::Nothing { .. }) {
         return found;
     }
-    // The search may have turned back long before the operation that it foresaw would not fit.
+    // The lookahead may have backtracked long before the offending operation. Search again without it, for a
+    // better explanation.
     let steps = STEPS_PER_GUESS * (items.len() as u64 + 1_000);
-    match budget.within(steps, |budget| Search { foresight: Foresight::Ignored, ..search() }.run(budget)) {
+    match budget.within(steps, |budget| Search { pruning: Pruning::Ignored, ..search() }.run(budget)) {
         further @ Found::Nothing { .. } => further,
         _ => found,
     }
 }
 
-/// Whether a search turns back where it sees that an operation will never fit.
+/// Whether the search backtracks when the lookahead shows that an operation will never fit.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Foresight {
+enum Pruning {
     Used,
     Ignored,
 }
@@ -118,7 +119,7 @@ enum Placed {
     Chosen,
     /// Without alternative.
     Forced,
-    /// Not at all: it is taken to have had no effect.
+    /// The operation was dropped, and is assumed to have had no effect.
     GivenUp,
 }
 
@@ -136,14 +137,14 @@ struct Search<'a, M: Machine, F> {
     turns: Option<Turns<'a, M::State>>,
     frontier: F,
     /// Which operations must be placed and never change the state.
-    looks: Vec<bool>,
-    /// Which operations overwrite the state, where all others only look for one; otherwise none.
+    read_only: Vec<bool>,
+    /// Which operations overwrite the state. All false, unless every other operation only reads one state.
     overwrites: Vec<bool>,
     states: States<M::State>,
     /// The pairs of state and placed operations that were tried.
     tried: FxHashSet<(StateId, Box<[u32]>)>,
     lookahead: Lookahead,
-    foresight: Foresight,
+    pruning: Pruning,
     /// How many operations must still be placed.
     missing: usize,
     state: StateId,
@@ -157,7 +158,7 @@ struct Search<'a, M: Machine, F> {
     has_given_up: bool,
 }
 
-/// What a look at one operation showed.
+/// The result of trying one operation.
 enum Tried {
     Impossible,
     Leads(StateId),
@@ -169,16 +170,16 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
         let mut states = States::default();
         let lookahead = Lookahead::new(machine, items, &mut states);
         let state = states.id(machine.init());
-        let mut looks = Vec::with_capacity(items.len());
+        let mut read_only = Vec::with_capacity(items.len());
         let mut missing = 0;
         for item in items {
             let is_answered = item.returned.is_some();
-            looks.push(is_answered && machine.only_looks(&item.call));
+            read_only.push(is_answered && machine.only_looks(&item.call));
             missing += usize::from(is_answered);
         }
         Self {
             machine,
-            looks,
+            read_only,
             overwrites: overwrites(machine, items),
             missing,
             items,
@@ -187,7 +188,7 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
             states,
             tried: FxHashSet::default(),
             lookahead,
-            foresight: Foresight::Used,
+            pruning: Pruning::Used,
             state,
             frames: Vec::new(),
             longest: Vec::new(),
@@ -200,12 +201,12 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
 
     fn run(&mut self, budget: &mut Budget<'_>) -> Found {
         loop {
-            let Some(mut alive) = self.settle(budget) else { return Found::Unknown };
+            let Some(mut is_feasible) = self.place_forced(budget) else { return Found::Unknown };
             if self.missing == 0 {
                 return Found::Order(order(&self.frames));
             }
-            alive = alive && self.tried.insert((self.state, self.frontier.key()));
-            let mut cursor = if alive { Some(0) } else { self.back() };
+            is_feasible = is_feasible && self.tried.insert((self.state, self.frontier.key()));
+            let mut cursor = if is_feasible { Some(0) } else { self.backtrack() };
             loop {
                 let Some(from) = cursor else {
                     // Something must be missing, or the search would have found an order.
@@ -215,7 +216,7 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
                     };
                 };
                 let Some((position, item)) = self.frontier.find(from) else {
-                    cursor = self.back();
+                    cursor = self.backtrack();
                     continue;
                 };
                 match self.attempt(item, budget) {
@@ -224,7 +225,7 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
                         if self.place(item, state, Placed::Chosen) {
                             break;
                         }
-                        cursor = self.back();
+                        cursor = self.backtrack();
                     }
                     Tried::Leads(_) | Tried::Impossible => cursor = Some(position + 1),
                 }
@@ -232,44 +233,44 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
         }
     }
 
-    /// Places everything that has no alternative. False at a dead end, none when out of steps.
-    fn settle(&mut self, budget: &mut Budget<'_>) -> Option<bool> {
-        let mut alive = !self.frames.is_empty()
-            || self.foresight == Foresight::Ignored
-            || self.lookahead.alive_at_first(self.state);
+    /// Makes all forced placements. Returns false at a dead end, and `None` if the budget runs out.
+    fn place_forced(&mut self, budget: &mut Budget<'_>) -> Option<bool> {
+        let mut is_feasible = !self.frames.is_empty()
+            || self.pruning == Pruning::Ignored
+            || self.lookahead.is_initially_feasible(self.state);
         loop {
             let placed = self.frames.len();
-            alive &= self.place_looks(budget)?;
-            if alive && self.turns.is_some() && self.frames.len() > placed {
-                // The state may be another one.
+            is_feasible &= self.place_reads(budget)?;
+            if is_feasible && self.turns.is_some() && self.frames.len() > placed {
+                // The plan's forced operations may have changed the state.
                 continue;
             }
             if let Some(item) = self.find_stale() {
                 self.has_given_up = true;
-                alive &= self.place(item, self.state, Placed::GivenUp);
+                is_feasible &= self.place(item, self.state, Placed::GivenUp);
                 continue;
             }
-            let is_blind = |item: &usize| self.items[*item].returned.is_some() && self.blind(*item);
-            let Some(item) = self.frontier.all().find(is_blind) else { return Some(alive) };
+            let is_dead = |item: &usize| self.items[*item].returned.is_some() && self.is_dead_write(*item);
+            let Some(item) = self.frontier.all().find(is_dead) else { return Some(is_feasible) };
             let Tried::Leads(state) = self.attempt(item, budget) else { return None };
-            alive &= self.place(item, state, Placed::Forced);
-            if !alive {
+            is_feasible &= self.place(item, state, Placed::Forced);
+            if !is_feasible {
                 return Some(false);
             }
         }
     }
 
-    /// Places every answered operation that can be placed and never changes the state, and what the plan wants.
-    fn place_looks(&mut self, budget: &mut Budget<'_>) -> Option<bool> {
+    /// Places every answered read-only operation that fits, and every operation that the plan forces.
+    fn place_reads(&mut self, budget: &mut Budget<'_>) -> Option<bool> {
         let mut cursor = 0;
-        let mut alive = true;
+        let mut is_feasible = true;
         while let Some((position, item)) = self.frontier.find(cursor) {
             cursor = position + 1;
-            if self.looks[item] || self.turn(item) == Turn::AtOnce {
+            if self.read_only[item] || self.turn(item) == Turn::AtOnce {
                 match self.attempt(item, budget) {
                     Tried::OutOfSteps => return None,
                     Tried::Leads(state) => {
-                        alive &= self.place(item, state, Placed::Forced);
+                        is_feasible &= self.place(item, state, Placed::Forced);
                         // The client's next operation may stand here now.
                         cursor = position;
                     }
@@ -277,7 +278,7 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
                 }
             }
         }
-        Some(alive)
+        Some(is_feasible)
     }
 
     /// The unanswered operation to give up on, if any.
@@ -289,8 +290,8 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
         waiting.next().filter(|oldest| oldest + AGE_MAX < now && waiting.count() >= WAITING_MAX)
     }
 
-    /// Whether the operation overwrites the state with one for which none looks any more.
-    fn blind(&self, item: usize) -> bool {
+    /// Whether the operation overwrites the state with one that no remaining operation reads.
+    fn is_dead_write(&self, item: usize) -> bool {
         self.overwrites[item] && self.lookahead.is_needless(item)
     }
 
@@ -304,7 +305,7 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
                 && same == call
                 && self.turn(other) != Turn::Never
         };
-        (returned.is_some() || (state != self.state && !self.blind(item)))
+        (returned.is_some() || (state != self.state && !self.is_dead_write(item)))
             && self.turn(item) != Turn::Never
             && !(F::REAL_TIME && self.frontier.all().any(replaces))
     }
@@ -319,24 +320,25 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
             return Tried::OutOfSteps;
         }
         match self.machine.step(self.states.state(self.state), &self.items[item].call) {
-            Some(_) if self.looks[item] => Tried::Leads(self.state),
+            Some(_) if self.read_only[item] => Tried::Leads(self.state),
             Some(next) => Tried::Leads(self.states.id(next)),
             None => Tried::Impossible,
         }
     }
 
-    /// Places an operation; false if what remains can now be seen to be impossible.
+    /// Places an operation. Returns false if the lookahead finds a dead end.
     fn place(&mut self, item: usize, state: StateId, placed: Placed) -> bool {
         self.frontier.lift(item);
         self.missing -= usize::from(self.items[item].returned.is_some());
         self.frames.push(Frame { item, before: self.state, placed });
         let left = std::mem::replace(&mut self.state, state);
         self.lookahead.place(item);
-        self.lookahead.alive(item, left, state) || self.foresight == Foresight::Ignored
+        self.lookahead.is_feasible(item, left, state) || self.pruning == Pruning::Ignored
     }
 
-    /// Takes back up to the last operation that has alternatives; the position after it, or none if there is none.
-    fn back(&mut self) -> Option<usize> {
+    /// Backtracks to the last choice, and returns the position of its next alternative; `None` if no choice
+    /// is left.
+    fn backtrack(&mut self) -> Option<usize> {
         if self.stuck.is_none() || self.frames.len() > self.longest.len() {
             self.longest.truncate(self.shared);
             self.longest.extend(&self.frames[self.shared..]);
@@ -361,13 +363,14 @@ fn order(frames: &[Frame]) -> Vec<usize> {
     frames.iter().filter(|frame| frame.placed != Placed::GivenUp).map(|frame| frame.item).collect()
 }
 
-/// Which operations overwrite the state, if every other one that changes or constrains anything looks for one state.
+/// Which operations overwrite the state. All false, unless every other operation is read-only and is either
+/// unanswered or needs one particular state.
 fn overwrites<M: Machine>(machine: &M, items: &[Item<M::Call>]) -> Vec<bool> {
     let mut overwrites = Vec::with_capacity(items.len());
     for Item { call, returned, .. } in items {
         let does_overwrite = machine.overwrites(call);
-        let looks = || machine.only_looks(call) && (returned.is_none() || machine.needs(call).is_some());
-        if !does_overwrite && !looks() {
+        let read_only = || machine.only_looks(call) && (returned.is_none() || machine.needs(call).is_some());
+        if !does_overwrite && !read_only() {
             return vec![false; items.len()];
         }
         overwrites.push(does_overwrite);

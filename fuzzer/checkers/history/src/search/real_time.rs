@@ -1,4 +1,4 @@
-//! The frontier for linearizability: real-time order, and what a plan adds to it.
+//! The frontier for linearizability: real-time order, plus the constraints of a plan.
 
 use super::Machine;
 use super::frontier::Frontier;
@@ -7,7 +7,7 @@ use crate::plan::{Item, answers, without_calls};
 use crate::sort::sort_by_number;
 
 /// An unanswered operation is compared with at most this many different earlier ones.
-const TWINS_MAX: usize = 256;
+const DUPLICATES_MAX: usize = 256;
 
 /// An operation is ready if it began before the first answer of those still to be placed, and all its predecessors are
 /// placed. Lifting one costs time only for the operations that become ready.
@@ -39,7 +39,7 @@ impl RealTime {
     /// contradict real time.
     pub(crate) fn new<M: Machine>(machine: &M, items: &[Item<M::Call>], before: &[(usize, usize)]) -> Self {
         let mut edges = before.to_vec();
-        edges.extend(twins(machine, items));
+        edges.extend(duplicates(machine, items));
         // An unanswered operation that changes nothing is blocked for good.
         let mut blockers = Vec::with_capacity(items.len());
         for item in items {
@@ -93,7 +93,7 @@ impl RealTime {
             let later = self.successors.of(item).iter().map(|other| deadlines[*other as usize]);
             deadlines[item] = later.fold(deadlines[item], u64::min);
         }
-        // Of two with one deadline, the one that began first stays first.
+        // Operations with equal deadlines stay in order of invocation.
         sort_by_number(&mut by_deadline, |item| deadlines[*item as usize]);
         by_deadline.extend(never);
         for (item, position) in by_deadline.iter().zip(0..) {
@@ -198,8 +198,8 @@ fn is_idle<M: Machine>(machine: &M, item: &Item<M::Call>) -> bool {
 }
 
 /// Pairs of equal unanswered operations, the earlier one first. It can always take the place of the later one.
-fn twins<M: Machine>(machine: &M, items: &[Item<M::Call>]) -> Vec<(usize, usize)> {
-    let mut twins = Vec::new();
+fn duplicates<M: Machine>(machine: &M, items: &[Item<M::Call>]) -> Vec<(usize, usize)> {
+    let mut duplicates = Vec::new();
     // The last operation of each kind, the most recent at the end.
     let mut recent: Vec<usize> = Vec::new();
     for (at, item) in items.iter().enumerate() {
@@ -207,11 +207,11 @@ fn twins<M: Machine>(machine: &M, items: &[Item<M::Call>]) -> Vec<(usize, usize)
             continue;
         }
         if let Some(index) = recent.iter().rposition(|other| items[*other].call == item.call) {
-            twins.push((recent.remove(index), at));
-        } else if recent.len() == TWINS_MAX {
+            duplicates.push((recent.remove(index), at));
+        } else if recent.len() == DUPLICATES_MAX {
             recent.remove(0);
         }
         recent.push(at);
     }
-    twins
+    duplicates
 }

@@ -4,20 +4,20 @@ use super::frontier::Frontier;
 use crate::plan::Item;
 use std::collections::BTreeMap;
 
-/// Each client's order: a queue for each client, of which the first may be next. An operation without an answer follows
-/// what its client did before and precedes nothing: it may take effect at any later time.
+/// One queue per client, whose head may be placed next. An unanswered operation follows its client's earlier
+/// operations and precedes nothing, because it may take effect at any later time.
 pub(crate) struct Sequential {
     /// Operations, each with the time of its answer.
     queues: Vec<Vec<(u64, usize)>>,
     /// How many of each queue are placed.
     placed: Vec<usize>,
-    free: Vec<Free>,
-    /// By operation: its queue or, after all queues, its index in `free`.
+    unanswered: Vec<Unanswered>,
+    /// By operation: its queue or, after all queues, its index in `unanswered`.
     positions: Vec<usize>,
 }
 
 /// An operation without an answer.
-struct Free {
+struct Unanswered {
     item: usize,
     queue: usize,
     /// How many of the queue come before it.
@@ -34,7 +34,7 @@ impl Sequential {
             numbers.entry(item.process).or_insert(number);
         }
         let mut queues = vec![Vec::new(); numbers.len()];
-        let mut free = Vec::new();
+        let mut unanswered = Vec::new();
         let mut positions = Vec::with_capacity(items.len());
         for (at, item) in items.iter().enumerate() {
             let queue = numbers[&item.process];
@@ -42,11 +42,11 @@ impl Sequential {
                 positions.push(queue);
                 queues[queue].push((returned, at));
             } else {
-                positions.push(numbers.len() + free.len());
-                free.push(Free { item: at, queue, after: queues[queue].len(), is_placed: false });
+                positions.push(numbers.len() + unanswered.len());
+                unanswered.push(Unanswered { item: at, queue, after: queues[queue].len(), is_placed: false });
             }
         }
-        Self { queues, placed: vec![0; numbers.len()], free, positions }
+        Self { queues, placed: vec![0; numbers.len()], unanswered, positions }
     }
 
     fn head(&self, queue: usize) -> Option<(u64, usize)> {
@@ -58,12 +58,13 @@ impl Frontier for Sequential {
     const REAL_TIME: bool = false;
 
     fn find(&self, position: usize) -> Option<(usize, usize)> {
-        (position..self.queues.len() + self.free.len()).find_map(|position| {
+        (position..self.queues.len() + self.unanswered.len()).find_map(|position| {
             let Some(index) = position.checked_sub(self.queues.len()) else {
                 return self.head(position).map(|(_, item)| (position, item));
             };
-            let free = &self.free[index];
-            (!free.is_placed && self.placed[free.queue] >= free.after).then_some((position, free.item))
+            let unanswered = &self.unanswered[index];
+            (!unanswered.is_placed && self.placed[unanswered.queue] >= unanswered.after)
+                .then_some((position, unanswered.item))
         })
     }
 
@@ -75,7 +76,7 @@ impl Frontier for Sequential {
         let position = self.positions[item];
         match self.placed.get_mut(position) {
             Some(placed) => *placed += 1,
-            None => self.free[position - self.queues.len()].is_placed = true,
+            None => self.unanswered[position - self.queues.len()].is_placed = true,
         }
     }
 
@@ -83,13 +84,15 @@ impl Frontier for Sequential {
         let position = self.positions[item];
         match self.placed.get_mut(position) {
             Some(placed) => *placed -= 1,
-            None => self.free[position - self.queues.len()].is_placed = false,
+            None => self.unanswered[position - self.queues.len()].is_placed = false,
         }
     }
 
     fn key(&self) -> Box<[u32]> {
-        let word = |chunk: &[Free]| chunk.iter().fold(0, |word, free| word << 1 | u32::from(free.is_placed));
-        self.placed.iter().map(|count| *count as u32).chain(self.free.chunks(32).map(word)).collect()
+        let word = |chunk: &[Unanswered]| {
+            chunk.iter().fold(0, |word, unanswered| word << 1 | u32::from(unanswered.is_placed))
+        };
+        self.placed.iter().map(|count| *count as u32).chain(self.unanswered.chunks(32).map(word)).collect()
     }
 
     fn most_urgent(&self) -> Option<usize> {

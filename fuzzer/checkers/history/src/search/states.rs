@@ -1,4 +1,4 @@
-//! States by number.
+//! Interns states, so that the search can refer to them by ID.
 
 use rustc_hash::FxHashMap;
 use std::hash::Hash;

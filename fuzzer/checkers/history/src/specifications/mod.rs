@@ -74,7 +74,12 @@ macro_rules! with_check {
             /// # Errors
             /// An operation that the specification does not have.
             #[inline(never)]
-            pub fn check_history(&self, history: &History, order: Order, limits: Limits<'_>) -> Result<Checked, Misfit> {
+            pub fn check_history(
+                &self,
+                history: &History,
+                order: Order,
+                limits: Limits<'_>,
+            ) -> Result<Checked, Misfit> {
                 check(self, history, order, limits)
             }
         })+

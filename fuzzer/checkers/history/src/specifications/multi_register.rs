@@ -14,7 +14,7 @@ pub struct MultiRegister {
 }
 
 impl MultiRegister {
-    /// Every register has this value at first; by default, nil.
+    /// Sets the initial value of every register. The default is nil.
     pub fn starting_at(value: &Value) -> Self {
         Self { init: value.clone() }
     }

@@ -8,7 +8,7 @@ use crate::{Misfit, Operation, Outcome, Specification, Value};
 #[derive(Clone, Copy, Debug)]
 pub struct Mutex;
 
-/// What is asked of a [`Mutex`].
+/// An operation on a [`Mutex`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MutexCall {
     acquires: bool,

@@ -1,9 +1,9 @@
-//! Anomalies, and how they are told.
+//! Anomalies and their descriptions.
 
 use super::cycles::{Step, has_adjacent};
 use super::flaw::Example;
 use super::model::Precedence;
-use super::parts::Parts;
+use super::ops::MicroOps;
 use super::{Dependency, Kind, Txn};
 use crate::{History, Operation, Outcome};
 use std::fmt;
@@ -16,9 +16,9 @@ pub struct Edge {
     pub from: usize,
     /// The one that must follow it.
     pub to: usize,
-    /// The kind of reason.
+    /// The kind of dependency.
     pub dependency: Dependency,
-    /// The reason, for people.
+    /// A readable explanation of the dependency.
     pub reason: String,
 }
 
@@ -30,11 +30,11 @@ pub struct Anomaly {
     /// where it rests on that order. The others are `garbage-read`, `duplicate-elements`, `G1a`, `G1b`,
     /// `future-read`, `internal`, `incompatible-order` and `lost-update`. `fractured-read` is our own.
     pub name: String,
-    /// What is wrong, in one line.
+    /// A one-line description.
     pub summary: String,
     /// The transactions, as positions in [`History::operations`].
     pub operations: Vec<usize>,
-    /// The cycle through them, if it is one.
+    /// The edges of the cycle; empty if the anomaly is not a cycle.
     pub edges: Vec<Edge>,
     /// The transactions as they are displayed.
     shown: Vec<String>,
@@ -51,15 +51,15 @@ impl Anomaly {
         Self::new(history, example.flaw.name().into(), example.text, &example.txns, Vec::new())
     }
 
-    pub(super) fn of_cycle(parts: &Parts<'_>, cycle: &[Step]) -> Self {
+    pub(super) fn of_cycle(ops: &MicroOps<'_>, cycle: &[Step]) -> Self {
         let kind = match cycle.iter().filter(|step| step.is_anti()).count() {
-            0 if cycle.iter().any(|step| step.why.dependency == Dependency::WriteRead) => "G1c",
+            0 if cycle.iter().any(|step| step.cause.dependency == Dependency::WriteRead) => "G1c",
             0 => "G0",
             1 => "G-single",
             _ if has_adjacent(cycle) => "G2-item",
             _ => "G-nonadjacent",
         };
-        let order = match cycle.iter().map(|step| step.why.given).max() {
+        let order = match cycle.iter().map(|step| step.cause.given).max() {
             Some(Precedence::RealTime) => "-realtime",
             Some(Precedence::Process) => "-process",
             _ => "",
@@ -67,16 +67,17 @@ impl Anomaly {
         let edge = |(at, step): (usize, &Step)| Edge {
             from: step.from.node as usize,
             to: step.to.node as usize,
-            dependency: step.why.dependency,
-            reason: reason(parts, step, at + 1, (at + 1) % cycle.len() + 1),
+            dependency: step.cause.dependency,
+            reason: reason(ops, step, at + 1, (at + 1) % cycle.len() + 1),
         };
         let edges = cycle.iter().enumerate().map(edge).collect();
         let txns: Vec<Txn> = cycle.iter().map(|step| step.from.node).collect();
         let summary = format!("each of {} transactions must precede the next, in a cycle", cycle.len());
-        Self::new(parts.history, format!("{kind}{order}"), summary, &txns, edges)
+        Self::new(ops.history, format!("{kind}{order}"), summary, &txns, edges)
     }
 
-    /// As it is displayed, with the caller's text for the transaction at each position of the history.
+    /// Formats the anomaly like `Display`, but calls `transaction` with each transaction's index in the
+    /// history to describe it.
     pub fn describe(&self, transaction: impl Fn(usize) -> String) -> String {
         self.lines(self.operations.iter().map(|at| transaction(*at)))
     }
@@ -112,24 +113,24 @@ fn show(operation: &Operation) -> String {
 }
 
 /// Why the transaction with number `one` precedes the `other`.
-fn reason(parts: &Parts<'_>, step: &Step, one: usize, other: usize) -> String {
-    let dependency = step.why.dependency;
+fn reason(ops: &MicroOps<'_>, step: &Step, one: usize, other: usize) -> String {
+    let dependency = step.cause.dependency;
     match dependency {
         Dependency::Process => return format!("one process ran T{one} and then T{other}"),
         Dependency::RealTime => return format!("T{one} ended before T{other} began"),
         _ => {}
     }
-    let from = parts.get(step.from.part);
-    let to = parts.get(step.to.part);
+    let from = ops.get(step.from.op);
+    let to = ops.get(step.to.op);
     let key = from.key;
     let first = from.value;
     let second = to.value;
-    let later = match step.why.given {
+    let later = match step.cause.given {
         Precedence::None => "a later version",
         Precedence::Process => "which one process saw or wrote later",
         Precedence::RealTime => "which was seen or written later",
     };
-    match (parts.kind, dependency) {
+    match (ops.kind, dependency) {
         (Kind::ListAppend, Dependency::WriteWrite) => {
             format!("T{one} appended {first} to key {key} before T{other} appended {second}")
         }
@@ -148,7 +149,7 @@ fn reason(parts: &Parts<'_>, step: &Step, one: usize, other: usize) -> String {
         (Kind::RwRegister, _) if !to.is_write => {
             format!("T{one} read {first} at key {key}, and T{other} read {second}, {later}")
         }
-        (Kind::RwRegister, _) if parts.is_unwritten(from) => {
+        (Kind::RwRegister, _) if ops.is_unwritten(from) => {
             format!(
                 "T{one} read {first} at key {key}, which nobody wrote, and T{other} wrote {second}, {later}"
             )

@@ -1,10 +1,10 @@
 //! Finds a short cycle that a model forbids.
 //!
-//! Each kind of cycle has a view of the graph in which all cycles are of that kind, so that its strongly connected
-//! components decide in linear time. Where anti-dependencies must not follow each other, the view has each node twice:
-//! as it is reached by one, and as it is reached otherwise.
+//! Each kind of cycle has a view of the graph in which all cycles are of that kind, so strongly connected
+//! components find one in linear time. If anti-dependencies must not be adjacent, the view has two copies of
+//! each node: one reached by an anti-dependency, and one reached by any other edge.
 
-use super::graph::{End, Graph, Link, Why};
+use super::graph::{Cause, End, Graph, Link};
 use super::model::{Level, Precedence};
 use super::{Dependency, Meter, Model};
 use crate::sort::sort_by_number;
@@ -19,12 +19,12 @@ use std::collections::VecDeque;
 pub(super) struct Step {
     pub(super) from: End,
     pub(super) to: End,
-    pub(super) why: Why,
+    pub(super) cause: Cause,
 }
 
 impl Step {
     pub(super) fn is_anti(&self) -> bool {
-        self.why.dependency == Dependency::ReadWrite
+        self.cause.dependency == Dependency::ReadWrite
     }
 }
 
@@ -33,17 +33,18 @@ pub(super) fn has_adjacent(cycle: &[Step]) -> bool {
     cycle.iter().zip(cycle.iter().cycle().skip(1)).any(|(step, next)| step.is_anti() && next.is_anti())
 }
 
-/// From how many transactions a search starts that can only make the report better.
+/// The maximum number of start transactions for a search that only improves the report.
 const STARTS_MAX: usize = 16;
 
-/// A cycle of the gravest kind that the model forbids. None also when the meter runs out.
+/// A cycle of the most severe kind that the model forbids. Returns `None` if there is none or the budget runs
+/// out.
 pub(super) fn find(graph: &Graph, model: Model, meter: &mut Meter<'_>) -> Option<Vec<Step>> {
     if !meter.spend(graph.transactions as usize) {
         return None;
     }
     let view = View::new(graph, &graph.links, model.level, model.precedence);
     let found = view.cycle(usize::MAX, meter)?;
-    // A graver cycle is one of the model's too, so it has only links that are on those.
+    // The model also forbids any more severe cycle, so such a cycle uses only links on this view's cycles.
     let links = view.links_on_cycles();
     drop(view);
     for precedence in [Precedence::None, Precedence::Process, Precedence::RealTime] {
@@ -67,7 +68,7 @@ struct View<'a> {
     level: Level,
     /// Edges carry their position in `links`.
     graph: DiGraph<(), u32>,
-    /// How often each node is there.
+    /// The number of copies of each node.
     copies: usize,
     transactions: usize,
     /// The components that have a cycle, smallest first.
@@ -76,15 +77,15 @@ struct View<'a> {
     component: Vec<Option<u32>>,
 }
 
-fn admits(level: Level, precedence: Precedence, why: Why) -> bool {
-    let least = match why.dependency {
-        // Only where reads are not stale do versions follow the order of those that saw them.
-        Dependency::WriteWrite if why.given != Precedence::None => Level::Single,
+fn admits(level: Level, precedence: Precedence, cause: Cause) -> bool {
+    let least = match cause.dependency {
+        // The order of observers implies the order of versions only at levels that forbid stale reads.
+        Dependency::WriteWrite if cause.given != Precedence::None => Level::Single,
         Dependency::ReadWrite => Level::Single,
         Dependency::WriteRead => Level::Flow,
         Dependency::WriteWrite | Dependency::Process | Dependency::RealTime => Level::Writes,
     };
-    level >= least && precedence >= why.given
+    level >= least && precedence >= cause.given
 }
 
 impl<'a> View<'a> {
@@ -96,10 +97,10 @@ impl<'a> View<'a> {
             graph.add_node(());
         }
         for (at, link) in (0..).zip(links) {
-            let pairs: &[(usize, usize)] = match link.why {
-                Some(why) if !admits(level, precedence, why) => &[],
+            let pairs: &[(usize, usize)] = match link.cause {
+                Some(cause) if !admits(level, precedence, cause) => &[],
                 _ if copies == 1 => &[(0, 0)],
-                Some(why) if why.dependency == Dependency::ReadWrite => &[(0, 1)],
+                Some(cause) if cause.dependency == Dependency::ReadWrite => &[(0, 1)],
                 Some(_) => &[(0, 0), (1, 0)],
                 None => &[(0, 0), (1, 1)],
             };
@@ -142,7 +143,8 @@ impl<'a> View<'a> {
         node.index() / self.copies < self.transactions
     }
 
-    /// A short cycle. Only a search for one with a single anti-dependency can fail, and need further starts.
+    /// Finds a short cycle. Only the search for a single anti-dependency can fail from one start and need
+    /// another.
     fn cycle(&self, starts: usize, meter: &mut Meter<'_>) -> Option<Vec<Step>> {
         let nodes = self.components.iter().flatten().copied().filter(|node| self.is_transaction(*node));
         let mut best = None;
@@ -165,11 +167,11 @@ impl<'a> View<'a> {
         self.edges(node, true)
     }
 
-    /// The edges on which a cycle goes on. One with a single anti-dependency begins with it.
+    /// The edges that can continue a cycle. A cycle with a single anti-dependency must begin with that edge.
     fn edges(&self, node: NodeIndex, is_first: bool) -> impl Iterator<Item = EdgeReference<'_, u32>> {
         self.graph.edges(node).filter(move |edge| {
-            let why = self.links[*edge.weight() as usize].why;
-            let is_anti = why.is_some_and(|why| why.dependency == Dependency::ReadWrite);
+            let cause = self.links[*edge.weight() as usize].cause;
+            let is_anti = cause.is_some_and(|cause| cause.dependency == Dependency::ReadWrite);
             self.is_on_cycle(*edge) && (self.level != Level::Single || is_anti == is_first)
         })
     }
@@ -186,7 +188,7 @@ impl<'a> View<'a> {
             }
             reached_by.insert(edge.target(), edge);
             for next in self.edges(edge.target(), false) {
-                // The way out of a hub belongs to the step into it.
+                // An edge out of a hub adds no length, because it completes the step into the hub.
                 if self.is_transaction(next.source()) {
                     queue.push_back(next);
                 } else {
@@ -201,8 +203,8 @@ impl<'a> View<'a> {
             let edge = reached_by[&at];
             let link = self.links[*edge.weight() as usize];
             let end = to.take().unwrap_or(link.to);
-            match link.why {
-                Some(why) => cycle.push((edge.source(), Step { from: link.from, to: end, why })),
+            match link.cause {
+                Some(cause) => cycle.push((edge.source(), Step { from: link.from, to: end, cause })),
                 None => to = Some(end),
             }
             at = edge.source();
@@ -212,8 +214,8 @@ impl<'a> View<'a> {
     }
 }
 
-/// A cycle that has each transaction once, and begins with the earliest. Where a walk has both copies of one, it falls
-/// into two cycles there, of which one has no adjacent anti-dependencies.
+/// Reduces a closed walk to a simple cycle that starts at its earliest transaction. A walk through both
+/// copies of a transaction splits there into two cycles, one of which has no adjacent anti-dependencies.
 fn simple(mut walk: Vec<Step>) -> Vec<Step> {
     loop {
         let mut seen = FxHashMap::default();

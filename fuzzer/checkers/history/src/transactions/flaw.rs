@@ -2,7 +2,7 @@
 
 use super::Txn;
 
-/// An anomaly that needs no cycle, the gravest first.
+/// An anomaly that needs no cycle, from most to least severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Flaw {
     Garbage,
@@ -32,14 +32,14 @@ impl Flaw {
     }
 }
 
-/// Where a flaw shows.
+/// One occurrence of a flaw.
 pub(super) struct Example {
     pub(super) flaw: Flaw,
     pub(super) txns: Vec<Txn>,
     pub(super) text: String,
 }
 
-/// The first example of each flaw, the gravest first.
+/// The first example of each flaw, from most to least severe.
 #[derive(Default)]
 pub(super) struct Flaws(Vec<Example>);
 

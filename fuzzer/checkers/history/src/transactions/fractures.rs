@@ -4,38 +4,38 @@
 //! writers of a register are blind.
 
 use super::flaw::{Example, Flaw};
-use super::parts::{Part, PartId, Parts};
+use super::ops::{MicroOp, MicroOpId, MicroOps};
 use super::{Kind, Meter, Txn};
 use crate::Value;
 use crate::sort::sort_by_number;
 
-/// So many reads from one writer are compared with the writes of another.
+/// The maximum number of reads from one writer that are compared with another writer's keys.
 const OTHERS_MAX: usize = 16;
 
-/// What other transactions can know of one transaction and one key.
+/// The externally visible access of one transaction to one key.
 #[derive(Clone, Copy)]
 struct Access<'a> {
-    /// The key's position in [`Parts::by_key`].
+    /// The key's position in [`MicroOps::by_key`].
     slot: usize,
     /// Its first micro-operation there.
-    first: Part<'a>,
-    /// What it wrote last.
+    first: MicroOp<'a>,
+    /// The last value that it wrote.
     written: Option<&'a Value>,
 }
 
 struct Accesses<'p, 'a> {
-    parts: &'p Parts<'a>,
+    ops: &'p MicroOps<'a>,
     /// By transaction, and then by key.
     all: Vec<Access<'a>>,
     /// Where the accesses of each transaction begin, and where the last ones end.
     starts: Vec<usize>,
-    /// By key, the value that a register held before the history, if the reads tell.
+    /// For each key, the register's initial value, if the reads determine it.
     initial: Vec<Option<&'a Value>>,
 }
 
-/// The first fractured read. None also when the meter runs out.
-pub(super) fn find(parts: &Parts<'_>, meter: &mut Meter<'_>) -> Option<Example> {
-    let accesses = Accesses::of(parts);
+/// The first fractured read. Returns `None` if there is none or the budget runs out.
+pub(super) fn find(ops: &MicroOps<'_>, meter: &mut Meter<'_>) -> Option<Example> {
+    let accesses = Accesses::of(ops);
     let mut seen = Vec::new();
     for own in accesses.all.chunk_by(|one, other| one.first.txn == other.first.txn) {
         seen.clear();
@@ -43,7 +43,7 @@ pub(super) fn find(parts: &Parts<'_>, meter: &mut Meter<'_>) -> Option<Example> 
         sort_by_number(&mut seen, |(writer, _)| (*writer).into());
         for reads in seen.chunk_by(|one, other| one.0 == other.0) {
             let (writer, _) = reads[0];
-            // Either one may touch every key, so the shorter one names the keys that they share.
+            // The reader or the writer may touch every key, so scan the shorter list for their common keys.
             let shorter = std::cmp::min_by_key(own, accesses.of_txn(writer), |accesses| accesses.len());
             if !meter.spend(shorter.len()) {
                 return None;
@@ -57,31 +57,27 @@ pub(super) fn find(parts: &Parts<'_>, meter: &mut Meter<'_>) -> Option<Example> 
 }
 
 /// The only value of a register that was read and that nobody wrote. Null counts as one.
-fn initial_value<'a>(parts: &Parts<'a>, key: &[PartId]) -> Option<&'a Value> {
-    let reads = key.iter().map(|id| parts.get(*id)).filter(|part| !part.is_write);
-    let mut unwritten = reads.filter(|read| parts.writer(*read, read.value).is_none());
+fn initial_value<'a>(ops: &MicroOps<'a>, key: &[MicroOpId]) -> Option<&'a Value> {
+    let reads = key.iter().map(|id| ops.get(*id)).filter(|op| !op.is_write);
+    let mut unwritten = reads.filter(|read| ops.writer(*read, read.value).is_none());
     let first = unwritten.next()?.value;
     unwritten.all(|read| read.value == first).then_some(first)
 }
 
 impl<'p, 'a> Accesses<'p, 'a> {
-    fn of(parts: &'p Parts<'a>) -> Self {
+    fn of(ops: &'p MicroOps<'a>) -> Self {
         let mut all = Vec::new();
-        for (slot, key) in parts.by_key.iter().enumerate() {
-            for own in parts.by_txn(key) {
-                let last_write = own.iter().map(|id| parts.get(*id)).rfind(|part| part.is_write);
-                all.push(Access {
-                    slot,
-                    first: parts.get(own[0]),
-                    written: last_write.map(|part| part.value),
-                });
+        for (slot, key) in ops.by_key.iter().enumerate() {
+            for own in ops.by_txn(key) {
+                let last_write = own.iter().map(|id| ops.get(*id)).rfind(|op| op.is_write);
+                all.push(Access { slot, first: ops.get(own[0]), written: last_write.map(|op| op.value) });
             }
         }
         sort_by_number(&mut all, |access| u64::from(access.first.txn) << 32 | access.slot as u64);
-        let txns = 0..=parts.history.operations().len() as Txn;
+        let txns = 0..=ops.history.operations().len() as Txn;
         let starts = txns.map(|txn| all.partition_point(|access| access.first.txn < txn)).collect();
-        let initial = parts.by_key.iter().map(|key| initial_value(parts, key)).collect();
-        Self { parts, all, starts, initial }
+        let initial = ops.by_key.iter().map(|key| initial_value(ops, key)).collect();
+        Self { ops, all, starts, initial }
     }
 
     fn of_txn(&self, txn: Txn) -> &[Access<'a>] {
@@ -95,9 +91,9 @@ impl<'p, 'a> Accesses<'p, 'a> {
 
     /// The other transaction whose version an access has read.
     fn source(&self, access: &Access<'a>) -> Option<Txn> {
-        let read = Some(access.first).filter(|part| !part.is_write)?;
-        let newest = if self.parts.kind == Kind::ListAppend { read.list().last()? } else { read.value };
-        self.parts.writer(read, newest).filter(|writer| *writer != read.txn)
+        let read = Some(access.first).filter(|op| !op.is_write)?;
+        let newest = if self.ops.kind == Kind::ListAppend { read.list().last()? } else { read.value };
+        self.ops.writer(read, newest).filter(|writer| *writer != read.txn)
     }
 
     /// The fracture, if the transaction with these `reads` from one writer misses that writer at another key.
@@ -124,7 +120,7 @@ impl<'p, 'a> Accesses<'p, 'a> {
     /// Whether a read saw a version from before a write to its key.
     fn is_older(&self, read: &Access<'a>, write: &Access<'a>, written: &Value) -> bool {
         let value = read.first.value;
-        match self.parts.kind {
+        match self.ops.kind {
             Kind::ListAppend => !read.first.list().iter().rev().any(|element| element == written),
             Kind::RwRegister => {
                 *value == Value::Nil
@@ -134,15 +130,15 @@ impl<'p, 'a> Accesses<'p, 'a> {
         }
     }
 
-    /// The writer of what `read` saw, if it also wrote a register that one of the `others` read from their one
-    /// writer. Each of the two writers would then have to come last.
+    /// Finds the writer that `read` observed, if it also wrote a register that one of `others` read from a
+    /// different writer. Each of the two writers would then have to follow the other.
     fn rival<'r>(
         &self,
         read: &Access<'a>,
         others: &[(Txn, &'r Access<'a>)],
     ) -> Option<(Txn, &'r Access<'a>)> {
         let rival =
-            self.source(read).filter(|rival| self.parts.kind == Kind::RwRegister && *rival != others[0].0)?;
+            self.source(read).filter(|rival| self.ops.kind == Kind::RwRegister && *rival != others[0].0)?;
         let is_shared =
             |other: &&Access<'a>| self.at(rival, other.slot).is_some_and(|it| it.written.is_some());
         // A limit keeps large transactions linear.

@@ -2,12 +2,12 @@
 //! hub, a node that is no transaction. So the graph grows linearly with the history.
 
 use super::model::Precedence;
-use super::parts::PartId;
+use super::ops::MicroOpId;
 use super::{Dependency, Txn};
 use crate::{History, Outcome};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// A transaction by its position, or a hub behind those.
+/// A transaction's position in the history. Hubs are numbered after the transactions.
 pub(super) type Node = u32;
 
 /// One end of an edge.
@@ -15,24 +15,24 @@ pub(super) type Node = u32;
 pub(super) struct End {
     pub(super) node: Node,
     /// The micro-operation that is the reason for a dependency on data.
-    pub(super) part: PartId,
+    pub(super) op: MicroOpId,
 }
 
 impl End {
     fn whole(node: Node) -> Self {
-        Self { node, part: 0 }
+        Self { node, op: 0 }
     }
 }
 
 /// Why one transaction precedes another.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Why {
+pub(super) struct Cause {
     pub(super) dependency: Dependency,
-    /// The order of transactions from which that follows.
+    /// The ordering assumption on which the dependency rests.
     pub(super) given: Precedence,
 }
 
-impl From<Dependency> for Why {
+impl From<Dependency> for Cause {
     fn from(dependency: Dependency) -> Self {
         let given = match dependency {
             Dependency::Process => Precedence::Process,
@@ -47,8 +47,8 @@ impl From<Dependency> for Why {
 pub(super) struct Link {
     pub(super) from: End,
     pub(super) to: End,
-    /// None out of a hub: the link into it tells.
-    pub(super) why: Option<Why>,
+    /// `None` for a link out of a hub. The link into the hub holds the reason.
+    pub(super) cause: Option<Cause>,
 }
 
 pub(super) struct Graph {
@@ -57,17 +57,17 @@ pub(super) struct Graph {
     pub(super) links: Vec<Link>,
 }
 
-/// Ends in a row, with a hub before each that leads to it and to all behind it.
+/// A sequence of ends with a chain of hubs. Each hub leads to its own end and to all later ones.
 pub(super) struct Row {
     first_hub: Node,
     ends: Vec<End>,
 }
 
-/// How many ends before one that it must leave out [`Graph::link_from`] links singly.
-const SINGLY_MAX: usize = 8;
+/// The maximum number of direct links that [`Graph::link_from`] adds for the ends before an excluded one.
+const DIRECT_LINKS_MAX: usize = 8;
 
 impl Graph {
-    /// With the edges of processes and of real time, as far as they are needed.
+    /// A graph with the process and real-time edges that `precedence` requires.
     pub(super) fn new(history: &History, precedence: Precedence) -> Self {
         let transactions = history.operations().len() as u32;
         let mut graph = Self { transactions, nodes: transactions, links: Vec::new() };
@@ -81,7 +81,7 @@ impl Graph {
                 if let Some(before) = last.get(&operation.process) {
                     graph.link(End::whole(*before), End::whole(txn), Dependency::Process);
                 }
-                // One without an answer may take effect after later ones.
+                // An unanswered transaction may take effect after its client's later ones.
                 if operation.returned.is_some() {
                     last.insert(operation.process, txn);
                 }
@@ -99,10 +99,10 @@ impl Graph {
         graph
     }
 
-    /// No transaction depends on itself.
-    pub(super) fn link(&mut self, from: End, to: End, why: impl Into<Why>) {
+    /// Adds a link, unless it would be a self-loop.
+    pub(super) fn link(&mut self, from: End, to: End, cause: impl Into<Cause>) {
         if from.node != to.node {
-            self.links.push(Link { from, to, why: Some(why.into()) });
+            self.links.push(Link { from, to, cause: Some(cause.into()) });
         }
     }
 
@@ -113,29 +113,30 @@ impl Graph {
 
     /// Each reader of one version precedes each writer of a later one.
     ///
-    /// A reader that is also a writer would reach itself through the hub. The first such is linked singly. With a
-    /// second, an update is lost, which all models forbid that look at these links; one link shows that.
+    /// A reader that is also a writer would reach itself through the hub, so the first one gets direct links.
+    /// A second one means a lost update, which every model that uses these links forbids. One link is enough
+    /// to show it.
     pub(super) fn link_readers(&mut self, readers: &[End], writers: &[End], given: Precedence) {
-        let why = Why { dependency: Dependency::ReadWrite, given };
+        let cause = Cause { dependency: Dependency::ReadWrite, given };
         if readers.len().min(writers.len()) <= 2 {
             for (reader, writer) in readers.iter().flat_map(|it| writers.iter().map(move |to| (it, to))) {
-                self.link(*reader, *writer, why);
+                self.link(*reader, *writer, cause);
             }
             return;
         }
         let hub = self.hub();
-        self.links.extend(writers.iter().map(|writer| Link { from: hub, to: *writer, why: None }));
+        self.links.extend(writers.iter().map(|writer| Link { from: hub, to: *writer, cause: None }));
         let writing: FxHashSet<Node> = writers.iter().map(|writer| writer.node).collect();
         let mut updater = None;
         for reader in readers {
             if !writing.contains(&reader.node) {
-                self.link(*reader, hub, why);
+                self.link(*reader, hub, cause);
             } else if let Some(updater) = updater {
-                self.link(*reader, updater, why);
+                self.link(*reader, updater, cause);
             } else {
                 updater = writers.iter().copied().find(|writer| writer.node == reader.node);
                 for writer in writers {
-                    self.link(*reader, *writer, why);
+                    self.link(*reader, *writer, cause);
                 }
             }
         }
@@ -145,22 +146,22 @@ impl Graph {
         let first_hub = self.nodes;
         for (at, end) in ends.iter().enumerate() {
             let hub = self.hub();
-            self.links.push(Link { from: hub, to: *end, why: None });
+            self.links.push(Link { from: hub, to: *end, cause: None });
             if at > 0 {
-                self.links.push(Link { from: End::whole(hub.node - 1), to: hub, why: None });
+                self.links.push(Link { from: End::whole(hub.node - 1), to: hub, cause: None });
             }
         }
         Row { first_hub, ends }
     }
 
     /// Links to the ends of a row from position `start` on, but not to those at `except`.
-    pub(super) fn link_from(&mut self, from: End, row: &Row, start: usize, except: &[usize], why: Why) {
+    pub(super) fn link_from(&mut self, from: End, row: &Row, start: usize, except: &[usize], cause: Cause) {
         let rest = except.iter().map(|at| at + 1).fold(start, usize::max);
-        for at in (start..rest).filter(|at| !except.contains(at)).take(SINGLY_MAX) {
-            self.link(from, row.ends[at], why);
+        for at in (start..rest).filter(|at| !except.contains(at)).take(DIRECT_LINKS_MAX) {
+            self.link(from, row.ends[at], cause);
         }
         if rest < row.ends.len() {
-            self.link(from, End::whole(row.first_hub + rest as u32), why);
+            self.link(from, End::whole(row.first_hub + rest as u32), cause);
         }
     }
 }

@@ -1,10 +1,11 @@
-//! What the reads of one list tell. The longest gives the order of the appends; all others must be its prefixes.
+//! Infers dependencies from the reads of one list. The longest read gives the order of the appends, and all
+//! other reads must be its prefixes.
 
 use super::Dependency;
 use super::flaw::{Flaw, Flaws};
 use super::graph::{End, Graph};
 use super::model::Precedence;
-use super::parts::{Part, PartId, Parts};
+use super::ops::{MicroOp, MicroOpId, MicroOps};
 use crate::Value;
 use rustc_hash::FxHashMap;
 
@@ -12,15 +13,15 @@ use rustc_hash::FxHashMap;
 #[derive(Default)]
 struct Order {
     /// None for an element that no transaction can have committed.
-    appends: Vec<Option<PartId>>,
-    positions: FxHashMap<PartId, usize>,
+    appends: Vec<Option<MicroOpId>>,
+    positions: FxHashMap<MicroOpId, usize>,
 }
 
 impl Order {
-    fn of<'a>(parts: &Parts<'a>, read: Part<'a>, flaws: &mut Flaws) -> Self {
+    fn of<'a>(ops: &MicroOps<'a>, read: MicroOp<'a>, flaws: &mut Flaws) -> Self {
         let mut order = Self::default();
         for (at, element) in read.list().iter().enumerate() {
-            let mut append = parts.source(read, element, flaws);
+            let mut append = ops.source(read, element, flaws);
             if append.is_some_and(|append| *order.positions.entry(append).or_insert(at) != at) {
                 let text =
                     || format!("T1 read {element} twice at key {}, where it was appended once", read.key);
@@ -34,14 +35,14 @@ impl Order {
 }
 
 /// Adds the dependencies and the flaws of one key.
-pub(super) fn infer(parts: &Parts<'_>, key: &[PartId], graph: &mut Graph, flaws: &mut Flaws) {
-    let end = |part: PartId| End { node: parts.get(part).txn, part };
-    let reads = || key.iter().map(|id| (*id, parts.get(*id))).filter(|(_, part)| !part.is_write);
+pub(super) fn infer(ops: &MicroOps<'_>, key: &[MicroOpId], graph: &mut Graph, flaws: &mut Flaws) {
+    let end = |op: MicroOpId| End { node: ops.get(op).txn, op };
+    let reads = || key.iter().map(|id| (*id, ops.get(*id))).filter(|(_, op)| !op.is_write);
     let Some((_, longest)) = reads().rev().max_by_key(|(_, read)| read.list().len()) else { return };
-    let order = Order::of(parts, longest, flaws);
-    for own in parts.by_txn(key) {
-        check_internal(parts, own, flaws);
-        check_own_appends(parts, own, (longest, &order), flaws);
+    let order = Order::of(ops, longest, flaws);
+    for own in ops.by_txn(key) {
+        check_internal(ops, own, flaws);
+        check_own_appends(ops, own, (longest, &order), flaws);
     }
     let mut is_one_order = true;
     let mut up_to_date = Vec::new();
@@ -59,10 +60,10 @@ pub(super) fn infer(parts: &Parts<'_>, key: &[PartId], graph: &mut Graph, flaws:
                 let second = if read.txn == longest.txn { "T1" } else { "T2" };
                 format!("T1 read {one} and {second} read {other} at key {key}; neither begins with the other")
             });
-            Order::of(parts, read, flaws).appends.pop()
+            Order::of(ops, read, flaws).appends.pop()
         };
         match last {
-            Some(Some(last)) if parts.is_installed(read, last, flaws) => {
+            Some(Some(last)) if ops.is_installed(read, last, flaws) => {
                 graph.link(end(last), end(id), Dependency::WriteRead);
             }
             Some(_) => continue,
@@ -79,8 +80,8 @@ pub(super) fn infer(parts: &Parts<'_>, key: &[PartId], graph: &mut Graph, flaws:
         graph.link(pair[0], pair[1], Dependency::WriteWrite);
     }
     if is_one_order {
-        // What no read shows was appended after all that they show, if at all.
-        let is_unseen = |id: &PartId| parts.get(*id).is_write && !order.positions.contains_key(id);
+        // An append that no read observed came after all observed ones, if it happened at all.
+        let is_unseen = |id: &MicroOpId| ops.get(*id).is_write && !order.positions.contains_key(id);
         let unseen: Vec<End> = key.iter().copied().filter(is_unseen).map(end).collect();
         if let Some(last) = seen.last() {
             for append in &unseen {
@@ -91,52 +92,52 @@ pub(super) fn infer(parts: &Parts<'_>, key: &[PartId], graph: &mut Graph, flaws:
     }
 }
 
-/// A read gives the transaction's last read of the list, if any, and then what it has appended since.
-fn check_internal(parts: &Parts<'_>, own: &[PartId], flaws: &mut Flaws) {
+/// Checks that a read returns the transaction's previous read, if any, followed by its appends since then.
+fn check_internal(ops: &MicroOps<'_>, own: &[MicroOpId], flaws: &mut Flaws) {
     let (mut before, mut appended): (Option<&[Value]>, Vec<&Value>) = (None, Vec::new());
-    for part in own.iter().map(|id| parts.get(*id)) {
-        if part.is_write {
-            appended.push(part.value);
+    for op in own.iter().map(|id| ops.get(*id)) {
+        if op.is_write {
+            appended.push(op.value);
             continue;
         }
-        let (head, tail) = part.list().split_at(part.list().len().saturating_sub(appended.len()));
+        let (head, tail) = op.list().split_at(op.list().len().saturating_sub(appended.len()));
         if !tail.iter().eq(appended.iter().copied()) || before.is_some_and(|before| before != head) {
-            flaws.add(Flaw::Internal, &[part.txn], || {
+            flaws.add(Flaw::Internal, &[op.txn], || {
                 let known = before.into_iter().flatten().chain(appended.iter().copied());
                 let known = Value::List(known.cloned().collect());
                 let verb = if before.is_some() { "be" } else { "end with" };
-                format!("T1 read {} at key {}; by its own steps it must {verb} {known}", part.value, part.key)
+                format!("T1 read {} at key {}; by its own steps it must {verb} {known}", op.value, op.key)
             });
         }
-        before = Some(part.list());
+        before = Some(op.list());
         appended.clear();
     }
 }
 
-/// A transaction's appends stand in its order, and it reads none of them before it makes it.
+/// Checks that a transaction's appends appear in program order, and that it reads none before making it.
 fn check_own_appends(
-    parts: &Parts<'_>,
-    own: &[PartId],
-    (longest, order): (Part<'_>, &Order),
+    ops: &MicroOps<'_>,
+    own: &[MicroOpId],
+    (longest, order): (MicroOp<'_>, &Order),
     flaws: &mut Flaws,
 ) {
     let (mut seen, mut previous): (&[Value], Option<(&Value, usize)>) = (&[], None);
-    for (id, part) in own.iter().map(|id| (id, parts.get(*id))) {
-        let key = part.key;
-        let element = part.value;
-        if !part.is_write {
-            seen = if part.list().len() > seen.len() { part.list() } else { seen };
+    for (id, op) in own.iter().map(|id| (id, ops.get(*id))) {
+        let key = op.key;
+        let element = op.value;
+        if !op.is_write {
+            seen = if op.list().len() > seen.len() { op.list() } else { seen };
             continue;
         }
         let at = order.positions.get(id).copied().unwrap_or(usize::MAX);
         if seen.get(at) == Some(element) {
-            flaws.add(Flaw::Future, &[part.txn], || {
+            flaws.add(Flaw::Future, &[op.txn], || {
                 format!("T1 read {element} at key {key} before it appended it")
             });
         }
         if let Some((first, _)) = previous.replace((element, at)).filter(|(_, first)| *first > at) {
-            flaws.add(Flaw::Incompatible, &[part.txn, longest.txn], || {
-                let reader = if part.txn == longest.txn { "T1" } else { "T2" };
+            flaws.add(Flaw::Incompatible, &[op.txn, longest.txn], || {
+                let reader = if op.txn == longest.txn { "T1" } else { "T2" };
                 format!(
                     "T1 appended {first} and then {element} to key {key}, but {reader} read {}",
                     longest.value

@@ -4,9 +4,9 @@
 //! anomalies of Adya, "Weak Consistency", 1999. An operation's argument and result are lists of micro-operations
 //! `[f, key, value]`. No value is written twice to one key, so a read names its writer.
 //!
-//! Every anomaly that is reported is one. A pass says that none was found: the order of writes that nobody read is
-//! not known, and that of a register's values only in part. As in Maelstrom, a transaction that reads a register and
-//! then writes it is taken to write a later version.
+//! Every reported anomaly is real. A pass means only that none was found: the order of unread writes is
+//! unknown, and the order of a register's values is known only in part. As in Maelstrom, a transaction that
+//! reads a register and then writes it is assumed to write a later version.
 //!
 //! ```
 //! use misrule_history::transactions::{Kind, Model, check};
@@ -35,7 +35,7 @@ mod fractures;
 mod graph;
 mod lists;
 mod model;
-mod parts;
+mod ops;
 mod registers;
 
 pub use anomaly::{Anomaly, Edge};
@@ -46,12 +46,12 @@ use crate::{History, Limits, Misfit, Verdict};
 use flaw::{Flaw, Flaws};
 use graph::Graph;
 use model::{Level, Precedence};
-use parts::Parts;
+use ops::MicroOps;
 
 /// The position of a transaction in the history.
 type Txn = u32;
 
-/// What the keys of a database hold.
+/// The data type of a database's values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// Lists: `["append", key, element]` and `["r", key, list]`. A list that is null is empty.
@@ -61,13 +61,14 @@ pub enum Kind {
     RwRegister,
 }
 
-/// What a check found.
+/// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Checked {
     /// The verdict.
     pub verdict: Verdict,
-    /// What the models forbid: one example of each anomaly that needs no cycle, then a cycle of the gravest kind.
+    /// The forbidden anomalies: one example of each kind that needs no cycle, then a cycle of the most severe
+    /// kind.
     pub anomalies: Vec<Anomaly>,
     /// A `garbage-read` of a register: no transaction of the history wrote the value. As in Elle it does not fail the
     /// history, since the value may have been there before. Such a read can still be part of a cycle. In a list, it is
@@ -96,11 +97,11 @@ impl Meter<'_> {
     }
 }
 
-/// Checks that a history has no anomaly that one of the models forbids. Without a model, it is strict
+/// Checks that a history has no anomaly that one of the models forbids. If `models` is empty, checks strict
 /// serializability.
 ///
-/// Time and memory grow linearly with the history, but for sorting. Only the models that forbid `G-single` and allow
-/// `G-nonadjacent` may need more time.
+/// Apart from sorting, time and memory are linear in the history. Only the models that forbid `G-single` and
+/// allow `G-nonadjacent` may need more time.
 ///
 /// # Errors
 /// When an operation is no transaction of this kind, or a value is written twice to one key.
@@ -108,17 +109,17 @@ pub fn check(history: &History, kind: Kind, models: &[Model], limits: Limits<'_>
     let models = if models.is_empty() { &[Model::STRICT_SERIALIZABLE] } else { models };
     let precedence = models.iter().map(|model| model.precedence).max().unwrap_or(Precedence::None);
     let mut meter = Meter { limits, steps: 0, is_over: false };
-    let parts = Parts::of(history, kind)?;
+    let ops = MicroOps::of(history, kind)?;
     let mut graph = Graph::new(history, precedence);
     let mut flaws = Flaws::default();
-    for key in &parts.by_key {
+    for key in &ops.by_key {
         if !meter.spend(key.len()) {
             break;
         }
-        parts.find_lost_update(key, &mut flaws);
+        ops.find_lost_update(key, &mut flaws);
         match kind {
-            Kind::ListAppend => lists::infer(&parts, key, &mut graph, &mut flaws),
-            Kind::RwRegister => registers::infer(&parts, key, precedence, &mut graph, &mut flaws),
+            Kind::ListAppend => lists::infer(&ops, key, &mut graph, &mut flaws),
+            Kind::RwRegister => registers::infer(&ops, key, precedence, &mut graph, &mut flaws),
         }
     }
     let garbage = if kind == Kind::RwRegister { flaws.take(Flaw::Garbage) } else { None };
@@ -131,7 +132,7 @@ pub fn check(history: &History, kind: Kind, models: &[Model], limits: Limits<'_>
     }
     for model in models {
         if let Some(cycle) = cycles::find(&graph, *model, &mut meter) {
-            anomalies.push(Anomaly::of_cycle(&parts, &cycle));
+            anomalies.push(Anomaly::of_cycle(&ops, &cycle));
             break;
         }
     }
@@ -143,8 +144,7 @@ pub fn check(history: &History, kind: Kind, models: &[Model], limits: Limits<'_>
         && !are_fractures_cycles
         && models.iter().any(|model| model.forbids(Flaw::Fractured))
     {
-        anomalies
-            .extend(fractures::find(&parts, &mut meter).map(|example| Anomaly::of_flaw(history, example)));
+        anomalies.extend(fractures::find(&ops, &mut meter).map(|example| Anomaly::of_flaw(history, example)));
     }
     let verdict = match (anomalies.is_empty(), meter.is_over) {
         (false, _) => Verdict::Fail,

@@ -1,14 +1,16 @@
-//! What the reads of one register tell. Null precedes all versions, and a version that a transaction read precedes
-//! the one that it then wrote. Where a model keeps transactions in order, the versions that they saw follow it.
+//! Infers dependencies from the reads of one register. Null precedes all versions, and a version that a
+//! transaction read precedes the one that it then wrote. If a model orders transactions, the versions that
+//! they saw follow that order.
 //!
-//! A value that nobody wrote is the initial one, and precedes all versions as null does. That needs it to be the only
-//! candidate: if reads show two such values, or one and null, something outside the history wrote the register, at an
-//! unknown time. Then such a value is a version like any other, but for its missing writer.
+//! A value that no transaction wrote is the initial value, and precedes all versions as null does. This holds
+//! only if it is the sole candidate. If reads show two such values, or one and null, then something outside
+//! the history wrote the register at an unknown time. Such a value is then an ordinary version without a
+//! writer.
 
 use super::flaw::{Flaw, Flaws};
-use super::graph::{End, Graph, Why};
+use super::graph::{Cause, End, Graph};
 use super::model::Precedence;
-use super::parts::{PartId, Parts};
+use super::ops::{MicroOpId, MicroOps};
 use super::{Dependency, Txn};
 use crate::Value;
 use crate::sort::sort_by_number;
@@ -20,7 +22,7 @@ struct Version {
     /// None if no transaction of the history wrote it.
     write: Option<End>,
     readers: Vec<End>,
-    /// The writes of those that read it first.
+    /// The writes of the transactions that read this version and then wrote the key.
     updates: Vec<End>,
     /// The writes of versions that a process saw next.
     seen_next: Vec<End>,
@@ -28,7 +30,7 @@ struct Version {
 
 #[derive(Default)]
 struct Register<'a> {
-    /// Those with a writer come first.
+    /// The versions that have a writer come first.
     versions: Vec<Version>,
     /// The position of each transaction's version.
     by_writer: FxHashMap<Txn, usize>,
@@ -41,23 +43,23 @@ struct Register<'a> {
 
 /// Adds the dependencies and the flaws of one key.
 pub(super) fn infer(
-    parts: &Parts<'_>,
-    key: &[PartId],
+    ops: &MicroOps<'_>,
+    key: &[MicroOpId],
     order: Precedence,
     graph: &mut Graph,
     flaws: &mut Flaws,
 ) {
     let mut register = Register::default();
-    for (id, part) in key.iter().map(|id| (*id, parts.get(*id))) {
-        if part.is_write && !part.is_intermediate {
-            register.by_writer.insert(part.txn, register.versions.len());
-            let write = Some(End { node: part.txn, part: id });
+    for (id, op) in key.iter().map(|id| (*id, ops.get(*id))) {
+        if op.is_write && !op.is_intermediate {
+            register.by_writer.insert(op.txn, register.versions.len());
+            let write = Some(End { node: op.txn, op: id });
             register.versions.push(Version { write, ..Version::default() });
         }
     }
-    for own in parts.by_txn(key) {
-        check_internal(parts, own, flaws);
-        register.follow(parts, own, graph, flaws);
+    for own in ops.by_txn(key) {
+        check_internal(ops, own, flaws);
+        register.follow(ops, own, graph, flaws);
     }
     let writes: Vec<End> = register.versions.iter().filter_map(|version| version.write).collect();
     let (written, unwritten) = register.versions.split_at(writes.len());
@@ -66,7 +68,7 @@ pub(super) fn infer(
         written
     } else {
         graph.link_readers(&register.null_readers, &writes, Precedence::None);
-        // The missing writer stands between those that read null and those that read its value.
+        // The unknown writer comes after the readers of null, and before the readers of its value.
         let later: Vec<End> = unwritten.iter().flat_map(|version| &version.readers).copied().collect();
         graph.link_readers(&register.null_readers, &later, Precedence::None);
         &register.versions
@@ -78,7 +80,7 @@ pub(super) fn infer(
         }
     }
     if order == Precedence::RealTime {
-        order_by_time(parts, versions, graph);
+        order_by_time(ops, versions, graph);
     }
 }
 
@@ -86,7 +88,7 @@ impl Version {
     fn precedes(&self, later: &[End], given: Precedence, graph: &mut Graph) {
         if let Some(own) = self.write {
             for write in later {
-                graph.link(own, *write, Why { dependency: Dependency::WriteWrite, given });
+                graph.link(own, *write, Cause { dependency: Dependency::WriteWrite, given });
             }
         }
         graph.link_readers(&self.readers, later, given);
@@ -95,19 +97,19 @@ impl Version {
 
 impl<'a> Register<'a> {
     /// Notes what one transaction read and wrote.
-    fn follow(&mut self, parts: &Parts<'a>, own: &[PartId], graph: &mut Graph, flaws: &mut Flaws) {
-        let txn = parts.get(own[0]).txn;
+    fn follow(&mut self, ops: &MicroOps<'a>, own: &[MicroOpId], graph: &mut Graph, flaws: &mut Flaws) {
+        let txn = ops.get(own[0]).txn;
         let written = self.by_writer.get(&txn).copied();
         let mut has_written = false;
         let mut first_read = None;
-        for (id, part) in own.iter().map(|id| (*id, parts.get(*id))) {
-            let reader = End { node: txn, part: id };
-            has_written |= part.is_write;
-            if part.is_write || *part.value == Value::Nil {
+        for (id, op) in own.iter().map(|id| (*id, ops.get(*id))) {
+            let reader = End { node: txn, op: id };
+            has_written |= op.is_write;
+            if op.is_write || *op.value == Value::Nil {
                 self.null_readers.extend((!has_written).then_some(reader));
                 continue;
             }
-            let Some(at) = self.find_version(parts, id, flaws) else { continue };
+            let Some(at) = self.find_version(ops, id, flaws) else { continue };
             if let Some(write) = self.versions[at].write {
                 graph.link(write, reader, Dependency::WriteRead);
             }
@@ -118,7 +120,7 @@ impl<'a> Register<'a> {
             let write = self.versions[written].write;
             self.versions[read].updates.extend(write);
         }
-        let operation = parts.operation(txn);
+        let operation = ops.operation(txn);
         if let (Some(before), Some(now)) = (self.last_seen.get(&operation.process), first_read.or(written))
             && *before != now
         {
@@ -131,30 +133,30 @@ impl<'a> Register<'a> {
     }
 
     /// The version that a read saw, unless it is the reader's own or was never installed.
-    fn find_version(&mut self, parts: &Parts<'a>, id: PartId, flaws: &mut Flaws) -> Option<usize> {
-        let read = parts.get(id);
-        let Some(write) = parts.source(read, read.value, flaws) else {
-            return parts.is_unwritten(read).then(|| {
+    fn find_version(&mut self, ops: &MicroOps<'a>, id: MicroOpId, flaws: &mut Flaws) -> Option<usize> {
+        let read = ops.get(id);
+        let Some(write) = ops.source(read, read.value, flaws) else {
+            return ops.is_unwritten(read).then(|| {
                 *self.unwritten.entry(read.value).or_insert_with(|| {
                     self.versions.push(Version::default());
                     self.versions.len() - 1
                 })
             });
         };
-        if parts.get(write).txn == read.txn && write > id {
+        if ops.get(write).txn == read.txn && write > id {
             let text = || format!("T1 read {} at key {} before it wrote it", read.value, read.key);
             flaws.add(Flaw::Future, &[read.txn], text);
         }
-        parts.is_installed(read, write, flaws).then(|| self.by_writer[&parts.get(write).txn])
+        ops.is_installed(read, write, flaws).then(|| self.by_writer[&ops.get(write).txn])
     }
 }
 
 /// A version precedes another if a transaction that read or wrote it ended before one began that read or wrote the
 /// other.
-fn order_by_time(parts: &Parts<'_>, versions: &[Version], graph: &mut Graph) {
+fn order_by_time(ops: &MicroOps<'_>, versions: &[Version], graph: &mut Graph) {
     let users = |version: &Version| {
         let ends = version.readers.iter().chain(&version.write);
-        let operations = ends.map(|end| parts.operation(end.node));
+        let operations = ends.map(|end| ops.operation(end.node));
         operations.fold((u64::MAX, 0), |(ended, began), operation| {
             (ended.min(operation.returned.unwrap_or(u64::MAX)), began.max(operation.invoked))
         })
@@ -166,27 +168,27 @@ fn order_by_time(parts: &Parts<'_>, versions: &[Version], graph: &mut Graph) {
     let positions: FxHashMap<Txn, usize> =
         writes.iter().enumerate().map(|(at, (_, write))| (write.node, at)).collect();
     let row = graph.row(writes.iter().map(|(_, write)| *write).collect());
-    let why = |dependency| Why { dependency, given: Precedence::RealTime };
+    let cause = |dependency| Cause { dependency, given: Precedence::RealTime };
     let mut except = Vec::new();
     for ((ended, _), version) in &sorted {
         let start = writes.partition_point(|(began, _)| began < ended);
         let at = version.write.map(|write| positions[&write.node]);
         if let Some(write) = version.write {
-            graph.link_from(write, &row, start, at.as_slice(), why(Dependency::WriteWrite));
+            graph.link_from(write, &row, start, at.as_slice(), cause(Dependency::WriteWrite));
         }
         for reader in &version.readers {
             except.clear();
             except.extend(at.iter().chain(positions.get(&reader.node)).copied());
-            graph.link_from(*reader, &row, start, &except, why(Dependency::ReadWrite));
+            graph.link_from(*reader, &row, start, &except, cause(Dependency::ReadWrite));
         }
     }
 }
 
-/// A read gives what the transaction last read or wrote.
-fn check_internal(parts: &Parts<'_>, own: &[PartId], flaws: &mut Flaws) {
+/// Checks that a read returns the value that its transaction last read or wrote.
+fn check_internal(ops: &MicroOps<'_>, own: &[MicroOpId], flaws: &mut Flaws) {
     for pair in own.windows(2) {
-        let before = parts.get(pair[0]);
-        let read = parts.get(pair[1]);
+        let before = ops.get(pair[0]);
+        let read = ops.get(pair[1]);
         if !read.is_write && read.value != before.value {
             flaws.add(Flaw::Internal, &[read.txn], || {
                 let verb = if before.is_write { "wrote" } else { "read" };

@@ -1,4 +1,4 @@
-//! What is wrong with reads: an example and a count of each kind.
+//! Anomalies of reads, with an example and a count for each kind.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ pub struct Anomaly {
     /// For a bank `unexpected-key`, `nil-balance`, `wrong-total` or `negative-value`. For a counter `out-of-bounds`. For a
     /// set `lost`, `unexpected`, `stale`, `duplicated`, `failed-add` or `future-read`.
     pub name: &'static str,
-    /// What is wrong in the example, in one line.
+    /// A one-line description of the example.
     pub summary: String,
     /// The example's operations, as positions in [`History::operations`](crate::History::operations). The wrong read is
     /// the last.

@@ -6,13 +6,14 @@ use crate::limits::Budget;
 use crate::{Misfit, Value};
 use std::collections::BTreeSet;
 
-/// What is known of a bank. A read has pairs of account and balance, or only the balances of the accounts from 0.
+/// The parameters of a bank. A read returns pairs of account and balance, or a plain list of balances for the
+/// accounts 0, 1 and so on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Bank {
     /// The sum of all balances. Without it, reads must agree with the first one.
     pub total: Option<i64>,
-    /// The names of the accounts, such as `0` or `alice`. Without any, a read may have every account.
+    /// The names of the accounts, such as `0` or `alice`. If it is empty, any account is allowed.
     pub accounts: BTreeSet<String>,
     /// Whether a balance may be below 0.
     pub allows_negative: bool,
@@ -39,9 +40,10 @@ impl Bank {
         for read in object.reads.iter().take_while(|_| budget.step()) {
             let balances = balances(read)?;
             let Some(sum) = self.sum(read, &balances, found) else { continue };
-            // A bank that has lost all its money agrees with itself.
-            let tells = |(_, balance): &Balance| self.total.is_some() || *balance != Some(0);
-            has_compared |= expected.is_some() && balances.iter().any(tells);
+            // Without a known total, balances that are all zero prove nothing: the bank may have lost all its
+            // money.
+            let is_informative = |(_, balance): &Balance| self.total.is_some() || *balance != Some(0);
+            has_compared |= expected.is_some() && balances.iter().any(is_informative);
             let (total, source) = *expected.get_or_insert((sum, Some(read.at)));
             if sum != total {
                 let operations: Vec<usize> = source.into_iter().chain([read.at]).collect();

@@ -1,4 +1,5 @@
-//! A counter's read lies between the least and the most that the adds can have made of it by then.
+//! Checks that each read of a counter lies between the lowest and the highest value that the adds allow at
+//! that time.
 
 use super::anomaly::Anomalies;
 use super::object::{NO_READ, Object, Support, acknowledged, has_failed};

@@ -1,7 +1,8 @@
 //! Checks the reads of a bank, a counter or a set, as Jepsen's checkers of those names do.
 //!
-//! None searches for an order of the operations, so time and memory grow linearly with the history, but for sorting. They
-//! also ask for less than linearizability: a counter's read may miss an open add that an earlier read saw.
+//! These checkers do not search for an order of the operations, so apart from sorting, their time and memory
+//! are linear in the history. They require less than linearizability: a counter's read may miss a pending add
+//! that an earlier read saw.
 //!
 //! Sets are lists here, and maps are lists of pairs, as
 //! [`Recorded::read_collections`](crate::jepsen::Recorded::read_collections) makes them.
@@ -16,7 +17,8 @@
 //! let limits = Limits { stop_after_steps: u64::MAX, expired: &mut || false };
 //! let checked = check(&history, &Workload::Set, limits).unwrap();
 //! assert_eq!(checked.verdict, Verdict::Fail);
-//! assert_eq!(checked.anomalies[0].to_string(), "lost: the final read lacks 1, whose add was acknowledged before");
+//! let anomaly = checked.anomalies[0].to_string();
+//! assert_eq!(anomaly, "lost: the final read lacks 1, whose add was acknowledged before");
 //! ```
 
 mod anomaly;
@@ -35,7 +37,7 @@ use crate::{History, Limits, Misfit, Verdict};
 use anomaly::Anomalies;
 use object::{Object, Support};
 
-/// What clients do besides `read`, and what their reads must show.
+/// A workload: the update that clients perform, and the condition that their reads must satisfy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Workload {
@@ -44,9 +46,11 @@ pub enum Workload {
     /// `add` changes a number that starts at 0. A read counts all adds that were acknowledged before it began, and none that
     /// failed or began after it ended. Unlike in Jepsen, an add may be negative.
     Counter,
-    /// `add` inserts an element. The last read has all that were acknowledged, and none that nobody tried to add.
+    /// `add` inserts an element. The last read must contain every acknowledged element, and only elements
+    /// that a client tried to add.
     Set,
-    /// The same with reads all the time: no element that was acknowledged or read may vanish for good.
+    /// A set that is read throughout the test. No element that was acknowledged or read may vanish
+    /// permanently.
     SetFull,
 }
 
@@ -62,17 +66,18 @@ impl Workload {
     }
 }
 
-/// What a check found.
+/// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Checked {
-    /// The verdict. It is unknown beyond the limits, and if an object gives nothing to check.
+    /// The verdict. Without an anomaly, it is unknown if a limit was exceeded or an object has nothing to
+    /// check.
     pub verdict: Verdict,
     /// One example of each anomaly that fails the history.
     pub anomalies: Vec<Anomaly>,
-    /// The same for those that Jepsen accepts, although no linearizable set has them.
+    /// One example of each anomaly that Jepsen tolerates, although a linearizable set cannot show it.
     pub excused: Vec<Anomaly>,
-    /// Why an object gives nothing to check, if one does.
+    /// The reason, if an object has nothing to check.
     pub unchecked: Option<String>,
     /// How many objects there are. Operations with different keys are of different objects.
     pub partitions: usize,
@@ -83,7 +88,7 @@ pub struct Checked {
 /// Checks a history of a workload.
 ///
 /// # Errors
-/// When an operation does not exist in the workload, or its argument or result cannot be one.
+/// The workload has no such operation, or an argument or a result is malformed.
 pub fn check(history: &History, workload: &Workload, limits: Limits<'_>) -> Result<Checked, Misfit> {
     let update = if let Workload::Bank(_) = workload { "transfer" } else { "add" };
     let objects = Object::all(history, update)?;

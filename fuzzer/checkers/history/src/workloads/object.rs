@@ -41,9 +41,9 @@ impl Read<'_> {
 #[derive(Default)]
 pub(super) struct Object<'a> {
     pub(super) key: Option<&'a Value>,
-    /// With their positions in the history, in the order in which they began.
+    /// The updates with their positions in the history, in order of invocation.
     pub(super) updates: Vec<(usize, &'a Operation)>,
-    /// In the order in which they ended.
+    /// The successful reads, in order of completion.
     pub(super) reads: Vec<Read<'a>>,
 }
 

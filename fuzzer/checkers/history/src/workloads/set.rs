@@ -1,4 +1,5 @@
-//! A set's final read has all that was acknowledged, and nothing that nobody tried to add.
+//! Checks that a set's final read contains every acknowledged element, and only elements that a client tried
+//! to add.
 //!
 //! Jepsen takes the last read for the final one, and calls an element lost even if its add ended after that read began.
 //! Here such a history has no final read.
@@ -18,7 +19,7 @@ pub(super) fn check(
     for read in &object.reads {
         contents(read)?;
     }
-    // With some adds left out, their elements would be unexpected.
+    // If the budget ran out among the adds, the skipped elements would wrongly look unexpected.
     let Some(last) = object.reads.last().filter(|_| budget.step()) else {
         return Ok(Support::Lacking(NO_READ));
     };

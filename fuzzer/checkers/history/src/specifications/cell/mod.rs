@@ -7,7 +7,7 @@ use crate::search::Found;
 use crate::specification::{unknown_function, wrong_argument, wrong_result};
 use crate::{Item, Misfit, Operation, Outcome, Specification, Value};
 
-/// One value. Three specifications differ in what it is at first and which functions there are.
+/// A single value. The three constructors differ in the initial value and the supported operations.
 #[derive(Clone, Debug)]
 pub struct Cell {
     init: Value,
@@ -18,44 +18,45 @@ pub struct Cell {
 }
 
 impl Cell {
-    /// `read` and `write`; nil at first.
+    /// A register with `read` and `write`, initially nil.
     pub fn register() -> Self {
         Self { init: Value::Nil, unset: Value::Nil, functions: &["read", "write"], keyed: false }
     }
 
-    /// `read`, `write` and `cas`, which takes a list of the value to compare with and the value to set; nil at first.
+    /// A register with `read`, `write` and `cas`, initially nil. The argument of `cas` is `[expected, new]`.
     pub fn cas_register() -> Self {
         Self { init: Value::Nil, unset: Value::Nil, functions: &["read", "write", "cas"], keyed: false }
     }
 
-    /// For each key, `get`, `put`, `append` (of a text to a text), `delete` and `cas`; the empty text at first.
+    /// A store with `get`, `put`, `append` (for strings), `delete` and `cas`. Each key initially holds the
+    /// empty string.
     pub fn key_value() -> Self {
         let functions = &["get", "put", "append", "delete", "cas"];
         Self { init: "".into(), unset: "".into(), functions, keyed: true }
     }
 
-    /// The same with another initial value, for every key.
+    /// Sets the initial value of every key.
     #[must_use]
     pub fn starting_at(self, value: &Value) -> Self {
         Self { init: self.held(value), ..self }
     }
 
-    /// A value as this cell holds it.
+    /// Replaces nil with this cell's unset value.
     fn held(&self, value: &Value) -> Value {
         if *value == Value::Nil { self.unset.clone() } else { value.clone() }
     }
 }
 
-/// What is asked of a [`Cell`], with its answer.
+/// An operation on a [`Cell`], with its response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CellCall {
-    /// The value was this.
+    /// A read that returned this value.
     Read(Value),
     /// Set the value.
     Write(Value),
-    /// Add a text at the end; done to anything but a text, it does nothing.
+    /// Append to the string. Has no effect if the value is not a string.
     Append(String),
-    /// Set the value if it is another.
+    /// Set the value to `to` if it equals `from`.
     CompareAndSet {
         /// The value to compare with.
         from: Value,
@@ -109,8 +110,8 @@ impl Specification for Cell {
             ("delete", _) => CellCall::Write(self.unset.clone()),
             (_, value) => CellCall::Write(self.held(value)),
         };
-        let says = matches!(call, CellCall::Read(_) | CellCall::CompareAndSet { .. });
-        Ok((says || !failed).then_some(call))
+        let observes = matches!(call, CellCall::Read(_) | CellCall::CompareAndSet { .. });
+        Ok((observes || !failed).then_some(call))
     }
 
     fn init(&self) -> Value {
@@ -172,7 +173,7 @@ impl Specification for Cell {
     }
 
     fn answers_alike(&self, _call: &CellCall) -> bool {
-        // A write is always done, and a comparison that changes the value was successful.
+        // A write always succeeds, and so did any `cas` that changed the value.
         true
     }
 

@@ -66,7 +66,7 @@ fn bytes(value: &Value) -> Option<&[u8]> {
 impl<'a> Observed<'a> {
     fn new(init: &Value, items: &'a [Item<CellCall>]) -> Self {
         let mut observed = Self { values: Vec::new(), endings: FxHashMap::default(), init: UNSEEN };
-        // Of the appended texts: sorted, each once.
+        // The distinct lengths of the appended texts, sorted.
         let mut lengths = Vec::new();
         for item in items {
             match &item.call {

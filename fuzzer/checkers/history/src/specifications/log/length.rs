@@ -28,9 +28,11 @@ pub(super) fn search(items: &[Item<LogCall>], budget: &mut Budget<'_>) -> Found 
 fn translate<'a>(facts: &Facts<'a>, item: &'a Item<LogCall>) -> Call<'a> {
     match &item.call {
         _ if facts.is_needless(item) => Call::Length { least: 0, most: usize::MAX },
-        LogCall::Append(entry, told) => match facts.positions.get(entry) {
-            Some(position) => Call::Append(Some(entry), told.or(facts.find_append(entry).map(|_| *position))),
-            None => Call::Append(None, *told),
+        LogCall::Append(entry, reported) => match facts.positions.get(entry) {
+            Some(position) => {
+                Call::Append(Some(entry), reported.or(facts.find_append(entry).map(|_| *position)))
+            }
+            None => Call::Append(None, *reported),
         },
         LogCall::ReadAll(entries) => Call::Length { least: entries.len(), most: entries.len() },
         LogCall::ReadAt(position, Value::Nil) => Call::Length { least: 0, most: *position },

@@ -9,20 +9,22 @@ use crate::search::Found;
 use crate::specification::{unknown_function, wrong_argument, wrong_result};
 use crate::{Misfit, Operation, Outcome, Specification, Value};
 
-/// `append` takes an entry and answers nothing, the entry, or a list of its position (from 0) and the entry; `read`
-/// takes nothing and answers all entries as a list, or takes a position and answers the entry there, nil where there
-/// is none yet. Empty at first.
+/// An append-only log, initially empty.
+///
+/// `append` takes an entry, and returns nil, the entry, or `[position, entry]`. Positions count from 0.
+/// Without an argument, `read` returns the list of all entries. With a position, it returns the entry there,
+/// or nil if there is none yet.
 #[derive(Clone, Copy, Debug)]
 pub struct AppendLog;
 
-/// What is asked of an [`AppendLog`], with its answer.
+/// An operation on an [`AppendLog`], with its response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LogCall {
-    /// Add at the end; with the position, where that was told.
+    /// Append an entry. Includes its position if the response gave one.
     Append(Value, Option<usize>),
-    /// These were all entries.
+    /// A read of the whole log that returned these entries.
     ReadAll(Vec<Value>),
-    /// The entry at this position was this.
+    /// A read of this position that returned this entry.
     ReadAt(usize, Value),
 }
 
@@ -52,8 +54,8 @@ impl Specification for AppendLog {
                     Value::List(pair) if pair.len() == 2 && pair[1] == *argument => position(&pair[0]),
                     _ => return Err(wrong_result(operation, expected, result)),
                 };
-                let told = *result != Value::Nil && result != argument;
-                if told && at.is_none() {
+                let reported = *result != Value::Nil && result != argument;
+                if reported && at.is_none() {
                     return Err(wrong_result(operation, expected, result));
                 }
                 Ok(Some(LogCall::Append(argument.clone(), at)))

@@ -1,8 +1,8 @@
-//! What the reads of a log tell about the order of its appends.
+//! Derives the order of a log's appends from its reads.
 //!
-//! An entry never leaves its position. So every answer that names one fixes a part of the order of all appends, and
-//! whoever reads all entries comes before the append of the next. Entries that are appended once are known by their
-//! value.
+//! An entry never moves, so each response that names an entry's position fixes part of the order. A read of
+//! the whole log precedes the append of the next entry. If a value is appended only once, it identifies its
+//! append.
 
 use super::LogCall;
 use crate::Value;
@@ -18,7 +18,7 @@ pub(super) struct Facts<'a> {
     items: &'a [Item<LogCall>],
     /// By position: the entry that some answer names.
     pub(super) known: BTreeMap<usize, &'a Value>,
-    /// By value: how often it is appended, and the last time.
+    /// For each value, the number of its appends and the index of the last one.
     appends: FxHashMap<&'a Value, (usize, usize)>,
     /// By value: its first known position.
     pub(super) positions: FxHashMap<&'a Value, usize>,
@@ -61,7 +61,7 @@ impl<'a> Facts<'a> {
             && self.find_unseen(entry).is_some()
     }
 
-    /// Collects what answers name; false if they contradict each other.
+    /// Collects the entries and positions that responses name. Returns false if they contradict each other.
     fn collect(&mut self) -> bool {
         let mut agree = true;
         for (at, item) in self.items.iter().enumerate() {
@@ -70,10 +70,10 @@ impl<'a> Facts<'a> {
                     let (count, last) = self.appends.entry(entry).or_default();
                     *count += 1;
                     *last = at;
-                    let told = position.filter(|_| item.returned.is_some());
-                    agree &= told.is_none_or(|position| self.name(position, entry));
+                    let reported = position.filter(|_| item.returned.is_some());
+                    agree &= reported.is_none_or(|position| self.name(position, entry));
                 }
-                // It may have been answered later than the history goes.
+                // The read's response may lie beyond the prefix of the history that is being checked.
                 LogCall::ReadAll(_) | LogCall::ReadAt(..) if item.returned.is_none() => {}
                 LogCall::ReadAll(entries) => {
                     self.longest = self.longest.max(entries.len());
@@ -92,7 +92,7 @@ impl<'a> Facts<'a> {
         agree
     }
 
-    /// An answer names the entry at a position; false if another one did with another entry.
+    /// Records the entry at a position. Returns false if another response named a different entry there.
     fn name(&mut self, position: usize, entry: &'a Value) -> bool {
         *self.known.entry(position).or_insert(entry) == entry
     }
@@ -107,7 +107,7 @@ impl<'a> Facts<'a> {
         self.find_append(entry).filter(|_| !self.positions.contains_key(entry))
     }
 
-    /// Collects what must come before what.
+    /// Appends the ordering constraints to `before`.
     fn order(&self, before: &mut Vec<(usize, usize)>) {
         let placed = |(position, entry): (&usize, &&Value)| Some((*position, self.find_append(entry)?));
         let chain: Vec<(usize, usize)> = self.known.iter().filter_map(placed).collect();
@@ -129,7 +129,8 @@ impl<'a> Facts<'a> {
                 last_reads.push(at);
             }
         }
-        // What nobody saw comes after what was seen. Real time already orders the reads that ended before it began.
+        // Unobserved appends come after the observed ones. Real time already orders the reads that ended
+        // before such an append began.
         let last = chain.partition_point(|(position, _)| *position < self.longest).checked_sub(1);
         sort_by_number(&mut last_reads, |read| u64::MAX - self.items[*read].returned.unwrap_or(0));
         for (at, item) in self.items.iter().enumerate() {

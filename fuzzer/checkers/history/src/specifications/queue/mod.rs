@@ -10,17 +10,17 @@ use crate::specification::{unknown_function, wrong_argument};
 use crate::{Misfit, Operation, Outcome, Specification, Value};
 use std::collections::VecDeque;
 
-/// `enqueue` takes a value other than nil; `dequeue` answers the oldest value, or nil where there is none. Empty at
-/// first.
+/// A FIFO queue, initially empty. `enqueue` takes a value other than nil. `dequeue` returns the oldest value,
+/// or nil if the queue is empty.
 #[derive(Clone, Copy, Debug)]
 pub struct Queue;
 
-/// What is asked of a [`Queue`], with its answer.
+/// An operation on a [`Queue`], with its response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum QueueCall {
     /// Add at the end.
     Enqueue(Value),
-    /// Take the first; `None` without an answer.
+    /// Remove the oldest value. Holds the result, or `None` if there was no response.
     Dequeue(Option<Value>),
 }
 

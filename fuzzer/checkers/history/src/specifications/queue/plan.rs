@@ -1,13 +1,15 @@
-//! What the dequeues of a queue tell about the order of its enqueues.
+//! Derives the order of a queue's enqueues from its dequeues.
 //!
-//! A value that is enqueued once is dequeued at most once. The order of two such values is that of their enqueues and
-//! that of their dequeues alike, so what real time says of the ones holds for the others; and no dequeue finds nothing
-//! while values are there that must be. Without operations of unknown outcome, these conditions are also sufficient
-//! (Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability proofs", 2013, section 4; Bouajjani et al.,
-//! "On reducing linearizability to state reachability", 2015, section 5), so the search need not turn back.
+//! A value that is enqueued once is dequeued at most once. Two such values are enqueued and dequeued in the
+//! same order, so the real-time order of their enqueues constrains their dequeues, and vice versa. A dequeue
+//! cannot find the queue empty while a value is certainly in it. If all outcomes are known, these conditions
+//! are also sufficient (Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability proofs", 2013,
+//! section 4; Bouajjani et al., "On reducing linearizability to state reachability", 2015, section 5), so the
+//! search never backtracks.
 //!
-//! A dequeue of unknown outcome may have taken any value that no answered one took. Which ones must have been taken is
-//! known, and by when; which dequeue took which is guessed first: the one that began first took the most urgent.
+//! A dequeue of unknown outcome may have taken any value that no answered dequeue took. The history shows
+//! which values must have been taken, and by when. The first search guesses the assignment: the earliest
+//! dequeue took the value with the earliest deadline.
 
 use super::QueueCall;
 use crate::Value;
@@ -15,35 +17,35 @@ use crate::plan::{Item, Plan, Turn};
 use crate::sort::sort_by_number;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// What is done with one value.
+/// The operations on one value.
 #[derive(Default)]
-struct Life {
+struct Usage {
     enqueues: usize,
     /// Dequeues that must be placed.
     dequeues: usize,
-    /// The last of each.
+    /// The indexes of the last enqueue and of the last such dequeue.
     enqueue: usize,
     dequeue: usize,
-    /// When the first dequeue began that takes this value, if it is placed at all.
+    /// The start of the first optional dequeue that returns this value.
     may_begin: Option<u64>,
 }
 
-/// What happens to a value that is in the queue.
+/// Whether and how a value leaves the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fate {
+enum Removal {
     /// A dequeue takes it.
     Taken,
     /// It is surely enqueued, and only a dequeue of unknown outcome can take it.
     Lost,
     /// It is surely enqueued, and there is a dequeue for it that need not be placed.
     Takable,
-    /// It need not be enqueued, and none must take it.
+    /// Its enqueue is optional, and no required dequeue returns it.
     Needless,
     /// It is enqueued more than once.
     Unclear,
 }
 
-/// The time in which something happens at one moment, and the item that it is about.
+/// The interval within which an item takes effect.
 #[derive(Clone, Copy)]
 struct Span {
     begin: u64,
@@ -51,15 +53,15 @@ struct Span {
     item: usize,
 }
 
-/// A value that is taken: its enqueue, which ends at the latest with the dequeue, and its dequeue.
+/// The enqueue and the dequeue of one value. The enqueue's span ends no later than the dequeue's.
 struct Pair {
     enqueue: Span,
     dequeue: Span,
-    /// Which dequeue it is, is known.
+    /// Whether the dequeue is known, rather than guessed.
     known: bool,
 }
 
-/// What becomes of the values: of some for sure, or of all by a guess.
+/// Which values are dequeued and which stay. It holds either only certain facts, or a complete guess.
 struct View {
     taken: Vec<Pair>,
     /// Values that stay, and until when.
@@ -68,7 +70,7 @@ struct View {
 
 struct Facts<'a> {
     items: &'a [Item<QueueCall>],
-    lives: FxHashMap<&'a Value, Life>,
+    usages: FxHashMap<&'a Value, Usage>,
     /// When the dequeues of unknown outcome began, in order.
     unknown: Vec<u64>,
 }
@@ -96,43 +98,43 @@ pub(super) fn plan<'a, T: 'a>(items: &'a [Item<QueueCall>], first: fn(&T) -> Opt
 
 impl<'a> Facts<'a> {
     fn new(items: &'a [Item<QueueCall>]) -> Self {
-        let mut lives: FxHashMap<&Value, Life> = FxHashMap::default();
+        let mut usages: FxHashMap<&Value, Usage> = FxHashMap::default();
         let mut unknown = Vec::new();
         for (at, item) in items.iter().enumerate() {
             match &item.call {
                 QueueCall::Enqueue(value) => {
-                    let life = lives.entry(value).or_default();
-                    life.enqueues += 1;
-                    life.enqueue = at;
+                    let usage = usages.entry(value).or_default();
+                    usage.enqueues += 1;
+                    usage.enqueue = at;
                 }
                 QueueCall::Dequeue(Some(Value::Nil)) => {}
                 QueueCall::Dequeue(Some(value)) => {
-                    let life = lives.entry(value).or_default();
+                    let usage = usages.entry(value).or_default();
                     if item.returned.is_some() {
-                        life.dequeues += 1;
-                        life.dequeue = at;
+                        usage.dequeues += 1;
+                        usage.dequeue = at;
                     } else {
-                        life.may_begin = Some(life.may_begin.unwrap_or(u64::MAX).min(item.invoked));
+                        usage.may_begin = Some(usage.may_begin.unwrap_or(u64::MAX).min(item.invoked));
                     }
                 }
                 QueueCall::Dequeue(None) => unknown.push(item.invoked),
             }
         }
         sort_by_number(&mut unknown, |invoked| *invoked);
-        Self { items, lives, unknown }
+        Self { items, usages, unknown }
     }
 
-    fn fate(&self, value: &Value) -> Fate {
-        match self.lives.get(value) {
-            Some(Life { enqueues: 1, dequeues: 1, .. }) => Fate::Taken,
-            Some(Life { enqueues: 1, dequeues: 0, enqueue, may_begin, .. }) => {
+    fn removal(&self, value: &Value) -> Removal {
+        match self.usages.get(value) {
+            Some(Usage { enqueues: 1, dequeues: 1, .. }) => Removal::Taken,
+            Some(Usage { enqueues: 1, dequeues: 0, enqueue, may_begin, .. }) => {
                 match (self.items[*enqueue].returned, may_begin) {
-                    (None, _) => Fate::Needless,
-                    (Some(_), None) => Fate::Lost,
-                    (Some(_), Some(_)) => Fate::Takable,
+                    (None, _) => Removal::Needless,
+                    (Some(_), None) => Removal::Lost,
+                    (Some(_), Some(_)) => Removal::Takable,
                 }
             }
-            _ => Fate::Unclear,
+            _ => Removal::Unclear,
         }
     }
 
@@ -145,39 +147,39 @@ impl<'a> Facts<'a> {
     fn invented(&self) -> bool {
         self.items.iter().any(|item| match &item.call {
             QueueCall::Dequeue(Some(value)) => {
-                self.lives.get(value).is_some_and(|life| life.dequeues > life.enqueues)
+                self.usages.get(value).is_some_and(|usage| usage.dequeues > usage.enqueues)
             }
             _ => false,
         })
     }
 
-    /// What is sure.
+    /// The facts that hold without any guess.
     fn known(&self) -> View {
         let mut view = View { taken: Vec::new(), stays: Vec::new() };
         let first = self.unknown.first().copied().unwrap_or(u64::MAX);
         for item in self.items {
             let QueueCall::Enqueue(value) = &item.call else { continue };
-            let (fate, Some(life)) = (self.fate(value), self.lives.get(value)) else { continue };
-            let enqueue = self.span(life.enqueue);
-            match fate {
-                Fate::Taken => {
-                    let dequeue = self.span(life.dequeue);
+            let (removal, Some(usage)) = (self.removal(value), self.usages.get(value)) else { continue };
+            let enqueue = self.span(usage.enqueue);
+            match removal {
+                Removal::Taken => {
+                    let dequeue = self.span(usage.dequeue);
                     let enqueue = Span { end: enqueue.end.min(dequeue.end), ..enqueue };
                     view.taken.push(Pair { enqueue, dequeue, known: true });
                 }
-                Fate::Lost | Fate::Takable => {
-                    view.stays.push((enqueue, life.may_begin.unwrap_or(u64::MAX).min(first)));
+                Removal::Lost | Removal::Takable => {
+                    view.stays.push((enqueue, usage.may_begin.unwrap_or(u64::MAX).min(first)));
                 }
-                Fate::Needless | Fate::Unclear => {}
+                Removal::Needless | Removal::Unclear => {}
             }
         }
         view
     }
 
-    /// The values that stay in the view and must have been taken, by which dequeue as far as can be guessed. None if
-    /// there are not enough of them in time.
+    /// Finds the values in `view.stays` that must have been dequeued, and guesses a dequeue for each. Returns
+    /// `None` if too few dequeues begin in time.
     fn must_be_taken(&self, view: &View) -> Option<Vec<Pair>> {
-        // Behind the end of an enqueue: when a later value was taken, or nothing was found.
+        // A value must be gone once a later value is dequeued, or a later dequeue finds the queue empty.
         let later = view.taken.iter().map(|pair| (pair.enqueue.begin, pair.dequeue.end));
         let nothing = self.items.iter().filter_map(|item| match (&item.call, item.returned) {
             (QueueCall::Dequeue(Some(Value::Nil)), Some(returned)) => Some((item.invoked, returned)),
@@ -196,7 +198,7 @@ impl<'a> Facts<'a> {
             let behind = ends.partition_point(|(begin, _)| *begin < enqueue.end);
             let Some((_, end)) = ends.get(behind).copied() else { continue };
             let QueueCall::Enqueue(value) = &self.items[enqueue.item].call else { continue };
-            match self.lives.get(value).and_then(|life| life.may_begin) {
+            match self.usages.get(value).and_then(|usage| usage.may_begin) {
                 Some(begin) => {
                     let dequeue = Span { begin, end, item: enqueue.item };
                     taken.push(Pair { enqueue: *enqueue, dequeue, known: false });
@@ -204,7 +206,7 @@ impl<'a> Facts<'a> {
                 None => lost.push((end, *enqueue)),
             }
         }
-        // Of those with one end, the earlier enqueue stays first.
+        // Values with equal deadlines stay in the order of their enqueues.
         sort_by_number(&mut lost, |(end, _)| *end);
         for (at, (end, enqueue)) in lost.into_iter().enumerate() {
             let begin = self.unknown.get(at).copied().filter(|begin| *begin < end)?;
@@ -215,29 +217,30 @@ impl<'a> Facts<'a> {
 
     fn turn(&self, item: usize, first: Option<&Value>) -> Turn {
         match &self.items[item].call {
-            QueueCall::Enqueue(value) if self.fate(value) == Fate::Needless => Turn::Never,
-            QueueCall::Dequeue(Some(value)) => match (self.fate(value), self.items[item].returned) {
-                // Until its first value is taken, a queue only grows: it can as well be taken now.
-                (Fate::Taken, Some(_)) | (Fate::Takable, _) => Turn::AtOnce,
-                (Fate::Taken, None) => Turn::Never,
+            QueueCall::Enqueue(value) if self.removal(value) == Removal::Needless => Turn::Never,
+            QueueCall::Dequeue(Some(value)) => match (self.removal(value), self.items[item].returned) {
+                // The queue only grows until its head is dequeued, so that may as well happen now.
+                (Removal::Taken, Some(_)) | (Removal::Takable, _) => Turn::AtOnce,
+                (Removal::Taken, None) => Turn::Never,
                 _ => Turn::Maybe,
             },
-            QueueCall::Dequeue(None) => match first.map(|first| self.fate(first)) {
-                Some(Fate::Unclear | Fate::Takable) => Turn::Maybe,
-                // Nothing else can take it, and it is in the way of all other answers.
-                Some(Fate::Lost) => Turn::AtOnce,
-                Some(Fate::Taken | Fate::Needless) | None => Turn::Never,
+            QueueCall::Dequeue(None) => match first.map(|first| self.removal(first)) {
+                Some(Removal::Unclear | Removal::Takable) => Turn::Maybe,
+                // Only such a dequeue can remove the head, which blocks all other responses.
+                Some(Removal::Lost) => Turn::AtOnce,
+                Some(Removal::Taken | Removal::Needless) | None => Turn::Never,
             },
             QueueCall::Enqueue(_) => Turn::Maybe,
         }
     }
 
-    /// The same where the values of these enqueues are taken, and no others.
+    /// Like `turn`, under the guess that unanswered dequeues take exactly the values of the enqueues in
+    /// `taken`.
     fn guessed_turn(&self, item: usize, first: Option<&Value>, taken: &FxHashSet<usize>) -> Turn {
         let unanswered = self.items[item].returned.is_none();
-        match (&self.items[item].call, first.and_then(|first| self.lives.get(first))) {
-            (QueueCall::Dequeue(_), Some(life)) if unanswered && life.enqueues == 1 => {
-                if taken.contains(&life.enqueue) { Turn::AtOnce } else { Turn::Never }
+        match (&self.items[item].call, first.and_then(|first| self.usages.get(first))) {
+            (QueueCall::Dequeue(_), Some(usage)) if unanswered && usage.enqueues == 1 => {
+                if taken.contains(&usage.enqueue) { Turn::AtOnce } else { Turn::Never }
             }
             _ => self.turn(item, first),
         }
@@ -245,7 +248,7 @@ impl<'a> Facts<'a> {
 }
 
 impl View {
-    /// With some values that are taken by a guess, and the others that stay for ever.
+    /// Adds the guessed dequeues. All remaining values then stay forever.
     fn with(self, taken: Vec<Pair>, enqueues: &FxHashSet<usize>) -> Self {
         let stays = self.stays.into_iter().filter(|(enqueue, _)| !enqueues.contains(&enqueue.item));
         Self {
@@ -254,7 +257,7 @@ impl View {
         }
     }
 
-    /// Collects what must come before what; false if no order is possible.
+    /// Appends the ordering constraints to `before`. Returns false if no order is possible.
     fn order(&self, before: &mut Vec<(usize, usize)>) -> bool {
         let known = || self.taken.iter().filter(|pair| pair.known);
         before.extend(known().map(|pair| (pair.enqueue.item, pair.dequeue.item)));
@@ -264,9 +267,9 @@ impl View {
         );
         let enqueues = self.taken.iter().map(|pair| Span { item: pair.enqueue.item, ..pair.dequeue });
         follow(&enqueues.collect::<Vec<_>>(), before);
-        // What is never taken was enqueued behind all that is.
+        // A value that is never dequeued was enqueued after all values that are.
         let last = self.taken.iter().map(|pair| pair.enqueue.begin).max().unwrap_or(0);
-        // The values that are taken last stand for all: the others come before them.
+        // Constraints on the last dequeued values suffice, because the other values precede them.
         let latest = self.taken.iter().map(|pair| pair.dequeue.begin).max().unwrap_or(0);
         let mut youngest: Vec<Span> =
             self.taken.iter().filter(|pair| pair.dequeue.end >= latest).map(|pair| pair.enqueue).collect();
@@ -301,12 +304,12 @@ impl View {
     }
 }
 
-/// For spans of which one is over before another begins: the item of the one comes before that of the other. Pairs
-/// with a third in between are left out.
+/// Adds a constraint for each two spans of which one ends before the other begins. Omits those that follow by
+/// transitivity.
 fn follow(spans: &[Span], before: &mut Vec<(usize, usize)>) {
     let mut by_end: Vec<&Span> = spans.iter().collect();
     sort_by_number(&mut by_end, |span| span.end);
-    // Up to each, the latest begin.
+    // The latest begin in each prefix of `by_end`.
     let mut latest = 0;
     let latest: Vec<u64> = by_end
         .iter()

@@ -167,7 +167,8 @@ fn what_is_no_transaction_is_refused_with_its_event() {
 
 #[test]
 fn a_read_without_a_value_is_one_of_null() {
-    let text = "0 :invoke :txn [[:append :x 1]]\n0 :ok :txn [[:append :x 1]]\n0 :invoke :txn [[:r :x]]\n0 :ok :txn [[:r :x]]";
+    let text = "0 :invoke :txn [[:append :x 1]]\n0 :ok :txn [[:append :x 1]]\n\
+        0 :invoke :txn [[:r :x]]\n0 :ok :txn [[:r :x]]";
     let history = Recorded::read(text, None).unwrap().history;
     assert_eq!(checked(&history, Kind::ListAppend, "serializable").verdict, Verdict::Pass);
     assert_eq!(checked(&history, Kind::ListAppend, "strict-serializable").verdict, Verdict::Fail);

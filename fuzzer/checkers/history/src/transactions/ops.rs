@@ -6,14 +6,14 @@ use crate::{History, Misfit, Operation, Outcome, Value};
 use rustc_hash::FxHashMap;
 
 /// The position of a micro-operation among all.
-pub(super) type PartId = u32;
+pub(super) type MicroOpId = u32;
 
 /// A write, or a read whose result is known.
 #[derive(Clone, Copy)]
-pub(super) struct Part<'a> {
+pub(super) struct MicroOp<'a> {
     pub(super) txn: Txn,
     pub(super) key: &'a Value,
-    /// The key's position in [`Parts::by_key`].
+    /// The key's position in [`MicroOps::by_key`].
     slot: u32,
     pub(super) value: &'a Value,
     pub(super) is_write: bool,
@@ -21,31 +21,32 @@ pub(super) struct Part<'a> {
     pub(super) is_intermediate: bool,
 }
 
-impl<'a> Part<'a> {
+impl<'a> MicroOp<'a> {
     /// The list that was read.
     pub(super) fn list(&self) -> &'a [Value] {
         if let Value::List(elements) = self.value { elements } else { &[] }
     }
 }
 
-fn is_read(part: &Value) -> bool {
-    matches!(part, Value::List(fields) if matches!(fields.first(), Some(Value::Text(function)) if function == "r"))
+fn is_read(op: &Value) -> bool {
+    let Value::List(fields) = op else { return false };
+    matches!(fields.first(), Some(Value::Text(function)) if function == "r")
 }
 
-pub(super) struct Parts<'a> {
+pub(super) struct MicroOps<'a> {
     pub(super) history: &'a History,
     pub(super) kind: Kind,
-    all: Vec<Part<'a>>,
-    /// For each key its parts in the order of the history, but those of failed transactions.
-    pub(super) by_key: Vec<Vec<PartId>>,
+    all: Vec<MicroOp<'a>>,
+    /// For each key, its micro-operations in history order, except those of failed transactions.
+    pub(super) by_key: Vec<Vec<MicroOpId>>,
     slots: FxHashMap<(Option<&'a Value>, &'a Value), u32>,
-    writes: FxHashMap<(u32, &'a Value), PartId>,
+    writes: FxHashMap<(u32, &'a Value), MicroOpId>,
 }
 
-impl<'a> Parts<'a> {
+impl<'a> MicroOps<'a> {
     pub(super) fn of(history: &'a History, kind: Kind) -> Result<Self, Misfit> {
         let (slots, writes) = Default::default();
-        let mut parts = Self { history, kind, all: Vec::new(), by_key: Vec::new(), slots, writes };
+        let mut ops = Self { history, kind, all: Vec::new(), by_key: Vec::new(), slots, writes };
         for (txn, operation) in (0..).zip(history.operations()) {
             let (list, event, has_results) = match &operation.outcome {
                 Outcome::Ok(result) if *result != Value::Nil => (result, operation.returned, true),
@@ -63,29 +64,29 @@ impl<'a> Parts<'a> {
                     text,
                 });
             }
-            for part in list {
-                parts.add(txn, part, has_results).map_err(misfit)?;
+            for op in list {
+                ops.add(txn, op, has_results).map_err(misfit)?;
             }
         }
-        for key in &parts.by_key {
+        for key in &ops.by_key {
             let mut later = None;
             for id in key.iter().rev() {
-                let part = &mut parts.all[*id as usize];
-                if part.is_write {
-                    part.is_intermediate = later.replace(part.txn) == Some(part.txn);
+                let op = &mut ops.all[*id as usize];
+                if op.is_write {
+                    op.is_intermediate = later.replace(op.txn) == Some(op.txn);
                 }
             }
         }
-        Ok(parts)
+        Ok(ops)
     }
 
-    fn add(&mut self, txn: Txn, part: &'a Value, has_results: bool) -> Result<(), String> {
+    fn add(&mut self, txn: Txn, op: &'a Value, has_results: bool) -> Result<(), String> {
         let write = if self.kind == Kind::ListAppend { "append" } else { "w" };
-        let wrong = || format!(r#"expected ["r",key,value] or ["{write}",key,value], found {part}"#);
-        let Value::List(fields) = part else { return Err(wrong()) };
+        let wrong = || format!(r#"expected ["r",key,value] or ["{write}",key,value], found {op}"#);
+        let Value::List(fields) = op else { return Err(wrong()) };
         let (function, key, value) = match &fields[..] {
             [Value::Text(function), key, value] => (function, key, value),
-            // Elle takes a read without a value for one of null.
+            // Elle treats a read without a value as a read of null.
             [Value::Text(function), key] if function == "r" => (function, key, &Value::Nil),
             _ => return Err(wrong()),
         };
@@ -94,10 +95,10 @@ impl<'a> Parts<'a> {
             _ if !is_write && function != "r" => return Err(wrong()),
             _ if !is_write && !has_results => return Ok(()),
             (Kind::RwRegister, Value::Nil) if is_write => {
-                return Err(format!("{part} writes null, which stands for a key that was never written"));
+                return Err(format!("{op} writes null, which stands for a key that was never written"));
             }
             (Kind::ListAppend, Value::Bool(_) | Value::Integer(_) | Value::Text(_)) if !is_write => {
-                return Err(format!("expected a read of a list or null, found {part}"));
+                return Err(format!("expected a read of a list or null, found {op}"));
             }
             _ => {}
         }
@@ -106,7 +107,7 @@ impl<'a> Parts<'a> {
             self.by_key.push(Vec::new());
             self.by_key.len() as u32 - 1
         });
-        let id = self.all.len() as PartId;
+        let id = self.all.len() as MicroOpId;
         let has_failed = self.has_failed(txn);
         if is_write {
             // A write that failed may be tried again.
@@ -114,21 +115,19 @@ impl<'a> Parts<'a> {
                 Some(_) if has_failed => {}
                 Some(first) if !self.has_failed(first) => {
                     let first = self.operation(first).invoked;
-                    return Err(format!(
-                        "{part} repeats a write of event {first}; a key's values must differ"
-                    ));
+                    return Err(format!("{op} repeats a write of event {first}; a key's values must differ"));
                 }
                 _ => drop(self.writes.insert((slot, value), id)),
             }
         }
-        self.all.push(Part { txn, key, slot, value, is_write, is_intermediate: false });
+        self.all.push(MicroOp { txn, key, slot, value, is_write, is_intermediate: false });
         if !has_failed {
             self.by_key[slot as usize].push(id);
         }
         Ok(())
     }
 
-    pub(super) fn get(&self, id: PartId) -> Part<'a> {
+    pub(super) fn get(&self, id: MicroOpId) -> MicroOp<'a> {
         self.all[id as usize]
     }
 
@@ -141,12 +140,13 @@ impl<'a> Parts<'a> {
     }
 
     /// The parts of one key, transaction by transaction.
-    pub(super) fn by_txn<'k>(&self, key: &'k [PartId]) -> impl Iterator<Item = &'k [PartId]> {
+    pub(super) fn by_txn<'k>(&self, key: &'k [MicroOpId]) -> impl Iterator<Item = &'k [MicroOpId]> {
         key.chunk_by(|one, other| self.get(*one).txn == self.get(*other).txn)
     }
 
-    /// The write of a value that was read, unless nobody wrote it or its transaction failed, which are flaws.
-    pub(super) fn source(&self, read: Part<'a>, value: &'a Value, flaws: &mut Flaws) -> Option<PartId> {
+    /// The write of a value that was read. If there is none or its transaction failed, records a flaw and
+    /// returns `None`.
+    pub(super) fn source(&self, read: MicroOp<'a>, value: &'a Value, flaws: &mut Flaws) -> Option<MicroOpId> {
         let key = read.key;
         let Some(write) = self.writes.get(&(read.slot, value)).copied() else {
             flaws.add(Flaw::Garbage, &[read.txn], || {
@@ -164,17 +164,18 @@ impl<'a> Parts<'a> {
     }
 
     /// The transaction that wrote this value to the key of a read.
-    pub(super) fn writer(&self, read: Part<'a>, value: &'a Value) -> Option<Txn> {
+    pub(super) fn writer(&self, read: MicroOp<'a>, value: &'a Value) -> Option<Txn> {
         self.writes.get(&(read.slot, value)).map(|write| self.get(*write).txn)
     }
 
     /// Whether a register's read saw a value that no transaction even tried to write.
-    pub(super) fn is_unwritten(&self, read: Part<'a>) -> bool {
+    pub(super) fn is_unwritten(&self, read: MicroOp<'a>) -> bool {
         *read.value != Value::Nil && !self.writes.contains_key(&(read.slot, read.value))
     }
 
-    /// Whether a read saw the state that another transaction left. To see a state on the way there is a flaw.
-    pub(super) fn is_installed(&self, read: Part<'a>, write: PartId, flaws: &mut Flaws) -> bool {
+    /// Whether a read saw another transaction's final write of the key. Records a flaw if it saw an
+    /// intermediate write.
+    pub(super) fn is_installed(&self, read: MicroOp<'a>, write: MicroOpId, flaws: &mut Flaws) -> bool {
         let write = self.get(write);
         if write.txn != read.txn && write.is_intermediate {
             flaws.add(Flaw::Intermediate, &[read.txn, write.txn], || {
@@ -188,7 +189,7 @@ impl<'a> Parts<'a> {
     }
 
     /// Looks for two transactions that read the same state of a key and then write it.
-    pub(super) fn find_lost_update(&self, key: &[PartId], flaws: &mut Flaws) {
+    pub(super) fn find_lost_update(&self, key: &[MicroOpId], flaws: &mut Flaws) {
         let mut updaters = FxHashMap::default();
         for own in self.by_txn(key) {
             let read = self.get(own[0]);
