@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Bytes of a file of [`Sources`](crate::Sources).
+/// A byte range in one file of [`Sources`](crate::Sources).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Span {
     /// The index in [`Sources::files`](crate::Sources::files).
@@ -22,14 +22,14 @@ impl Span {
     }
 }
 
-/// A position for people.
+/// A source position as file, line and column.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Place {
     /// The file's name, without its directory.
     pub file: String,
-    /// From 1.
+    /// The line, from 1.
     pub line: u32,
-    /// From 1, in characters.
+    /// The column, in characters from 1.
     pub column: u32,
 }
 
@@ -39,7 +39,7 @@ impl fmt::Display for Place {
     }
 }
 
-/// What kind of thing went wrong.
+/// The category of an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ErrorKind {
@@ -62,9 +62,9 @@ pub enum ErrorKind {
 /// Why a specification cannot be read or evaluated. It is never a finding about the system under test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Error {
-    /// For programs.
+    /// The category of the error.
     pub kind: ErrorKind,
-    /// Where.
+    /// The location of the error.
     pub place: Place,
     /// One sentence, without the place.
     pub message: String,
@@ -81,15 +81,15 @@ impl std::error::Error for Error {}
 /// An [`Error`] before [`Sources::locate`](crate::Sources::locate) has looked up its line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// For programs.
+    /// The category of the error.
     pub kind: ErrorKind,
-    /// Where.
+    /// The location of the error.
     pub span: Span,
     /// One sentence, without the place.
     pub message: String,
 }
 
-/// Boxed, so that a result is no larger than its value.
+/// A result whose error is boxed, to keep the result small.
 pub type Fallible<T> = Result<T, Box<Problem>>;
 
 impl ErrorKind {

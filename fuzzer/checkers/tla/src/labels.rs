@@ -1,10 +1,11 @@
 //! Which definitions are the actions of a specification, and what each definition mentions.
 
 use crate::program::{Native, Node, Op, Program, Variables, indexes};
+use crate::runtime::is_orderless;
 use crate::sources::Sources;
-use crate::surroundings::is_orderless;
 
-/// Further actions are followed, but not counted. The other labels are left for deviations.
+/// The maximum number of labeled actions. Further actions are followed but not counted. The remaining labels
+/// are reserved for deviations.
 const MAX_ACTIONS: u8 = 224;
 
 /// An action of the specification, or a deviation of the mapping.
@@ -41,7 +42,7 @@ impl Labels {
     }
 }
 
-/// What an expression mentions, with the definitions that it calls.
+/// The variables and features that an expression uses, directly or through calls.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Mentions {
@@ -57,14 +58,14 @@ pub(crate) struct Mentions {
 }
 
 /// [`Mentions`] of every definition.
-pub(crate) struct Survey(Vec<Mentions>);
+pub(crate) struct Analysis(Vec<Mentions>);
 
-impl Survey {
+impl Analysis {
     pub(crate) fn new(program: &Program) -> Self {
         Self(Vec::new()).completed(program)
     }
 
-    /// With the definitions that were added since. No older one may call them.
+    /// Extends the analysis to newly added definitions. No older definition may call them.
     pub(crate) fn completed(mut self, program: &Program) -> Self {
         let known = self.0.len();
         self.0.resize(program.definitions.len(), Mentions::default());
@@ -79,7 +80,8 @@ impl Survey {
         self
     }
 
-    /// A `Once` finds out that it varies by evaluating its expression in vain. That must not draw, or have an effect.
+    /// A `Once` normally discovers that it is not constant by a trial evaluation. A trial must not draw
+    /// random numbers or have side effects, so this marks such nodes in advance.
     pub(crate) fn forbid_trials(&self, root: &Node) {
         if !self.of(root).beyond_state {
             return;
@@ -98,7 +100,7 @@ impl Survey {
             Op::Prime | Op::Unchanged(_) | Op::MayStep | Op::MustStep => all.primes = true,
             Op::Temporal(_) => all.temporal = true,
             Op::Native(native) if native.draws() || native.is_impure() => {
-                let key = node.kids.first().and_then(|key| key.constant()?.as_str());
+                let key = node.children.first().and_then(|key| key.constant()?.as_str());
                 all.beyond_state = true;
                 all.registers |= native.is_impure() && native != Native::Run && key != Some("config");
                 all.order |= native.is_impure() && !(native == Native::Get && key.is_some_and(is_orderless));
@@ -122,7 +124,7 @@ impl Survey {
 /// those that a mapping calls in other modules. One that only chooses among others is not an action itself.
 struct Finder<'a> {
     program: &'a Program,
-    survey: &'a Survey,
+    analysis: &'a Analysis,
     /// For each definition, whether it was visited as a part, and as an alternative.
     visited: Vec<[bool; 2]>,
     actions: Vec<usize>,
@@ -131,24 +133,24 @@ struct Finder<'a> {
 impl<'a> Finder<'a> {
     /// The one conjunct that does something, if there is only one.
     fn main_part(&self, conjunction: &'a Node) -> Option<&'a Node> {
-        let mut parts = conjunction
-            .kids
-            .iter()
-            .filter(|kid| !matches!(kid.op, Op::Unchanged(_)) && kid.acts && self.survey.of(kid).primes);
+        let mut parts = conjunction.children.iter().filter(|child| {
+            !matches!(child.op, Op::Unchanged(_)) && child.acts && self.analysis.of(child).primes
+        });
         parts.next().filter(|_| parts.next().is_none())
     }
 
-    /// Whether the node only chooses among named actions. `chosen` tells whether it stands below a choice.
+    /// Whether the node only chooses among named actions. `chosen` is true if the node is already inside a
+    /// choice.
     fn only_chooses(&self, mut node: &'a Node, mut chosen: bool) -> bool {
         // Bounded, since a definition may be its own body.
         for _ in 0..1000 {
             node = match node.op {
-                Op::Or => return node.kids.iter().all(|kid| self.only_chooses(kid, true)),
+                Op::Or => return node.children.iter().all(|child| self.only_chooses(child, true)),
                 Op::Call(_) | Op::Unchanged(_) if chosen => return true,
                 Op::Call(index) => &self.program.definitions[index].body,
                 Op::Exists | Op::Let => {
                     chosen |= matches!(node.op, Op::Exists);
-                    &node.kids[1]
+                    &node.children[1]
                 }
                 Op::And if chosen => match self.main_part(node) {
                     Some(part) => part,
@@ -163,22 +165,25 @@ impl<'a> Finder<'a> {
     fn visit(&mut self, root: &'a Node, alternative: bool) {
         let mut open = vec![(root, alternative)];
         while let Some((node, alternative)) = open.pop() {
-            let mut push =
-                |kids: &'a [Node], alternative| open.extend(kids.iter().rev().map(|kid| (kid, alternative)));
+            let mut push = |children: &'a [Node], alternative| {
+                open.extend(children.iter().rev().map(|child| (child, alternative)));
+            };
             match node.op {
-                Op::Or | Op::Compose | Op::Native(Native::Repeat | Native::Each) => push(&node.kids, true),
-                Op::Exists => push(&node.kids[1..], true),
+                Op::Or | Op::Compose | Op::Native(Native::Repeat | Native::Each) => {
+                    push(&node.children, true);
+                }
+                Op::Exists => push(&node.children[1..], true),
                 Op::And => {
                     let main = self.main_part(node).filter(|_| alternative);
                     open.extend(
-                        node.kids
+                        node.children
                             .iter()
                             .rev()
-                            .map(|kid| (kid, main.is_some_and(|main| std::ptr::eq(main, kid)))),
+                            .map(|child| (child, main.is_some_and(|main| std::ptr::eq(main, child)))),
                     );
                 }
                 Op::Case | Op::Let | Op::Lambda | Op::Once(_) | Op::Implies | Op::MayStep | Op::MustStep => {
-                    push(&node.kids, alternative);
+                    push(&node.children, alternative);
                 }
                 Op::Call(index) => {
                     let definition = &self.program.definitions[index];
@@ -187,7 +192,7 @@ impl<'a> Finder<'a> {
                         continue;
                     }
                     let chooses = definition.name.is_empty() || self.only_chooses(&definition.body, false);
-                    if alternative && !chooses && self.survey.0[index].primes {
+                    if alternative && !chooses && self.analysis.0[index].primes {
                         self.actions.push(index);
                     }
                     open.push((&definition.body, alternative && chooses));
@@ -215,7 +220,7 @@ impl<'a> Finder<'a> {
                 }
                 _ => {}
             }
-            open.extend(node.kids.iter().rev());
+            open.extend(node.children.iter().rev());
         }
         for call in calls {
             self.visit(call, true);
@@ -237,12 +242,12 @@ fn behind_aliases<'a>(program: &'a Program, next: &'a Node) -> &'a Node {
 /// the first that has actions counts.
 pub(crate) fn assign<'a>(
     program: &mut Program,
-    survey: &Survey,
+    analysis: &Analysis,
     next: impl Iterator<Item = &'a Node>,
     step: Option<&Node>,
 ) -> Vec<Label> {
     let visited = vec![[false; 2]; program.definitions.len()];
-    let mut finder = Finder { program, survey, visited, actions: Vec::new() };
+    let mut finder = Finder { program, analysis, visited, actions: Vec::new() };
     for next in next {
         if finder.actions.is_empty() {
             finder.visit(behind_aliases(program, next), true);
@@ -266,7 +271,7 @@ pub(crate) fn assign<'a>(
     for definition in &program.definitions {
         definition.body.walk(|node| {
             if let (Op::Native(Native::Deviation), Some(Op::Const(name))) =
-                (&node.op, node.kids.first().map(|kid| &kid.op))
+                (&node.op, node.children.first().map(|child| &child.op))
             {
                 program.deviations.extend(
                     name.as_str().and_then(|text| label(text, true)).map(|label| (name.clone(), label)),

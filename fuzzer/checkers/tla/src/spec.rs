@@ -2,12 +2,12 @@
 
 use crate::config::Config;
 use crate::error::{Error, ErrorKind, Fallible, Problem, Span};
-use crate::eval::{History, MUCH_WORK, Machine, Path, Route};
-use crate::labels::{self, Label, Mentions, Survey};
+use crate::eval::{DEFAULT_FUEL, History, Machine, Path, Route};
+use crate::labels::{self, Analysis, Label, Mentions};
 use crate::program::{Definition, Node, Op, Program, Variables};
 use crate::resolve::{Behavior, Operator, Resolved, Written, decompose, resolve};
+use crate::runtime::{Runtime, Setup};
 use crate::sources::Sources;
-use crate::surroundings::{Setup, Surroundings};
 use crate::syntax::Name;
 use crate::temporal::Properties;
 use crate::value::{Shape, State, Value};
@@ -28,7 +28,7 @@ pub struct Spec {
     pub(crate) title: Span,
     behavior: Option<(Node, Node)>,
     written: Written,
-    pub(crate) survey: Survey,
+    pub(crate) analysis: Analysis,
     pub(crate) checks: Vec<Invariant>,
     pub(crate) properties: Properties,
     invariants: Vec<String>,
@@ -41,15 +41,15 @@ pub struct Spec {
 pub(crate) struct Invariant {
     pub name: String,
     pub formula: Route,
-    /// Those that it reads. None if its value depends on more.
+    /// The variables that the formula reads; `None` if it depends on more than the state.
     pub variables: Option<Variables>,
     pub is_property: bool,
 }
 
-/// A state of a behavior, and what led to it.
+/// A state of a behavior, with the actions that led to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stage {
-    /// Indexes of [`Spec::labels`], the outermost action first. None for an initial state.
+    /// Indexes into [`Spec::labels`], outermost action first. Empty for an initial state.
     pub labels: Vec<usize>,
     /// Those actions with their arguments, such as `Prepare(2)`, if the root module can name them.
     pub calls: Vec<String>,
@@ -66,14 +66,14 @@ fn named<'a>(operators: &'a BTreeMap<String, Operator>, name: &Name) -> Fallible
     }
 }
 
-fn behavior(resolved: &mut Resolved, config: &Config, survey: &Survey) -> Fallible<Option<Behavior>> {
+fn behavior(resolved: &mut Resolved, config: &Config, analysis: &Analysis) -> Fallible<Option<Behavior>> {
     let Resolved { program, operators, enclosures, .. } = resolved;
     let named = |name| named(operators, name);
     match (&config.specification, &config.init, &config.next) {
         (None, None, None) => Ok(None),
         (Some(name), None, None) => {
             let formula = named(name)?;
-            match decompose(program, survey, enclosures, formula, name.span) {
+            match decompose(program, analysis, enclosures, formula, name.span) {
                 // Such a model only evaluates its assumptions.
                 Err(_) if program.variables.is_empty() => Ok(None),
                 parts => parts.map(Some),
@@ -90,12 +90,12 @@ fn behavior(resolved: &mut Resolved, config: &Config, survey: &Survey) -> Fallib
 }
 
 /// Checks that the constants are constant, and that the assumptions hold.
-fn check_constants(resolved: &Resolved, survey: &Survey) -> Fallible<()> {
+fn check_constants(resolved: &Resolved, analysis: &Analysis) -> Fallible<()> {
     let Resolved { program, constants, assumptions, .. } = resolved;
     let nothing = Path::at(Rc::new([]));
     for Definition { name, body, .. } in constants.iter().map(|index| &program.definitions[*index]) {
-        if survey.of(body).variables != 0
-            && Machine::new(program, MUCH_WORK).before(&nothing).value(body, None).is_err()
+        if analysis.of(body).variables != 0
+            && Machine::new(program, DEFAULT_FUEL).before(&nothing).value(body, None).is_err()
         {
             return Err(
                 ErrorKind::Config.at(body.span, format!("this reads a variable, but {name} is a constant"))
@@ -103,22 +103,22 @@ fn check_constants(resolved: &Resolved, survey: &Survey) -> Fallible<()> {
         }
     }
     for assumption in assumptions {
-        if !Machine::new(program, MUCH_WORK).before(&nothing).truth(assumption, None)? {
+        if !Machine::new(program, DEFAULT_FUEL).before(&nothing).truth(assumption, None)? {
             return Err(ErrorKind::Config.at(assumption.span, "this assumption is false"));
         }
     }
     Ok(())
 }
 
-/// What must hold in each state.
+/// The formulas that must hold in every state.
 fn invariants(
     resolved: &Resolved,
     config: &Config,
     properties: &Properties,
-    survey: &Survey,
+    analysis: &Analysis,
 ) -> Fallible<Vec<Invariant>> {
     let invariant = |name: &str, formula: Route, is_property| {
-        let Mentions { variables, beyond_state, .. } = survey.of(formula.root());
+        let Mentions { variables, beyond_state, .. } = analysis.of(formula.root());
         Invariant {
             name: name.to_owned(),
             formula,
@@ -134,7 +134,7 @@ fn invariants(
         .collect()
 }
 
-/// A mapping whose operator has almost the right name checks less than it seems to.
+/// Warns about misspelled mapping operators, which would make the mapping silently check less.
 fn misspelled(operators: &BTreeMap<String, Operator>) -> impl Iterator<Item = String> {
     let own = operators.iter().filter(|(_, operator)| {
         operator.call.span.file == Sources::ROOT && (1..=2).contains(&operator.arity)
@@ -157,32 +157,34 @@ impl Spec {
         Self::resolved(sources, None, true).map_err(|problem| sources.locate(&problem))
     }
 
-    /// Like [`load`](Self::load), for a specification that is checked by itself. It may then use `TLCGet`, files and chance.
+    /// Like [`load`](Self::load), but for model checking without an implementation. The specification may
+    /// then use `TLCGet`, files and randomness.
     ///
     /// # Errors
-    /// The same.
+    /// The same as for [`load`](Self::load).
     pub fn load_with(sources: &Sources, setup: Setup) -> Result<Self, Error> {
         Self::resolved(sources, Some(setup), true).map_err(|problem| sources.locate(&problem))
     }
 
-    /// A worker's copy does not check the assumptions again, since they may have effects.
+    /// Loads a specification, and checks its assumptions if `assumes` is set. Workers skip them, because they
+    /// may have side effects.
     pub(crate) fn resolved(sources: &Sources, setup: Option<Setup>, assumes: bool) -> Fallible<Self> {
         let (files, config) = sources.parse()?;
         let mut resolved = resolve(sources, &files, &config)?;
-        resolved.program.surroundings = setup.map(Surroundings::new);
-        let survey = Survey::new(&resolved.program);
+        resolved.program.runtime = setup.map(Runtime::new);
+        let analysis = Analysis::new(&resolved.program);
         let bodies = resolved.program.definitions.iter().map(|definition| &definition.body);
-        bodies.chain(&resolved.assumptions).for_each(|root| survey.forbid_trials(root));
-        let behavior = behavior(&mut resolved, &config, &survey)?;
+        bodies.chain(&resolved.assumptions).for_each(|root| analysis.forbid_trials(root));
+        let behavior = behavior(&mut resolved, &config, &analysis)?;
         let (behavior, written) = behavior.map(|it| ((it.init, it.next), it.written)).unzip();
-        // That may have added definitions.
-        let survey = survey.completed(&resolved.program);
+        // Splitting the specification may have added definitions.
+        let analysis = analysis.completed(&resolved.program);
         for definition in &mut resolved.program.definitions {
             // A memo evaluates the argument first, and a prime on the parameter would then mean nothing.
-            definition.memo.take_if(|_| survey.of(&definition.body).primes);
+            definition.memo.take_if(|_| analysis.of(&definition.body).primes);
         }
         if assumes {
-            check_constants(&resolved, &survey)?;
+            check_constants(&resolved, &analysis)?;
         }
         let others =
             [&config.constraints, &config.action_constraints, &config.postconditions].into_iter().flatten();
@@ -192,19 +194,19 @@ impl Spec {
         for name in &config.properties {
             properties.add(&resolved.program, &name.text, named(&resolved.operators, name)?)?;
         }
-        let checks = invariants(&resolved, &config, &properties, &survey)?;
+        let checks = invariants(&resolved, &config, &properties, &analysis)?;
         let Resolved { program, operators, .. } = &mut resolved;
         let call = |name: &str| operators.get(name).map(|operator| &operator.call);
         let labels = labels::assign(
             program,
-            &survey,
+            &analysis,
             behavior.iter().map(|(_, next)| next).chain(call("Next")),
             call("Step"),
         );
         // A module with variables of its own is a specification, and may name its operators as it likes.
         let is_mapping =
             !program.variables.iter().any(|name| operators[name].call.span.file == Sources::ROOT);
-        let unused = config.postconditions.iter().filter(|_| program.surroundings.is_none());
+        let unused = config.postconditions.iter().filter(|_| program.runtime.is_none());
         let ignored = config.ignored.iter().map(|name| format!("{} is ignored", name.text));
         let ignored = ignored.chain(unused.map(|name| format!("POSTCONDITION {} is ignored", name.text)));
         let notes = ignored.chain(misspelled(operators).filter(|_| is_mapping)).collect();
@@ -228,7 +230,7 @@ impl Spec {
             config,
             behavior,
             written: written.unwrap_or_default(),
-            survey,
+            analysis,
             checks,
             properties,
             labels,
@@ -236,7 +238,7 @@ impl Spec {
         })
     }
 
-    /// The texts.
+    /// The source files.
     pub fn sources(&self) -> &Sources {
         &self.sources
     }
@@ -246,7 +248,7 @@ impl Spec {
         &self.config
     }
 
-    /// Where the texts have the initial predicate and the next-state relation.
+    /// The source positions of the initial predicate and the next-state relation.
     pub fn written(&self) -> &Written {
         &self.written
     }
@@ -266,7 +268,7 @@ impl Spec {
         &self.labels
     }
 
-    /// What the configuration asks for and misrule skips.
+    /// Warnings about ignored parts of the configuration, and about misspelled mapping operators.
     pub fn notes(&self) -> &[String] {
         &self.notes
     }
@@ -286,22 +288,22 @@ impl Spec {
         self.mentioned.contains(word)
     }
 
-    /// A string.
+    /// Makes a string value.
     pub fn string(&self, text: &str) -> Value {
         self.program.string(text)
     }
 
-    /// A model value. It equals the configuration's of the same name.
+    /// Makes a model value. It equals the configuration's model value of the same name.
     pub fn model_value(&self, name: &str) -> Value {
         Value::Model(self.program.words.text(name))
     }
 
-    /// For records with these fields.
+    /// Makes the shape of records with these fields.
     pub fn shape(&self, fields: &[&str]) -> Shape {
         Shape::new(&fields.iter().map(|field| self.string(field)).collect::<Vec<_>>())
     }
 
-    /// A record. A [`Shape`] makes many of one kind faster.
+    /// Makes a record. For many records with the same fields, a [`Shape`] is faster.
     pub fn record<'a>(&self, fields: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
         Value::function(fields.into_iter().map(|(name, value)| (self.string(name), value)))
     }
@@ -325,7 +327,7 @@ impl Spec {
     /// The next-state relation cannot be evaluated, or the configuration has none.
     pub fn successors(&self, state: &State) -> Result<Vec<State>, Error> {
         let from = Path::at(Rc::clone(state));
-        let machine = Machine::new(&self.program, MUCH_WORK);
+        let machine = Machine::new(&self.program, DEFAULT_FUEL);
         let mut states = Vec::new();
         let result = self.behavior().and_then(|(_, next)| {
             machine.at(&from).act(next, None, &mut |step| {
@@ -357,7 +359,7 @@ impl Spec {
     pub(crate) fn each_initial(&self, mut each: impl FnMut(State) -> Fallible<bool>) -> Fallible<()> {
         let init = &self.behavior()?.0;
         let nothing = Path::at(Rc::new([]));
-        let machine = Machine::new(&self.program, MUCH_WORK);
+        let machine = Machine::new(&self.program, DEFAULT_FUEL);
         machine.draw_for(u64::MAX);
         machine.before(&nothing).act(init, None, &mut |start| each(start.next_state(init)?)).map(drop)
     }

@@ -43,11 +43,11 @@ pub struct Config {
 pub struct Constant {
     /// The constant or the definition that is replaced.
     pub name: Name,
-    /// Those of `name(1, a) = value`, which gives an operator one of its results.
+    /// The arguments in `name(1, a) = value`, which defines one result of an operator.
     pub arguments: Vec<Literal>,
     /// `M` in `name <- [M]other` and `name = [M]value`: the replacement holds for that module.
     pub module: Option<Name>,
-    /// What it stands for.
+    /// The value or operator that replaces the name.
     pub meaning: Meaning,
 }
 
@@ -65,11 +65,11 @@ pub enum Meaning {
 pub enum Literal {
     /// `TRUE` or `FALSE`.
     Bool(bool),
-    /// Also a negative one.
+    /// An integer, possibly negative.
     Number(i64),
-    /// Without quotes. As in TLC, a backslash stays what it is.
+    /// A string without its quotes. As in TLC, backslashes are not escapes.
     String(String),
-    /// A bare name.
+    /// A model value, written as a bare name.
     Model(String),
     /// `{a, b}`.
     Set(Vec<Literal>),

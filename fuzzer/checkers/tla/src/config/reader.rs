@@ -4,7 +4,7 @@ use super::{Config, Constant, Literal, Meaning};
 use crate::error::{ErrorKind, Fallible};
 use crate::syntax::{Name, Parser, Tok};
 
-/// What a keyword starts.
+/// The kind of section that a keyword starts.
 #[derive(Clone, Copy)]
 enum Section {
     Constants,
@@ -40,7 +40,7 @@ impl Config {
     /// Reads the text of a `.cfg` file whose lines end in `\n`.
     ///
     /// # Errors
-    /// The first syntax error. That includes text that is no token, at which TLC stops reading without a message.
+    /// The first syntax error. An invalid token is an error here, whereas TLC silently stops reading at it.
     pub fn parse(text: &str, file: u32) -> Fallible<Self> {
         let mut config = Self::default();
         let p = &mut Parser::new(text, file, 0);
@@ -72,7 +72,8 @@ impl Config {
     }
 }
 
-/// Reads entries up to the next keyword. Such a section is never repeated too often, so the result is `false`.
+/// Reads entries up to the next keyword. Always returns false ("not a forbidden repetition"), because such a
+/// section may appear several times.
 fn entries<T>(p: &mut Parser, list: &mut Vec<T>, entry: fn(&mut Parser) -> Fallible<T>) -> Fallible<bool> {
     while p.peek() != Tok::End && section(p.text()).is_none() {
         list.push(entry(p)?);

@@ -1,7 +1,7 @@
 //! The steps of an action, found as TLC finds them: the first `x' = e` or `x' \in S` gives `x'` its value.
 
 use super::scope::{Env, thunk, with_value};
-use super::{Assigned, Context, Cover, READS_NEXT, READS_STATE, Then, Trail, equal, expected};
+use super::{ActionFrame, Assigned, Context, Continuation, Cover, READS_NEXT, READS_STATE, equal, expected};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Native, Node, Op, Variables, indexes};
 use crate::value::{State, Value};
@@ -21,16 +21,17 @@ impl Context<'_> {
     }
 
     #[inline]
-    pub(crate) fn act(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    pub(crate) fn act(&self, node: &Node, env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
         match self.machine.cover {
             Some(cover) if !cover.has(node) => self.covering(cover, node, env, then),
             _ => self.act_by_form(node, env, then),
         }
     }
 
-    /// `then` runs inside the call, so each next state that is made meanwhile has passed through the node.
+    /// Marks the node as covered if it produces a next state. The continuation runs inside this call, so
+    /// every state produced meanwhile has passed through the node.
     #[inline(never)]
-    fn covering(&self, cover: &Cover, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    fn covering(&self, cover: &Cover, node: &Node, env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
         let before = self.machine.steps.get();
         let result = self.act_by_form(node, env, then);
         if self.machine.steps.get() > before {
@@ -39,40 +40,40 @@ impl Context<'_> {
         result
     }
 
-    fn act_by_form(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    fn act_by_form(&self, node: &Node, env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
         if self.machine.stack_is_low() {
             return self.machine.on_more_stack(node.span, || self.act_by_form(node, env, then));
         }
-        let kids = &*node.kids;
+        let children = &*node.children;
         match &node.op {
             _ if self.is_guard(node) => self.conjoin(std::slice::from_ref(node), env, then),
-            Op::And => self.conjoin(kids, env, then),
+            Op::And => self.conjoin(children, env, then),
             Op::Or => {
-                for kid in kids {
-                    if self.act(kid, env, then)? {
+                for child in children {
+                    if self.act(child, env, then)? {
                         return Ok(true);
                     }
                 }
                 Ok(false)
             }
             Op::Call(_) | Op::CallLocal(_) | Op::Let => self.act_of_call(node, env, then),
-            Op::Equal => match self.target(&kids[0], env, self.primed) {
-                Some(index) => self.assign(index, &*self.eval(&kids[1], env)?, then),
+            Op::Equal => match self.target(&children[0], env, self.primed) {
+                Some(index) => self.assign(index, &*self.eval(&children[1], env)?, then),
                 None => self.test(node, env, then),
             },
             Op::Unchanged(Some(variables)) if !self.primed => self.keep(**variables, node, then),
             Op::Case => self.act(self.branch(node, env)?, env, then),
-            _ => self.rarer_act(node, env, then),
+            _ => self.act_uncommon(node, env, then),
         }
     }
 
     #[inline(never)]
-    fn act_of_call(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    fn act_of_call(&self, node: &Node, env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
         let label =
             if let Op::Call(index) = node.op { self.machine.program.definitions[index].label } else { None };
         match label {
             Some(label) => {
-                let trail = Trail { label, call: node, env, before: self.trail };
+                let trail = ActionFrame { label, call: node, env, before: self.trail };
                 let inside = Context { trail: Some(&trail), ..*self };
                 self.machine.enter(node, env, |body, env| inside.act(body, env, then))
             }
@@ -81,14 +82,14 @@ impl Context<'_> {
     }
 
     #[inline(never)]
-    fn rarer_act(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
-        let kids = &*node.kids;
+    fn act_uncommon(&self, node: &Node, env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
+        let children = &*node.children;
         match &node.op {
             Op::Exists => {
                 let mut is_empty = true;
-                let stop = self.for_some(&kids[0], env, |env| {
+                let stop = self.for_some(&children[0], env, |env| {
                     is_empty = false;
-                    self.act(&kids[1], env, then)
+                    self.act(&children[1], env, then)
                 })?;
                 if is_empty && self.machine.probe.is_some() {
                     self.missed(node, env, 0, None)
@@ -96,29 +97,33 @@ impl Context<'_> {
                     Ok(stop)
                 }
             }
-            Op::Forall => self.for_all(&self.set(&kids[0], env)?, &kids[1], env, then),
-            Op::Implies if self.truth(&kids[0], env)? => self.act(&kids[1], env, then),
+            Op::Forall => self.for_all(&self.set(&children[0], env)?, &children[1], env, then),
+            Op::Implies if self.truth(&children[0], env)? => self.act(&children[1], env, then),
             Op::Implies => then(self),
-            Op::Once(_) => self.act(&kids[0], env, then),
+            Op::Once(_) => self.act(&children[0], env, then),
             Op::Local(_) => match thunk(node, env).filter(|thunk| !self.is_guard(thunk.node)) {
                 Some(thunk) => self.act(thunk.node, thunk.env, then),
                 None => self.test(node, env, then),
             },
-            Op::In | Op::Subseteq => match self.target(&kids[0], env, self.primed) {
+            Op::In | Op::Subseteq => match self.target(&children[0], env, self.primed) {
                 Some(index) if matches!(node.op, Op::In) => {
-                    self.any(&kids[1], env, |value| self.assign(index, value, then))
+                    self.any(&children[1], env, |value| self.assign(index, value, then))
                 }
                 Some(index) => {
-                    let subsets =
-                        Node { op: Op::Subset, kids: Box::new([kids[1].clone()]), symbolic: true, ..*node };
+                    let subsets = Node {
+                        op: Op::Subset,
+                        children: Box::new([children[1].clone()]),
+                        symbolic: true,
+                        ..*node
+                    };
                     self.any(&subsets, env, |value| self.assign(index, value, then))
                 }
                 None => self.test(node, env, then),
             },
-            Op::Unchanged(_) => self.unchanged(&kids[0], env, then),
-            Op::MayStep => Ok(self.act(&kids[0], env, then)? || self.unchanged(&kids[1], env, then)?),
+            Op::Unchanged(_) => self.unchanged(&children[0], env, then),
+            Op::MayStep => Ok(self.act(&children[0], env, then)? || self.unchanged(&children[1], env, then)?),
             Op::MustStep => {
-                self.act(&kids[0], env, &mut |next| Ok(!next.stays(&kids[1], env)? && then(next)?))
+                self.act(&children[0], env, &mut |next| Ok(!next.stays(&children[1], env)? && then(next)?))
             }
             Op::Native(Native::Skip | Native::Deviation) if self.primed => {
                 Err(ErrorKind::Evaluation.at(node.span, "this is an action, but there is no next state here"))
@@ -130,11 +135,11 @@ impl Context<'_> {
         }
     }
 
-    fn test(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    fn test(&self, node: &Node, env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
         if self.truth(node, env)? { then(self) } else { self.missed(node, env, 0, None) }
     }
 
-    fn conjoin(&self, conjuncts: &[Node], env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    fn conjoin(&self, conjuncts: &[Node], env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
         let is_complete = self.is_complete();
         let is_test =
             |node: &Node| self.is_guard(node) || is_complete && !matches!(node.op, Op::Unchanged(_));
@@ -163,7 +168,13 @@ impl Context<'_> {
         }
     }
 
-    fn for_all(&self, elements: &[Value], body: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    fn for_all(
+        &self,
+        elements: &[Value],
+        body: &Node,
+        env: Env<'_>,
+        then: Continuation<'_>,
+    ) -> Fallible<bool> {
         let [first, rest @ ..] = elements else { return then(self) };
         if self.is_complete() {
             self.machine.spend(elements.len(), body.span)?;
@@ -185,17 +196,17 @@ impl Context<'_> {
         mut env: Env<'n>,
         mut primed: bool,
     ) -> Option<usize> {
-        // Only a recursion without end has a longer chain of names.
+        // Only an infinite recursion has a longer chain of names.
         for _ in 0..super::MAX_CALLS {
             match node.op {
-                Op::Mapped(mixing, _) if self.free != Some(mixing) => node = &node.kids[0],
+                Op::Mapped(refinement, _) if self.free != Some(refinement) => node = &node.children[0],
                 Op::Variable(index) | Op::Mapped(_, index) => {
                     return Some(index).filter(|_| primed && (self.changed | self.kept) & 1 << index == 0);
                 }
-                Op::Once(_) => node = &node.kids[0],
-                Op::Prime if !primed => (node, primed) = (&node.kids[0], true),
+                Op::Once(_) => node = &node.children[0],
+                Op::Prime if !primed => (node, primed) = (&node.children[0], true),
                 Op::Local(_) => (node, env) = thunk(node, env).map(|thunk| (thunk.node, thunk.env))?,
-                Op::Call(index) if node.kids.is_empty() => {
+                Op::Call(index) if node.children.is_empty() => {
                     let definition = &self.machine.program.definitions[index];
                     env = if definition.depth == 0 {
                         None
@@ -211,7 +222,7 @@ impl Context<'_> {
     }
 
     #[inline]
-    fn assign(&self, index: usize, value: &Value, then: Then<'_>) -> Fallible<bool> {
+    fn assign(&self, index: usize, value: &Value, then: Continuation<'_>) -> Fallible<bool> {
         let assigned = Assigned { index, value, before: self.assigned };
         let stamp = self.machine.stamp();
         let state_stamp = if self.primed { stamp } else { self.state_stamp };
@@ -221,7 +232,7 @@ impl Context<'_> {
     }
 
     /// `UNCHANGED` of variables.
-    pub(super) fn keep(&self, variables: Variables, node: &Node, then: Then<'_>) -> Fallible<bool> {
+    pub(super) fn keep(&self, variables: Variables, node: &Node, then: Continuation<'_>) -> Fallible<bool> {
         self.machine.note(READS_STATE | READS_NEXT);
         let given = if self.composed { variables } else { variables & self.changed };
         for index in indexes(given & !self.machine.frozen) {
@@ -229,24 +240,24 @@ impl Context<'_> {
                 return self.missed_variable(index, node);
             }
         }
-        // No value that was known changes, so the stamp holds.
+        // No known value changes, so the stamp stays valid.
         then(&Context { kept: self.kept | variables & !self.changed, progress: self.progress + 1, ..*self })
     }
 
     /// `UNCHANGED` of any expression.
-    fn unchanged(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    fn unchanged(&self, node: &Node, env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
         if self.machine.stack_is_low() {
             return self.machine.on_more_stack(node.span, || self.unchanged(node, env, then));
         }
         self.prime(node.span)?;
         match node.op {
             Op::Variable(index) => self.keep(1 << index, node, then),
-            Op::Tuple => self.all_unchanged(&node.kids, env, then),
-            Op::Mapped(mixing, index) if self.free == Some(mixing) => match self.next(index) {
+            Op::Tuple => self.all_unchanged(&node.children, env, then),
+            Op::Mapped(refinement, index) if self.free == Some(refinement) => match self.next(index) {
                 Some(_) => Ok(self.stays(node, env)? && then(self)?),
                 None => self.assign(index, &*self.eval(node, env)?, then),
             },
-            Op::Once(_) | Op::Mapped(..) => self.unchanged(&node.kids[0], env, then),
+            Op::Once(_) | Op::Mapped(..) => self.unchanged(&node.children[0], env, then),
             Op::Call(_) | Op::Let => {
                 self.machine.enter(node, env, |body, env| self.unchanged(body, env, then))
             }
@@ -257,19 +268,19 @@ impl Context<'_> {
         }
     }
 
-    fn all_unchanged(&self, nodes: &[Node], env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    fn all_unchanged(&self, nodes: &[Node], env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
         let [first, rest @ ..] = nodes else { return then(self) };
         self.unchanged(first, env, &mut |next| next.all_unchanged(rest, env, then))
     }
 
-    fn deviate(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
-        let name = self.eval(&node.kids[0], env)?;
+    fn deviate(&self, node: &Node, env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
+        let name = self.eval(&node.children[0], env)?;
         let known = self.machine.program.deviations.iter().find(|(known, _)| *known == *name);
-        let label = known.ok_or_else(|| expected("a string in quotes", &name, node.kids[0].span))?.1;
-        let trail = Trail { label, call: node, env, before: self.trail };
+        let label = known.ok_or_else(|| expected("a string in quotes", &name, node.children[0].span))?.1;
+        let trail = ActionFrame { label, call: node, env, before: self.trail };
         let all = self.machine.program.all_variables();
         Context { trail: Some(&trail), ..*self }
-            .act(&node.kids[1], env, &mut |next| then(&Context { kept: all & !next.changed, ..*next }))
+            .act(&node.children[1], env, &mut |next| then(&Context { kept: all & !next.changed, ..*next }))
     }
 
     /// The next state, once every variable has its value.

@@ -2,7 +2,7 @@
 //! following pays nothing for explanations.
 
 use super::scope::{Bound, Env, lookup, thunk, with_value};
-use super::{Context, Miss, Then};
+use super::{Context, Continuation, FalseFormula};
 use crate::error::Fallible;
 use crate::program::{Node, Op, Slot};
 use crate::value::Value;
@@ -13,21 +13,23 @@ use std::rc::Rc;
 /// How many other disjuncts an explanation shows.
 const MAX_DISJUNCTS: usize = 3;
 
-/// Collects the miss that got furthest.
+/// Records the false formula at which the evaluation got furthest.
 #[derive(Default)]
 pub(crate) struct Probe {
-    /// Whether a path may step over one false guard of an action, to see whether that was all that stood in its way.
+    /// Whether a path may skip one false guard of an action, to test whether that guard was the only
+    /// obstacle.
     pub waives: bool,
-    /// Whether each stage of `\cdot` counts its conjuncts from 0. In a trace specification the first stage is mostly a step
-    /// that was not logged, which brings it no nearer to the line.
+    /// Whether each stage of `\cdot` counts its conjuncts from 0. In a trace specification, the first stage
+    /// is usually an unlogged step, which is no progress toward matching the trace's line.
     pub restarts: bool,
-    pub furthest: RefCell<Option<Rc<Miss>>>,
+    pub furthest: RefCell<Option<Rc<FalseFormula>>>,
     /// How often each of these values was picked from a sequence, by [address](Value::address).
     pub picks: RefCell<FxHashMap<usize, u32>>,
     silent: Cell<bool>,
 }
 
-/// Below `ENABLED` a false guard is an answer, not an obstacle.
+/// Suspends a probe until it is dropped. Inside `ENABLED`, for example, a false guard is a result and not an
+/// obstacle.
 pub(super) struct Silence<'a>(&'a Probe, bool);
 
 impl Drop for Silence<'_> {
@@ -56,7 +58,7 @@ impl Probe {
         Silence(self, self.silent.replace(true))
     }
 
-    fn offer(&self, miss: &Rc<Miss>) {
+    fn offer(&self, miss: &Rc<FalseFormula>) {
         let mut furthest = self.furthest.borrow_mut();
         if furthest.as_ref().is_none_or(|furthest| miss.path.progress > furthest.path.progress) {
             *furthest = Some(Rc::clone(miss));
@@ -65,31 +67,32 @@ impl Probe {
 }
 
 impl Context<'_> {
-    /// A guard is false after `held` more conjuncts. `beyond` goes on as if it were true.
+    /// Reports to the probe that a guard is false after `held` more true conjuncts. `beyond` continues the
+    /// action as if the guard were true.
     #[inline]
     pub(super) fn missed(
         &self,
         guard: &Node,
         env: Env<'_>,
         held: usize,
-        beyond: Option<Then<'_>>,
+        beyond: Option<Continuation<'_>>,
     ) -> Fallible<bool> {
         match self.machine.probe {
             Some(probe) if !probe.silent.get() && self.waived.is_none() => {
-                self.tell(probe, guard, env, held, beyond)
+                self.record_miss(probe, guard, env, held, beyond)
             }
             _ => Ok(false),
         }
     }
 
     #[cold]
-    fn tell(
+    fn record_miss(
         &self,
         probe: &Probe,
         guard: &Node,
         env: Env<'_>,
         held: usize,
-        beyond: Option<Then<'_>>,
+        beyond: Option<Continuation<'_>>,
     ) -> Fallible<bool> {
         self.machine.spend(1, guard.span)?;
         let here = Context { progress: self.progress + held as u32, ..*self };
@@ -115,45 +118,45 @@ impl Context<'_> {
                 .map(|value| (node.span, value.clone()))
                 .into();
             let path = self.path_to(self.state.into());
-            probe.offer(&Rc::new(Miss { sides, ..Miss::bare(node.span, path) }));
+            probe.offer(&Rc::new(FalseFormula { sides, ..FalseFormula::bare(node.span, path) }));
         }
         Ok(false)
     }
 
     /// Why a formula is false.
-    pub(crate) fn blame(&self, formula: &Node, env: Env<'_>) -> Miss {
+    pub(crate) fn blame(&self, formula: &Node, env: Env<'_>) -> FalseFormula {
         let _silence = self.machine.probe.map(Probe::silence);
         self.deeper_blame(formula, env).ok().flatten().unwrap_or_else(|| self.miss(formula, env))
     }
 
     /// The part of a false formula that makes it false, if there is one.
-    fn deeper_blame(&self, formula: &Node, env: Env<'_>) -> Fallible<Option<Miss>> {
+    fn deeper_blame(&self, formula: &Node, env: Env<'_>) -> Fallible<Option<FalseFormula>> {
         if self.machine.stack_is_low() {
             return self.machine.on_more_stack(formula.span, || self.deeper_blame(formula, env));
         }
-        let kids = &*formula.kids;
+        let children = &*formula.children;
         let after = |held: usize| Context { progress: self.progress + held as u32, ..*self };
-        let mut furthest: Option<Miss> = None;
-        let mut offer = |miss: Miss| {
+        let mut furthest: Option<FalseFormula> = None;
+        let mut offer = |miss: FalseFormula| {
             if furthest.as_ref().is_none_or(|furthest| miss.path.progress > furthest.path.progress) {
                 furthest = Some(miss);
             }
         };
         match &formula.op {
             Op::And => {
-                for (held, kid) in kids.iter().enumerate() {
-                    if !self.truth(kid, env)? {
-                        return Ok(Some(after(held).blame(kid, env)));
+                for (held, child) in children.iter().enumerate() {
+                    if !self.truth(child, env)? {
+                        return Ok(Some(after(held).blame(child, env)));
                     }
                 }
             }
             Op::Forall => {
                 let mut held = 0;
-                self.any(&kids[0], env, |value| {
+                self.any(&children[0], env, |value| {
                     with_value(value, env, |env| {
-                        let holds = self.truth(&kids[1], env)?;
+                        let holds = self.truth(&children[1], env)?;
                         if !holds {
-                            offer(after(held).blame(&kids[1], env));
+                            offer(after(held).blame(&children[1], env));
                         }
                         held += 1;
                         Ok(!holds)
@@ -161,7 +164,7 @@ impl Context<'_> {
                 })?;
             }
             Op::Or => {
-                let mut all: Vec<_> = kids.iter().map(|kid| self.blame(kid, env)).collect();
+                let mut all: Vec<_> = children.iter().map(|child| self.blame(child, env)).collect();
                 let best = (0..all.len()).rev().max_by_key(|place| all[*place].path.progress).unwrap_or(0);
                 let mut miss = all.remove(best);
                 miss.disjuncts.extend(all);
@@ -169,13 +172,13 @@ impl Context<'_> {
                 offer(miss);
             }
             Op::Exists => {
-                self.any(&kids[0], env, |value| {
-                    offer(with_value(value, env, |env| self.blame(&kids[1], env)));
+                self.any(&children[0], env, |value| {
+                    offer(with_value(value, env, |env| self.blame(&children[1], env)));
                     Ok(false)
                 })?;
             }
-            Op::Implies => offer(self.blame(&kids[1], env)),
-            Op::Once(_) | Op::MayStep => offer(self.blame(&kids[0], env)),
+            Op::Implies => offer(self.blame(&children[1], env)),
+            Op::Once(_) | Op::MayStep => offer(self.blame(&children[0], env)),
             Op::Case => offer(self.blame(self.branch(formula, env)?, env)),
             Op::Call(index) if self.machine.program.definitions[*index].built_in => {}
             Op::Call(_) | Op::CallLocal(_) | Op::Let => {
@@ -186,18 +189,20 @@ impl Context<'_> {
         Ok(furthest)
     }
 
-    fn miss(&self, formula: &Node, env: Env<'_>) -> Miss {
-        let inner = if matches!(formula.op, Op::Not) { formula.kids[0].bare() } else { formula };
+    fn miss(&self, formula: &Node, env: Env<'_>) -> FalseFormula {
+        let inner = if matches!(formula.op, Op::Not) { formula.children[0].bare() } else { formula };
         let operands = match inner.op {
-            Op::Exists | Op::Forall => &inner.kids[..1],
-            Op::Equal | Op::In | Op::Subseteq | Op::Equivalent | Op::Native(_) | Op::Call(_) => &inner.kids,
+            Op::Exists | Op::Forall => &inner.children[..1],
+            Op::Equal | Op::In | Op::Subseteq | Op::Equivalent | Op::Native(_) | Op::Call(_) => {
+                &inner.children
+            }
             _ => &[],
         };
-        let has_value = |kid: &&Node| !matches!(kid.op, Op::Lambda);
+        let has_value = |child: &&Node| !matches!(child.op, Op::Lambda);
         let sides = operands
             .iter()
             .filter(has_value)
-            .filter_map(|kid| Some((kid.span, self.value(kid, env).ok()?)))
+            .filter_map(|child| Some((child.span, self.value(child, env).ok()?)))
             .collect();
         let mut bindings = Vec::new();
         let mut is_closed = true;
@@ -213,7 +218,7 @@ impl Context<'_> {
                 };
                 let is_operator =
                     matches!(lookup(env, slot), Bound::Lazy(thunk) if matches!(thunk.node.op, Op::Lambda));
-                match (!is_operator).then(|| self.value(&Node { op, kids: Box::new([]), ..*node }, env)) {
+                match (!is_operator).then(|| self.value(&Node { op, children: Box::new([]), ..*node }, env)) {
                     Some(Ok(value)) => bindings.push((node.span, value)),
                     _ => is_closed = false,
                 }
@@ -223,6 +228,11 @@ impl Context<'_> {
             _ => {}
         });
         is_closed &= self.machine.watching(|| self.truth(formula, env)).1 & super::READS_NEXT == 0;
-        Miss { sides, bindings, is_closed, ..Miss::bare(formula.span, self.path_to(self.state.into())) }
+        FalseFormula {
+            sides,
+            bindings,
+            is_closed,
+            ..FalseFormula::bare(formula.span, self.path_to(self.state.into()))
+        }
     }
 }

@@ -1,8 +1,9 @@
-//! `\cdot`, `Repeat` and `Each`. They take all states of one stage before the next, so that equal ones count once.
+//! `\cdot`, `Repeat` and `Each`. All states of one stage are computed before the next stage, so that
+//! duplicates are merged.
 
 use super::enabled::below_free;
 use super::scope::{Env, with_applied};
-use super::{Context, Machine, Path, Paths, READS_NEXT, READS_STATE, Route, Then};
+use super::{Context, Continuation, Machine, Path, Paths, READS_NEXT, READS_STATE, Route};
 use crate::error::Fallible;
 use crate::labels::Labels;
 use crate::program::{Native, Node, Op, indexes};
@@ -12,7 +13,8 @@ use std::cell::Cell;
 use std::mem::take;
 use std::rc::Rc;
 
-/// What a `Repeat` without parameters gave at the start of a step, and the fuel that it took. Using it changes no result.
+/// Caches the result and the fuel cost of a `Repeat` without parameters at the start of a step. The cache
+/// changes no result.
 #[derive(Default)]
 pub(crate) struct Table {
     known: FxHashMap<(usize, u128), (Paths, usize)>,
@@ -32,8 +34,9 @@ impl Table {
         digest.ok()
     }
 
-    /// Where states are large or rarely come again, looking them up costs more than it saves.
-    fn pays(&self) -> bool {
+    /// Whether the cache is worth using. If states are large or rarely recur, lookups cost more than they
+    /// save.
+    fn is_worthwhile(&self) -> bool {
         self.digested < (1 << 20) + 8 * self.saved
     }
 }
@@ -53,7 +56,8 @@ impl Machine<'_> {
         self.rules.is_some_and(|rules| rules.atomic.contains(&node.id)) && !self.is_atomic.get()
     }
 
-    /// A deviation is no action of the specification, so its properties say nothing of it.
+    /// Whether a step satisfies the properties `[][A]_v`. A deviation is exempt, because it is not an action
+    /// of the specification.
     fn obeys(&self, from: &Path, step: &Context<'_>, to: &Path) -> Fallible<bool> {
         let Some(rules) = self.rules else { return Ok(true) };
         if self.is_atomic.get() || step.staged || step.deviates() {
@@ -68,7 +72,7 @@ impl Machine<'_> {
         Ok(true)
     }
 
-    /// Adds the states that an action leads to from one.
+    /// Adds the successors of `from` under `action` to `to`.
     #[inline]
     fn steps(&self, from: &Path, action: &Node, env: Env<'_>, to: &mut Paths) -> Fallible<()> {
         let progress = if self.probe.is_some_and(|probe| probe.restarts) { 0 } else { from.progress };
@@ -79,22 +83,23 @@ impl Machine<'_> {
             }
             Ok(false)
         });
-        // Beyond a false guard an expression need not have a value.
+        // After a skipped false guard, an expression may be undefined. That is not an error.
         result.map(drop).or_else(|problem| if from.waived.is_some() { Ok(()) } else { Err(problem) })
     }
 
-    /// Replaces the paths by those that an action leads to. Forms that only pick the action leave them in place.
+    /// Replaces the paths with their successors under `action`. Forms that only select an action pass the
+    /// paths on unchanged.
     pub(crate) fn stage(&self, paths: &mut Paths, action: &Node, env: Env<'_>) -> Fallible<()> {
         if self.stack_is_low() {
             return self.on_more_stack(action.span, || self.stage(paths, action, env));
         }
-        let kids = &*action.kids;
+        let children = &*action.children;
         let is_plain = |index: usize| self.program.definitions[index].label.is_none();
         match (&action.op, &*paths.all) {
             (_, []) => Ok(()),
             (Op::Compose, _) if self.starts_atomic(action) => self.plain_stage(paths, action, env),
-            (Op::Compose, _) => kids.iter().try_for_each(|kid| self.stage(paths, kid, env)),
-            (Op::Native(Native::Repeat), _) => self.repeat(paths, &kids[0], env),
+            (Op::Compose, _) => children.iter().try_for_each(|child| self.stage(paths, child, env)),
+            (Op::Native(Native::Repeat), _) => self.repeat(paths, &children[0], env),
             _ if self.probe.is_some() || self.cover.is_some() || !action.acts => {
                 self.plain_stage(paths, action, env)
             }
@@ -108,17 +113,17 @@ impl Machine<'_> {
                 self.stage(paths, arm, env)
             }
             (Op::Native(Native::Each), [only]) => {
-                let items = self.at(only).sequence(&kids[0], env)?;
-                self.each(paths, &items, &kids[1], env)
+                let items = self.at(only).sequence(&children[0], env)?;
+                self.each(paths, &items, &children[1], env)
             }
-            (Op::And, [only]) if kids[..kids.len() - 1].iter().all(|kid| !kid.acts) => {
-                for guard in &kids[..kids.len() - 1] {
+            (Op::And, [only]) if children[..children.len() - 1].iter().all(|child| !child.acts) => {
+                for guard in &children[..children.len() - 1] {
                     if !self.at(only).truth(guard, env)? {
                         *paths = Paths::default();
                         return Ok(());
                     }
                 }
-                self.stage(paths, &kids[kids.len() - 1], env)
+                self.stage(paths, &children[children.len() - 1], env)
             }
             _ => self.plain_stage(paths, action, env),
         }
@@ -156,11 +161,15 @@ impl Machine<'_> {
     /// Adds the states that any number of steps leads to.
     #[inline(never)]
     pub(crate) fn repeat(&self, paths: &mut Paths, action: &Node, env: Env<'_>) -> Fallible<()> {
-        // A hit in the table makes no state, and must cost the same as a miss.
+        // A cache hit produces no state, but must cost the same fuel as a miss.
         self.note_effect();
         let is_start = || paths.all.iter().all(|path| path.labels == Labels::default());
         let table = self.table.filter(|table| {
-            table.borrow().pays() && self.probe.is_none() && !self.records && action.is_closed() && is_start()
+            table.borrow().is_worthwhile()
+                && self.probe.is_none()
+                && !self.records
+                && action.is_closed()
+                && is_start()
         });
         let digest = table.and_then(|table| table.borrow_mut().digest(paths));
         let Some((table, digest)) = table.zip(digest) else { return self.close(paths, action, env) };
@@ -187,9 +196,9 @@ impl Machine<'_> {
 }
 
 impl Context<'_> {
-    /// One of the three, as a part of another action.
+    /// Evaluates `\cdot`, `Repeat` or `Each` inside another action.
     #[inline(never)]
-    pub(super) fn composite(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+    pub(super) fn composite(&self, node: &Node, env: Env<'_>, then: Continuation<'_>) -> Fallible<bool> {
         self.prime(node.span)?;
         if self.free.is_some() {
             return Err(below_free(node.span));
@@ -203,12 +212,12 @@ impl Context<'_> {
             machine.is_atomic.replace(starts_atomic || self.deviates() || machine.is_atomic.get());
         let result = match node.op {
             Op::Native(Native::Each) => self
-                .sequence(&node.kids[0], env)
-                .and_then(|items| machine.each(&mut reached, &items, &node.kids[1], env)),
+                .sequence(&node.children[0], env)
+                .and_then(|items| machine.each(&mut reached, &items, &node.children[1], env)),
             _ => machine.stage(&mut reached, node, env),
         };
         machine.is_atomic.set(was_atomic);
-        // The states between the stages do not show that the whole was taken.
+        // Intermediate states must not count as coverage of the whole composition.
         machine.steps.set(steps);
         result?;
         machine.note(READS_STATE | READS_NEXT);

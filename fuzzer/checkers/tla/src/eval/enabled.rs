@@ -1,9 +1,9 @@
 //! `ENABLED`, also of the actions that fairness names.
 
 use super::scope::{Env, thunk};
-use super::{Context, Path, READS_BOUND, READS_NEXT, READS_STATE, Then};
+use super::{Context, Continuation, Path, READS_BOUND, READS_NEXT, READS_STATE};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
-use crate::program::{Mixing, Node, Op};
+use crate::program::{Node, Op, Refinement};
 
 #[cold]
 pub(super) fn below_free(span: Span) -> Box<Problem> {
@@ -11,13 +11,14 @@ pub(super) fn below_free(span: Span) -> Box<Problem> {
 }
 
 impl Context<'_> {
-    /// Whether the action has a step that `accepts`. It binds the primed variables of `free` before they are substituted.
+    /// Whether the action has a step for which `accepts` is true. The primed variables of the instance `free`
+    /// are bound before substitution.
     pub(super) fn enabled(
         &self,
         action: &Node,
         env: Env<'_>,
-        free: Option<Mixing>,
-        accepts: Then<'_>,
+        free: Option<Refinement>,
+        accepts: Continuation<'_>,
     ) -> Fallible<bool> {
         let state = if self.primed { self.next_state(action)? } else { self.state.into() };
         let here = Path::at(state);
@@ -30,7 +31,8 @@ impl Context<'_> {
         enabled
     }
 
-    /// `node' = node`, but false for values that TLC refuses to compare. TLC asks the action first, and may never get here.
+    /// `node' = node`, but false instead of an error for incomparable values. TLC evaluates the action first,
+    /// so it may never compare them.
     pub(super) fn is_same_next(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
         Ok(self.prime(node.span)?.eval(node, env)? == self.eval(node, env)?)
     }
@@ -42,7 +44,7 @@ impl Context<'_> {
         }
         match node.op {
             Op::Tuple => {
-                let mut changes = node.kids.iter().map(|kid| self.may_change(kid, env));
+                let mut changes = node.children.iter().map(|child| self.may_change(child, env));
                 changes.find(|changes| *changes != Ok(false)).unwrap_or(Ok(false))
             }
             Op::Call(_) | Op::Let => self.machine.enter(node, env, |body, env| self.may_change(body, env)),

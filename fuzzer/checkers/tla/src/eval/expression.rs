@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::rc::Rc;
 
-/// What [`Context::at_key`] does with the expression for a key.
+/// The callback that [`Context::at_key`] runs on the expression for a key.
 pub(super) type AtKey<'w, T> = &'w mut dyn FnMut(&Node, Env<'_>) -> Fallible<T>;
 
 #[cold]
@@ -33,7 +33,7 @@ fn outside_domain(function: &Value, key: &Value, span: Span) -> Box<Problem> {
 }
 
 impl Context<'_> {
-    /// Borrowed if the value is part of a state, a scope or the program.
+    /// Evaluates an expression. The result is borrowed if it is part of a state, a scope or the program.
     #[expect(clippy::inline_always, reason = "it spares a call for every operand")]
     #[inline(always)]
     pub(super) fn eval<'v>(&'v self, node: &'v Node, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
@@ -50,7 +50,7 @@ impl Context<'_> {
         self.eval(node, env).map(Cow::into_owned)
     }
 
-    /// Any expression, with a check of the stack.
+    /// The general case of `eval`, which grows the stack if necessary.
     #[inline(never)]
     pub(super) fn compound<'v>(&'v self, node: &'v Node, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
         if self.machine.stack_is_low() {
@@ -62,18 +62,18 @@ impl Context<'_> {
                 Some(value) => Ok(Cow::Borrowed(value)),
                 None => match self.constant(node, kept, env)? {
                     Some(value) => Ok(Cow::Borrowed(value)),
-                    None => self.eval(&node.kids[0], env),
+                    None => self.eval(&node.children[0], env),
                 },
             },
             Op::Variable(index) if self.primed => self.next_value(*index, node.span).map(Cow::Borrowed),
-            Op::Mapped(mixing, index) if self.primed && self.free == Some(*mixing) => {
+            Op::Mapped(refinement, index) if self.primed && self.free == Some(*refinement) => {
                 self.next_value(*index, node.span).map(Cow::Borrowed)
             }
             Op::Mapped(..) => {
-                // Even one that stands for a constant may change below `ENABLED`.
+                // Even a variable that is mapped to a constant may change inside `ENABLED`.
                 self.machine.note(if self.primed { READS_NEXT } else { READS_STATE });
-                if node.kids[0].picks || !node.is_closed() {
-                    return self.eval(&node.kids[0], env);
+                if node.children[0].picks || !node.is_closed() {
+                    return self.eval(&node.children[0], env);
                 }
                 self.mapped(node, env).map(Cow::Owned)
             }
@@ -92,20 +92,23 @@ impl Context<'_> {
 
     #[inline(never)]
     fn index<'v>(&'v self, node: &'v Node, hint: &Cell<u8>, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
-        let is_defined_pointwise = |node: &Node| matches!(node.op, Op::Call(index) if self.machine.program.definitions[index].function);
-        if thunk(&node.kids[0], env)
+        let is_defined_pointwise = |node: &Node| match node.op {
+            Op::Call(index) => self.machine.program.definitions[index].function,
+            _ => false,
+        };
+        if thunk(&node.children[0], env)
             .is_some_and(|thunk| thunk.node.varies && is_defined_pointwise(thunk.node))
         {
             return self.pointwise(node, env).map(Cow::Owned);
         }
-        let function = match self.eval(&node.kids[0], env) {
+        let function = match self.eval(&node.children[0], env) {
             // Perhaps its domain is infinite.
             Err(problem) if problem.kind == ErrorKind::Unsupported => {
                 return self.pointwise(node, env).map(Cow::Owned);
             }
             function => function?,
         };
-        let key = self.eval(&node.kids[1], env)?;
+        let key = self.eval(&node.children[1], env)?;
         let value = match &function {
             Cow::Borrowed(function) => function.get_near(&key, hint).map(Cow::Borrowed),
             Cow::Owned(function) => function.get_near(&key, hint).cloned().map(Cow::Owned),
@@ -118,7 +121,7 @@ impl Context<'_> {
 
     #[inline(never)]
     pub(super) fn built(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        let kids = &*node.kids;
+        let children = &*node.children;
         let span = node.span;
         match &node.op {
             Op::Part(slot, item, of) => match &*self.local(*slot, env)? {
@@ -126,30 +129,30 @@ impl Context<'_> {
                 other => Err(expected(&format!("a tuple of {of} items"), other, span)),
             },
             Op::Tuple => filled(
-                kids,
-                |kid| self.value(kid, env),
-                |each, kids| Value::Seq(kids.iter().map(each).collect()),
+                children,
+                |child| self.value(child, env),
+                |each, children| Value::Seq(children.iter().map(each).collect()),
             ),
             Op::Record(fields) => filled(
-                kids,
-                |kid| self.value(kid, env),
-                |each, kids| Value::over(fields, kids.iter().map(each)),
+                children,
+                |child| self.value(child, env),
+                |each, children| Value::over(fields, children.iter().map(each)),
             ),
             Op::Function => {
-                let domain = self.set(&kids[0], env)?;
+                let domain = self.set(&children[0], env)?;
                 self.machine.spend(domain.len(), span)?;
-                let at = |key: &Value| with_value(key, env, |env| self.value(&kids[1], env));
+                let at = |key: &Value| with_value(key, env, |env| self.value(&children[1], env));
                 filled(&domain, at, |each, keys| Value::over(&domain, keys.iter().map(each)))
             }
             Op::Except => {
-                let mut function = self.value(&kids[0], env)?;
+                let mut function = self.value(&children[0], env)?;
                 self.update(&mut function, node, 2, env)?;
                 Ok(function)
             }
             Op::Pointwise => self.pointwise(node, env),
-            Op::Prime => self.prime(span)?.value(&kids[0], env),
+            Op::Prime => self.prime(span)?.value(&children[0], env),
             Op::Choose => {
-                let chosen = self.find(&kids[0], env, |env| self.truth(&kids[1], env))?;
+                let chosen = self.find(&children[0], env, |env| self.truth(&children[1], env))?;
                 chosen.ok_or_else(|| {
                     ErrorKind::Evaluation.at(span, "CHOOSE finds no element that satisfies the formula")
                 })
@@ -179,15 +182,17 @@ impl Context<'_> {
         }
     }
 
-    /// Follows the keys of an `EXCEPT` from kid `next` on. As in TLC, a key outside the domain changes nothing.
+    /// Applies an `EXCEPT`, following its keys from the child `next` on. As in TLC, a key outside the domain
+    /// changes nothing.
     fn update(&self, slot: &mut Value, node: &Node, next: usize, env: Env<'_>) -> Fallible<()> {
         let size = slot.values().ok_or_else(|| expected("a function", slot, node.span))?.len();
         self.machine.spend(size / 16, node.span)?;
-        match slot.place_of(&*self.eval(&node.kids[next], env)?) {
-            // An update that changes nothing keeps the function shared, so its digest and its checks are known.
-            Some(place) if next + 1 == node.kids.len() => {
+        match slot.place_of(&*self.eval(&node.children[next], env)?) {
+            // An update that changes nothing keeps the function shared, so its digest and its checks can be
+            // reused.
+            Some(place) if next + 1 == node.children.len() => {
                 let old = &slot.values().unwrap_or_default()[place];
-                let new = with_value(old, env, |env| self.value(&node.kids[1], env))?;
+                let new = with_value(old, env, |env| self.value(&node.children[1], env))?;
                 if !new.is(old) {
                     slot.values_mut()[place] = new;
                 }
@@ -198,11 +203,11 @@ impl Context<'_> {
         }
     }
 
-    /// `f[x]` without the rest of `f`.
+    /// Evaluates `f[x]` without building all of `f`.
     fn pointwise(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        let key = self.eval(&node.kids[1], env)?;
+        let key = self.eval(&node.children[1], env)?;
         let value =
-            self.at_key(&node.kids[0], env, &key, node.span, &mut |node, env| self.value(node, env))?;
+            self.at_key(&node.children[0], env, &key, node.span, &mut |node, env| self.value(node, env))?;
         if node.grows {
             self.machine.bound(&value, node.span)?;
         }
@@ -229,20 +234,20 @@ impl Context<'_> {
             ErrorKind::Evaluation.at(span, format!("{} is not in the function's domain", key.brief(SHOWN)))
         };
         match &function.op {
-            Op::Function if self.member(key, &function.kids[0], env)? => {
-                with_value(key, env, |env| work(&function.kids[1], env))
+            Op::Function if self.member(key, &function.children[0], env)? => {
+                with_value(key, env, |env| work(&function.children[1], env))
             }
             Op::Function => Err(outside()),
             Op::Record(fields) => {
-                work(&function.kids[fields.binary_search(key).map_err(|_| outside())?], env)
+                work(&function.children[fields.binary_search(key).map_err(|_| outside())?], env)
             }
             Op::Call(_) | Op::CallLocal(_) | Op::Let => {
                 self.machine.enter(function, env, |body, env| self.at_key(body, env, key, span, work))
             }
             Op::Case => self.at_key(self.branch(function, env)?, env, key, span, work),
             Op::Index(_) | Op::Pointwise => {
-                let outer = self.eval(&function.kids[1], env)?;
-                self.at_key(&function.kids[0], env, &outer, span, &mut |inner, env| {
+                let outer = self.eval(&function.children[1], env)?;
+                self.at_key(&function.children[0], env, &outer, span, &mut |inner, env| {
                     self.at_key(inner, env, key, span, work)
                 })
             }
@@ -250,7 +255,7 @@ impl Context<'_> {
                 let whole = self.eval(function, env)?;
                 let value = whole.get(key).ok_or_else(|| outside_domain(&whole, key, span))?;
                 work(
-                    &Node { op: Op::Const(value.clone()), kids: Box::new([]), picks: true, ..*function },
+                    &Node { op: Op::Const(value.clone()), children: Box::new([]), picks: true, ..*function },
                     None,
                 )
             }
@@ -260,7 +265,7 @@ impl Context<'_> {
     /// The arm of an `IF` or a `CASE` that holds.
     #[inline]
     pub(super) fn branch<'n>(&self, node: &'n Node, env: Env<'_>) -> Fallible<&'n Node> {
-        for arm in node.kids.chunks(2) {
+        for arm in node.children.chunks(2) {
             match arm {
                 [guard, _] if !self.truth(guard, env)? => {}
                 _ => return Ok(&arm[arm.len() - 1]),
@@ -269,32 +274,38 @@ impl Context<'_> {
         Err(ErrorKind::Evaluation.at(node.span, "no guard of this CASE holds, and it has no OTHER"))
     }
 
-    /// A formula. `/\`, `\/` and `=>` stop at the first operand that decides.
+    /// Evaluates a Boolean formula. `/\`, `\/` and `=>` short-circuit.
     pub(crate) fn truth(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
         if self.machine.stack_is_low() {
             return self.machine.on_more_stack(node.span, || self.truth(node, env));
         }
-        let kids = &*node.kids;
+        let children = &*node.children;
         match &node.op {
-            Op::Equal if matches!(kids[0].op, Op::Native(Native::SubSeq)) => self.equal_parts(node, env),
-            Op::Equal => equal(&*self.eval(&kids[0], env)?, &*self.eval(&kids[1], env)?, node.span),
-            Op::And if self.any_order => self.all_in_any_order(kids, env),
+            Op::Equal if matches!(children[0].op, Op::Native(Native::SubSeq)) => self.equal_parts(node, env),
+            Op::Equal => equal(&*self.eval(&children[0], env)?, &*self.eval(&children[1], env)?, node.span),
+            Op::And if self.any_order => self.all_in_any_order(children, env),
             Op::And | Op::Or => {
                 let decisive = matches!(node.op, Op::Or);
-                for kid in kids {
-                    if self.truth(kid, env)? == decisive {
+                for child in children {
+                    if self.truth(child, env)? == decisive {
                         return Ok(decisive);
                     }
                 }
                 Ok(!decisive)
             }
-            Op::Not => Ok(!self.truth(&kids[0], env)?),
-            Op::Implies => Ok(!self.truth(&kids[0], env)? || self.truth(&kids[1], env)?),
-            Op::In => self.member(&*self.eval(&kids[0], env)?, &kids[1], env),
-            Op::Native(Native::Less) => Ok(self.number(&kids[0], env)? < self.number(&kids[1], env)?),
-            Op::Native(Native::AtMost) => Ok(self.number(&kids[0], env)? <= self.number(&kids[1], env)?),
-            Op::Native(Native::Greater) => Ok(self.number(&kids[0], env)? > self.number(&kids[1], env)?),
-            Op::Native(Native::AtLeast) => Ok(self.number(&kids[0], env)? >= self.number(&kids[1], env)?),
+            Op::Not => Ok(!self.truth(&children[0], env)?),
+            Op::Implies => Ok(!self.truth(&children[0], env)? || self.truth(&children[1], env)?),
+            Op::In => self.member(&*self.eval(&children[0], env)?, &children[1], env),
+            Op::Native(Native::Less) => Ok(self.number(&children[0], env)? < self.number(&children[1], env)?),
+            Op::Native(Native::AtMost) => {
+                Ok(self.number(&children[0], env)? <= self.number(&children[1], env)?)
+            }
+            Op::Native(Native::Greater) => {
+                Ok(self.number(&children[0], env)? > self.number(&children[1], env)?)
+            }
+            Op::Native(Native::AtLeast) => {
+                Ok(self.number(&children[0], env)? >= self.number(&children[1], env)?)
+            }
             Op::Call(_)
             | Op::CallLocal(_)
             | Op::Let
@@ -307,7 +318,7 @@ impl Context<'_> {
             | Op::Enabled(_)
             | Op::MayStep
             | Op::MustStep
-            | Op::Compose => self.longer_truth(node, env),
+            | Op::Compose => self.compound_truth(node, env),
             _ => match &*self.eval(node, env)? {
                 Value::Bool(truth) => Ok(*truth),
                 other => Err(expected("TRUE or FALSE", other, node.span)),
@@ -315,20 +326,22 @@ impl Context<'_> {
         }
     }
 
-    /// Apart from `truth`, so that simple formulas need a small frame.
+    /// The complex cases of `truth`. They are separate so that simple formulas need only a small stack frame.
     #[inline(never)]
-    fn longer_truth(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
-        let kids = &*node.kids;
+    fn compound_truth(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
+        let children = &*node.children;
         match &node.op {
             Op::Case => self.truth(self.branch(node, env)?, env),
-            Op::Forall => Ok(!self.for_some(&kids[0], env, |env| Ok(!self.truth(&kids[1], env)?))?),
-            Op::Exists => self.for_some(&kids[0], env, |env| self.truth(&kids[1], env)),
-            Op::Equivalent => Ok(self.truth(&kids[0], env)? == self.truth(&kids[1], env)?),
-            Op::Subseteq => Ok(!self.any(&kids[0], env, |value| Ok(!self.member(value, &kids[1], env)?))?),
-            Op::Unchanged(_) => self.stays(&kids[0], env),
-            Op::MayStep => Ok(self.truth(&kids[0], env)? || self.stays(&kids[1], env)?),
-            Op::MustStep => Ok(self.truth(&kids[0], env)? && !self.stays(&kids[1], env)?),
-            Op::Enabled(mixing) => self.enabled(&kids[0], env, *mixing, &mut |_| Ok(true)),
+            Op::Forall => Ok(!self.for_some(&children[0], env, |env| Ok(!self.truth(&children[1], env)?))?),
+            Op::Exists => self.for_some(&children[0], env, |env| self.truth(&children[1], env)),
+            Op::Equivalent => Ok(self.truth(&children[0], env)? == self.truth(&children[1], env)?),
+            Op::Subseteq => {
+                Ok(!self.any(&children[0], env, |value| Ok(!self.member(value, &children[1], env)?))?)
+            }
+            Op::Unchanged(_) => self.stays(&children[0], env),
+            Op::MayStep => Ok(self.truth(&children[0], env)? || self.stays(&children[1], env)?),
+            Op::MustStep => Ok(self.truth(&children[0], env)? && !self.stays(&children[1], env)?),
+            Op::Enabled(refinement) => self.enabled(&children[0], env, *refinement, &mut |_| Ok(true)),
             Op::Compose => self.holds_of_step(node, env),
             _ => self.machine.enter(node, env, |body, env| self.truth(body, env)),
         }
@@ -351,9 +364,9 @@ impl Context<'_> {
 
     #[inline(never)]
     fn computed_number(&self, node: &Node, env: Env<'_>) -> Fallible<i64> {
-        match (&node.op, &*node.kids) {
-            (Op::Native(Native::Len), [kid]) if kid.picks => {
-                if let Some(Value::Seq(items)) = peek(kid, env, self.machine, Some(self)) {
+        match (&node.op, &*node.children) {
+            (Op::Native(Native::Len), [child]) if child.picks => {
+                if let Some(Value::Seq(items)) = peek(child, env, self.machine, Some(self)) {
                     return Ok(items.len().cast_signed() as i64);
                 }
             }

@@ -1,9 +1,9 @@
-//! `x \in S` by the form of `S`, so that large and infinite sets are never built.
+//! Decides `x \in S` from the syntax of `S`, so that large and infinite sets are never built.
 
 use super::scope::{Bound, Env, lookup, with_value};
 use super::{Context, comparable, equal, expected};
 use crate::error::{ErrorKind, Fallible};
-use crate::program::{Kept, Native, Node, Op};
+use crate::program::{ConstantCache, Native, Node, Op};
 use crate::value::{Value, search};
 use std::rc::Rc;
 
@@ -24,7 +24,7 @@ impl Context<'_> {
                 if problem.kind == ErrorKind::Unsupported
                     && matches!(set.bare().op, Op::Index(_) | Op::Pointwise) =>
             {
-                let [function, key] = [0, 1].map(|kid| &set.bare().kids[kid]);
+                let [function, key] = [0, 1].map(|child| &set.bare().children[child]);
                 return self.at_key(function, env, &*self.eval(key, env)?, set.span, &mut |set, env| {
                     self.member(element, set, env)
                 });
@@ -59,9 +59,9 @@ impl Context<'_> {
         Ok(true)
     }
 
-    /// Whether it is a `UNION` in which no set is infinite or grows exponentially. Asking each of its parts may cost as much as
-    /// building it.
-    fn is_plain_union(&self, kept: &Kept, set: &Node) -> bool {
+    /// Whether `set` is a `UNION` without infinite or exponentially large parts. Testing each part may then
+    /// cost as much as building the union.
+    fn is_plain_union(&self, kept: &ConstantCache, set: &Node) -> bool {
         let is_plain = || {
             let mut is_plain = true;
             self.machine.program.walk_calls([set], |node| {
@@ -84,27 +84,27 @@ impl Context<'_> {
         if self.machine.stack_is_low() {
             return self.machine.on_more_stack(set.span, || self.member_by_form(element, set, env));
         }
-        let kids = &*set.kids;
-        let member = |kid: &Node| self.member(element, kid, env);
+        let children = &*set.children;
+        let member = |child: &Node| self.member(element, child, env);
         match &set.op {
             Op::Call(_) | Op::CallLocal(_) | Op::Let => {
                 self.machine.enter(set, env, |body, env| self.member(element, body, env))
             }
             Op::Case => member(self.branch(set, env)?),
-            // What a call returns may have taken long to compute.
+            // A call may be expensive, so use its cached value.
             Op::Once(kept)
-                if (matches!(kids[0].op, Op::Call(_) | Op::Let | Op::Case)
-                    || self.is_plain_union(kept, &kids[0]))
+                if (matches!(children[0].op, Op::Call(_) | Op::Let | Op::Case)
+                    || self.is_plain_union(kept, &children[0]))
                     && self.constant(set, kept, env)?.is_some() =>
             {
                 self.listed(element, set, env)
             }
-            Op::Once(_) => member(&kids[0]),
+            Op::Once(_) => member(&children[0]),
             Op::Local(slot) => match lookup(env, *slot) {
                 Bound::Lazy(thunk)
                     if thunk.node.symbolic
                         && !thunk.is_evaluated()
-                        && !matches!(thunk.node.op, Op::Call(_) if !thunk.node.kids.is_empty()) =>
+                        && !matches!(thunk.node.op, Op::Call(_) if !thunk.node.children.is_empty()) =>
                 {
                     self.member(element, thunk.node, thunk.env)
                 }
@@ -117,71 +117,79 @@ impl Context<'_> {
                 Bound::Value(..) => self.listed(element, set, env),
             },
             Op::Set => {
-                for kid in kids {
-                    if equal(element, &*self.eval(kid, env)?, set.span)? {
+                for child in children {
+                    if equal(element, &*self.eval(child, env)?, set.span)? {
                         return Ok(true);
                     }
                 }
                 Ok(false)
             }
-            // TLC builds some unions before it looks, and then never asks the first part about an element of the second.
-            Op::Cup => match member(&kids[0]) {
-                Ok(inside) => Ok(inside || member(&kids[1])?),
-                Err(problem) => member(&kids[1]).ok().filter(|inside| *inside).ok_or(problem),
+            // TLC builds some unions before it tests membership. It then never tests an element of the second
+            // operand against the first, so it does not see this error.
+            Op::Cup => match member(&children[0]) {
+                Ok(inside) => Ok(inside || member(&children[1])?),
+                Err(problem) => member(&children[1]).ok().filter(|inside| *inside).ok_or(problem),
             },
-            Op::Cap => Ok(member(&kids[0])? && member(&kids[1])?),
-            Op::Minus => Ok(member(&kids[0])? && !member(&kids[1])?),
-            Op::Filter => Ok(member(&kids[0])? && with_value(element, env, |env| self.truth(&kids[1], env))?),
-            Op::Union => match kids[0].bare() {
-                Node { op: Op::Set, kids, .. } => {
-                    kids.iter().map(member).find(|inside| *inside != Ok(false)).unwrap_or(Ok(false))
+            Op::Cap => Ok(member(&children[0])? && member(&children[1])?),
+            Op::Minus => Ok(member(&children[0])? && !member(&children[1])?),
+            Op::Filter => {
+                Ok(member(&children[0])? && with_value(element, env, |env| self.truth(&children[1], env))?)
+            }
+            Op::Union => match children[0].bare() {
+                Node { op: Op::Set, children, .. } => {
+                    children.iter().map(member).find(|inside| *inside != Ok(false)).unwrap_or(Ok(false))
                 }
-                Node { kids, .. } => self.any(&kids[0], env, |bound| {
-                    with_value(bound, env, |env| self.member(element, &kids[1], env))
+                Node { children, .. } => self.any(&children[0], env, |bound| {
+                    with_value(bound, env, |env| self.member(element, &children[1], env))
                 }),
             },
-            Op::Domain => {
-                let function = self.eval(&kids[0], env)?;
-                let size =
-                    function.values().ok_or_else(|| expected("a function", &function, kids[0].span))?.len();
-                let inside = function.place_of(element).is_some();
-                if !inside && size > 0 && matches!(element, Value::Int(_) | Value::Str(_)) {
-                    comparable(element, &function.key(size - 1), set.span)?;
-                }
-                Ok(inside)
-            }
+            Op::Domain => self.member_of_domain(element, set, env),
             _ => self.member_of_type(element, set, env),
         }
     }
 
-    /// Sets whose elements are all of one kind. Only a model value may be compared with those.
+    fn member_of_domain(&self, element: &Value, set: &Node, env: Env<'_>) -> Fallible<bool> {
+        let operand = &set.children[0];
+        let function = self.eval(operand, env)?;
+        let size = function.values().ok_or_else(|| expected("a function", &function, operand.span))?.len();
+        let inside = function.place_of(element).is_some();
+        if !inside && size > 0 && matches!(element, Value::Int(_) | Value::Str(_)) {
+            comparable(element, &function.key(size - 1), set.span)?;
+        }
+        Ok(inside)
+    }
+
+    /// Membership in a set whose elements all have one type. An element of another type is an error, unless
+    /// it is a model value.
     fn member_of_type(&self, element: &Value, set: &Node, env: Env<'_>) -> Fallible<bool> {
-        let kids = &*set.kids;
+        let children = &*set.children;
         match (&set.op, element) {
             (Op::Native(Native::Range), Value::Int(number)) => {
-                Ok((self.number(&kids[0], env)?..=self.number(&kids[1], env)?).contains(number))
+                Ok((self.number(&children[0], env)?..=self.number(&children[1], env)?).contains(number))
             }
-            (Op::Native(Native::Range), _) if self.number(&kids[0], env)? > self.number(&kids[1], env)? => {
+            (Op::Native(Native::Range), _)
+                if self.number(&children[0], env)? > self.number(&children[1], env)? =>
+            {
                 Ok(false)
             }
             (Op::Native(Native::Nat), Value::Int(number)) => Ok(*number >= 0),
             (Op::Native(Native::Int), Value::Int(_)) | (Op::Strings, Value::Str(_)) => Ok(true),
-            (Op::Native(Native::Seq), Value::Seq(items)) => self.all_members(items, &kids[0], env),
-            (Op::Subset, Value::Set(elements)) => self.all_members(elements, &kids[0], env),
+            (Op::Native(Native::Seq), Value::Seq(items)) => self.all_members(items, &children[0], env),
+            (Op::Subset, Value::Set(elements)) => self.all_members(elements, &children[0], env),
             (Op::Product, Value::Seq(items)) => {
-                Ok(items.len() == kids.len() && self.each_in_its_set(items, kids, env)?)
+                Ok(items.len() == children.len() && self.each_in_its_set(items, children, env)?)
             }
             (Op::Records(fields), Value::Fun(record)) => Ok((Rc::ptr_eq(record.domain(), fields)
                 || record.domain() == fields)
-                && self.each_in_its_set(record.values(), kids, env)?),
+                && self.each_in_its_set(record.values(), children, env)?),
             (Op::Functions, Value::Seq(items)) => {
-                let domain = self.set(&kids[0], env)?;
+                let domain = self.set(&children[0], env)?;
                 let counts = domain.len() == items.len()
                     && domain.iter().zip(1..).all(|(key, index)| *key == Value::Int(index));
-                Ok(counts && self.all_members(items, &kids[1], env)?)
+                Ok(counts && self.all_members(items, &children[1], env)?)
             }
-            (Op::Functions, Value::Fun(function)) => Ok(*function.domain() == self.set(&kids[0], env)?
-                && self.all_members(function.values(), &kids[1], env)?),
+            (Op::Functions, Value::Fun(function)) => Ok(*function.domain() == self.set(&children[0], env)?
+                && self.all_members(function.values(), &children[1], env)?),
             (_, Value::Model(_))
             | (Op::Native(Native::Seq) | Op::Product | Op::Records(_), Value::Seq(_) | Value::Fun(_)) => {
                 Ok(false)

@@ -1,5 +1,5 @@
-//! Bounds the values of an evaluation. Fuel alone does not: it pays for gigabytes, and a value that doubles by sharing its
-//! parts costs nothing until it is compared.
+//! Bounds the memory of an evaluation. Fuel is not enough: it allows gigabytes, and a value that doubles by
+//! sharing its parts costs no fuel until it is compared.
 
 use super::scope::Env;
 use super::{Context, Machine};
@@ -7,15 +7,15 @@ use crate::error::{ErrorKind, Fallible, Span};
 use crate::program::{Node, Op};
 use crate::value::{MAX_DEPTH, Value};
 
-/// The fuel after which an evaluation starts to count what it holds. Most never get there.
+/// The fuel after which an evaluation starts to track its memory. Most evaluations end earlier.
 pub(super) const UNCOUNTED: i64 = 100_000;
 /// How many parts the values of one evaluation may have at a time: a few hundred megabytes.
 const MAX_HELD: usize = 1 << 24;
 /// How many parts a value may have that a recursion or a fold makes. Shared parts count each time.
 const MAX_PARTS: usize = 1 << 23;
-/// A smaller value is counted with the one that it becomes a part of.
+/// Values with fewer parts are counted only as part of the value that contains them.
 const MIN_PARTS: usize = 8;
-/// Values that nothing uses any more are let go when they may have this many parts.
+/// The minimum growth, in parts, between two sweeps for unused values.
 const SLACK: usize = 1 << 12;
 
 /// The values that an evaluation has built, each with the parts that were new in it.
@@ -28,7 +28,7 @@ pub(super) struct Held {
 }
 
 impl Held {
-    /// False if too much is in use.
+    /// Tracks a value. Returns false if the live values exceed the limit.
     fn add(&mut self, value: &Value) -> bool {
         let parts = value.own_parts();
         if parts >= MIN_PARTS {
@@ -36,7 +36,7 @@ impl Held {
             self.parts += parts;
         }
         if self.parts > self.in_use + self.in_use / 4 + SLACK {
-            // The last first: a value is younger than its parts.
+            // Sweep the newest first, because dropping a value may free its parts, which are older.
             for (value, parts) in self.values.iter_mut().rev().filter(|(value, _)| !value.is_shared()) {
                 *value = Value::Bool(false);
                 self.parts -= std::mem::take(parts);
@@ -69,7 +69,7 @@ impl Machine<'_> {
         self.fuel.get() < self.count_below.get()
     }
 
-    /// Counts what is new in a value.
+    /// Counts the value's unshared parts against the memory limit.
     #[cold]
     #[inline(never)]
     pub(super) fn hold(&self, value: &Value, span: Span) -> Fallible<()> {

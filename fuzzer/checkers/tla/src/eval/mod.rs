@@ -4,7 +4,6 @@
 
 mod action;
 mod blame;
-mod chance;
 mod compose;
 mod cover;
 mod enabled;
@@ -16,6 +15,7 @@ mod once;
 mod outside;
 mod path;
 mod quantifiers;
+mod random;
 mod registers;
 mod route;
 mod scope;
@@ -26,12 +26,12 @@ mod types;
 pub(crate) use blame::Probe;
 pub(crate) use compose::{StepRules, Table};
 pub(crate) use cover::Cover;
-pub(crate) use path::{History, Miss, Path, Paths};
+pub(crate) use path::{FalseFormula, History, Path, Paths};
 pub(crate) use route::{Hop, Level, Route};
 pub(crate) use scope::with_values;
 
 use crate::error::{ErrorKind, Fallible, Problem, Span};
-use crate::program::{Mixing, Node, Op, Program, Variables};
+use crate::program::{Node, Op, Program, Refinement, Variables};
 use crate::value::Value;
 use scope::Env;
 use std::cell::{Cell, RefCell};
@@ -42,12 +42,12 @@ const MAX_CALLS: u32 = 10_000;
 const RESERVE: usize = 256 << 10;
 const SEGMENT: usize = 8 << 20;
 const MAX_SEGMENTS: u32 = 64;
-/// The work for one state of `explore`, or for one constant. A unit is one call or one element, about 50 ns.
-pub(crate) const MUCH_WORK: i64 = 200_000_000;
+/// The fuel for one state of `explore`, or for one constant. A unit is one call or one element, about 50 ns.
+pub(crate) const DEFAULT_FUEL: i64 = 200_000_000;
 /// How many characters of a value a message shows.
 pub(crate) const SHOWN: usize = 400;
 
-/// What an evaluation has read, as bits.
+/// A bit set of the inputs that an evaluation has read.
 type Reads = u32;
 const READS_STATE: Reads = 1;
 const READS_NEXT: Reads = 2;
@@ -57,29 +57,29 @@ const READS_BOUND: Reads = !(READS_STATE | READS_NEXT);
 /// Turns the stamp of a context into that of the same context below a prime.
 const PRIMED: u64 = 1 << 63;
 
-/// What comes after an action: it is called for each way to satisfy it, and returns true to stop.
-pub(crate) type Then<'k> = &'k mut dyn FnMut(&Context<'_>) -> Fallible<bool>;
+/// The continuation of an action. It is called for each way to satisfy the action, and returns true to stop.
+pub(crate) type Continuation<'k> = &'k mut dyn FnMut(&Context<'_>) -> Fallible<bool>;
 
-/// What one evaluation shares.
+/// The state that all parts of one evaluation share.
 pub(crate) struct Machine<'a> {
     pub program: &'a Program,
-    /// These keep their value, whatever an action gives them.
+    /// The variables that keep their values, whatever an action assigns to them.
     pub frozen: Variables,
     /// Set while a refusal is explained.
     pub probe: Option<&'a Probe>,
     pub table: Option<&'a RefCell<Table>>,
-    /// What each action must satisfy while an execution is followed.
+    /// The properties that each action must satisfy while an execution is followed.
     pub rules: Option<StepRules<'a>>,
     pub cover: Option<&'a Cover>,
     /// The place of the state in its behavior, from 1; 0 before the first.
     pub level: Cell<u32>,
     /// The state of the generator for random choices.
-    pub chance: Cell<u64>,
+    pub random: Cell<u64>,
     /// Whether a constant is being drawn.
     draws_once: Cell<bool>,
-    /// Whether the stages at hand are parts of one action of the specification.
+    /// Whether the current stages belong to a single action of the specification.
     is_atomic: Cell<bool>,
-    /// How many next states it has made.
+    /// The number of next states produced so far.
     steps: Cell<u64>,
     /// Whether paths keep their intermediate states.
     pub records: bool,
@@ -120,7 +120,7 @@ impl<'a> Machine<'a> {
             rules: None,
             cover: None,
             level: Cell::new(0),
-            chance: Cell::new(0),
+            random: Cell::new(0),
             draws_once: Cell::new(false),
             is_atomic: Cell::new(false),
             steps: Cell::new(0),
@@ -149,7 +149,7 @@ impl<'a> Machine<'a> {
         self.reads.set(self.reads.get() | reads);
     }
 
-    /// Runs `work`, and tells what it read.
+    /// Runs `work`, and also returns the inputs that it read.
     #[inline]
     fn watching<T>(&self, work: impl FnOnce() -> T) -> (T, Reads) {
         let before = self.reads.replace(0);
@@ -202,7 +202,7 @@ impl<'a> Machine<'a> {
         result
     }
 
-    /// Where a path has come to, with no primed variable given yet.
+    /// The context at the end of a path, with no primed variable assigned yet.
     pub(crate) fn at(&'a self, path: &'a Path) -> Context<'a> {
         Context {
             machine: self,
@@ -229,25 +229,26 @@ impl<'a> Machine<'a> {
         Context { base: to, kept: self.program.all_variables(), composed: true, ..self.at(from) }
     }
 
-    /// Before any state. An initial predicate gives values to the variables as an action does to the primed ones.
+    /// The context for an initial predicate, which assigns unprimed variables as an action assigns primed
+    /// ones.
     pub(crate) fn before(&'a self, nothing: &'a Path) -> Context<'a> {
         Context { primed: true, ..self.at(nothing) }
     }
 }
 
-/// A primed variable and its value, and those before it.
+/// A linked list of the primed variables that have been assigned.
 struct Assigned<'a> {
     index: usize,
     value: &'a Value,
     before: Option<&'a Assigned<'a>>,
 }
 
-/// An action that was entered, and those before it.
-struct Trail<'a> {
+/// A linked list of the actions that have been entered.
+struct ActionFrame<'a> {
     label: u8,
     call: &'a Node,
     env: Env<'a>,
-    before: Option<&'a Trail<'a>>,
+    before: Option<&'a ActionFrame<'a>>,
 }
 
 /// A state, and as much of the next one as is known.
@@ -266,18 +267,18 @@ pub(crate) struct Context<'a> {
     /// Whether a variable means its next value.
     primed: bool,
     composed: bool,
-    /// Whether the way to `base` had stages that are actions of their own.
+    /// Whether the path to `base` had stages that count as separate actions.
     staged: bool,
     /// Whether one false conjunct decides, though TLC might meet an error in an earlier one. See [`step`].
     any_order: bool,
     /// Below `ENABLED`, the instance whose variables are free in the next state.
-    free: Option<Mixing>,
+    free: Option<Refinement>,
     /// Contexts with the same `state_stamp` give variables the same values; with the same `stamp`, primed ones too.
     state_stamp: u64,
     stamp: u64,
-    trail: Option<&'a Trail<'a>>,
-    /// The false guard that an explanation has stepped over.
-    waived: Option<&'a std::rc::Rc<Miss>>,
+    trail: Option<&'a ActionFrame<'a>>,
+    /// The false guard that an explanation has skipped.
+    waived: Option<&'a std::rc::Rc<FalseFormula>>,
     /// How many conjuncts have held on the way here.
     progress: u32,
 }
@@ -309,7 +310,7 @@ impl Context<'_> {
         ErrorKind::Evaluation.at(span, message)
     }
 
-    /// The context for what stands below a prime.
+    /// The context for the operand of a prime.
     fn prime(&self, span: Span) -> Fallible<Self> {
         if self.primed {
             return Err(
@@ -326,13 +327,13 @@ fn exhausted(span: Span) -> Box<Problem> {
     ErrorKind::Limit.at(span, "the evaluation takes too long")
 }
 
-/// A value of the wrong kind.
+/// The error for a value of the wrong type.
 #[cold]
 fn expected(what: &str, value: &Value, span: Span) -> Box<Problem> {
     ErrorKind::Evaluation.at(span, format!("{what} is needed here, not {}", value.brief(SHOWN)))
 }
 
-/// An error if TLC refuses to compare the two, which differ.
+/// Fails if TLC would refuse to compare these two unequal values.
 #[inline]
 fn comparable(a: &Value, b: &Value, span: Span) -> Fallible<()> {
     match (a, b) {

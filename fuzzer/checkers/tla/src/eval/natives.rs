@@ -75,7 +75,7 @@ fn permutations(set: &Rc<[Value]>) -> Value {
 impl Context<'_> {
     #[inline(never)]
     pub(super) fn native(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        let kids = &*node.kids;
+        let children = &*node.children;
         let span = node.span;
         match native {
             Native::Plus
@@ -84,28 +84,28 @@ impl Context<'_> {
             | Native::Power
             | Native::Modulo
             | Native::Divide => {
-                arithmetic(native, self.number(&kids[0], env)?, self.number(&kids[1], env)?, span)
+                arithmetic(native, self.number(&children[0], env)?, self.number(&children[1], env)?, span)
                     .map(Value::Int)
             }
             Native::Less | Native::AtMost | Native::Greater | Native::AtLeast => {
                 self.truth(node, env).map(Value::Bool)
             }
-            Native::Len => match &*self.eval(&kids[0], env)? {
+            Native::Len => match &*self.eval(&children[0], env)? {
                 Value::Seq(items) => Ok(Value::count(items.len())),
                 Value::Str(text) => Ok(Value::count(text.as_str().encode_utf16().count())),
-                other => Err(expected("a sequence", other, kids[0].span)),
+                other => Err(expected("a sequence", other, children[0].span)),
             },
             Native::Concat
             | Native::Append
             | Native::Head
             | Native::Tail
             | Native::SubSeq
-            | Native::IsPrefix => match &*self.eval(&kids[0], env)? {
+            | Native::IsPrefix => match &*self.eval(&children[0], env)? {
                 Value::Seq(items) => self.of_sequence(native, items, node, env),
                 Value::Str(text) if !matches!(native, Native::Append | Native::Head) => {
                     self.of_string(native, text.as_str(), node, env)
                 }
-                other => Err(expected("a sequence", other, kids[0].span)),
+                other => Err(expected("a sequence", other, children[0].span)),
             },
             Native::SelectSeq | Native::SortSeq | Native::FoldSet | Native::FoldLeft | Native::FoldBag => {
                 self.with_operator(native, node, env)
@@ -115,36 +115,38 @@ impl Context<'_> {
             | Native::Min
             | Native::SetToSeq
             | Native::SetToBag
-            | Native::Permutations => self.of_set(native, &kids[0], env),
+            | Native::Permutations => self.of_set(native, &children[0], env),
             _ => self.other_native(native, node, env),
         }
     }
 
     #[inline(never)]
     fn other_native(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        let kids = &*node.kids;
+        let children = &*node.children;
         let span = node.span;
         let singleton = |key: Value, value: Value| Value::over(&Rc::from([key]), once(value));
         match native {
             Native::Nat | Native::Int | Native::Seq => Err(infinite(span)),
-            Native::Negate => arithmetic(Native::Minus, 0, self.number(&kids[0], env)?, span).map(Value::Int),
+            Native::Negate => {
+                arithmetic(Native::Minus, 0, self.number(&children[0], env)?, span).map(Value::Int)
+            }
             Native::Range => {
-                let first = self.number(&kids[0], env)?;
-                let last = self.number(&kids[1], env)?;
+                let first = self.number(&children[0], env)?;
+                let last = self.number(&children[1], env)?;
                 let size = usize::try_from(last.saturating_sub(first).saturating_add(1)).unwrap_or(0);
                 within_limit(size, span)?;
                 self.machine.spend(size / 8, span)?;
                 Ok(Value::Set((first..=last).map(Value::Int).collect()))
             }
-            Native::IsFiniteSet => match &kids[0].bare().op {
+            Native::IsFiniteSet => match &children[0].bare().op {
                 Op::Native(Native::Nat | Native::Int) | Op::Strings => Ok(Value::Bool(false)),
-                _ => self.set(&kids[0], env).map(|_| Value::Bool(true)),
+                _ => self.set(&children[0], env).map(|_| Value::Bool(true)),
             },
-            Native::Pair => Ok(singleton(self.value(&kids[0], env)?, self.value(&kids[1], env)?)),
+            Native::Pair => Ok(singleton(self.value(&children[0], env)?, self.value(&children[1], env)?)),
             Native::EmptyBag => Ok(Value::sequence([])),
             Native::Merge | Native::BagPlus | Native::BagMinus | Native::BagAdd => {
-                let a = self.eval(&kids[0], env)?;
-                let b = self.eval(&kids[1], env)?;
+                let a = self.eval(&children[0], env)?;
+                let b = self.eval(&children[1], env)?;
                 let size = |function: &Value| function.values().map_or(0, <[_]>::len);
                 self.machine.spend((size(&a) + size(&b)) / 4, span)?;
                 match native {
@@ -157,23 +159,25 @@ impl Context<'_> {
                     _ => add_bags(&a, &b, if native == Native::BagPlus { 1 } else { -1 }, span),
                 }
             }
-            Native::Assert if self.truth(&kids[0], env)? => Ok(Value::Bool(true)),
+            Native::Assert if self.truth(&children[0], env)? => Ok(Value::Bool(true)),
             Native::Assert => {
-                let text = self.eval(&kids[1], env)?.brief(SHOWN);
+                let text = self.eval(&children[1], env)?.brief(SHOWN);
                 Err(ErrorKind::Assertion.at(span, format!("an assertion fails: {text}")))
             }
             Native::ToString => {
-                let text = self.printed(&kids[0], env)?;
+                let text = self.printed(&children[0], env)?;
                 within_limit(text.len(), span)?;
                 self.machine.spend(text.len() / 8, span).map(|()| self.machine.program.string(&text))
             }
             Native::IsABag => {
                 let is_bag = |counts: &[Value]| counts.iter().all(|count| matches!(count, Value::Int(1..)));
-                Ok(Value::Bool(self.eval(&kids[0], env)?.values().is_some_and(is_bag)))
+                Ok(Value::Bool(self.eval(&children[0], env)?.values().is_some_and(is_bag)))
             }
-            Native::BitAnd => Ok(Value::Int(self.number(&kids[0], env)? & self.number(&kids[1], env)?)),
+            Native::BitAnd => {
+                Ok(Value::Int(self.number(&children[0], env)? & self.number(&children[1], env)?))
+            }
             Native::ModelValue => {
-                Ok(Value::Model(self.machine.program.words.text(self.text(&kids[0], env)?.as_str())))
+                Ok(Value::Model(self.machine.program.words.text(self.text(&children[0], env)?.as_str())))
             }
             Native::Get | Native::GetOr | Native::Put => self.register(native, node, env),
             Native::RandomElement | Native::RandomSubset | Native::RandomSubsets => {
@@ -189,7 +193,7 @@ impl Context<'_> {
     /// TLC prints `1..3` as it is written, unless it has listed the elements for some other use.
     fn printed(&self, node: &Node, env: Env<'_>) -> Fallible<String> {
         let node = node.bare();
-        match (&node.op, &*node.kids) {
+        match (&node.op, &*node.children) {
             (Op::Native(Native::Range), [first, last])
                 if self.number(first, env)? <= self.number(last, env)? =>
             {
@@ -201,7 +205,7 @@ impl Context<'_> {
 
     fn of_set(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
         // `Max({a, b})` is how specifications compare two numbers.
-        if let (Native::Max | Native::Min, Op::Set, [a, b]) = (native, &node.op, &*node.kids) {
+        if let (Native::Max | Native::Min, Op::Set, [a, b]) = (native, &node.op, &*node.children) {
             let a = self.number(a, env)?;
             let b = self.number(b, env)?;
             return Ok(Value::Int(if native == Native::Max { a.max(b) } else { a.min(b) }));
@@ -225,7 +229,7 @@ impl Context<'_> {
         }
     }
 
-    /// The places that `Tail` or `SubSeq` keep of a sequence.
+    /// The index range that `Tail` or `SubSeq` keeps of a sequence.
     pub(super) fn part(
         &self,
         native: Native,
@@ -240,8 +244,8 @@ impl Context<'_> {
                 Err(ErrorKind::Evaluation.at(node.span, "the sequence is empty"))
             };
         }
-        let first = self.number(&node.kids[1], env)?;
-        let last = self.number(&node.kids[2], env)?;
+        let first = self.number(&node.children[1], env)?;
+        let last = self.number(&node.children[2], env)?;
         match (usize::try_from(first), usize::try_from(last)) {
             _ if first > last => Ok(0..0),
             (Ok(first @ 1..), Ok(last)) if last <= length => Ok(first - 1..last),
@@ -257,12 +261,12 @@ impl Context<'_> {
             Ok(Value::sequence(first.iter().chain(second).cloned()))
         };
         match native {
-            Native::Append => joined(items, &[self.value(&node.kids[1], env)?]),
-            Native::Concat => joined(items, &self.sequence(&node.kids[1], env)?),
+            Native::Append => joined(items, &[self.value(&node.children[1], env)?]),
+            Native::Concat => joined(items, &self.sequence(&node.children[1], env)?),
             Native::IsPrefix => {
                 self.machine.spend(items.len() / 8, node.span)?;
                 Ok(Value::Bool(
-                    self.sequence(&node.kids[1], env)?
+                    self.sequence(&node.children[1], env)?
                         .get(..items.len())
                         .is_some_and(|start| all_equal(items, start)),
                 ))
@@ -275,7 +279,7 @@ impl Context<'_> {
         }
     }
 
-    /// TLC treats a string as a sequence of UTF-16 units for these.
+    /// Sequence operators on strings, which TLC treats as sequences of UTF-16 units.
     #[cold]
     fn of_string(&self, native: Native, text: &str, node: &Node, env: Env<'_>) -> Fallible<Value> {
         self.machine.spend(text.len() / 8, node.span)?;
@@ -284,8 +288,8 @@ impl Context<'_> {
             let part = self.part(native, units.len(), node, env)?;
             return Ok(self.machine.program.string(&String::from_utf16_lossy(&units[part])));
         }
-        let other = self.eval(&node.kids[1], env)?;
-        let other = other.as_str().ok_or_else(|| expected("a string", &other, node.kids[1].span))?;
+        let other = self.eval(&node.children[1], env)?;
+        let other = other.as_str().ok_or_else(|| expected("a string", &other, node.children[1].span))?;
         within_limit(text.len() + other.len(), node.span)?;
         Ok(if native == Native::IsPrefix {
             Value::Bool(other.starts_with(text))
@@ -296,10 +300,10 @@ impl Context<'_> {
 
     #[inline(never)]
     fn with_operator(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        let kids = &*node.kids;
+        let children = &*node.children;
         let span = node.span;
         if matches!(native, Native::SelectSeq | Native::SortSeq) {
-            let items = self.sequence(&kids[0], env)?;
+            let items = self.sequence(&children[0], env)?;
             let mut result: Vec<&Value> = Vec::new();
             let holds =
                 |body: &Node, env: Env<'_>| self.machine.spend(1, span).and_then(|()| self.truth(body, env));
@@ -307,11 +311,11 @@ impl Context<'_> {
                 if native == Native::SortSeq {
                     // TLC's insertion sort: the result depends on the algorithm if the operator is no total order.
                     let mut place = result.len();
-                    while place > 0 && with_applied(&kids[1], env, [item, result[place - 1]], holds)? {
+                    while place > 0 && with_applied(&children[1], env, [item, result[place - 1]], holds)? {
                         place -= 1;
                     }
                     result.insert(place, item);
-                } else if with_applied(&kids[1], env, [item], holds)? {
+                } else if with_applied(&children[1], env, [item], holds)? {
                     result.push(item);
                 }
             }
@@ -321,12 +325,12 @@ impl Context<'_> {
                 Value::sequence(result.into_iter().cloned())
             });
         }
-        let mut folded = self.value(&kids[1], env)?;
+        let mut folded = self.value(&children[1], env)?;
         let mut count = 0_usize;
         let mut fold = |item: &Value| {
             self.machine.spend(1, span)?;
             let arguments = if native == Native::FoldSet { [item, &folded] } else { [&folded, item] };
-            folded = with_applied(&kids[0], env, arguments, |body, env| self.value(body, env))?;
+            folded = with_applied(&children[0], env, arguments, |body, env| self.value(body, env))?;
             count += 1;
             if count.is_multiple_of(4) {
                 self.machine.bound(&folded, span)?;
@@ -334,14 +338,16 @@ impl Context<'_> {
             Ok(())
         };
         match native {
-            Native::FoldSet => _ = self.any(&kids[2], env, |element| fold(element).map(|()| false))?,
-            Native::FoldLeft => self.sequence(&kids[2], env)?.iter().try_for_each(fold)?,
+            Native::FoldSet => _ = self.any(&children[2], env, |element| fold(element).map(|()| false))?,
+            Native::FoldLeft => self.sequence(&children[2], env)?.iter().try_for_each(fold)?,
             _ => {
-                let bag = self.eval(&kids[2], env)?;
-                for (element, count) in bag.pairs().ok_or_else(|| expected("a bag", &bag, kids[2].span))? {
+                let bag = self.eval(&children[2], env)?;
+                for (element, count) in
+                    bag.pairs().ok_or_else(|| expected("a bag", &bag, children[2].span))?
+                {
                     let count = copies(Some(count))
                         .filter(|count| *count > 0)
-                        .ok_or_else(|| expected("a bag", &bag, kids[2].span))?;
+                        .ok_or_else(|| expected("a bag", &bag, children[2].span))?;
                     (0..count).try_for_each(|_| fold(&element))?;
                 }
             }

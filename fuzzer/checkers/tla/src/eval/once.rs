@@ -1,11 +1,11 @@
-//! Results that outlive an evaluation. The fuel that a step takes never depends on them, or a verdict would depend on
+//! Caches that outlive an evaluation. They must not affect a step's fuel cost, or a verdict would depend on
 //! earlier executions.
 
 use super::memory::bound_constant;
 use super::scope::{Env, peek, with_value};
-use super::{Context, MAX_CALLS, MUCH_WORK, Machine, READS_BOUND, equal};
+use super::{Context, DEFAULT_FUEL, MAX_CALLS, Machine, READS_BOUND, equal};
 use crate::error::{ErrorKind, Fallible};
-use crate::program::{Kept, Memo, Native, Node, Op};
+use crate::program::{ConstantCache, Memo, Native, Node, Op};
 use crate::value::Value;
 use std::rc::Rc;
 
@@ -19,7 +19,7 @@ impl<'a> Machine<'a> {
     pub(super) fn named_constant(&self, call: &Node) -> Option<&'a Value> {
         let Op::Call(index) = call.op else { return None };
         match &self.program.definitions[index].body.op {
-            _ if !call.kids.is_empty() || call.grows || self.calls.get() == MAX_CALLS => None,
+            _ if !call.children.is_empty() || call.grows || self.calls.get() == MAX_CALLS => None,
             Op::Const(value) => Some(value),
             Op::Once(kept) => kept.value.get(),
             _ => None,
@@ -31,17 +31,17 @@ impl Context<'_> {
     /// `SubSeq(a, ...) = e`. Invariants of logs compare all prefixes of two logs, which this makes linear.
     #[inline(never)]
     pub(super) fn equal_parts(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
-        let whole = |kid: &Node| match (&kid.op, kid.kids.first()) {
+        let whole = |child: &Node| match (&child.op, child.children.first()) {
             (Op::Native(Native::SubSeq), Some(first)) if first.picks => match self.value(first, env) {
                 Ok(Value::Seq(items)) => Some(items),
                 _ => None,
             },
             _ => None,
         };
-        if let (Some(a), Some(b)) = (whole(&node.kids[0]), whole(&node.kids[1]))
-            && let part = self.part(Native::SubSeq, a.len(), &node.kids[0], env)?
+        if let (Some(a), Some(b)) = (whole(&node.children[0]), whole(&node.children[1]))
+            && let part = self.part(Native::SubSeq, a.len(), &node.children[0], env)?
             && part.start == 0
-            && part == self.part(Native::SubSeq, b.len(), &node.kids[1], env)?
+            && part == self.part(Native::SubSeq, b.len(), &node.children[1], env)?
         {
             self.machine.spend(1 + part.end / 256, node.span)?;
             let mut known = self.machine.prefix.take().unwrap_or_default();
@@ -55,7 +55,7 @@ impl Context<'_> {
             self.machine.prefix.set(Some(known));
             return result;
         }
-        equal(&*self.eval(&node.kids[0], env)?, &*self.eval(&node.kids[1], env)?, node.span)
+        equal(&*self.eval(&node.children[0], env)?, &*self.eval(&node.children[1], env)?, node.span)
     }
 
     /// The value of a `Call`, a `CallLocal` or a `Let`.
@@ -63,8 +63,8 @@ impl Context<'_> {
     pub(super) fn called(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
         if let Op::Call(index) = node.op
             && let definition = &self.machine.program.definitions[index]
-            && let Some(memo) = definition.memo.as_ref().filter(|_| node.kids[0].picks)
-            && let Some(argument) = peek(&node.kids[0], env, self.machine, Some(self))
+            && let Some(memo) = definition.memo.as_ref().filter(|_| node.children[0].picks)
+            && let Some(argument) = peek(&node.children[0], env, self.machine, Some(self))
             && argument.values().is_some_and(|items| items.len() >= Memo::MIN_ITEMS)
         {
             if let Some((_, result, work)) = memo.borrow().0.iter().find(|(known, ..)| known.is(argument)) {
@@ -95,15 +95,15 @@ impl Context<'_> {
     pub(super) fn constant<'v>(
         &self,
         node: &Node,
-        kept: &'v Kept,
+        kept: &'v ConstantCache,
         env: Env<'_>,
     ) -> Fallible<Option<&'v Value>> {
         if kept.value.get().is_none() && !kept.varies.get() && !kept.too_large.get() {
             let uncounted = (self.machine.fuel.get() - self.machine.count_below.get()).max(0);
-            let count_below = self.machine.count_below.replace(MUCH_WORK - uncounted);
-            let fuel = self.machine.fuel.replace(MUCH_WORK);
+            let count_below = self.machine.count_below.replace(DEFAULT_FUEL - uncounted);
+            let fuel = self.machine.fuel.replace(DEFAULT_FUEL);
             let (value, reads) = self.machine.watching(|| {
-                let value = || self.value(&node.kids[0], env);
+                let value = || self.value(&node.children[0], env);
                 if kept.draws_once { self.machine.drawing_once(node, value) } else { value() }
             });
             let reads = reads & !READS_BOUND;
@@ -120,7 +120,7 @@ impl Context<'_> {
                 {
                     kept.too_large.set(true);
                 }
-                // Without fuel, the constants around this one do not try again in another way.
+                // Leave no fuel, so that enclosing constants do not retry by another method.
                 Err(problem) if exhausted => {
                     self.machine.fuel.set(-1);
                     return Err(problem);

@@ -4,7 +4,7 @@ use super::scope::Env;
 use super::{Context, READS_STATE, SHOWN, expected};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Native, Node};
-use crate::surroundings::{Ran, Recording, Surroundings};
+use crate::runtime::{Ran, Recording, Runtime};
 use crate::value::{Value, json};
 use std::rc::Rc;
 
@@ -29,25 +29,25 @@ fn formatted(mut template: &str, parameters: &[String]) -> Option<String> {
 impl Context<'_> {
     pub(super) fn outside(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
         let program = self.machine.program;
-        let kids = &*node.kids;
+        let children = &*node.children;
         match native {
             Native::Number => {
-                let text = self.text(&kids[0], env)?;
+                let text = self.text(&children[0], env)?;
                 let number = text.as_str().parse::<i32>().map(|number| Value::Int(number.into()));
-                number.map_err(|_| expected("a string of digits", &Value::Str(text), kids[0].span))
+                number.map_err(|_| expected("a string of digits", &Value::Str(text), children[0].span))
             }
             Native::ToJson => {
-                let value = self.eval(&kids[0], env)?;
+                let value = self.eval(&children[0], env)?;
                 self.machine.bound(&value, node.span)?;
                 Ok(program.string(&json::written(&value)))
             }
             Native::Format => {
-                let template = self.text(&kids[0], env)?;
-                let text = formatted(template.as_str(), &self.texts(&kids[1], env)?);
+                let template = self.text(&children[0], env)?;
+                let text = formatted(template.as_str(), &self.texts(&children[1], env)?);
                 let what = "a template with %s or %1$s for its parameters";
                 Ok(program.string(&text.ok_or_else(|| expected(what, &Value::Str(template), node.span))?))
             }
-            _ => self.through(program.surroundings(native.name(), node.span)?, native, node, env),
+            _ => self.through(program.runtime(native.name(), node.span)?, native, node, env),
         }
     }
 
@@ -58,16 +58,10 @@ impl Context<'_> {
         self.sequence(node, env)?.iter().map(text).collect()
     }
 
-    fn through(
-        &self,
-        surroundings: &Surroundings,
-        native: Native,
-        node: &Node,
-        env: Env<'_>,
-    ) -> Fallible<Value> {
+    fn through(&self, runtime: &Runtime, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
         let program = self.machine.program;
-        let outside = &surroundings.setup.outside;
-        let kids = &*node.kids;
+        let outside = &runtime.setup.outside;
+        let children = &*node.children;
         let failed = |message: String| ErrorKind::Evaluation.at(node.span, message);
         match native {
             Native::Environment => {
@@ -75,38 +69,38 @@ impl Context<'_> {
                 Ok(Value::function(outside.variables().into_iter().map(pair)))
             }
             Native::Json => {
-                let path = self.text(&kids[0], env)?;
+                let path = self.text(&children[0], env)?;
                 let text = outside.read(path.as_str()).map_err(failed)?;
                 json::Reader::new(&program.words)
                     .value(&text, 1)
                     .map_err(|why| failed(why.in_file(path.as_str())))
             }
             Native::JsonLines => {
-                self.recording(surroundings, self.text(&kids[0], env)?.as_str()).map_err(failed)
+                self.recording(runtime, self.text(&children[0], env)?.as_str()).map_err(failed)
             }
             Native::Write => {
                 self.machine.note(READS_STATE);
                 self.machine.note_effect();
-                let path = self.text(&kids[0], env)?;
-                let text = self.text(&kids[1], env)?;
-                if !surroundings.is_muted.get() {
+                let path = self.text(&children[0], env)?;
+                let text = self.text(&children[1], env)?;
+                if !runtime.is_muted.get() {
                     outside
-                        .write(path.as_str(), text.as_str(), self.truth(&kids[2], env)?)
+                        .write(path.as_str(), text.as_str(), self.truth(&children[2], env)?)
                         .map_err(failed)?;
-                    surroundings.recordings.borrow_mut().retain(|recording| recording.path != path.as_str());
+                    runtime.recordings.borrow_mut().retain(|recording| recording.path != path.as_str());
                 }
                 Ok(Value::Bool(true))
             }
-            _ if surroundings.is_muted.get() => Err(failed("a command runs only once".to_owned())),
+            _ if runtime.is_muted.get() => Err(failed("a command runs only once".to_owned())),
             _ => {
                 debug_assert_eq!(native, Native::Run);
                 self.machine.note_effect();
-                let given = self.value(&kids[0], env)?;
+                let given = self.value(&children[0], env)?;
                 let plain = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-                let pairs = given.pairs().ok_or_else(|| expected("a record", &given, kids[0].span))?;
+                let pairs = given.pairs().ok_or_else(|| expected("a record", &given, children[0].span))?;
                 let variables: Vec<_> = pairs.map(|(name, value)| (plain(&name), plain(value))).collect();
                 let Ran { code, out, err } =
-                    outside.run(&self.texts(&kids[1], env)?, &variables).map_err(failed)?;
+                    outside.run(&self.texts(&children[1], env)?, &variables).map_err(failed)?;
                 let fields = [
                     ("exitValue", Value::Int(code.into())),
                     ("stdout", program.string(&out)),
@@ -117,13 +111,14 @@ impl Context<'_> {
         }
     }
 
-    /// The values of a file of JSON lines. TLC takes an empty one, and every trace specification would then pass.
-    fn recording(&self, surroundings: &Surroundings, path: &str) -> Result<Value, String> {
-        let mut recordings = surroundings.recordings.borrow_mut();
+    /// Reads a file of JSON lines. Unlike TLC, this rejects an empty file, on which every trace specification
+    /// would pass.
+    fn recording(&self, runtime: &Runtime, path: &str) -> Result<Value, String> {
+        let mut recordings = runtime.recordings.borrow_mut();
         if let Some(known) = recordings.iter().find(|known| known.path == path) {
             return Ok(Value::Seq(Rc::clone(&known.items)));
         }
-        let text = surroundings.setup.outside.read(path)?;
+        let text = runtime.setup.outside.read(path)?;
         let mut reader = json::Reader::new(&self.machine.program.words);
         let mut items = Vec::new();
         let mut lines = Vec::new();

@@ -1,6 +1,6 @@
-//! States with what led to them, sets of those, and the false formulas at which they end.
+//! Paths to states, sets of paths, and the false formulas at which paths end.
 
-use super::{Context, Machine, Trail};
+use super::{ActionFrame, Context, Machine};
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::labels::Labels;
 use crate::program::{Node, Op, Variables, indexes};
@@ -15,7 +15,7 @@ const MAX_PATHS: usize = 10_000;
 /// Up to this many states are compared one by one, and more by their digests.
 const FEW: usize = 8;
 
-/// A state, and what led to it within the step at hand.
+/// A state, with the actions that led to it within the current step.
 #[derive(Clone)]
 pub(crate) struct Path {
     pub state: State,
@@ -24,7 +24,7 @@ pub(crate) struct Path {
     pub last: Option<u8>,
     /// How many conjuncts have held.
     pub progress: u32,
-    pub waived: Option<Rc<Miss>>,
+    pub waived: Option<Rc<FalseFormula>>,
     /// The last stage, if the machine records.
     pub history: Option<Rc<History>>,
 }
@@ -35,8 +35,8 @@ impl Path {
     }
 }
 
-/// A false formula, as small as it can be told.
-pub(crate) struct Miss {
+/// A false formula, narrowed down to the smallest responsible part.
+pub(crate) struct FalseFormula {
     pub span: Span,
     /// The operands, with their values.
     pub sides: Vec<(Span, Value)>,
@@ -52,8 +52,8 @@ pub(crate) struct Miss {
     pub guard: Option<Box<Self>>,
 }
 
-impl Miss {
-    /// One that shows no values.
+impl FalseFormula {
+    /// A false formula without operand values or bindings.
     pub(crate) fn bare(span: Span, path: Path) -> Self {
         Self {
             span,
@@ -122,7 +122,8 @@ impl FromIterator<Path> for Paths {
 }
 
 impl Paths {
-    /// Of two paths to one state it keeps the first, unless the second follows the specification more closely.
+    /// Adds a path. Of two paths to the same state the first is kept, unless the second deviates less from
+    /// the specification.
     pub(crate) fn add(&mut self, path: Path, machine: &Machine<'_>, span: Span) -> Fallible<()> {
         let known = if self.all.len() < FEW {
             self.all.iter().position(|other| {
@@ -162,7 +163,7 @@ impl Paths {
 
 impl Context<'_> {
     /// The actions that were entered since the last stage, the innermost first.
-    fn entered(&self) -> impl Iterator<Item = &Trail<'_>> {
+    fn entered(&self) -> impl Iterator<Item = &ActionFrame<'_>> {
         std::iter::successors(self.trail, |trail| trail.before)
     }
 
@@ -189,12 +190,12 @@ impl Context<'_> {
         let mut path = self.path_to(self.next_state(action)?);
         self.machine.steps.set(self.machine.steps.get() + 1);
         if self.machine.records && !self.composed && (self.trail.is_some() || path.state != self.base.state) {
-            let call = |trail: &Trail<'_>| {
+            let call = |trail: &ActionFrame<'_>| {
                 let Op::Call(index) = trail.call.op else { return None };
                 let here = self.machine.at(self.base);
                 let is_plain =
                     self.machine.program.definitions[index].parameters.iter().all(|arity| *arity == 0);
-                let arguments = trail.call.kids.iter().map(|kid| here.value(kid, trail.env).ok());
+                let arguments = trail.call.children.iter().map(|child| here.value(child, trail.env).ok());
                 Some((index, is_plain.then(|| arguments.collect::<Option<_>>())??))
             };
             let mut entered: Vec<_> = self.entered().collect();

@@ -8,7 +8,8 @@ use crate::error::Fallible;
 use crate::program::Node;
 
 impl Machine<'_> {
-    /// What happens now must happen for each element, whether it was read or not: a next state, a draw, a register, a file.
+    /// Records a side effect: a next state, a random draw, or access to a register or a file. Enclosing
+    /// quantifiers must then visit every element, even if the body never reads it.
     #[inline]
     pub(super) fn note_effect(&self) {
         self.note(READS_BOUND);

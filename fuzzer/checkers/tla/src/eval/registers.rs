@@ -4,7 +4,7 @@ use super::scope::Env;
 use super::{Context, READS_NEXT, READS_STATE, SHOWN};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Native, Node};
-use crate::surroundings::{Progress, Surroundings};
+use crate::runtime::{Progress, Runtime};
 use crate::value::Value;
 
 fn number(count: u64) -> Value {
@@ -18,7 +18,7 @@ fn is_register(key: &Value) -> bool {
 impl Context<'_> {
     pub(super) fn register(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
         let program = self.machine.program;
-        let key = self.value(&node.kids[0], env)?;
+        let key = self.value(&node.children[0], env)?;
         match key.as_str() {
             // Specifications ask whether TLC's `\cdot` is switched on.
             Some("-Dtlc2.tool.impl.Tool.cdot") if native == Native::Get => return Ok(program.string("true")),
@@ -30,39 +30,39 @@ impl Context<'_> {
                 self.machine.note_effect();
             }
         }
-        let surroundings = program.surroundings(native.name(), node.span)?;
+        let runtime = program.runtime(native.name(), node.span)?;
         let unknown = || {
             let message = format!("misrule cannot evaluate {} of {}", native.name(), key.brief(SHOWN));
             ErrorKind::Unsupported.at(node.span, message)
         };
         if native == Native::Put {
-            let value = self.value(&node.kids[1], env)?;
+            let value = self.value(&node.children[1], env)?;
             match key.as_str() {
                 Some("exit") => {
-                    surroundings.exits.set(surroundings.exits.get() || value == Value::Bool(true));
+                    runtime.exits.set(runtime.exits.get() || value == Value::Bool(true));
                 }
-                _ if is_register(&key) => _ = surroundings.registers.borrow_mut().insert(key, value),
+                _ if is_register(&key) => _ = runtime.registers.borrow_mut().insert(key, value),
                 _ => return Err(unknown()),
             }
             return Ok(Value::Bool(true));
         }
         if !is_register(&key) {
-            return key.as_str().and_then(|name| self.of_search(surroundings, name)).ok_or_else(unknown);
+            return key.as_str().and_then(|name| self.of_search(runtime, name)).ok_or_else(unknown);
         }
-        let stored = surroundings.registers.borrow().get(&key).cloned();
+        let stored = runtime.registers.borrow().get(&key).cloned();
         match stored {
             Some(value) => Ok(value),
-            None if native == Native::GetOr => self.value(&node.kids[1], env),
+            None if native == Native::GetOr => self.value(&node.children[1], env),
             None => {
                 Err(ErrorKind::Evaluation.at(node.span, format!("no TLCSet has given {key} a value yet")))
             }
         }
     }
 
-    fn of_search(&self, surroundings: &Surroundings, name: &str) -> Option<Value> {
+    fn of_search(&self, runtime: &Runtime, name: &str) -> Option<Value> {
         let program = self.machine.program;
-        let setup = &surroundings.setup;
-        let Progress { states, initial, generated, depth, queue } = surroundings.progress.get();
+        let setup = &runtime.setup;
+        let Progress { states, initial, generated, depth, queue } = runtime.progress.get();
         let record = |fields: &[(&str, Value)]| {
             Value::function(fields.iter().map(|(name, value)| (program.string(name), value.clone())))
         };

@@ -1,7 +1,8 @@
-//! Parts of temporal formulas. Scopes live on the stack, so a part is kept as the way to it, which opens them again.
+//! References to subformulas of temporal formulas. Scopes live on the stack, so a subformula is stored as the
+//! route from its root. Following the route rebuilds the scopes.
 
 use super::scope::{Bound, Env, lookup, outer, thunk, with_value};
-use super::{Context, Machine, Miss};
+use super::{Context, FalseFormula, Machine};
 use crate::error::Fallible;
 use crate::program::{Native, Node, Op, Program, Slot, Temporal};
 use crate::value::Value;
@@ -9,10 +10,10 @@ use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// From a node to one below it.
+/// One step from a node to a node below it.
 #[derive(Clone, Debug)]
 pub(crate) enum Hop {
-    Kid(usize),
+    Child(usize),
     /// To the body of a call or a `LET`, or to the argument that a name stands for.
     Enter,
     /// To the body of a quantifier, for this element.
@@ -67,7 +68,7 @@ impl Route {
     }
 }
 
-/// What an expression is about.
+/// The TLA+ level of an expression.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Level {
     Constant,
@@ -85,9 +86,9 @@ impl Machine<'_> {
         }
         match hops {
             [] => work(node, env),
-            [Hop::Kid(place), rest @ ..] => self.along(&node.kids[*place], env, rest, work),
+            [Hop::Child(place), rest @ ..] => self.along(&node.children[*place], env, rest, work),
             [Hop::Bind(value), rest @ ..] => {
-                with_value(value, env, |env| self.along(&node.kids[1], env, rest, work))
+                with_value(value, env, |env| self.along(&node.children[1], env, rest, work))
             }
             [Hop::Enter, rest @ ..] => match thunk(node, env) {
                 Some(thunk) => self.along(thunk.node, thunk.env, rest, work),
@@ -100,7 +101,8 @@ impl Machine<'_> {
         self.along(route.root(), None, &route.hops, work)
     }
 
-    /// Calls `work` with the node at the end of a route, and its level. A parameter has that of its argument.
+    /// Calls `work` with the node at the end of a route, and its level. A parameter has the level of its
+    /// argument.
     pub(crate) fn inspect<T>(&self, route: &Route, mut work: impl FnMut(&Node, Level) -> T) -> Fallible<T> {
         self.follow(route, &mut |node, env| Ok(work(node, self.level_of(node, env))))
     }
@@ -152,7 +154,7 @@ impl Machine<'_> {
                 }
                 _ => {}
             }
-            open.extend(node.kids.iter().map(|kid| (kid, env, depth, ceiling)));
+            open.extend(node.children.iter().map(|child| (child, env, depth, ceiling)));
         }
         level
     }
@@ -168,33 +170,36 @@ impl Context<'_> {
     }
 
     /// Why a formula is false.
-    pub(crate) fn blame_along(&self, formula: &Route) -> Fallible<Miss> {
+    pub(crate) fn blame_along(&self, formula: &Route) -> Fallible<FalseFormula> {
         self.machine.follow(formula, &mut |node, env| Ok(self.blame(node, env)))
     }
 
-    /// `[A]_v`. Most steps of a refinement stutter, and that is the cheaper test.
+    /// Evaluates `[A]_v`. Stuttering is tested first, because that is cheaper and most steps of a refinement
+    /// stutter.
     pub(crate) fn allows(&self, step: &Route) -> Fallible<bool> {
         let here = Context { any_order: step.is_pure(self.machine.program), ..*self };
         self.machine.follow(step, &mut |node, env| {
-            Ok(here.is_same_next(&node.kids[1], env)? || here.truth(&node.kids[0], env)?)
+            Ok(here.is_same_next(&node.children[1], env)? || here.truth(&node.children[0], env)?)
         })
     }
 
     /// `ENABLED <<A>>_v`, for `WF_v(A)` or `SF_v(A)`.
     pub(crate) fn can_take(&self, fairness: &Route) -> Fallible<bool> {
         self.machine.follow(fairness, &mut |node, env| {
-            let Op::Temporal(Temporal::Fair { mixing, .. }) = node.op else {
+            let Op::Temporal(Temporal::Fair { refinement, .. }) = node.op else {
                 unreachable!("it leads to fairness")
             };
-            self.enabled(&node.kids[1], env, mixing, &mut |step| step.may_change(&node.kids[0], env))
+            self.enabled(&node.children[1], env, refinement, &mut |step| {
+                step.may_change(&node.children[0], env)
+            })
         })
     }
 
-    /// `<<A>>_v`, likewise.
+    /// `<<A>>_v`, for `WF_v(A)` or `SF_v(A)`.
     pub(crate) fn takes(&self, fairness: &Route) -> Fallible<bool> {
         let here = Context { any_order: fairness.is_pure(self.machine.program), ..*self };
         self.machine.follow(fairness, &mut |node, env| {
-            Ok(!here.is_same_next(&node.kids[0], env)? && here.truth(&node.kids[1], env)?)
+            Ok(!here.is_same_next(&node.children[0], env)? && here.truth(&node.children[1], env)?)
         })
     }
 }

@@ -8,7 +8,7 @@ use smallvec::SmallVec;
 use std::borrow::Cow;
 use std::cell::{Cell, OnceCell};
 
-/// The stamp of a value that no variable went into.
+/// The stamp of a value that depends on no variable.
 const CONSTANT: u64 = 0;
 
 pub(crate) type Env<'a> = Option<&'a Scope<'a>>;
@@ -19,7 +19,7 @@ pub(crate) struct Scope<'a> {
 }
 
 enum Binding<'a> {
-    /// With the bits of the quantifiers that it stands for.
+    /// A value, with the bits of the quantifiers on which it depends.
     Value(&'a Value, Reads),
     Lazy(Thunk<'a>),
     /// A lazy value that was passed on.
@@ -38,14 +38,14 @@ pub(super) struct Thunk<'a> {
     pub node: &'a Node,
     pub env: Env<'a>,
     first: OnceCell<Forced>,
-    /// The last value, if it was needed in other states than the first.
+    /// The latest value, if the thunk was forced again in another state.
     later: Cell<Option<Box<Forced>>>,
 }
 
 struct Forced {
     value: Value,
     stamp: u64,
-    /// The quantifiers whose names went into it.
+    /// The quantifiers on whose bound names the value depends.
     bound: Reads,
 }
 
@@ -124,7 +124,7 @@ fn peek_inside<'v>(
     machine: &Machine<'_>,
     context: Option<&'v Context<'v>>,
 ) -> Option<&'v Value> {
-    match (&node.op, &*node.kids) {
+    match (&node.op, &*node.children) {
         (Op::Index(hint), [function, key]) => {
             peek(function, env, machine, context)?.get_near(peek(key, env, machine, context)?, hint)
         }
@@ -141,7 +141,7 @@ fn peek_inside<'v>(
 
 #[inline]
 fn binding<'a>(node: &'a Node, env: Env<'a>, machine: &Machine<'_>) -> Binding<'a> {
-    // To pass a name on is not to read it.
+    // Passing a name as an argument does not count as reading it.
     if let Op::Local(slot) = node.op {
         return match lookup(env, slot) {
             Bound::Value(value, bound) => Binding::Value(value, bound),
@@ -157,13 +157,13 @@ fn binding<'a>(node: &'a Node, env: Env<'a>, machine: &Machine<'_>) -> Binding<'
     }
 }
 
-/// Runs `work` with one more name bound. What went into the value must have been noted as read.
+/// Runs `work` with one more name bound. The caller must already have noted the value's dependencies as read.
 #[inline]
 pub(super) fn with_value<T>(value: &Value, outer: Env<'_>, work: impl FnOnce(Env<'_>) -> T) -> T {
     with_watched(value, 0, outer, work)
 }
 
-/// The same, and `bit` is noted whenever the name is read.
+/// Like `with_value`, but notes `bit` whenever the name is read.
 #[inline]
 pub(super) fn with_watched<T>(
     value: &Value,
@@ -188,10 +188,10 @@ pub(crate) fn with_values<'v, T>(
 fn lambda<'a>(node: &'a Node, env: Env<'a>) -> (&'a Node, Env<'a>) {
     match node.op {
         Op::Local(slot) | Op::CallLocal(slot) => match lookup(env, slot) {
-            Bound::Lazy(thunk) => (&thunk.node.kids[0], thunk.env),
+            Bound::Lazy(thunk) => (&thunk.node.children[0], thunk.env),
             Bound::Value(..) => unreachable!("arities are checked"),
         },
-        _ => (&node.kids[0], env),
+        _ => (&node.children[0], env),
     }
 }
 
@@ -221,10 +221,10 @@ impl Machine<'_> {
                 let definition = &self.program.definitions[index];
                 let home =
                     if definition.depth == 0 { None } else { outer(env, node.depth - definition.depth) };
-                ((&definition.body, home), &*node.kids)
+                ((&definition.body, home), &*node.children)
             }
-            Op::Let => ((&node.kids[1], env), &node.kids[..1]),
-            _ => (lambda(node, env), &*node.kids),
+            Op::Let => ((&node.children[1], env), &node.children[..1]),
+            _ => (lambda(node, env), &*node.children),
         };
         let calls = self.calls.get();
         if calls == MAX_CALLS {
@@ -261,7 +261,7 @@ impl Machine<'_> {
 }
 
 impl Context<'_> {
-    /// Whether the value holds here.
+    /// Whether a thunk's cached value is valid in this context.
     #[inline]
     fn reuses(&self, forced: &Forced) -> bool {
         let reads = match forced.stamp {
@@ -303,7 +303,8 @@ impl Context<'_> {
             _ => self.stamp,
         };
         let value = value?.into_owned();
-        // A chain of arguments is entered while values are not counted yet, and built on the way back.
+        // A chain of lazy arguments may be entered before memory tracking starts, but builds its values while
+        // returning. So they are counted here.
         if self.machine.counts_values() {
             self.machine.hold(&value, thunk.node.span)?;
         }

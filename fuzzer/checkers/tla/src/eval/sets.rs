@@ -1,4 +1,4 @@
-//! Builds sets, and goes through those that need not be built.
+//! Builds sets, and iterates lazily over the ones that need not be built.
 
 use super::scope::{Env, with_value};
 use super::{Context, comparable, expected, filled};
@@ -91,7 +91,8 @@ impl Stream {
 
 impl Context<'_> {
     fn stream(&self, node: &Node, env: Env<'_>) -> Fallible<Stream> {
-        let mut sets = node.kids.iter().map(|kid| self.set(kid, env)).collect::<Fallible<Vec<_>>>()?;
+        let mut sets =
+            node.children.iter().map(|child| self.set(child, env)).collect::<Fallible<Vec<_>>>()?;
         Ok(match &node.op {
             Op::Subset => Stream::Subsets(sets.swap_remove(0)),
             Op::Records(fields) => Stream::Choices(Rc::clone(fields), sets),
@@ -146,9 +147,9 @@ impl Context<'_> {
         };
         match &set.op {
             Op::Native(Native::Range) => {
-                numbers(self.number(&set.kids[0], env)?, self.number(&set.kids[1], env)?)
+                numbers(self.number(&set.children[0], env)?, self.number(&set.children[1], env)?)
             }
-            Op::Domain => match &*self.eval(&set.kids[0], env)? {
+            Op::Domain => match &*self.eval(&set.children[0], env)? {
                 Value::Seq(items) => numbers(1, items.len().cast_signed() as i64),
                 Value::Fun(function) => {
                     for key in function.domain().iter() {
@@ -158,7 +159,7 @@ impl Context<'_> {
                     }
                     Ok(false)
                 }
-                other => Err(expected("a function", other, set.kids[0].span)),
+                other => Err(expected("a function", other, set.children[0].span)),
             },
             Op::Subset | Op::Product | Op::Functions | Op::Records(_) => {
                 self.stream(set, env)?.any(&mut |element| {
@@ -167,9 +168,9 @@ impl Context<'_> {
                 })
             }
             Op::Once(kept) if self.constant(set, kept, env)?.is_none() => {
-                self.any_unbuilt(&set.kids[0], env, each)
+                self.any_unbuilt(&set.children[0], env, each)
             }
-            Op::Call(_) if set.kids.is_empty() => {
+            Op::Call(_) if set.children.is_empty() => {
                 self.machine.enter(set, env, |body, env| self.any_unbuilt(body, env, each))
             }
             _ => self.any_built(set, env, each),
@@ -191,7 +192,7 @@ impl Context<'_> {
         Ok(found)
     }
 
-    /// What `each` makes of the elements.
+    /// The set of the values that `each` returns for the elements.
     fn gathered(
         &self,
         set: &Node,
@@ -217,11 +218,11 @@ impl Context<'_> {
 
     #[inline(never)]
     pub(super) fn built_set(&self, node: &Node, env: Env<'_>) -> Fallible<Set> {
-        let kids = &*node.kids;
+        let children = &*node.children;
         let span = node.span;
         let both = |combine: fn(&Set, &Set) -> Set| {
-            let a = self.set(&kids[0], env)?;
-            let b = self.set(&kids[1], env)?;
+            let a = self.set(&children[0], env)?;
+            let b = self.set(&children[1], env)?;
             self.machine.spend((a.len() + b.len()) / 8, span)?;
             if let (Some(a), Some(b)) = (a.last(), b.last())
                 && a.kind_name() != b.kind_name()
@@ -232,33 +233,36 @@ impl Context<'_> {
             within_limit(set.len(), span).map(|()| set)
         };
         match &node.op {
-            Op::Set if kids.len() <= 1 => {
-                filled(kids, |kid| self.value(kid, env), |each, kids| kids.iter().map(each).collect())
-            }
-            Op::Set => {
-                normalized(kids.iter().map(|kid| self.value(kid, env)).collect::<Fallible<_>>()?, span)
-            }
+            Op::Set if children.len() <= 1 => filled(
+                children,
+                |child| self.value(child, env),
+                |each, children| children.iter().map(each).collect(),
+            ),
+            Op::Set => normalized(
+                children.iter().map(|child| self.value(child, env)).collect::<Fallible<_>>()?,
+                span,
+            ),
             Op::Cup => both(union),
-            Op::Minus if kids[1].symbolic => self.sieved(&kids[0], &kids[1], false, env),
+            Op::Minus if children[1].symbolic => self.sieved(&children[0], &children[1], false, env),
             Op::Minus => both(difference),
-            Op::Cap if kids[0].symbolic || kids[1].symbolic => {
-                match self.sieved(&kids[0], &kids[1], true, env) {
+            Op::Cap if children[0].symbolic || children[1].symbolic => {
+                match self.sieved(&children[0], &children[1], true, env) {
                     Err(problem) if problem.kind == ErrorKind::Unsupported => {
-                        self.sieved(&kids[1], &kids[0], true, env)
+                        self.sieved(&children[1], &children[0], true, env)
                     }
                     result => result,
                 }
             }
             Op::Cap => both(intersection),
-            Op::Filter => self.gathered(&kids[0], env, |element| {
-                Ok(with_value(element, env, |env| self.truth(&kids[1], env))?.then(|| element.clone()))
+            Op::Filter => self.gathered(&children[0], env, |element| {
+                Ok(with_value(element, env, |env| self.truth(&children[1], env))?.then(|| element.clone()))
             }),
-            Op::Map => self.gathered(&kids[0], env, |element| {
-                with_value(element, env, |env| self.value(&kids[1], env)).map(Some)
+            Op::Map => self.gathered(&children[0], env, |element| {
+                with_value(element, env, |env| self.value(&children[1], env)).map(Some)
             }),
             Op::Union => {
                 let mut all = SmallVec::new();
-                self.any(&kids[0], env, |set| {
+                self.any(&children[0], env, |set| {
                     all.extend(set.as_set().ok_or_else(|| expected("a set", set, span))?.iter().cloned());
                     within_limit(all.len() / 8, span).map(|()| false)
                 })?;
@@ -266,26 +270,28 @@ impl Context<'_> {
                 normalized(all, span)
             }
             Op::Domain => {
-                let function = self.eval(&kids[0], env)?;
+                let function = self.eval(&children[0], env)?;
                 if let Value::Seq(items) = &*function {
                     self.machine.spend(items.len() / 8, span)?;
                 }
-                function.domain().ok_or_else(|| expected("a function", &function, kids[0].span))
+                function.domain().ok_or_else(|| expected("a function", &function, children[0].span))
             }
-            Op::Subset | Op::Product | Op::Functions | Op::Records(_) => {
-                let stream = self.stream(node, env)?;
-                within_limit(stream.size(), span)?;
-                self.machine.spend(stream.size(), span)?;
-                let mut all = Vec::with_capacity(stream.size());
-                stream.any(&mut |element| {
-                    all.push(element);
-                    Ok(false)
-                })?;
-                Ok(all.into())
-            }
+            Op::Subset | Op::Product | Op::Functions | Op::Records(_) => self.built_stream(node, env),
             Op::Strings => Err(infinite(span)),
             _ => unreachable!("`compound` takes the other forms"),
         }
+    }
+
+    fn built_stream(&self, node: &Node, env: Env<'_>) -> Fallible<Set> {
+        let stream = self.stream(node, env)?;
+        within_limit(stream.size(), node.span)?;
+        self.machine.spend(stream.size(), node.span)?;
+        let mut all = Vec::with_capacity(stream.size());
+        stream.any(&mut |element| {
+            all.push(element);
+            Ok(false)
+        })?;
+        Ok(all.into())
     }
 }
 

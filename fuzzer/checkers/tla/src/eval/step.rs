@@ -1,8 +1,9 @@
 //! An action as a test of two known states, as in a refinement or a condition of fairness.
 //!
-//! Most of its disjuncts are false, and mostly because of their `UNCHANGED`, which stands last. So that is tested first. And only
-//! the false conjunct counts as read, so a [quantifier](super::quantifiers) stops if that one ignores its name. The value is
-//! TLC's. But TLC may meet an error in a conjunct that is not evaluated here.
+//! Most disjuncts of such an action are false, usually because of the `UNCHANGED` at their end, so
+//! `UNCHANGED` is tested first. Only the false conjunct counts as read, so a [quantifier](super::quantifiers)
+//! stops early if that conjunct ignores its bound name. The result equals TLC's, except that TLC may report
+//! an error in a conjunct that is skipped here.
 
 use super::scope::{Env, thunk};
 use super::{Context, READS_BOUND, READS_NEXT, READS_STATE};
@@ -26,7 +27,7 @@ impl Context<'_> {
         let mut bound = before;
         let frames = conjuncts.iter().filter(|conjunct| matches!(conjunct.op, Op::Unchanged(_)));
         for frame in frames {
-            // An earlier conjunct may be there to prevent the error.
+            // Ignore errors here, because an earlier conjunct may guard against them.
             if self.changes(frame, env) == Ok(true) {
                 return Ok(false);
             }
@@ -54,7 +55,7 @@ impl Context<'_> {
                     .any(|index| self.next(index).is_some_and(|next| *next != self.state[index])))
             }
             Op::Unchanged(None) | Op::Tuple => {
-                let mut changes = node.kids.iter().map(|kid| self.changes(kid, env));
+                let mut changes = node.children.iter().map(|child| self.changes(child, env));
                 changes.find(|changes| *changes != Ok(false)).unwrap_or(Ok(false))
             }
             Op::Call(_) => self.machine.enter(node, env, |body, env| self.changes(body, env)),
@@ -63,7 +64,8 @@ impl Context<'_> {
         }
     }
 
-    /// A variable of an instance that stands for a closed expression. An action mentions it many times.
+    /// Evaluates an instance's variable that is mapped to a closed expression. The value is cached, because
+    /// an action mentions it many times.
     #[inline(never)]
     pub(super) fn mapped(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
         let all = &self.machine.mapped;
@@ -73,9 +75,9 @@ impl Context<'_> {
         {
             return Ok(known.value.clone());
         }
-        let (value, reads) = self.machine.watching(|| self.value(&node.kids[0], env));
+        let (value, reads) = self.machine.watching(|| self.value(&node.children[0], env));
         let value = value?;
-        // It is closed, so only an effect sets these bits.
+        // The expression is closed, so these bits mean a side effect, which forbids caching.
         if reads & READS_BOUND != 0 {
             return Ok(value);
         }

@@ -9,8 +9,8 @@ use crate::value::Value;
 impl Context<'_> {
     /// A closed `x \in S` or `x \subseteq S` with a constant `S`, which has held for the value `old`.
     pub(crate) fn keeps_type(&self, formula: &Node, old: &Value) -> Fallible<bool> {
-        let set = &formula.kids[1];
-        match (&formula.op, &*self.eval(&formula.kids[0], None)?, old) {
+        let set = &formula.children[1];
+        match (&formula.op, &*self.eval(&formula.children[0], None)?, old) {
             (Op::In, new, _) => self.stays_member(new, old, set, None),
             (_, Value::Set(new), Value::Set(old)) => self.adds_members(new, old, set, None),
             _ => self.truth(formula, None),
@@ -21,19 +21,19 @@ impl Context<'_> {
         if self.machine.stack_is_low() {
             return self.machine.on_more_stack(set.span, || self.stays_member(new, old, set, env));
         }
-        let bare @ Node { op, kids, .. } = set.bare();
+        let bare @ Node { op, children, .. } = set.bare();
         match (op, new, old) {
-            (Op::Call(_), ..) if kids.is_empty() && bare.symbolic => {
+            (Op::Call(_), ..) if children.is_empty() && bare.symbolic => {
                 self.machine.enter(bare, env, |body, env| self.stays_member(new, old, body, env))
             }
             (Op::Subset, Value::Set(new), Value::Set(old))
             | (Op::Native(Native::Seq), Value::Seq(new), Value::Seq(old)) => {
-                self.adds_members(new, old, &kids[0], env)
+                self.adds_members(new, old, &children[0], env)
             }
             (Op::Functions | Op::Records(_) | Op::Product, ..) if new.has_domain_of(old) => {
                 let pairs = new.values().unwrap_or_default().iter().zip(old.values().unwrap_or_default());
                 for (place, (new, old)) in pairs.enumerate().filter(|(_, (new, old))| !new.is(old)) {
-                    let range = &kids[if matches!(op, Op::Functions) { 1 } else { place }];
+                    let range = &children[if matches!(op, Op::Functions) { 1 } else { place }];
                     self.machine.spend(1, set.span)?;
                     if !self.stays_member(new, old, range, env)? {
                         return Ok(false);
@@ -45,7 +45,8 @@ impl Context<'_> {
         }
     }
 
-    /// Whether all of `new` is in the set, as all of `old` is. A step mostly inserts or removes one.
+    /// Whether all of `new` is in the set, given that all of `old` is. A step usually inserts or removes just
+    /// one element.
     fn adds_members(&self, new: &[Value], mut old: &[Value], set: &Node, env: Env<'_>) -> Fallible<bool> {
         self.machine.spend(new.len(), set.span)?;
         for element in new {

@@ -1,6 +1,6 @@
-//! Computes the states of a counterexample again, from the little that a search keeps of each.
+//! Reconstructs the states of a counterexample from the parent links that the search keeps.
 
-use super::expand::{Fault, Turn};
+use super::expand::{Expansion, Fault};
 use super::results::{Broken, Counterexample};
 use crate::error::{ErrorKind, Fallible, Problem};
 use crate::eval::Path;
@@ -30,11 +30,11 @@ impl Origin {
     }
 }
 
-/// Those of all states of a search.
+/// The origins of all states of a search.
 #[derive(Default)]
 pub(super) struct Origins {
     all: Vec<Origin>,
-    /// Those that cannot be computed again.
+    /// The states that cannot be recomputed.
     kept: FxHashMap<Origin, State>,
     /// The states that were computed again, each with its level.
     computed: FxHashMap<u32, (Stage, u32)>,
@@ -57,28 +57,29 @@ impl Origins {
         self.kept.insert(origin, state);
     }
 
-    /// The numbers of the states up to this one, which it computes.
-    fn way_to(&mut self, spec: &Spec, last: Option<u32>) -> Fallible<Vec<u32>> {
-        let mut way: Vec<u32> = std::iter::successors(last, |number| self.of(*number).parent()).collect();
-        way.reverse();
-        for (&number, level) in way.iter().zip(1..) {
+    /// Recomputes the states on the path to `last`, and returns their numbers.
+    fn recompute_path(&mut self, spec: &Spec, last: Option<u32>) -> Fallible<Vec<u32>> {
+        let mut trace: Vec<u32> = std::iter::successors(last, |number| self.of(*number).parent()).collect();
+        trace.reverse();
+        for (&number, level) in trace.iter().zip(1..) {
             if !self.computed.contains_key(&number) {
                 self.computed.insert(number, (self.stage(spec, self.of(number), self.of(number))?, level));
             }
         }
-        Ok(way)
+        Ok(trace)
     }
 
-    /// The parent must be computed. `first` is where the same state was first reached.
+    /// Recomputes one step, whose parent state must already be in `computed`. `first` is the origin at which
+    /// the resulting state was first reached.
     fn stage(&self, spec: &Spec, origin: Origin, first: Origin) -> Fallible<Stage> {
         let from = origin.parent().map(|number| {
             let (stage, level) = &self.computed[&number];
-            (&stage.state, Turn { level: *level, purpose: number.into() })
+            (&stage.state, Expansion { level: *level, purpose: number.into() })
         });
-        spec.step_again(from, origin.successor, self.kept.get(&first))
+        spec.recompute_step(from, origin.successor, self.kept.get(&first))
     }
 
-    pub(super) fn leading_to(
+    pub(super) fn counterexample_to(
         mut self,
         spec: &Spec,
         broken: Broken,
@@ -86,18 +87,18 @@ impl Origins {
     ) -> Fallible<Counterexample> {
         spec.mute();
         let Some(last) = last else { return Ok(spec.counterexample(broken, Vec::new(), None)) };
-        let way = self.way_to(spec, last.parent())?;
-        let mut behavior: Vec<_> = way.iter().map(|number| self.computed[number].0.clone()).collect();
+        let trace = self.recompute_path(spec, last.parent())?;
+        let mut behavior: Vec<_> = trace.iter().map(|number| self.computed[number].0.clone()).collect();
         behavior.push(self.stage(spec, last, last)?);
         Ok(spec.counterexample(broken, behavior, None))
     }
 
-    /// Adds to an error of a trace specification which line it was reading.
+    /// Prefixes an error with the trace line that the specification was reading.
     pub(super) fn at_line(mut self, spec: &Spec, mut problem: Box<Problem>, last: Origin) -> Box<Problem> {
         spec.mute();
-        let way = self.way_to(spec, last.parent());
-        let line = way.and_then(|way| {
-            Ok(spec.line_at(&self.stage(spec, last, last)?.state, way.len() as u32 + 1, &problem))
+        let trace = self.recompute_path(spec, last.parent());
+        let line = trace.and_then(|trace| {
+            Ok(spec.line_at(&self.stage(spec, last, last)?.state, trace.len() as u32 + 1, &problem))
         });
         if let Ok(Some((path, line))) = line {
             problem.message = format!("at {path}:{line}: {}", problem.message);
@@ -105,9 +106,14 @@ impl Origins {
         problem
     }
 
-    pub(super) fn around(mut self, spec: &Spec, broken: Broken, lasso: &Lasso) -> Fallible<Counterexample> {
+    pub(super) fn lasso_counterexample(
+        mut self,
+        spec: &Spec,
+        broken: Broken,
+        lasso: &Lasso,
+    ) -> Fallible<Counterexample> {
         spec.mute();
-        self.way_to(spec, Some(lasso.start))?;
+        self.recompute_path(spec, Some(lasso.start))?;
         let mut behavior = vec![self.computed[&lasso.start].0.clone()];
         let mut parent = lasso.start;
         for edge in &lasso.edges {
@@ -115,9 +121,9 @@ impl Origins {
                 let stage = self.stage(spec, self.of(edge.to), self.of(edge.to))?;
                 self.computed.insert(edge.to, (stage, self.computed[&parent].1 + 1));
             } else {
-                self.way_to(spec, Some(edge.to))?;
+                self.recompute_path(spec, Some(edge.to))?;
             }
-            // With a `VIEW`, the search goes on from the first state of its kind.
+            // With a `VIEW`, the search continues from the first state that had this view.
             let state = Rc::clone(&self.computed[&edge.to].0.state);
             let stage = self.stage(spec, Origin { parent, successor: edge.successor }, self.of(edge.to))?;
             behavior.push(Stage { state, ..stage });
@@ -128,7 +134,7 @@ impl Origins {
 }
 
 impl Spec {
-    /// What a fault shows, unless it is one of the specification's text.
+    /// Converts a fault to the violation that it shows. An error in the specification stays an error.
     pub(super) fn broken(&self, fault: Fault) -> Fallible<Broken> {
         match fault {
             Fault::Broken(broken) => Ok(broken),
@@ -140,21 +146,18 @@ impl Spec {
     }
 
     pub(super) fn mute(&self) {
-        self.program.surroundings.iter().for_each(|surroundings| surroundings.is_muted.set(true));
+        self.program.runtime.iter().for_each(|runtime| runtime.is_muted.set(true));
     }
 
     pub(super) fn has_recordings(&self) -> bool {
-        self.program
-            .surroundings
-            .as_ref()
-            .is_some_and(|surroundings| !surroundings.recordings.borrow().is_empty())
+        self.program.runtime.as_ref().is_some_and(|runtime| !runtime.recordings.borrow().is_empty())
     }
 
-    /// A successor of a state, or an initial state, by its number. A step that reads a register may now lead elsewhere, so the
-    /// `known` state wins.
-    pub(super) fn step_again(
+    /// Recomputes a successor or an initial state from its number. A step that reads a register may now give
+    /// another result, so the `known` state takes precedence.
+    pub(super) fn recompute_step(
         &self,
-        from: Option<(&State, Turn)>,
+        from: Option<(&State, Expansion)>,
         successor: u32,
         known: Option<&State>,
     ) -> Fallible<Stage> {
@@ -166,10 +169,10 @@ impl Spec {
                 found = (left == 0).then(|| unnamed(state));
                 Ok(left == 0)
             }),
-            Some((from, turn)) => {
+            Some((from, expansion)) => {
                 let from = Path::at(Rc::clone(from));
                 let next = &self.behavior()?.1;
-                let mut machine = turn.machine(self);
+                let mut machine = expansion.machine(self);
                 machine.records = true;
                 let result = machine.at(&from).act(next, None, &mut |step| {
                     left -= 1;
@@ -197,11 +200,11 @@ impl Spec {
         }
     }
 
-    /// What is false in the last step, if that breaks a `[][A]_v`.
+    /// Explains the last step, if it violates a `[][A]_v`.
     fn false_step(&self, broken: &Broken, behavior: &[Stage]) -> Option<Refusal> {
         let (Broken::Property(name), [.., from, to]) = (broken, behavior) else { return None };
         let [from, to] = [from, to].map(|stage| Path::at(Rc::clone(&stage.state)));
-        let machine = Turn { level: behavior.len() as u32 - 1, purpose: 0 }.machine(self);
+        let machine = Expansion { level: behavior.len() as u32 - 1, purpose: 0 }.machine(self);
         let step = machine.between(&from, &to);
         let mut parts = self.properties.steps.iter().filter(|part| part.name == *name);
         let part = parts.find(|part| step.allows(&part.formula) == Ok(false))?;
@@ -220,7 +223,7 @@ impl Spec {
             let alias = self.named(self.config().alias.as_ref()?).ok()?;
             let from = Path::at(Rc::clone(&behavior[place].state));
             let to = Path::at(Rc::clone(&behavior[(place + 1).min(behavior.len() - 1)].state));
-            let machine = Turn { level: place as u32 + 1, purpose: 0 }.machine(self);
+            let machine = Expansion { level: place as u32 + 1, purpose: 0 }.machine(self);
             let record = machine.between(&from, &to).value(alias, None).ok()?;
             let is_record = record.pairs()?.all(|(name, _)| name.as_str().is_some());
             is_record.then_some(record)

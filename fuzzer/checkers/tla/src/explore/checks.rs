@@ -1,27 +1,28 @@
-//! What a search and a simulation both ask of a specification, besides its steps.
+//! Checks that exhaustive search and simulation share.
 
 use super::results::{Broken, Limits};
 use crate::error::{ErrorKind, Fallible};
-use crate::eval::{MUCH_WORK, Machine, Path};
+use crate::eval::{DEFAULT_FUEL, Machine, Path};
+use crate::runtime::Progress;
 use crate::spec::Spec;
-use crate::surroundings::Progress;
 use crate::temporal::Liveness;
 use std::rc::Rc;
 
 impl Spec {
-    /// Why a pass may mean less than its user thinks. Ask after the search, which may read a file.
+    /// Warnings that a pass may prove less than the user expects. Call this after the search, because they
+    /// depend on which files it read.
     pub fn cautions(&self, limits: &Limits) -> Vec<String> {
         let config = self.config();
-        let judges_ends = limits.deadlock || !config.postconditions.is_empty();
+        let checks_ends = limits.deadlock || !config.postconditions.is_empty();
         let mut cautions = Vec::new();
         let has_formulas = !config.invariants.is_empty() || !config.properties.is_empty();
-        if !judges_ends && !has_formulas && !self.variables().is_empty() {
+        if !checks_ends && !has_formulas && !self.variables().is_empty() {
             cautions.push("the configuration names nothing to check".to_owned());
         }
         let mut names = config.invariants.iter().chain(&config.properties);
-        let asks_search = names.any(|name| self.named(name).is_ok_and(|node| self.survey.of(node).order));
+        let asks_search = names.any(|name| self.named(name).is_ok_and(|node| self.analysis.of(node).order));
         let has_liveness = limits.liveness && !self.properties.beyond_safety().is_empty();
-        if self.has_recordings() && !judges_ends && !asks_search && !has_liveness {
+        if self.has_recordings() && !checks_ends && !asks_search && !has_liveness {
             cautions.push(
                 "a trace that gets stuck may pass too: no POSTCONDITION or PROPERTY needs its end".to_owned(),
             );
@@ -49,7 +50,7 @@ impl Spec {
     pub(super) fn broken_postcondition(&self) -> Fallible<Option<Broken>> {
         let nothing = Path::at(Rc::new([]));
         for name in &self.config().postconditions {
-            match Machine::new(&self.program, MUCH_WORK).before(&nothing).truth(self.named(name)?, None) {
+            match Machine::new(&self.program, DEFAULT_FUEL).before(&nothing).truth(self.named(name)?, None) {
                 Ok(true) => {}
                 Err(problem) if problem.kind != ErrorKind::Assertion => return Err(problem),
                 _ => return Ok(Some(Broken::Postcondition(name.text.clone()))),
@@ -58,12 +59,12 @@ impl Spec {
         Ok(None)
     }
 
-    /// Tells `TLCGet` the counts.
+    /// Publishes the counts for `TLCGet`.
     pub(super) fn report(&self, progress: Progress) {
-        self.program.surroundings.iter().for_each(|surroundings| surroundings.progress.set(progress));
+        self.program.runtime.iter().for_each(|runtime| runtime.progress.set(progress));
     }
 
     pub(super) fn exits(&self) -> bool {
-        self.program.surroundings.as_ref().is_some_and(|surroundings| surroundings.exits.get())
+        self.program.runtime.as_ref().is_some_and(|runtime| runtime.exits.get())
     }
 }

@@ -1,4 +1,5 @@
-//! Invariants, taken apart. They hold in a state's parent, so only what the step has changed is checked again.
+//! Splits invariants into conjuncts. They hold in a state's parent, so only the conjuncts whose variables
+//! changed are checked again.
 
 use crate::error::Fallible;
 use crate::eval::Context;
@@ -6,7 +7,8 @@ use crate::program::{Node, Op, Variables};
 use crate::spec::{Invariant, Spec};
 use crate::value::State;
 
-/// How often one invariant is split. Definitions that a configuration replaces may call each other without end.
+/// The maximum number of splits per invariant. Definitions that a configuration replaces may recurse
+/// infinitely.
 const MAX_SPLITS: usize = 256;
 
 #[derive(Clone, Copy)]
@@ -20,7 +22,7 @@ enum Form<'a> {
 pub(super) struct Conjunct<'a> {
     pub invariant: &'a Invariant,
     form: Form<'a>,
-    /// None if its value depends on more.
+    /// The variables that the formula reads; `None` if it depends on more than the state.
     variables: Option<Variables>,
 }
 
@@ -30,18 +32,18 @@ fn split<'a>(spec: &'a Spec, root: &'a Node) -> Vec<&'a Node> {
     let mut open = vec![root];
     let mut splits = 0;
     while let Some(node) = open.pop() {
-        let kids = match node.op {
+        let children = match node.op {
             _ if splits == MAX_SPLITS => None,
-            Op::And => Some(&*node.kids),
+            Op::And => Some(&*node.children),
             // The error of a built-in definition belongs to its call.
-            Op::Call(index) if node.kids.is_empty() && !spec.program.definitions[index].built_in => {
+            Op::Call(index) if node.children.is_empty() && !spec.program.definitions[index].built_in => {
                 Some(std::slice::from_ref(&spec.program.definitions[index].body))
             }
             _ => None,
         };
-        splits += usize::from(kids.is_some());
-        match kids {
-            Some(kids) => open.extend(kids.iter().rev()),
+        splits += usize::from(children.is_some());
+        match children {
+            Some(children) => open.extend(children.iter().rev()),
             None => parts.push(node),
         }
     }
@@ -49,7 +51,7 @@ fn split<'a>(spec: &'a Spec, root: &'a Node) -> Vec<&'a Node> {
 }
 
 impl<'a> Conjunct<'a> {
-    /// Those of all invariants, in order. One that several share comes once.
+    /// The conjuncts of all invariants, in order and without duplicates.
     pub(super) fn all(spec: &'a Spec) -> Vec<Self> {
         let mut all = Vec::new();
         let mut seen = std::collections::BTreeSet::new();
@@ -61,21 +63,22 @@ impl<'a> Conjunct<'a> {
             let mut parts = split(spec, invariant.formula.root());
             parts.retain(|node| seen.insert(std::ptr::from_ref(*node)));
             all.extend(parts.into_iter().map(|node| {
-                let form = match (&node.op, &*node.kids) {
+                let form = match (&node.op, &*node.children) {
                     (Op::In | Op::Subseteq, [Node { op: Op::Variable(index), .. }, set])
-                        if spec.survey.of(set).variables == 0 =>
+                        if spec.analysis.of(set).variables == 0 =>
                     {
                         Form::Type(node, *index)
                     }
                     _ => Form::Part(node),
                 };
-                Self { invariant, form, variables: Some(spec.survey.of(node).variables) }
+                Self { invariant, form, variables: Some(spec.analysis.of(node).variables) }
             }));
         }
         all
     }
 
-    /// It must hold in the `parent`, from which the variables `changed` may differ.
+    /// Evaluates the conjunct, given that it holds in `parent` and that only the variables in `changed` may
+    /// differ.
     pub(super) fn holds(
         &self,
         here: &Context<'_>,

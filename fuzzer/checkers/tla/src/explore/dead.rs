@@ -6,7 +6,7 @@ use crate::program::{Definition, Node, Op};
 use crate::spec::Spec;
 use std::collections::BTreeSet;
 
-/// How a node stands in one that was taken.
+/// The role of a node within a parent that was taken.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
     Disjunct,
@@ -28,20 +28,24 @@ struct Finder<'a> {
 
 /// Whether a parameter is used, and only as a disjunct.
 fn is_disjunct(definition: &Definition, place: u16) -> bool {
-    let is_parameter = |node: &&Node| matches!(node.op, Op::Local(slot) if slot.index == place && node.reach == definition.depth + 1);
+    let is_parameter = |node: &&Node| match node.op {
+        Op::Local(slot) => slot.index == place && node.reach == definition.depth + 1,
+        _ => false,
+    };
     let mut uses = 0;
     let mut disjuncts = 0;
     definition.body.walk(|node| uses += usize::from(is_parameter(&node)));
     let mut open = vec![&definition.body];
     while let Some(node) = open.pop() {
         disjuncts += usize::from(is_parameter(&node));
-        open.extend(if matches!(node.op, Op::Or) { &*node.kids } else { &[] });
+        open.extend(if matches!(node.op, Op::Or) { &*node.children } else { &[] });
     }
     uses > 0 && uses == disjuncts
 }
 
 impl Spec {
-    /// Their names. An alternative without one is given by its place.
+    /// The names of the actions that were never taken. An unnamed disjunct is identified by its source
+    /// position.
     pub(super) fn never_taken(&self, next: &Node, cover: &Cover) -> Vec<String> {
         let mut finder =
             Finder { spec: self, cover, locals: Vec::new(), dead: Vec::new(), tested: BTreeSet::new() };
@@ -69,40 +73,46 @@ impl<'a> Finder<'a> {
                 }
                 continue;
             }
-            let mut push = |kids: &'a [Node], role| open.extend(kids.iter().rev().map(|kid| (kid, role)));
+            let mut push =
+                |children: &'a [Node], role| open.extend(children.iter().rev().map(|child| (child, role)));
             match node.op {
-                Op::Or => push(&node.kids, Role::Disjunct),
+                Op::Or => push(&node.children, Role::Disjunct),
                 Op::Case => {
-                    open.extend(node.kids.chunks(2).rev().filter_map(|arm| Some((arm.last()?, Role::Arm))));
+                    open.extend(
+                        node.children.chunks(2).rev().filter_map(|arm| Some((arm.last()?, Role::Arm))),
+                    );
                 }
-                Op::Implies | Op::Forall => push(&node.kids[1..], Role::Arm),
-                Op::MayStep => push(&node.kids[..1], Role::Arm),
+                Op::Implies | Op::Forall => push(&node.children[1..], Role::Arm),
+                Op::MayStep => push(&node.children[..1], Role::Arm),
                 Op::Let => {
-                    self.locals.push(&node.kids[0]);
-                    push(&node.kids[1..], Role::Part);
-                    let is_action = self.cover.has(&node.kids[0]);
-                    push(&node.kids[..usize::from(is_action)], Role::Part);
+                    self.locals.push(&node.children[0]);
+                    push(&node.children[1..], Role::Part);
+                    let is_action = self.cover.has(&node.children[0]);
+                    push(&node.children[..usize::from(is_action)], Role::Part);
                 }
                 Op::Call(index) => {
-                    for (argument, place) in node.kids.iter().zip(0..).collect::<Vec<_>>().into_iter().rev() {
+                    for (argument, place) in
+                        node.children.iter().zip(0..).collect::<Vec<_>>().into_iter().rev()
+                    {
                         let role =
                             if is_disjunct(&definitions[index], place) { Role::Disjunct } else { Role::Part };
                         open.push(match argument.op {
-                            Op::Lambda => (&argument.kids[0], Role::Part),
+                            Op::Lambda => (&argument.children[0], Role::Part),
                             _ => (argument, role),
                         });
                     }
                     open.extend(seen.insert(index).then_some((&definitions[index].body, Role::Part)));
                 }
                 Op::And | Op::Exists | Op::Once(_) | Op::MustStep | Op::Compose => {
-                    push(&node.kids, Role::Part);
+                    push(&node.children, Role::Part);
                 }
                 _ => {}
             }
         }
     }
 
-    /// The named actions that a node calls, in order. It does not look into those that it `stops` at.
+    /// The named actions that a node calls, in order. Does not descend into an action for which `stops` is
+    /// true.
     fn called(&self, root: &'a Node, stops: impl Fn(usize) -> bool) -> Vec<usize> {
         let mut found = Vec::new();
         let mut seen = BTreeSet::new();
@@ -119,16 +129,16 @@ impl<'a> Finder<'a> {
                 }
                 _ => {}
             }
-            open.extend(node.kids.iter().rev());
+            open.extend(node.children.iter().rev());
         }
         found
     }
 
     fn changes(&self, node: &Node) -> bool {
-        node.acts && self.spec.survey.of(node).primes && !matches!(node.op, Op::Unchanged(_))
+        node.acts && self.spec.analysis.of(node).primes && !matches!(node.op, Op::Unchanged(_))
     }
 
-    /// What to call a part that no step has passed through.
+    /// The names to report for a node that no step has passed through.
     fn names(&self, node: &'a Node, role: Role) -> Vec<String> {
         let definitions = &self.spec.program.definitions;
         let is_taken =

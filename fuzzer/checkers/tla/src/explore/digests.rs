@@ -1,4 +1,4 @@
-//! What tells states apart: their variables, or their `VIEW`, up to `SYMMETRY`.
+//! The fingerprints of states: digests of their variables or of their `VIEW`, up to `SYMMETRY`.
 
 use super::encodings::{Encodings, too_large};
 use super::symmetry::Symmetry;
@@ -31,9 +31,10 @@ impl<'a> Digests<'a> {
 
     pub(super) fn of(&mut self, machine: &Machine<'_>, state: &State) -> Fallible<u128> {
         let Some(mut symmetry) = self.symmetry.take() else { return self.exact(machine, state) };
-        let digest = self.encodings.digest(state).and_then(|own| {
-            symmetry.remembering(own, |symmetry| self.exact(machine, &symmetry.least(state)))
-        });
+        let digest = self
+            .encodings
+            .digest(state)
+            .and_then(|own| symmetry.cached(own, |symmetry| self.exact(machine, &symmetry.least(state))));
         self.symmetry = Some(symmetry);
         digest
     }

@@ -90,7 +90,7 @@ impl<'a> Encodings<'a> {
     /// Makes a packed state the parent. Neighbors in the queue share many variables, which are not decoded again.
     pub(super) fn unpack(&mut self, mut rest: &[u8]) -> State {
         let variable = |known: &mut Encoded| {
-            // No encoding is the start of another.
+            // The encoding is prefix-free.
             if let Some(after) = rest.strip_prefix(known.digester.bytes()) {
                 rest = after;
             } else {

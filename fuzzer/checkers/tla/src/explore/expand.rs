@@ -1,11 +1,11 @@
-//! Computes the successors of one state, and checks them. What becomes of them is up to a [`Sink`].
+//! Computes and checks the successors of one state, and passes them to a [`Sink`].
 
 use super::conjuncts::Conjunct;
 use super::digests::Digests;
 use super::results::Broken;
 use super::storage::Storage;
 use crate::error::{Fallible, Problem};
-use crate::eval::{Context, Cover, MUCH_WORK, Machine, Path};
+use crate::eval::{Context, Cover, DEFAULT_FUEL, Machine, Path};
 use crate::labels::Labels;
 use crate::program::Node;
 use crate::spec::{Invariant, Spec};
@@ -19,50 +19,50 @@ pub(super) enum Fault {
     Problem(Box<Problem>),
 }
 
-/// Where a state stands among those of a search.
+/// Whether the search has seen a state.
 #[derive(Clone, Copy)]
-pub(super) enum Standing {
-    /// It breaks a constraint.
+pub(super) enum Status {
+    /// The state violates a constraint.
     Outside,
-    /// It has this number.
+    /// The state is known under this number.
     Known(u32),
-    /// It has this digest. It was checked before, but may have no number yet.
+    /// A state with this digest was already checked, but may have no number yet.
     Met(u128),
-    /// It has this digest, and may be new.
+    /// The state has this digest, and may be new.
     Fresh(u128),
 }
 
 pub(super) struct Successor<I> {
     pub labels: Labels,
-    pub standing: Standing,
-    /// If it is fresh, or has a fault.
+    pub status: Status,
+    /// The state, present only if it is fresh or has a fault.
     pub state: Option<I>,
-    /// What is wrong with the state. That counts only if it is new, or outside.
+    /// A fault of the state. It counts only if the state is new or outside the constraints.
     pub of_state: Option<Box<Fault>>,
-    /// What is wrong with the step, or with the state as an initial one.
+    /// A fault of the step or, for an initial state, of the initial properties.
     pub of_step: Option<Box<Fault>>,
 }
 
 pub(super) trait Sink<I> {
-    fn standing(&mut self, digest: u128) -> Standing;
+    fn status(&mut self, digest: u128) -> Status;
     /// Returns true to stop.
     fn take(&mut self, successor: Successor<I>) -> bool;
 }
 
-/// Which state is expanded.
+/// The parameters for expanding one state.
 #[derive(Clone, Copy)]
-pub(super) struct Turn {
-    /// Its place in a behavior, from 1.
+pub(super) struct Expansion {
+    /// The state's position in its behavior, from 1.
     pub level: u32,
-    /// What its random choices depend on.
+    /// The seed of its random choices.
     pub purpose: u64,
 }
 
-impl Turn {
+impl Expansion {
     pub(super) const INITIAL: Self = Self { level: 0, purpose: u64::MAX };
 
     pub(super) fn machine(self, spec: &Spec) -> Machine<'_> {
-        let machine = Machine::new(&spec.program, MUCH_WORK);
+        let machine = Machine::new(&spec.program, DEFAULT_FUEL);
         machine.level.set(self.level);
         machine.draw_for(self.purpose);
         machine
@@ -110,7 +110,7 @@ impl<'a, S: Storage> Expander<'a, S> {
     pub(super) fn initial(&mut self, sink: &mut impl Sink<S::Item>) -> Fallible<()> {
         let spec = self.spec;
         spec.each_initial(|state| {
-            let machine = Turn { level: 1, ..Turn::INITIAL }.machine(spec);
+            let machine = Expansion { level: 1, ..Expansion::INITIAL }.machine(spec);
             let to = Path::at(state);
             let is_inside = all_hold(&machine.at(&to), &self.constraints)?;
             let successor = self.successor(&machine, None, &to, is_inside, sink)?;
@@ -118,33 +118,35 @@ impl<'a, S: Storage> Expander<'a, S> {
         })
     }
 
-    /// Returns the [letters](Liveness::letters) of its steps within the constraints, if liveness needs them.
+    /// Passes a state's successors to `sink`. If liveness is checked, returns the
+    /// [letters](Liveness::letters) of the steps within the constraints.
     pub(super) fn expand(
         &mut self,
         item: &S::Item,
-        turn: Turn,
+        expansion: Expansion,
         sink: &mut impl Sink<S::Item>,
     ) -> Fallible<Vec<Letter>> {
         let spec = self.spec;
         let next = &spec.behavior()?.1;
         let from = Path::at(S::load(&mut self.digests.encodings, item)?);
-        let mut machine = turn.machine(spec);
+        let mut machine = expansion.machine(spec);
         machine.cover = Some(self.cover);
-        // A machine of their own, so that what the sink knows changes neither the fuel nor the draws of `Next`.
-        let checker = turn.machine(spec);
+        // The checks get a separate machine. Otherwise the states that the sink knows would affect the fuel
+        // and the random draws of `Next`.
+        let checker = expansion.machine(spec);
         let mut inside = Vec::new();
         let stopped = machine.at(&from).act(next, None, &mut |step| {
             let to = step.path(next)?;
-            checker.fuel.set(MUCH_WORK);
-            checker.draw_for(turn.purpose);
+            checker.fuel.set(DEFAULT_FUEL);
+            checker.draw_for(expansion.purpose);
             // In TLC's order, since an action constraint may end the search.
-            checker.level.set(turn.level + 1);
+            checker.level.set(expansion.level + 1);
             let is_inside = all_hold(&checker.at(&to), &self.constraints)?;
-            checker.level.set(turn.level);
+            checker.level.set(expansion.level);
             let is_inside = is_inside && all_hold(&checker.between(&from, &to), &self.action_constraints)?;
-            checker.level.set(turn.level + 1);
+            checker.level.set(expansion.level + 1);
             let successor = self.successor(&checker, Some(&from), &to, is_inside, sink)?;
-            if self.liveness.needs_graph() && !matches!(successor.standing, Standing::Outside) {
+            if self.liveness.needs_graph() && !matches!(successor.status, Status::Outside) {
                 inside.push(to);
             }
             Ok(sink.take(successor))
@@ -152,10 +154,11 @@ impl<'a, S: Storage> Expander<'a, S> {
         if stopped || !self.liveness.needs_graph() {
             return Ok(Vec::new());
         }
-        self.liveness.letters(&turn.machine(spec), &from, &inside)
+        self.liveness.letters(&expansion.machine(spec), &from, &inside)
     }
 
-    /// As TLC does, it checks also a state that breaks a constraint, and the step to it.
+    /// Checks one successor. Like TLC, this also checks a state that violates a constraint, and the step to
+    /// it.
     fn successor(
         &mut self,
         machine: &Machine<'_>,
@@ -164,15 +167,15 @@ impl<'a, S: Storage> Expander<'a, S> {
         is_inside: bool,
         sink: &mut impl Sink<S::Item>,
     ) -> Fallible<Successor<S::Item>> {
-        let standing =
-            if is_inside { sink.standing(self.digests.of(machine, &to.state)?) } else { Standing::Outside };
-        let is_fresh = matches!(standing, Standing::Fresh(_));
+        let status =
+            if is_inside { sink.status(self.digests.of(machine, &to.state)?) } else { Status::Outside };
+        let is_fresh = matches!(status, Status::Fresh(_));
         let of_state =
             if is_fresh || !is_inside { fault(self.broken_state(machine, from, to)) } else { None };
         let of_step = fault(self.broken_step(machine, from, to));
         let is_needed = is_fresh || of_state.is_some() || of_step.is_some();
         let state = is_needed.then(|| S::store(&mut self.digests.encodings, &to.state)).transpose()?;
-        Ok(Successor { labels: to.labels, standing, state, of_state, of_step })
+        Ok(Successor { labels: to.labels, status, state, of_state, of_step })
     }
 
     fn broken_state(

@@ -1,4 +1,5 @@
-//! Checks a specification by itself: in all states, breadth first and counted as TLC counts them, or in random behaviors.
+//! Model-checks a specification, either by a breadth-first search with TLC's state counts or by random
+//! simulation.
 
 mod behavior;
 mod checks;
@@ -32,10 +33,10 @@ impl Spec {
         self.explore_watched(limits, &mut |_| true)
     }
 
-    /// Like [`explore`](Self::explore).
+    /// Like [`explore`](Self::explore), but reports progress to `watch`, which can stop the search.
     ///
     /// # Errors
-    /// The same.
+    /// The same as for [`explore`](Self::explore).
     pub fn explore_watched(&self, limits: &Limits, watch: Watch<'_>) -> Result<Explored, Error> {
         self.explored(limits, watch).map_err(|problem| self.locate(&problem))
     }
@@ -52,8 +53,8 @@ impl Spec {
                 ..Explored::default()
             });
         }
-        let surroundings = self.program.surroundings.as_ref();
-        let simulation = surroundings.and_then(|surroundings| surroundings.setup.simulation);
+        let runtime = self.program.runtime.as_ref();
+        let simulation = runtime.and_then(|runtime| runtime.setup.simulation);
         let obstacle = match (simulation, &self.config().symmetry) {
             (Some(_), _) => Some("a simulation does not check liveness"),
             (_, Some(_)) => Some("SYMMETRY hides cycles and invents others; remove it to check liveness"),
@@ -87,6 +88,6 @@ impl Spec {
         let single = [&config.specification, &config.init, &config.next, &config.view].into_iter().flatten();
         let lists = [&config.invariants, &config.properties, &config.constraints, &config.action_constraints];
         let mut names = single.chain(lists.into_iter().flatten());
-        names.any(|name| self.named(name).is_ok_and(|node| self.survey.of(node).order))
+        names.any(|name| self.named(name).is_ok_and(|node| self.analysis.of(node).order))
     }
 }

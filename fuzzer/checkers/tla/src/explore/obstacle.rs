@@ -1,8 +1,9 @@
-//! Where a trace specification is in its trace, and why it gets no further. The line is the one that its next step reads most.
+//! Explains at which line a trace specification is stuck, and why. The current line is assumed to be the one
+//! that the next step reads most often.
 
 use super::results::Obstacle;
 use crate::error::{Fallible, Problem};
-use crate::eval::{Context, MUCH_WORK, Machine, Miss, Path, Probe};
+use crate::eval::{Context, DEFAULT_FUEL, FalseFormula, Machine, Path, Probe};
 use crate::follow::Refusal;
 use crate::spec::Spec;
 use crate::syntax::Name;
@@ -13,7 +14,7 @@ use std::rc::Rc;
 impl Spec {
     fn probe_of_lines(&self) -> Option<Probe> {
         let probe = Probe::restarting();
-        for recording in self.program.surroundings.as_ref()?.recordings.borrow().iter() {
+        for recording in self.program.runtime.as_ref()?.recordings.borrow().iter() {
             let records = recording.items.iter().filter(|item| !item.parts().is_empty());
             probe.picks.borrow_mut().extend(records.map(|item| (item.address(), 0)));
         }
@@ -21,7 +22,7 @@ impl Spec {
     }
 
     fn probing<'a>(&'a self, probe: &'a Probe, level: u32) -> Machine<'a> {
-        let mut machine = Machine::new(&self.program, MUCH_WORK);
+        let mut machine = Machine::new(&self.program, DEFAULT_FUEL);
         machine.level.set(level);
         machine.probe = Some(probe);
         machine
@@ -30,7 +31,7 @@ impl Spec {
     fn most_read(&self, probe: &Probe) -> Option<(String, u32)> {
         let picks = probe.picks.take();
         let count = |item: &Value| picks.get(&item.address()).copied().unwrap_or(0);
-        let recordings = self.program.surroundings.as_ref()?.recordings.borrow();
+        let recordings = self.program.runtime.as_ref()?.recordings.borrow();
         let lines = recordings
             .iter()
             .flat_map(|file| file.items.iter().zip(&file.lines).map(move |line| (file, line)));
@@ -39,7 +40,8 @@ impl Spec {
         most.map(|(file, (_, line))| (file.path.clone(), *line))
     }
 
-    /// The file and the line that the steps from a state read, if the problem is theirs. An invariant may read another line.
+    /// The trace file and line that the steps from `state` read, if those steps raise `problem`. An error in
+    /// an invariant gets no line, because the invariant may read another one.
     pub(super) fn line_at(&self, state: &State, level: u32, problem: &Problem) -> Option<(String, u32)> {
         let next = &self.behavior().ok()?.1;
         let probe = self.probe_of_lines()?;
@@ -48,7 +50,7 @@ impl Spec {
         let result = machine.at(&from).act(next, None, &mut |step| {
             let to = Path::at(step.next_state(next)?);
             if self.false_constraint(&machine, &from, &to).is_err() {
-                // Only what the constraints read counts then.
+                // The error is in a constraint, so count only the lines that the constraints read.
                 probe.picks.borrow_mut().values_mut().for_each(|count| *count = 0);
                 self.false_constraint(&machine, &from, &to)?;
             }
@@ -58,7 +60,12 @@ impl Spec {
     }
 
     /// Why a constraint forbids a step, if one does. Some trace specifications compare the step with its line there.
-    fn false_constraint(&self, machine: &Machine<'_>, from: &Path, to: &Path) -> Fallible<Option<Miss>> {
+    fn false_constraint(
+        &self,
+        machine: &Machine<'_>,
+        from: &Path,
+        to: &Path,
+    ) -> Fallible<Option<FalseFormula>> {
         let first_false = |names: &[Name], context: Context<'_>| {
             for name in names {
                 let constraint = self.named(name)?;
@@ -99,13 +106,15 @@ impl Spec {
             return None;
         }
         let line = self.most_read(&probe);
-        // A constraint that reads the trace says more than a guard. One that only bounds the model says less.
+        // Prefer a false constraint that reads the trace, then a false guard, then a constraint that only
+        // bounds the model.
         let miss =
             match forbidden.into_iter().min_by_key(|(reads, miss)| Reverse((*reads, miss.path.progress))) {
                 Some((true, miss)) => miss,
                 other => probe.furthest.take().or(other.map(|(_, miss)| miss))?,
             };
-        // The labeled action is often all of the trace's next-state relation. The one that has the guard says more.
+        // The labeled action is often the trace's whole next-state relation. The definition that contains the
+        // guard is more informative.
         let action = Some(self.refusal(miss.guard.as_deref().unwrap_or(&miss), None).definition);
         Some(Obstacle { line, refusal: Refusal { action, ..self.refusal(&miss, None) } })
     }

@@ -1,6 +1,7 @@
-//! Workers compute successors ahead of the search. They may not know yet that a state is old, which only costs them time.
+//! Workers compute successors ahead of the search. A worker may not yet know that a state was visited, which
+//! only costs time.
 
-use super::expand::{Expander, Sink, Standing, Successor};
+use super::expand::{Expander, Sink, Status, Successor};
 use super::pool::{Pool, with_pool};
 use super::results::{Explored, Limits, Watch};
 use super::search::{Search, Seen, Waiting};
@@ -11,20 +12,21 @@ use crate::spec::Spec;
 use crate::temporal::Letter;
 use rustc_hash::FxHashSet;
 
-/// The most states of one job, and the fewest that are worth one.
+/// The maximum and the minimum number of states in a job.
 const MAX_JOB: usize = 256;
 const MIN_JOB: usize = 8;
-/// A worker leaves the rest of a job to the search once it holds this many successors. The search can stop at its limits.
+/// Once a worker holds this many successors, it leaves the rest of its job to the main thread, which can stop
+/// at the search's limits.
 const MAX_SUCCESSORS: usize = 1 << 16;
 
 type Bytes = Box<[u8]>;
 type Job = Vec<Waiting<Bytes>>;
 
-/// What a worker has made of a job.
+/// The result of a job.
 struct Done {
     job: Job,
     successors: Vec<Successor<Bytes>>,
-    /// For its first states, how many successors each has, and what its expansion returned.
+    /// For each state that the worker finished, the number of successors and the result of the expansion.
     expansions: Vec<(usize, Fallible<Vec<Letter>>)>,
 }
 
@@ -35,11 +37,11 @@ struct Collector<'a> {
 }
 
 impl Sink<Bytes> for Collector<'_> {
-    fn standing(&mut self, digest: u128) -> Standing {
+    fn status(&mut self, digest: u128) -> Status {
         match self.seen.get(digest) {
-            Some(number) => Standing::Known(number),
-            None if self.met.insert(digest) => Standing::Fresh(digest),
-            None => Standing::Met(digest),
+            Some(number) => Status::Known(number),
+            None if self.met.insert(digest) => Status::Fresh(digest),
+            None => Status::Met(digest),
         }
     }
 
@@ -54,7 +56,7 @@ fn work(expander: &mut Expander<'_, Packed>, seen: &Seen, job: Job) -> Done {
     let mut expansions = Vec::with_capacity(job.len());
     for state in &job {
         let before = collector.successors.len();
-        let letters = expander.expand(&state.state, state.turn(), &mut collector);
+        let letters = expander.expand(&state.state, state.expansion(), &mut collector);
         if collector.successors.len() == MAX_SUCCESSORS {
             break;
         }
@@ -90,7 +92,7 @@ fn while_narrow(search: &mut Search<'_, Bytes>, expander: &mut Expander<'_, Pack
     }
 }
 
-fn lead(
+fn coordinate(
     search: &mut Search<'_, Bytes>,
     expander: &mut Expander<'_, Packed>,
     pool: &mut Pool<Job, Done>,
@@ -122,12 +124,12 @@ pub(super) fn run(spec: &Spec, limits: &Limits, cover: &Cover, watch: Watch<'_>)
         with_pool(
             spec,
             limits.workers,
-            |spec, desk| {
+            |spec, channels| {
                 let mut expander = Expander::new(spec, cover, spec.liveness(limits)?)?;
-                desk.serve(|job| work(&mut expander, &seen, job));
+                channels.serve(|job| work(&mut expander, &seen, job));
                 Ok(())
             },
-            |pool| lead(&mut search, &mut expander, pool, limits.workers),
+            |pool| coordinate(&mut search, &mut expander, pool, limits.workers),
         )?;
     }
     search.finish(expander.liveness)

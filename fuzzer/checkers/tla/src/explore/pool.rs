@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 
 /// How many jobs may wait for each worker.
 const AHEAD: usize = 4;
-/// Comparing and dropping values recurses.
+/// A worker's stack size. It is large because comparing and dropping values is recursive.
 const STACK: usize = 8 << 20;
 
 /// Jobs go to the workers in turn, so their results come back in order.
@@ -16,11 +16,11 @@ pub(super) struct Pool<J, R> {
     received: usize,
 }
 
-/// A worker's end.
-pub(super) struct Desk<J, R>(Receiver<J>, Sender<R>);
+/// A worker's ends of the job and result channels.
+pub(super) struct WorkerChannels<J, R>(Receiver<J>, Sender<R>);
 
-impl<J, R> Desk<J, R> {
-    /// Returns when the pool is gone.
+impl<J, R> WorkerChannels<J, R> {
+    /// Processes jobs until the pool is dropped.
     pub(super) fn serve(self, mut work: impl FnMut(J) -> R) {
         while self.0.recv().is_ok_and(|job| self.1.send(work(job)).is_ok()) {}
     }
@@ -36,7 +36,7 @@ impl<J, R> Pool<J, R> {
     }
 
     pub(super) fn send(&mut self, job: J) {
-        // `receive` tells if the worker is gone.
+        // `receive` detects a dead worker.
         _ = self.workers[self.sent % self.workers.len()].0.send(job);
         self.sent += 1;
     }
@@ -52,18 +52,19 @@ impl<J, R> Pool<J, R> {
 pub(super) fn with_pool<J: Send, R: Send>(
     spec: &Spec,
     count: usize,
-    worker: impl Fn(&Spec, Desk<J, R>) -> Fallible<()> + Sync,
+    worker: impl Fn(&Spec, WorkerChannels<J, R>) -> Fallible<()> + Sync,
     work: impl FnOnce(&mut Pool<J, R>),
 ) -> Fallible<()> {
     let sources = spec.sources();
-    let setup = spec.program.surroundings.as_ref().map(|surroundings| &surroundings.setup);
+    let setup = spec.program.runtime.as_ref().map(|runtime| &runtime.setup);
     std::thread::scope(|scope| {
         let mut pool = Pool { workers: Vec::new(), sent: 0, received: 0 };
         let mut threads = Vec::new();
         for _ in 0..count {
             let (jobs, inbox) = channel();
             let (outbox, results) = channel();
-            let start = || worker(&Spec::resolved(sources, setup.cloned(), false)?, Desk(inbox, outbox));
+            let start =
+                || worker(&Spec::resolved(sources, setup.cloned(), false)?, WorkerChannels(inbox, outbox));
             let thread = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, start);
             threads.push(thread.map_err(|error| {
                 ErrorKind::Limit.at(spec.title, format!("cannot start a worker: {error}"))

@@ -1,19 +1,21 @@
-//! What a check is given, and what it returns.
+//! The options and the results of model checking.
 
 use crate::error::Error;
 use crate::follow::Refusal;
+use crate::runtime::Progress;
 use crate::spec::Stage;
-use crate::surroundings::Progress;
 use crate::value::Value;
 
-/// What [`Spec::explore`](crate::Spec::explore) checks, and when it stops.
+/// The options of [`Spec::explore`](crate::Spec::explore).
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// After this many distinct states.
+    /// The maximum number of distinct states.
     pub max_states: u64,
-    /// At a state without successors, unless the configuration says `CHECK_DEADLOCK FALSE`.
+    /// Whether a state without successors is a failure. `CHECK_DEADLOCK FALSE` in the configuration overrides
+    /// this.
     pub deadlock: bool,
-    /// Whether to check the conjuncts of properties that are no initial predicate, `[]P` or `[][A]_v`.
+    /// Whether to check liveness: the conjuncts of properties other than initial predicates, `[]P` and
+    /// `[][A]_v`.
     pub liveness: bool,
     /// How many threads compute successors. It changes no result.
     pub workers: usize,
@@ -25,16 +27,16 @@ impl Default for Limits {
     }
 }
 
-/// What [`Spec::explore`](crate::Spec::explore) found.
+/// The result of [`Spec::explore`](crate::Spec::explore).
 #[derive(Clone, Debug, Default)]
 pub struct Explored {
     /// Distinct states that satisfy the constraints. In a simulation, the states of all behaviors.
     pub states: u64,
-    /// How many of them are initial. In a simulation, the behaviors.
+    /// The number of initial states. In a simulation, the number of behaviors.
     pub initial: u64,
     /// All states that were computed. TLC also counts each way in which a guard holds.
     pub generated: u64,
-    /// The states on the longest of the shortest paths.
+    /// The number of states on the longest shortest path.
     pub depth: u64,
     /// Whether all states were visited, or all behaviors of a simulation drawn.
     pub complete: bool,
@@ -42,39 +44,41 @@ pub struct Explored {
     pub exited: bool,
     /// How often each of [`Spec::labels`](crate::Spec::labels) was taken.
     pub taken: Vec<u64>,
-    /// If it is complete, the actions that were never taken. One without a name is given by its place.
+    /// The actions that were never taken, if the search is complete. An unnamed action is identified by its
+    /// source position.
     pub never_taken: Vec<String>,
     /// The properties of which misrule could not check a conjunct.
     pub unchecked: Vec<Unchecked>,
     /// Whether liveness holds only because no fair behavior stays within the constraints.
     pub is_vacuous: bool,
-    /// The first thing that was found broken.
+    /// The first violation found.
     pub counterexample: Option<Counterexample>,
 }
 
-/// A property that was not checked whole.
+/// A property that was not fully checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unchecked {
-    /// As the configuration names it.
+    /// The property's name in the configuration.
     pub name: String,
-    /// One sentence.
+    /// The reason, in one sentence.
     pub why: String,
 }
 
-/// A behavior that breaks something. Without a cycle it is a shortest one, unless it is from a simulation.
+/// A behavior that shows a violation. It is a shortest one, unless it has a cycle or comes from a simulation.
 #[derive(Clone, Debug)]
 pub struct Counterexample {
-    /// What is wrong.
+    /// The violation.
     pub broken: Broken,
-    /// From an initial state.
+    /// The states, starting with an initial one.
     pub behavior: Vec<Stage>,
-    /// If it goes on forever: the place of the state that follows the last. That is the last itself if it stutters.
+    /// For an infinite behavior, the index of the state that follows the last one. If the behavior ends by
+    /// stuttering, that is the last index.
     pub cycle: Option<usize>,
     /// For each state, the record that `ALIAS` makes of it, if there is one.
     pub aliases: Vec<Option<Value>>,
-    /// If the specification has read JSON lines and no step leaves the last state, why none does.
+    /// Why the last state has no successor, if the specification has read a trace of JSON lines and is stuck.
     pub obstacle: Option<Obstacle>,
-    /// If the last step breaks a property, what is false in it.
+    /// The false formula, if the last step violates a property.
     pub reason: Option<Refusal>,
 }
 
@@ -87,7 +91,7 @@ pub struct Obstacle {
     pub refusal: Refusal,
 }
 
-/// What a [`Counterexample`] shows.
+/// The violation that a [`Counterexample`] shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Broken {
     /// The invariant of this name is false in the last state.
@@ -102,5 +106,5 @@ pub enum Broken {
     Postcondition(String),
 }
 
-/// Is told the counts so far, every few dozen states. It returns false to stop the search.
+/// A callback that receives the counts every few dozen states. It returns false to stop the search.
 pub type Watch<'a> = &'a mut dyn FnMut(&Progress) -> bool;

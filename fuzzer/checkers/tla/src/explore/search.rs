@@ -1,13 +1,14 @@
-//! Breadth-first search. It takes successors in the order of their parents, whoever has computed them.
+//! Breadth-first search. Successors are processed in the order of their parents, whichever thread computed
+//! them.
 
 use super::behavior::{Origin, Origins};
-use super::expand::{Expander, Fault, Sink, Standing, Successor, Turn};
+use super::expand::{Expander, Expansion, Fault, Sink, Status, Successor};
 use super::results::{Broken, Explored, Limits, Unchecked, Watch};
 use super::storage::{Live, Storage};
 use crate::error::Fallible;
 use crate::eval::Cover;
+use crate::runtime::Progress;
 use crate::spec::Spec;
-use crate::surroundings::Progress;
 use crate::temporal::{Graph, Letter, Liveness, Part};
 use crate::value::State;
 use rustc_hash::FxHashMap;
@@ -15,9 +16,9 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::{PoisonError, RwLock};
 
-/// After how many states the caller is asked whether to go on.
-const ASK_EVERY: u32 = 64;
-/// Small tables keep readers from waiting, and a table that grows from needing much memory at once.
+/// The number of states between calls to the progress callback.
+const POLL_EVERY: u32 = 64;
+/// Sharding reduces lock contention, and the peak memory when a table grows.
 const SHARDS: usize = 256;
 
 /// The number of each state, by its digest.
@@ -30,7 +31,7 @@ impl Default for Seen {
 }
 
 impl Seen {
-    /// In words, since a `u128` would pad each entry from 20 bytes to 32.
+    /// Splits a digest into 32-bit words, because a `u128` would pad each entry from 20 bytes to 32.
     fn key(digest: u128) -> [u32; 4] {
         [0, 32, 64, 96].map(|shift| (digest >> shift) as u32)
     }
@@ -56,14 +57,14 @@ pub(super) struct Waiting<I> {
 }
 
 impl<I> Waiting<I> {
-    pub(super) fn turn(&self) -> Turn {
-        Turn { level: self.level, purpose: self.number.into() }
+    pub(super) fn expansion(&self) -> Expansion {
+        Expansion { level: self.level, purpose: self.number.into() }
     }
 }
 
-/// Why a search has ended before its queue.
+/// Why a search has ended before its queue was empty.
 enum End {
-    /// In the state of this origin; none if there is no state yet.
+    /// A fault, with the origin of its state if there is a state yet.
     Fault(Fault, Option<Origin>),
     Limit,
     Exit,
@@ -83,7 +84,7 @@ pub(super) struct Search<'a, I> {
     last: Origin,
     /// The level of the state whose successors are taken.
     level: u32,
-    /// The number of each of them that is within the constraints, and which successor it is.
+    /// For each successor within the constraints, its state number and its number among the successors.
     inside: Vec<(u32, u32)>,
     end: Option<End>,
     /// Set if states must be kept for a counterexample.
@@ -91,26 +92,26 @@ pub(super) struct Search<'a, I> {
 }
 
 impl<I> Sink<I> for Search<'_, I> {
-    fn standing(&mut self, digest: u128) -> Standing {
-        self.seen.get(digest).map_or(Standing::Fresh(digest), Standing::Known)
+    fn status(&mut self, digest: u128) -> Status {
+        self.seen.get(digest).map_or(Status::Fresh(digest), Status::Known)
     }
 
-    fn take(&mut self, Successor { labels, standing, state, mut of_state, of_step }: Successor<I>) -> bool {
+    fn take(&mut self, Successor { labels, status, state, mut of_state, of_step }: Successor<I>) -> bool {
         self.last.successor += 1;
         self.progress.generated += 1;
         labels.iter().for_each(|label| self.taken[label] += 1);
         if let Some((keep, state)) = self.keeps.zip(state.as_ref()) {
             self.origins.keep(self.last, keep(state));
         }
-        let known = match standing {
-            Standing::Outside => None,
-            Standing::Known(number) => Some(number),
-            Standing::Met(digest) | Standing::Fresh(digest) => self.seen.get(digest),
+        let known = match status {
+            Status::Outside => None,
+            Status::Known(number) => Some(number),
+            Status::Met(digest) | Status::Fresh(digest) => self.seen.get(digest),
         };
         if let Some(number) = known {
             of_state = None;
             self.inside.push((number, self.last.successor));
-        } else if let (Standing::Fresh(digest), Some(state)) = (standing, state) {
+        } else if let (Status::Fresh(digest), Some(state)) = (status, state) {
             self.add(digest, state);
         }
         if let (Some(fault), None) = (of_state.or(of_step), &self.end) {
@@ -148,7 +149,8 @@ impl<'a, I> Search<'a, I> {
     fn add(&mut self, digest: u128, state: I) {
         let number = self.progress.states as u32;
         // There may be more initial states than memory.
-        if self.progress.states == self.limits.max_states || self.level == 0 && !self.goes_on(number + 1) {
+        if self.progress.states == self.limits.max_states || self.level == 0 && !self.may_continue(number + 1)
+        {
             self.end = Some(End::Limit);
             return;
         }
@@ -162,8 +164,8 @@ impl<'a, I> Search<'a, I> {
         self.progress.depth = u64::from(self.level + 1);
     }
 
-    fn goes_on(&mut self, count: u32) -> bool {
-        !count.is_multiple_of(ASK_EVERY) || (self.watch)(&self.progress)
+    fn may_continue(&mut self, count: u32) -> bool {
+        !count.is_multiple_of(POLL_EVERY) || (self.watch)(&self.progress)
     }
 
     pub(super) fn start<S: Storage<Item = I>>(&mut self, expander: &mut Expander<'_, S>) {
@@ -172,7 +174,7 @@ impl<'a, I> Search<'a, I> {
         }
     }
 
-    /// The successors of this state come next.
+    /// Starts to receive the successors of `state`.
     pub(super) fn open(&mut self, state: &Waiting<I>) {
         self.last = Origin::before(Some(state.number));
         self.level = state.level;
@@ -181,7 +183,7 @@ impl<'a, I> Search<'a, I> {
         self.spec.report(self.progress);
     }
 
-    /// They are all taken, and this is what their expansion returned.
+    /// Finishes a state after all its successors were received. `letters` is the result of its expansion.
     pub(super) fn close(&mut self, number: u32, letters: Fallible<Vec<Letter>>) {
         let origin = Some(self.origins.of(number));
         self.end = match letters {
@@ -197,7 +199,7 @@ impl<'a, I> Search<'a, I> {
                 if self.spec.exits() {
                     Some(End::Exit)
                 } else {
-                    (!self.goes_on(number + 1)).then_some(End::Limit)
+                    (!self.may_continue(number + 1)).then_some(End::Limit)
                 }
             }
         };
@@ -209,11 +211,11 @@ impl<'a, I> Search<'a, I> {
         state: &Waiting<I>,
     ) {
         self.open(state);
-        let letters = expander.expand(&state.state, state.turn(), self);
+        let letters = expander.expand(&state.state, state.expansion(), self);
         self.close(state.number, letters);
     }
 
-    /// Checks what needs all states, and computes the counterexample.
+    /// Checks liveness and postconditions, and reconstructs the counterexample.
     pub(super) fn finish(mut self, mut liveness: Liveness) -> Fallible<Explored> {
         let spec = self.spec;
         let Progress { states, initial, generated, .. } = self.progress;
@@ -235,10 +237,10 @@ impl<'a, I> Search<'a, I> {
                 }
                 (broken, _) => broken?,
             };
-            found.counterexample = Some(self.origins.leading_to(spec, broken, origin)?);
+            found.counterexample = Some(self.origins.counterexample_to(spec, broken, origin)?);
             return Ok(found);
         }
-        // A cycle among some of the states is one among all.
+        // Check even after an incomplete search: a cycle in part of the graph is a real cycle.
         let lasso = liveness.violation(&self.graph, initial as u32, &mut || (self.watch)(&self.progress));
         let config = spec.config();
         let is_constrained = !config.constraints.is_empty() || !config.action_constraints.is_empty();
@@ -252,27 +254,28 @@ impl<'a, I> Search<'a, I> {
             }
         }
         if let Some(Part { name, formula }) = lasso {
-            found.counterexample = Some(self.origins.around(spec, Broken::Property(name), &formula)?);
+            found.counterexample =
+                Some(self.origins.lasso_counterexample(spec, Broken::Property(name), &formula)?);
         } else if (found.complete || found.exited)
             && let Some(broken) = spec.broken_postcondition()?
         {
-            // The last state is one of the deepest, so a trace has got furthest there.
+            // The last state is one of the deepest, so it shows how far the trace was matched.
             let last = (states as u32).checked_sub(1).filter(|_| spec.has_recordings());
             let origin = last.map(|number| self.origins.of(number));
-            found.counterexample = Some(self.origins.leading_to(spec, broken, origin)?);
+            found.counterexample = Some(self.origins.counterexample_to(spec, broken, origin)?);
         }
         Ok(found)
     }
 }
 
-/// On this thread.
+/// Runs the search on the current thread.
 pub(super) fn run(spec: &Spec, limits: &Limits, cover: &Cover, watch: Watch<'_>) -> Fallible<Explored> {
     let seen = Seen::default();
     let mut search = Search::new(spec, limits, &seen, &mut *watch);
     let mut expander = Expander::<Live>::new(spec, cover, spec.liveness(limits)?)?;
     let (init, next) = spec.behavior()?;
     // Such steps cannot be computed a second time.
-    if spec.survey.of(init).order || spec.survey.of(next).order {
+    if spec.analysis.of(init).order || spec.analysis.of(next).order {
         search.keeps = Some(Rc::clone);
     }
     search.start(&mut expander);

@@ -1,35 +1,36 @@
 //! Random behaviors. Each depends only on the seed and its number, so any worker may draw it.
 
 use super::behavior::unnamed;
-use super::expand::{Expander, Fault, Sink, Standing, Successor, Turn};
+use super::expand::{Expander, Expansion, Fault, Sink, Status, Successor};
 use super::pool::{Pool, with_pool};
 use super::results::{Broken, Counterexample, Explored, Limits, Watch};
 use super::storage::Live;
 use crate::error::{ErrorKind, Fallible};
 use crate::eval::{Cover, Machine};
 use crate::labels::Labels;
+use crate::runtime::{Progress, Simulation};
 use crate::spec::Spec;
-use crate::surroundings::{Progress, Simulation};
 use crate::temporal::Liveness;
 use crate::value::State;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// Of more states than this, a sample is kept.
+/// If there are more states than this, only a sample is kept.
 const MAX_CHOICES: usize = 1 << 16;
 
 /// All successors of one state, or all initial states.
 #[derive(Default)]
 struct Choices {
-    /// Those within the constraints, and the one with the fault; each with its actions and its number among all.
+    /// The states within the constraints, and the faulty state if there is one. Each has its actions and its
+    /// successor number.
     inside: Vec<(State, Labels, u32)>,
     count: u32,
-    /// That of the last one.
+    /// The fault of the last state received.
     fault: Option<Fault>,
 }
 
 impl Sink<State> for Choices {
-    fn standing(&mut self, digest: u128) -> Standing {
-        Standing::Fresh(digest)
+    fn status(&mut self, digest: u128) -> Status {
+        Status::Fresh(digest)
     }
 
     fn take(&mut self, successor: Successor<State>) -> bool {
@@ -37,7 +38,7 @@ impl Sink<State> for Choices {
         self.fault = successor.of_state.or(successor.of_step).map(|fault| *fault);
         self.inside.extend(successor.state.map(|state| (state, successor.labels, self.count)));
         if self.inside.len() > MAX_CHOICES && self.fault.is_none() {
-            // Each stays with the same probability.
+            // Reservoir sampling: each state is kept with the same probability.
             let place = xxh3_64_with_seed(&[], self.count.into()) % u64::from(self.count);
             self.inside.swap_remove((place as usize).min(MAX_CHOICES));
         }
@@ -46,22 +47,23 @@ impl Sink<State> for Choices {
 }
 
 impl Choices {
-    /// The fault, whose state it adds to the `way`.
-    fn failure(&mut self, way: &mut Vec<(State, u32)>) -> Option<Fault> {
+    /// Takes the fault, and appends its state to `trace`.
+    fn failure(&mut self, trace: &mut Vec<(State, u32)>) -> Option<Fault> {
         let fault = self.fault.take()?;
-        way.extend(self.inside.pop().map(|(state, _, number)| (state, number)));
+        trace.extend(self.inside.pop().map(|(state, _, number)| (state, number)));
         Some(fault)
     }
 
-    /// As TLC does, it draws an action first, so that one with many successors does not crowd out the others.
-    fn draw(&self, dice: &Machine<'_>) -> Option<&(State, Labels, u32)> {
+    /// Draws a successor. Like TLC, this draws an action first, so that an action with many successors does
+    /// not crowd out the others.
+    fn draw(&self, rng: &Machine<'_>) -> Option<&(State, Labels, u32)> {
         let mut actions = Vec::new();
         for (_, labels, _) in &self.inside {
             actions.extend((!actions.contains(labels)).then_some(*labels));
         }
-        let action = *actions.get(dice.draw(actions.len().max(1)))?;
+        let action = *actions.get(rng.draw(actions.len().max(1)))?;
         let steps: Vec<_> = self.inside.iter().filter(|(_, labels, _)| *labels == action).collect();
-        Some(steps[dice.draw(steps.len())])
+        Some(steps[rng.draw(steps.len())])
     }
 }
 
@@ -77,7 +79,7 @@ struct Counts {
 struct Failure {
     fault: Fault,
     /// Its states, each with its number among the successors of the one before.
-    way: Vec<(State, u32)>,
+    trace: Vec<(State, u32)>,
 }
 
 struct Simulator<'a> {
@@ -88,8 +90,8 @@ struct Simulator<'a> {
     deadlock: bool,
 }
 
-fn turn(behavior: u64, level: usize) -> Turn {
-    Turn { level: level as u32, purpose: xxh3_64_with_seed(&behavior.to_le_bytes(), level as u64) }
+fn expansion(behavior: u64, level: usize) -> Expansion {
+    Expansion { level: level as u32, purpose: xxh3_64_with_seed(&behavior.to_le_bytes(), level as u64) }
 }
 
 impl<'a> Simulator<'a> {
@@ -106,60 +108,61 @@ impl<'a> Simulator<'a> {
     }
 
     fn walk(&mut self, behavior: u64) -> (Counts, Option<Failure>) {
-        let dice = turn(behavior, 0).machine(self.spec);
+        let rng = expansion(behavior, 0).machine(self.spec);
         let mut counts =
             Counts { states: 0, generated: 1, taken: vec![0; self.spec.labels().len()], has_failed: false };
-        let mut way = Vec::new();
-        let mut next = self.initial.draw(&dice).cloned();
+        let mut trace = Vec::new();
+        let mut next = self.initial.draw(&rng).cloned();
         while let Some((state, labels, successor)) = next.take() {
             labels.iter().for_each(|label| counts.taken[label] += 1);
             counts.states += 1;
-            way.push((state.clone(), successor));
-            if way.len() > self.depth as usize || self.spec.exits() {
+            trace.push((state.clone(), successor));
+            if trace.len() > self.depth as usize || self.spec.exits() {
                 break;
             }
             let mut choices = Choices::default();
-            let result = self.expander.expand(&state, turn(behavior, way.len()), &mut choices);
+            let result = self.expander.expand(&state, expansion(behavior, trace.len()), &mut choices);
             counts.generated += u64::from(choices.count);
-            let fault = match (result, choices.failure(&mut way)) {
+            let fault = match (result, choices.failure(&mut trace)) {
                 (_, Some(fault)) => fault,
                 (Err(problem), _) => Fault::Problem(problem),
                 _ if choices.count == 0 && self.deadlock => Fault::Broken(Broken::Deadlock),
                 _ => {
-                    next = choices.draw(&dice).cloned();
+                    next = choices.draw(&rng).cloned();
                     continue;
                 }
             };
-            return (Counts { has_failed: true, ..counts }, Some(Failure { fault, way }));
+            return (Counts { has_failed: true, ..counts }, Some(Failure { fault, trace }));
         }
         (counts, None)
     }
 
-    fn counterexample(&self, behavior: u64, Failure { fault, way }: Failure) -> Fallible<Counterexample> {
+    fn counterexample(&self, behavior: u64, Failure { fault, trace }: Failure) -> Fallible<Counterexample> {
         let spec = self.spec;
         let broken = spec.broken(fault)?;
         spec.mute();
-        let from = |level: usize| level.checked_sub(1).map(|place| (&way[place].0, turn(behavior, level)));
+        let from =
+            |level: usize| level.checked_sub(1).map(|place| (&trace[place].0, expansion(behavior, level)));
         let mut stages = Vec::new();
-        for (level, (state, number)) in way.iter().enumerate() {
+        for (level, (state, number)) in trace.iter().enumerate() {
             stages.push(if level == 0 {
                 unnamed(state.clone())
             } else {
-                spec.step_again(from(level), *number, Some(state))?
+                spec.recompute_step(from(level), *number, Some(state))?
             });
         }
         Ok(spec.counterexample(broken, stages, None))
     }
 }
 
-/// The behaviors so far.
-struct Sum<'a> {
+/// The totals of the behaviors so far.
+struct Totals<'a> {
     spec: &'a Spec,
     found: Explored,
     watch: Watch<'a>,
 }
 
-impl Sum<'_> {
+impl Totals<'_> {
     /// Returns whether to go on.
     fn add(&mut self, counts: &Counts) -> bool {
         let found = &mut self.found;
@@ -175,8 +178,8 @@ impl Sum<'_> {
         !counts.has_failed && !found.exited && (self.watch)(&progress)
     }
 
-    /// Returns the number of the behavior that has failed.
-    fn lead(&mut self, pool: &mut Pool<u64, Counts>, behaviors: u64) -> Option<u64> {
+    /// Distributes the behaviors to the workers. Returns the number of the first one that fails.
+    fn coordinate(&mut self, pool: &mut Pool<u64, Counts>, behaviors: u64) -> Option<u64> {
         let mut unsent = 0..behaviors;
         for behavior in 0..behaviors {
             while pool.has_room()
@@ -202,22 +205,22 @@ pub(super) fn run(
 ) -> Fallible<Explored> {
     let mut simulator = Simulator::new(spec, simulation, limits, cover)?;
     let found = Explored { taken: vec![0; spec.labels().len()], ..Explored::default() };
-    let mut sum = Sum { spec, found, watch: &mut *watch };
+    let mut sum = Totals { spec, found, watch: &mut *watch };
     let mut failure = None;
-    let mut way = Vec::new();
-    if let Some(fault) = simulator.initial.failure(&mut way) {
-        failure = Some((0, Failure { fault, way }));
+    let mut trace = Vec::new();
+    if let Some(fault) = simulator.initial.failure(&mut trace) {
+        failure = Some((0, Failure { fault, trace }));
     } else if limits.workers > 1 {
         let mut failed = None;
         with_pool(
             spec,
             limits.workers,
-            |spec, desk| {
+            |spec, channels| {
                 let mut simulator = Simulator::new(spec, simulation, limits, cover)?;
-                desk.serve(|behavior| simulator.walk(behavior).0);
+                channels.serve(|behavior| simulator.walk(behavior).0);
                 Ok(())
             },
-            |pool| failed = sum.lead(pool, simulation.behaviors),
+            |pool| failed = sum.coordinate(pool, simulation.behaviors),
         )?;
         let unsteady =
             || ErrorKind::Evaluation.at(spec.title, "a behavior has failed, but not when it was drawn again");

@@ -1,4 +1,4 @@
-//! How states wait for their turn.
+//! The representations of states in the search's queue.
 
 use super::encodings::Encodings;
 use crate::error::Fallible;
@@ -12,7 +12,7 @@ pub(super) trait Storage {
     fn load(encodings: &mut Encodings<'_>, item: &Self::Item) -> Fallible<State>;
 }
 
-/// As they are. The states of a long trace share most of their values.
+/// Stores states as values, because the states of a long trace share most of theirs.
 pub(super) struct Live;
 
 impl Storage for Live {
@@ -27,7 +27,7 @@ impl Storage for Live {
     }
 }
 
-/// As bytes, which any thread can take.
+/// Stores states as bytes, which can be sent to other threads.
 pub(super) struct Packed;
 
 impl Storage for Packed {

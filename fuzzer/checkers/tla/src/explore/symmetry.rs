@@ -1,7 +1,7 @@
 //! `SYMMETRY`: states that differ by a permutation of model values count once.
 
 use crate::error::{ErrorKind, Fallible};
-use crate::eval::{MUCH_WORK, Machine, Path};
+use crate::eval::{DEFAULT_FUEL, Machine, Path};
 use crate::spec::Spec;
 use crate::syntax::Name;
 use crate::value::{State, Value};
@@ -11,13 +11,13 @@ use std::rc::Rc;
 
 /// How many permutations `SYMMETRY` may generate.
 const MAX_PERMUTATIONS: usize = 50_000;
-/// How many states are remembered before all are forgotten.
+/// The number of cached states at which the cache is cleared.
 const MAX_KNOWN: usize = 1 << 20;
 
 pub(crate) struct Symmetry {
-    /// Without the identity.
+    /// The permutations of the group, except the identity.
     permutations: Vec<Value>,
-    /// By the digest of a state, that of its least permutation.
+    /// Maps a state's digest to the digest of its least permutation.
     known: FxHashMap<u128, u128>,
 }
 
@@ -25,7 +25,8 @@ impl Symmetry {
     /// The group that the permutations of `SYMMETRY` generate.
     pub(crate) fn new(spec: &Spec, name: &Name) -> Fallible<Self> {
         let nothing = Path::at(Rc::new([]));
-        let given = Machine::new(&spec.program, MUCH_WORK).before(&nothing).value(spec.named(name)?, None)?;
+        let given =
+            Machine::new(&spec.program, DEFAULT_FUEL).before(&nothing).value(spec.named(name)?, None)?;
         let is_permutation = |function: &Value| {
             let Some((domain, values)) = function.domain().zip(function.values()) else { return false };
             domain.iter().all(|key| matches!(key, Value::Model(_)))
@@ -83,8 +84,8 @@ impl Symmetry {
         least.collect()
     }
 
-    /// Most states are generated several times.
-    pub(crate) fn remembering(
+    /// Caches the result of `compute` by digest, because most states are generated several times.
+    pub(crate) fn cached(
         &mut self,
         digest: u128,
         compute: impl FnOnce(&Self) -> Fallible<u128>,

@@ -3,7 +3,7 @@
 use super::Following;
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::eval::{
-    History, MUCH_WORK, Machine, Miss, Path, Paths, Route, SHOWN, StepRules, Table, with_values,
+    DEFAULT_FUEL, FalseFormula, History, Machine, Path, Paths, Route, SHOWN, StepRules, Table, with_values,
 };
 use crate::program::{Native, Node, Op, Variables};
 use crate::resolve::Operator;
@@ -14,20 +14,21 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-const TOO_MANY_ACTIONS: &str = "a step without events broke Agrees, and Repeat(Next) has too many states to search: emit an event, or define Step";
+const TOO_MANY_ACTIONS: &str = "a step without events broke Agrees, and Repeat(Next) has too many \
+    states to search: emit an event, or define Step";
 
-/// What all executions share.
+/// The parts of a mapping that all executions share.
 pub(super) struct Mapping {
     pub spec: Rc<Spec>,
     pub step: Option<Node>,
     pub agrees: Option<Node>,
     pub copies: Option<Node>,
     pub views: Vec<Node>,
-    /// None if there are too many.
+    /// The initial states; `None` if there are too many.
     pub initial: Option<Rc<[Path]>>,
     /// A property that no initial state satisfies, and what is false in it.
-    pub wrong_start: Option<(String, Miss)>,
-    /// Whether it can tell a step that a crash cut short from others.
+    pub wrong_start: Option<(String, FalseFormula)>,
+    /// Whether the mapping recognizes a step that a crash interrupted.
     pub handles_died: bool,
     pub rules: Rules,
     pub is_thorough: bool,
@@ -39,19 +40,19 @@ pub(super) struct Mapping {
 /// The conjuncts `[][A]_v` of the properties. See [`StepRules`].
 pub(super) struct Rules {
     pub steps: Vec<Route>,
-    /// The property of each.
+    /// The name of each conjunct's property.
     pub names: Vec<String>,
     atomic: Vec<u32>,
     pub broken: Cell<Option<[Path; 2]>>,
 }
 
 fn reads(spec: &Spec, part: &Part<Route>, variables: Variables) -> bool {
-    spec.survey.of(part.formula.root()).variables & variables != 0
+    spec.analysis.of(part.formula.root()).variables & variables != 0
 }
 
 impl Spec {
-    /// The properties that a [`Follower`](super::Follower) cannot check whole: those with liveness, and those that ask how
-    /// a `Frozen` variable changes.
+    /// The properties that a [`Follower`](super::Follower) cannot fully check: liveness properties, and
+    /// action properties that mention a `Frozen` variable.
     pub fn unfollowed_properties(&self) -> Vec<&str> {
         let frozen = frozen(self).unwrap_or(0);
         let steps = self.properties.steps.iter().filter(|part| reads(self, part, frozen));
@@ -90,7 +91,8 @@ impl<'a> Input<'a> {
     }
 }
 
-/// Whether a span stands in the root module, or in one that extends `Misrule`, as the shared part of two mappings may.
+/// Whether a span belongs to the mapping: to the root module, or to a module that extends `Misrule`, such as
+/// one that two mappings share.
 fn is_mapping(spec: &Spec, span: Span) -> bool {
     span.file == spec.title.file || spec.mappings.contains(&span.file)
 }
@@ -111,7 +113,8 @@ fn is_of_specification(spec: &Spec, call: &Node) -> Fallible<bool> {
     Ok(found)
 }
 
-/// An operator of the mapping. A specification may have one of the same name: `Step(p)` is a common action.
+/// Looks up an operator of the mapping. Ignores a specification's operator of the same name, since `Step(p)`
+/// is a common action.
 fn own(spec: &Spec, name: &str, arity: usize, parameters: &str) -> Fallible<Option<Node>> {
     let Some(Operator { call, arity: given }) = spec.operators.get(name) else { return Ok(None) };
     if !is_mapping(spec, call.span) || is_of_specification(spec, call)? {
@@ -120,7 +123,8 @@ fn own(spec: &Spec, name: &str, arity: usize, parameters: &str) -> Fallible<Opti
     let is_beside_variables =
         spec.variables().iter().any(|name| spec.operators[name].call.span.file == call.span.file);
     if name == "Step" && is_beside_variables && !spec.mappings.contains(&call.span.file) {
-        let message = "if this Step is the mapping, add Misrule to EXTENDS; if not, pass a module that extends this one";
+        let message = "if this Step is the mapping, add Misrule to EXTENDS; \
+            if not, pass a module that extends this one";
         return Err(ErrorKind::Name.at(call.span, message));
     }
     if *given != arity {
@@ -142,7 +146,7 @@ fn names_died(spec: &Spec) -> bool {
 
 fn frozen(spec: &Spec) -> Fallible<Variables> {
     let Some(node) = own(spec, "Frozen", 0, " without parameters")? else { return Ok(0) };
-    let names = Machine::new(&spec.program, MUCH_WORK).before(&Path::at(Rc::new([]))).value(&node, None);
+    let names = Machine::new(&spec.program, DEFAULT_FUEL).before(&Path::at(Rc::new([]))).value(&node, None);
     let variable = |name: &Value| {
         Some(1 << spec.variables().iter().position(|variable| Some(variable.as_str()) == name.as_str())?)
     };
@@ -152,23 +156,25 @@ fn frozen(spec: &Spec) -> Fallible<Variables> {
     })
 }
 
-/// A mapping that gives the specification's variables their values would check nothing, and no report would say so.
-/// After an action, `x' = e` only narrows it.
+/// Rejects a mapping that assigns the specification's variables itself, because it would silently check
+/// nothing. `x' = e` is allowed after an action, where it only restricts the action.
 fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
     let mut open = vec![step];
     let mut seen = BTreeSet::new();
     while let Some(node) = open.pop() {
-        match (&node.op, &*node.kids) {
-            (Op::Equal | Op::In | Op::Subseteq, [Node { op: Op::Prime, kids, .. }, _]) => {
-                let Op::Variable(index) = kids[0].op else { continue };
+        match (&node.op, &*node.children) {
+            (Op::Equal | Op::In | Op::Subseteq, [Node { op: Op::Prime, children, .. }, _]) => {
+                let Op::Variable(index) = children[0].op else { continue };
                 let name = &spec.variables()[index];
                 if spec.operators.get(name).is_some_and(|variable| !is_mapping(spec, variable.call.span)) {
                     let message = format!("a mapping may change {name} only inside Deviation(\"name\", ...)");
                     return Err(ErrorKind::Name.at(node.span, message));
                 }
             }
-            (Op::And, kids) => open.extend(kids.iter().find(|kid| kid.acts && spec.survey.of(kid).primes)),
-            (Op::Case, kids) => open.extend(kids.chunks(2).filter_map(<[_]>::last)),
+            (Op::And, children) => {
+                open.extend(children.iter().find(|child| child.acts && spec.analysis.of(child).primes));
+            }
+            (Op::Case, children) => open.extend(children.chunks(2).filter_map(<[_]>::last)),
             (Op::Call(index), _) => {
                 let definition = &spec.program.definitions[*index];
                 open.extend(
@@ -178,20 +184,23 @@ fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
             (Op::Let | Op::Exists | Op::Forall | Op::Implies | Op::Native(Native::Each), [_, body]) => {
                 open.push(body);
             }
-            (Op::Or | Op::Compose | Op::Lambda | Op::Native(Native::Repeat), kids) => open.extend(kids),
+            (Op::Or | Op::Compose | Op::Lambda | Op::Native(Native::Repeat), children) => {
+                open.extend(children);
+            }
             _ => {}
         }
     }
     Ok(())
 }
 
-/// The initial states that satisfy the properties, or all of them with a property that none satisfies.
+/// The initial states that satisfy the properties. If a property rules out all that remain, returns those
+/// states and that property.
 fn allowed_starts(
     spec: &Spec,
     machine: &Machine<'_>,
     mut initial: Paths,
-) -> Fallible<(Paths, Option<(String, Miss)>)> {
-    // Too many to follow, and so not all there.
+) -> Fallible<(Paths, Option<(String, FalseFormula)>)> {
+    // The list is incomplete, because there are too many initial states to follow.
     if initial.all.len() > super::MAX_INITIAL {
         return Ok((initial, None));
     }
@@ -227,7 +236,7 @@ impl Mapping {
         let (arity, parameters) =
             if copies.is_some() { (2, "(s, key) if it has Copies") } else { (1, "(s)") };
         let mut initial = Paths::default();
-        let machine = Machine::new(&spec.program, MUCH_WORK);
+        let machine = Machine::new(&spec.program, DEFAULT_FUEL);
         spec.each_initial(|state| {
             let history =
                 History { state: Rc::clone(&state), labels: Vec::new(), calls: Vec::new(), before: None };
@@ -279,7 +288,7 @@ impl Mapping {
         with_values(input.arguments(), |env| machine.at(path).truth(agrees, env))
     }
 
-    /// All that the step may have led to, before `Agrees`.
+    /// All states that the step may lead to, before `Agrees` filters them.
     pub(super) fn successors(
         &self,
         machine: &Machine<'_>,
@@ -301,8 +310,9 @@ impl Mapping {
         Ok(paths)
     }
 
-    /// `Repeat(Next)`, put off for a candidate that still agrees: the next `Repeat` reaches all that this one would have.
-    /// An event gets no such help, so a node must emit every event that a later one depends on.
+    /// Applies `Repeat(Next)`, but defers it for a candidate that still agrees: a later `Repeat` reaches
+    /// every state that this one would. No `Repeat` runs before an event, so a node must emit every event
+    /// that a later one depends on.
     fn any_actions(&self, machine: &Machine<'_>, paths: Paths, input: Input<'_>) -> Fallible<Paths> {
         let mut staying = Vec::new();
         let mut moving = Paths::default();

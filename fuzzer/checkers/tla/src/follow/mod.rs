@@ -6,7 +6,7 @@ mod refusal;
 pub use refusal::Refusal;
 
 use crate::error::{Error, ErrorKind, Fallible, Problem};
-use crate::eval::{History, Machine, Miss, Path, SHOWN, with_values};
+use crate::eval::{FalseFormula, History, Machine, Path, SHOWN, with_values};
 use crate::program::Variables;
 use crate::spec::{Invariant, Spec, Stage};
 use crate::value::{Digester, MAX_DEPTH, Value};
@@ -24,7 +24,7 @@ const MAX_PARTS: usize = 1 << 24;
 /// The work for one step, and for one evaluation of the invariants or of a view. A unit is one call or one element.
 const STEP_FUEL: i64 = 2_000_000;
 const CHECK_FUEL: i64 = 50_000_000;
-/// What a step costs besides its evaluation.
+/// The work that is charged for a step in addition to its evaluation.
 const STEP_OVERHEAD: i64 = 10;
 /// Invariants are evaluated after each of the first steps. Later they get a share of the work, since their cost grows with the state.
 const STEPS_ALWAYS_CHECKED: u64 = 100;
@@ -56,7 +56,7 @@ pub enum Stop {
     Refused(Box<Refusal>),
     /// An invariant or a property is false in every state that the specification may be in.
     Invariant(Box<Refusal>),
-    /// misrule cannot tell. The reason is one of a few texts.
+    /// misrule cannot decide whether the step is allowed. The reason comes from a small set of messages.
     Inconclusive(String),
     /// The mapping or the specification has a fault.
     Error(Error),
@@ -74,20 +74,22 @@ struct Copy {
 #[derive(Clone)]
 pub struct Follower {
     mapping: Rc<Mapping>,
-    /// By key, which is none without `Copies`. A copy starts when a step first names it.
+    /// The copies by key, which is `None` without `Copies`. A copy starts when a step first names it.
     copies: BTreeMap<Option<Value>, Copy>,
     /// The copies of the last step that had any.
     touched: SmallVec<[Option<Value>; 1]>,
     taken: SmallVec<[usize; 16]>,
     steps: u64,
     work: u64,
-    /// The work that the invariants may take. It is negative after they took more.
+    /// The work budget of the invariants. It is negative after they have overspent it.
     credit: i64,
     /// The behavior that led to a refusal.
     stopped_at: Option<Rc<History>>,
 }
 
 impl Follower {
+    /// A follower in the specification's initial states.
+    ///
     /// # Errors
     /// An operator of the mapping has the wrong parameters, a view is missing, or there is no initial state.
     pub fn new(spec: Rc<Spec>, following: &Following) -> Result<Self, Error> {
@@ -134,7 +136,7 @@ impl Follower {
         self.mapping.frozen != 0
     }
 
-    /// Back to the initial states.
+    /// Returns to the initial states.
     pub fn reset(&mut self) {
         *self = Self::starting(Rc::clone(&self.mapping));
     }
@@ -193,12 +195,13 @@ impl Follower {
         &self.taken
     }
 
-    /// The most states that a copy of the last step may be in.
+    /// The largest number of candidate states among the copies that the last step touched.
     pub fn candidates(&self) -> usize {
         self.current().map(<[_]>::len).max().unwrap_or(0)
     }
 
-    /// A digest of the values that a view has in the candidates of the last step's copies. It depends on no key and no order.
+    /// A digest of a view's values in the candidate states of the last step's copies. It is independent of
+    /// the copies' keys and the candidates' order.
     ///
     /// # Errors
     /// The view has no value in one of them.
@@ -255,12 +258,12 @@ impl Follower {
         Ok(keys.as_set().ok_or_else(wrong)?.iter().cloned().map(Some).collect())
     }
 
-    fn refuse(&mut self, miss: &Miss, key: Option<&Value>) -> Box<Refusal> {
+    fn refuse(&mut self, miss: &FalseFormula, key: Option<&Value>) -> Box<Refusal> {
         self.stopped_at.clone_from(&miss.path.history);
         Box::new(self.mapping.spec.refusal(miss, key))
     }
 
-    fn of_property(&mut self, name: &str, miss: &Miss, key: Option<&Value>) -> Refusal {
+    fn of_property(&mut self, name: &str, miss: &FalseFormula, key: Option<&Value>) -> Refusal {
         Refusal { invariant: Some(name.to_owned()), is_property: true, ..*self.refuse(miss, key) }
     }
 

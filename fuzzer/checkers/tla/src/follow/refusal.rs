@@ -3,7 +3,7 @@
 use super::Stop;
 use super::mapping::{Input, Mapping};
 use crate::error::{Place, Span};
-use crate::eval::{Context, Machine, Miss, Path, Probe, SHOWN, StepRules, with_values};
+use crate::eval::{Context, FalseFormula, Machine, Path, Probe, SHOWN, StepRules, with_values};
 use crate::spec::Spec;
 use crate::syntax::Name;
 use crate::value::{State, Value};
@@ -11,7 +11,7 @@ use std::cmp::Reverse;
 use std::fmt::{self, Write};
 use std::rc::Rc;
 
-/// An explanation evaluates more than the step did.
+/// The fuel for an explanation, which evaluates more than the step did.
 const FUEL: i64 = 4 * super::STEP_FUEL;
 
 /// A formula that is false where the execution needs it to be true.
@@ -19,15 +19,15 @@ const FUEL: i64 = 4 * super::STEP_FUEL;
 pub struct Refusal {
     /// The action that got furthest.
     pub action: Option<String>,
-    /// The definition in which the conjunct stands.
+    /// The definition that contains the conjunct.
     pub definition: String,
     /// The invariant or the property, if the step itself was allowed.
     pub invariant: Option<String>,
-    /// Whether that is a property.
+    /// Whether `invariant` names a property.
     pub is_property: bool,
     /// The key of the copy, if the mapping has `Copies`.
     pub copy: Option<String>,
-    /// Where the conjunct stands.
+    /// The position of the false conjunct.
     pub place: Place,
     /// Its text, on one line.
     pub conjunct: String,
@@ -35,9 +35,10 @@ pub struct Refusal {
     pub sides: Vec<(String, String)>,
     /// The parameters and bound names in it, with their values.
     pub bindings: Vec<(String, String)>,
-    /// The conjunct, or the whole guard, with its values as a formula of the root module, unless it needs more than `state`.
+    /// The conjunct, or its whole guard, as a self-contained formula for the root module. `None` if it needs
+    /// more than `state` to be evaluated there.
     pub closed: Option<String>,
-    /// More lines: the other disjuncts, the guard that they are parts of, or what may be to blame instead.
+    /// Further lines of explanation: the other disjuncts, the enclosing guard, or another possible cause.
     pub context: Vec<String>,
     /// The state in which it is false.
     pub state: State,
@@ -61,7 +62,7 @@ impl fmt::Display for Refusal {
 }
 
 impl Refusal {
-    /// Each as `x is 1`.
+    /// The operands and bindings, each formatted like `x is 1`.
     fn values(&self) -> impl Iterator<Item = String> {
         let others = self.bindings.iter().filter(|(name, _)| self.sides.iter().all(|(side, _)| side != name));
         self.sides
@@ -71,7 +72,7 @@ impl Refusal {
             .map(|(text, value)| format!("{text} is {value}"))
     }
 
-    /// On one line, as the context of another.
+    /// Formats the refusal on one line, as context for another refusal.
     fn as_context(&self, what: &str) -> String {
         let sides = self
             .sides
@@ -84,7 +85,7 @@ impl Refusal {
     }
 }
 
-/// Without comments at the ends of lines.
+/// Joins source text into one line, and drops line comments.
 fn one_line(text: &str) -> String {
     let code = text.lines().map(|line| {
         line.split_once("\\*")
@@ -100,7 +101,7 @@ fn one_line(text: &str) -> String {
 }
 
 impl Spec {
-    fn closed(&self, miss: &Miss, names: &[(&str, &Value)]) -> Option<String> {
+    fn closed(&self, miss: &FalseFormula, names: &[(&str, &Value)]) -> Option<String> {
         let is_visible = miss.is_closed
             && self.extended.contains(&miss.span.file)
             && names.iter().all(|(name, _)| *name != "@" && !self.defines(name));
@@ -108,7 +109,7 @@ impl Spec {
         for (name, value) in names {
             write!(text, "{} {name} == {value}", if text.is_empty() { "LET" } else { "\n   " }).ok()?;
         }
-        // A list of conjuncts needs its columns.
+        // Keep the indentation, because bulleted conjuncts depend on their columns.
         let indent = " ".repeat(self.sources().place(miss.span).column as usize - 1);
         Some(format!(
             "{text}{}\n{indent}{}",
@@ -117,7 +118,7 @@ impl Spec {
         ))
     }
 
-    pub(crate) fn refusal(&self, miss: &Miss, key: Option<&Value>) -> Refusal {
+    pub(crate) fn refusal(&self, miss: &FalseFormula, key: Option<&Value>) -> Refusal {
         let sources = self.sources();
         let mut names: Vec<(&str, &Value)> = Vec::new();
         for (span, value) in &miss.bindings {
@@ -165,7 +166,8 @@ impl Spec {
 }
 
 impl Mapping {
-    /// A configuration for TLC bounds the states, and its invariants may rely on that. An execution keeps to no such bounds.
+    /// Reports a false invariant, with a caveat if the state violates a `CONSTRAINT`. Invariants written for
+    /// TLC may rely on such bounds, but executions do not respect them.
     pub(super) fn unless_beyond_bounds(&self, mut refusal: Refusal, state: &Context<'_>) -> Stop {
         let config = self.spec.config();
         let is_broken = |name: &&Name| {
@@ -179,7 +181,8 @@ impl Mapping {
                 .find(|name| ["Nat", "Int", "Seq"].contains(name))
             {
                 return Stop::Inconclusive(format!(
-                    "an invariant is false beyond CONSTRAINT {text}; remove the replacement of {set} from the configuration"
+                    "an invariant is false beyond CONSTRAINT {text}; \
+                     remove the replacement of {set} from the configuration"
                 ));
             }
             refusal.context.push(format!(
@@ -189,8 +192,12 @@ impl Mapping {
         Stop::Invariant(Box::new(refusal))
     }
 
-    /// If the step is allowed but for a property `[][A]_v`: its name, and what is false in it.
-    pub(super) fn broken_property(&self, candidates: &[Path], input: Input<'_>) -> Option<(&str, Miss)> {
+    /// If only a property `[][A]_v` forbids the step, returns its name and its false part.
+    pub(super) fn broken_property(
+        &self,
+        candidates: &[Path],
+        input: Input<'_>,
+    ) -> Option<(&str, FalseFormula)> {
         let is_allowed = |machine: &Machine<'_>| {
             let reached = self.successors(machine, candidates, input).ok()?.all;
             Some(reached.iter().any(|path| self.agrees(machine, path, input) == Ok(true)))
@@ -217,7 +224,7 @@ impl Mapping {
     }
 
     /// The one false guard without which the step would be allowed.
-    fn only_obstacle(&self, candidates: &[Path], input: Input<'_>) -> Option<Rc<Miss>> {
+    fn only_obstacle(&self, candidates: &[Path], input: Input<'_>) -> Option<Rc<FalseFormula>> {
         let probe = Probe::waiving();
         let mut machine = self.machine(FUEL);
         machine.probe = Some(&probe);
@@ -227,7 +234,7 @@ impl Mapping {
     }
 
     /// Why no candidate allows a step.
-    pub(super) fn explain(&self, candidates: &[Path], input: Input<'_>) -> Rc<Miss> {
+    pub(super) fn explain(&self, candidates: &[Path], input: Input<'_>) -> Rc<FalseFormula> {
         let probe = Probe::default();
         let mut machine = self.machine(FUEL);
         machine.probe = Some(&probe);
@@ -245,7 +252,7 @@ impl Mapping {
             Some((_, miss)) => self.only_obstacle(candidates, input).unwrap_or_else(|| Rc::new(miss)),
             None => furthest.unwrap_or_else(|| {
                 let span = self.spec.operators.get("Step").map_or(self.spec.title, |step| step.call.span);
-                Rc::new(Miss::bare(span, candidates[0].clone()))
+                Rc::new(FalseFormula::bare(span, candidates[0].clone()))
             }),
         }
     }

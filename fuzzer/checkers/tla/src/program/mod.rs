@@ -5,7 +5,7 @@ mod native;
 pub(crate) use native::Native;
 
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::surroundings::Surroundings;
+use crate::runtime::Runtime;
 use crate::value::{Merges, Value, Words};
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::{BTreeSet, VecDeque};
@@ -19,15 +19,15 @@ pub(crate) type Variables = u128;
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Node {
     pub op: Op,
-    pub kids: Box<[Node]>,
+    pub children: Box<[Node]>,
     pub span: Span,
-    /// Up to [`Program::nodes`]. A node that only wraps another has that one's.
+    /// An ID below [`Program::nodes`]. A wrapper node shares the ID of its child.
     pub id: u32,
     /// How many scopes are open around it.
     pub depth: u16,
     /// The outermost scope that it uses, from 1.
     pub reach: u16,
-    /// Whether it may give a primed variable its value. Any parameter may. If not, it is a guard.
+    /// Whether the node may assign a primed variable, which any parameter may do. Otherwise it is a guard.
     pub acts: bool,
     /// Whether it may be a set that is cheaper to test for an element than to build, or an infinite one.
     pub symbolic: bool,
@@ -45,9 +45,9 @@ impl Node {
         self.reach > self.depth
     }
 
-    /// Itself, or what it keeps the value of.
+    /// The node without its `Once` wrapper, if it has one.
     pub(crate) fn bare(&self) -> &Self {
-        if matches!(self.op, Op::Once(_)) { &self.kids[0] } else { self }
+        if matches!(self.op, Op::Once(_)) { &self.children[0] } else { self }
     }
 
     pub(crate) fn constant(&self) -> Option<&Value> {
@@ -59,7 +59,7 @@ impl Node {
         let mut open = vec![self];
         while let Some(node) = open.pop() {
             visit(node);
-            open.extend(node.kids.iter().rev());
+            open.extend(node.children.iter().rev());
         }
     }
 }
@@ -71,26 +71,26 @@ pub(crate) struct Slot {
     pub index: u16,
 }
 
-/// What a node does with its kids.
+/// The operation of a node. A list in brackets describes the node's children.
 #[derive(Clone, Debug)]
 pub(crate) enum Op {
     Const(Value),
     Variable(usize),
-    /// `[expression]`: a variable of an instance that [mixes variables](Mixing). Below that instance's `ENABLED` it is free
-    /// in the next state, with this index, which no real variable has.
-    Mapped(Mixing, usize),
+    /// `[expression]`: a variable of an instance with a [refinement mapping](Refinement). Inside that
+    /// instance's `ENABLED`, it is free in the next state under this index, which no real variable has.
+    Mapped(Refinement, usize),
     /// A bound name, a parameter or a `LET` without parameters.
     Local(Slot),
     /// Item `.1` of a bound tuple of `.2` items.
     Part(Slot, usize, usize),
-    /// The kids are the arguments.
+    /// The children are the arguments.
     Call(usize),
     /// A parameter that is an operator.
     CallLocal(Slot),
     /// `[body]`, only as an argument.
     Lambda,
-    /// `[expression]`: probably a constant, so its value is kept.
-    Once(Box<Kept>),
+    /// `[expression]`: probably a constant, so its value is cached.
+    Once(Box<ConstantCache>),
     /// `[value, body]`.
     Let,
     Native(Native),
@@ -119,12 +119,12 @@ pub(crate) enum Op {
     Union,
     Product,
     Functions,
-    /// The kids are in the order of these fields.
+    /// The children are in the order of these fields.
     Records(Rc<[Value]>),
     Record(Rc<[Value]>),
     Tuple,
     Domain,
-    /// With the place in the domain where the key was last found.
+    /// `[function, key]`, with the position in the domain at which the key was last found.
     Index(Cell<u8>),
     /// `Index` of a definition `f[x \in S] == e`. It may be recursive, so only this one value is computed.
     Pointwise,
@@ -134,7 +134,7 @@ pub(crate) enum Op {
     Prime,
     /// `[expression]`, and the variables if it is only a tuple of those.
     Unchanged(Option<Box<Variables>>),
-    Enabled(Option<Mixing>),
+    Enabled(Option<Refinement>),
     /// `[action, subscript]`.
     MayStep,
     MustStep,
@@ -144,9 +144,10 @@ pub(crate) enum Op {
     Unsupported(Box<str>),
 }
 
-/// An instance in which some variable stands for anything but a variable of its own, as in a refinement mapping.
+/// Identifies an instance with a refinement mapping: not all of its variables are replaced by distinct
+/// variables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Mixing(pub u32);
+pub(crate) struct Refinement(pub u32);
 
 /// An operator on behaviors.
 #[derive(Clone, Copy, Debug)]
@@ -157,33 +158,33 @@ pub(crate) enum Temporal {
     /// `[subscript, action]`.
     Fair {
         strong: bool,
-        mixing: Option<Mixing>,
+        refinement: Option<Refinement>,
     },
     /// `-+->`, `\AA` and `\EE`, which TLC does not check either.
     Other,
 }
 
-/// The value of an [`Op::Once`].
+/// The cache of an [`Op::Once`].
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Kept {
+pub(crate) struct ConstantCache {
     pub value: OnceCell<Value>,
     /// Set once the expression has read a variable.
     pub varies: Cell<bool>,
     /// Set once it has turned out to be infinite, or too large to build.
     pub too_large: Cell<bool>,
-    /// Whether it is a set that had better be built than tested by its form.
+    /// Whether the expression is a set that is cheaper to build than to test symbolically.
     pub is_plain: OnceCell<bool>,
     /// Whether it is the body of a definition that draws at random or runs a command. As in TLC, a constant does so once.
     pub draws_once: bool,
 }
 
-/// A definition of a module, or one with parameters of a `LET`.
+/// A definition in a module, or a `LET` definition with parameters.
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Definition {
     /// Empty if it stands for a substitution.
     pub name: String,
-    /// The instances that it stands in, such as `A!B!`.
+    /// The enclosing instances, such as `A!B!`.
     pub prefix: Rc<str>,
     /// From its name to its end.
     pub span: Span,
@@ -212,8 +213,9 @@ pub(crate) struct Program {
     pub definitions: Vec<Definition>,
     pub variables: Vec<String>,
     pub nodes: usize,
-    /// None if the specification follows executions, which must not depend on them.
-    pub surroundings: Option<Surroundings>,
+    /// `None` while the specification follows executions, which must not depend on files, registers or
+    /// randomness.
+    pub runtime: Option<Runtime>,
     /// For each file, whether it is one of misrule's own modules.
     pub built_in: Vec<bool>,
     pub words: Words,
@@ -223,23 +225,23 @@ pub(crate) struct Program {
 }
 
 impl Program {
-    /// `what` is the operator that needs them.
-    pub(crate) fn surroundings(&self, what: &str, span: Span) -> Fallible<&Surroundings> {
-        self.surroundings.as_ref().ok_or_else(|| {
+    /// The runtime, or an error that names `what`, the operator that needs it.
+    pub(crate) fn runtime(&self, what: &str, span: Span) -> Fallible<&Runtime> {
+        self.runtime.as_ref().ok_or_else(|| {
             ErrorKind::Unsupported
                 .at(span, format!("misrule cannot evaluate {what} while it follows an execution"))
         })
     }
 
     pub(crate) fn seed(&self) -> u64 {
-        self.surroundings.as_ref().map_or(0, |surroundings| surroundings.setup.seed)
+        self.runtime.as_ref().map_or(0, |runtime| runtime.setup.seed)
     }
 
     pub(crate) fn all_variables(&self) -> Variables {
         Variables::MAX.checked_shr(Variables::BITS - self.variables.len() as u32).unwrap_or(0)
     }
 
-    /// Calls `visit` for all below these nodes, and below each definition that they call.
+    /// Calls `visit` for every node in these trees and in the definitions that they call.
     pub(crate) fn walk_calls<'a>(
         &'a self,
         roots: impl IntoIterator<Item = &'a Node>,

@@ -100,7 +100,7 @@ impl<'a> Resolver<'a> {
     /// Applies `I!J!Op` to the arguments of all three.
     fn call(&mut self, path: &[Entity], arguments: Vec<Node>, span: Span) -> Fallible<Node> {
         if let Entity::Definition(index) = path[0]
-            && self.promised.contains(&index)
+            && self.undefined_recursive.contains(&index)
         {
             self.called_ahead.insert(index);
         }
@@ -215,7 +215,7 @@ impl<'a> Resolver<'a> {
         let op = match op {
             Op::Unchanged(_) => Op::Unchanged(self.variables_of(&all[0]).map(Box::new)),
             // It binds the primed variables of its own module, before they are substituted.
-            Op::Enabled(_) => Op::Enabled(self.mixing),
+            Op::Enabled(_) => Op::Enabled(self.refinement),
             op => op,
         };
         let node = self.node(op, all, span);
@@ -238,12 +238,12 @@ impl<'a> Resolver<'a> {
         let Entity::Definition(index) = whole else { return None };
         let list = self.program.definitions[index].body.bare();
         let depth = self.program.definitions[index].depth;
-        let first = list.kids.first().filter(|_| matches!(list.op, Op::And | Op::Or))?;
+        let first = list.children.first().filter(|_| matches!(list.op, Op::And | Op::Or))?;
         // `a /\ b /\ c` has two operands.
         let has_bullets = first.span.start > list.span.start
             && self.sources.text(list.span).starts_with(['/', '\\', '∧', '∨']);
         let place = selector.name.text.parse::<usize>().ok()?.checked_sub(1)?;
-        let item = list.kids.get(place).filter(|_| has_bullets || list.kids.len() == 2)?.clone();
+        let item = list.children.get(place).filter(|_| has_bullets || list.children.len() == 2)?.clone();
         Some(self.part(item, depth))
     }
 
@@ -271,7 +271,7 @@ impl<'a> Resolver<'a> {
         Entity::Definition(index)
     }
 
-    /// What is given for a parameter of this arity: an expression, or a `Lambda`.
+    /// Resolves the argument for a parameter of this arity: an expression, or a `Lambda`.
     pub(super) fn argument(&mut self, argument: &'a Expr, arity: usize) -> Fallible<Node> {
         let body = match &argument.kind {
             _ if arity == 0 => return self.expression(argument),

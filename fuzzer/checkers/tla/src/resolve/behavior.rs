@@ -1,7 +1,7 @@
 //! The initial predicate and the next-state relation that a configuration names.
 
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::labels::Survey;
+use crate::labels::Analysis;
 use crate::program::{Definition, Node, Op, Program, Temporal};
 use std::collections::BTreeSet;
 
@@ -15,13 +15,13 @@ struct Parts {
     next: Vec<Node>,
 }
 
-/// Where the initial predicate and the next-state relation are written. One is missing if its text would mean something else in
-/// the root module, as below an instance or a `LET`.
+/// The source positions of the initial predicate and the next-state relation. A field is `None` if its text
+/// would mean something else in the root module, for example inside an instance or a `LET`.
 #[derive(Clone, Debug, Default)]
 pub struct Written {
-    /// The conjuncts.
+    /// The conjuncts of the initial predicate.
     pub init: Option<Vec<Span>>,
-    /// The action.
+    /// The next-state relation.
     pub next: Option<Span>,
 }
 
@@ -40,23 +40,23 @@ struct Named {
 
 struct Splitter<'a> {
     program: &'a mut Program,
-    survey: &'a Survey,
+    analysis: &'a Analysis,
     /// The definitions without parameters that were taken apart.
     seen: BTreeSet<usize>,
     formulas: usize,
     /// See [`Resolved::enclosures`](super::Resolved::enclosures).
     enclosures: &'a [Span],
-    /// Whether the formula at hand sees other names than the root module.
+    /// Whether the current formula sees other names than the root module.
     is_nested: bool,
-    /// The `LET`s whose scope the formula at hand is in, the outermost first.
+    /// The `LET`s whose scope the current formula is in, the outermost first.
     named: Vec<Named>,
     written: Written,
 }
 
-/// Takes `Init /\ [][Next]_vars /\ Fairness` apart. It may add definitions, which `survey` then lacks.
+/// Takes `Init /\ [][Next]_vars /\ Fairness` apart. It may add definitions, which `analysis` then lacks.
 pub(crate) fn decompose(
     program: &mut Program,
-    survey: &Survey,
+    analysis: &Analysis,
     enclosures: &[Span],
     formula: &Node,
     at: Span,
@@ -65,7 +65,7 @@ pub(crate) fn decompose(
     let written = Written { init: Some(Vec::new()), next: None };
     let mut splitter = Splitter {
         program,
-        survey,
+        analysis,
         seen: BTreeSet::new(),
         formulas: 0,
         enclosures,
@@ -76,7 +76,7 @@ pub(crate) fn decompose(
     splitter.split(formula, &mut parts)?;
     match (parts.init.as_slice(), parts.next.as_slice()) {
         ([first, ..], [next]) => {
-            let init = Node { op: Op::And, acts: true, kids: parts.init.as_slice().into(), ..*first };
+            let init = Node { op: Op::And, acts: true, children: parts.init.as_slice().into(), ..*first };
             Ok(Behavior { init, next: next.clone(), written: splitter.written })
         }
         _ => Err(ErrorKind::Unsupported.at(
@@ -107,7 +107,7 @@ impl Splitter<'_> {
     }
 
     fn is_temporal(&self, node: &Node) -> bool {
-        let mut is_temporal = self.survey.of(node).temporal;
+        let mut is_temporal = self.analysis.of(node).temporal;
         node.walk(|part| is_temporal |= self.place_of(part).is_some());
         is_temporal
     }
@@ -127,10 +127,10 @@ impl Splitter<'_> {
             return Err(ErrorKind::Limit.at(node.span, message));
         }
         super::deeper(|| match node.op {
-            Op::And | Op::Once(_) => node.kids.iter().try_for_each(|kid| self.split(kid, parts)),
+            Op::And | Op::Once(_) => node.children.iter().try_for_each(|child| self.split(child, parts)),
             Op::Call(index) => self.split_call(node, index, parts),
-            Op::Let if self.is_temporal(&node.kids[0]) => self.split_naming(node, parts),
-            Op::Let => self.split_inside(node, &node.kids[1], parts),
+            Op::Let if self.is_temporal(&node.children[0]) => self.split_naming(node, parts),
+            Op::Let => self.split_inside(node, &node.children[1], parts),
             Op::Temporal(Temporal::Always) => self.always(node, parts),
             _ => {
                 if let Some(place) = self.place_of(node) {
@@ -143,9 +143,9 @@ impl Splitter<'_> {
 
     fn split_call(&mut self, call: &Node, index: usize, parts: &mut Parts) -> Fallible<()> {
         let Definition { body, depth, prefix, .. } = &self.program.definitions[index];
-        // The body has scopes of its own in place of these.
+        // These scopes are not visible in the body, which has its own at the same depths.
         let hidden = self.named.split_off(self.named.partition_point(|named| named.scope <= *depth));
-        match (body.clone(), call.kids.is_empty() && *depth == 0) {
+        match (body.clone(), call.children.is_empty() && *depth == 0) {
             (_, true) if !self.seen.insert(index) => {}
             (body, true) if prefix.is_empty() => self.split(&body, parts)?,
             (body, true) => self.split_nested(&body, parts)?,
@@ -160,9 +160,9 @@ impl Splitter<'_> {
     fn split_naming(&mut self, node: &Node, parts: &mut Parts) -> Fallible<()> {
         self.named.push(Named { scope: node.depth + 1, is_conjunct: false });
         let mut of_body = Parts::default();
-        self.split_inside(node, &node.kids[1], &mut of_body)?;
+        self.split_inside(node, &node.children[1], &mut of_body)?;
         if self.named.pop().is_some_and(|named| named.is_conjunct) {
-            self.split_nested(&node.kids[0], parts)?;
+            self.split_nested(&node.children[0], parts)?;
         }
         parts.init.extend(of_body.init);
         parts.next.extend(of_body.next);
@@ -170,18 +170,18 @@ impl Splitter<'_> {
     }
 
     fn always(&mut self, node: &Node, parts: &mut Parts) -> Fallible<()> {
-        let operand = node.kids[0].bare();
+        let operand = node.children[0].bare();
         let inner = match operand.op {
             Op::Call(index) => self.program.definitions[index].body.bare(),
             _ => operand,
         };
         match inner.op {
             Op::MayStep if matches!(operand.op, Op::MayStep) => {
-                self.written.next = self.visible(&inner.kids[0]);
-                parts.next.push(inner.kids[0].clone());
+                self.written.next = self.visible(&inner.children[0]);
+                parts.next.push(inner.children[0].clone());
             }
             Op::MayStep => {
-                let action = inner.kids[0].clone();
+                let action = inner.children[0].clone();
                 parts.next.push(self.in_scope_of(operand, action));
             }
             _ if self.is_temporal(operand) => {}
@@ -198,7 +198,7 @@ impl Splitter<'_> {
         let mut inner = Parts::default();
         self.split_nested(body, &mut inner)?;
         if !inner.init.is_empty() {
-            let init = Node { op: Op::And, kids: inner.init.into(), acts: true, picks: false, ..*body };
+            let init = Node { op: Op::And, children: inner.init.into(), acts: true, picks: false, ..*body };
             parts.init.push(self.in_scope_of(outer, init));
         }
         parts.next.extend(inner.next.into_iter().take(2).map(|action| self.in_scope_of(outer, action)));
@@ -208,7 +208,12 @@ impl Splitter<'_> {
     /// The call or the `LET` with another body.
     fn in_scope_of(&mut self, outer: &Node, body: Node) -> Node {
         let Op::Call(index) = outer.op else {
-            return Node { op: Op::Let, kids: Box::new([outer.kids[0].clone(), body]), acts: true, ..*outer };
+            return Node {
+                op: Op::Let,
+                children: Box::new([outer.children[0].clone(), body]),
+                acts: true,
+                ..*outer
+            };
         };
         let definitions = &mut self.program.definitions;
         let original = &definitions[index];

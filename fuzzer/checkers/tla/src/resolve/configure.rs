@@ -11,7 +11,7 @@ use crate::value::{Value, Words};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 
-/// TLC reads the configuration first.
+/// Ranks all strings in TLC's order. TLC reads the configuration before the modules.
 pub(super) fn words(config: &Config, of_modules: &[String]) -> Words {
     fn add(words: &mut Words, literal: &Literal) {
         match literal {
@@ -44,7 +44,8 @@ impl Resolver<'_> {
         }
     }
 
-    /// A constant of the root module. As in TLC, `<-` wins over `=`, and the last of several values.
+    /// Resolves a constant of the root module. As in TLC, `<-` wins over `=`, and the last of several values
+    /// wins.
     pub(super) fn constant(&mut self, name: &Name, arity: usize) -> Entity {
         let given = self.config.constants.iter().filter(|given| given.name.text == name.text);
         match given
@@ -60,7 +61,8 @@ impl Resolver<'_> {
         }
     }
 
-    /// What `I!name` stands for. As in TLC, `name <- other` leaves that the original, so that `other` can call it.
+    /// Resolves `I!name`. As in TLC, it keeps the original definition despite `name <- other`, so that
+    /// `other` can call it.
     pub(super) fn original(&mut self, entity: Entity, name: &Name) -> Entity {
         let mut given = self.config.constants.iter().filter(|given| given.name.text == name.text).peekable();
         let is_replaced = given.peek().is_some() && given.all(|given| given.module.is_none());
@@ -80,7 +82,8 @@ impl Resolver<'_> {
         }))
     }
 
-    /// Acts on `name = value` and `name <- other` for all that is a definition. `names` are those of the root module.
+    /// Applies the configuration's `name = value` and `name <- other` to definitions. `self.names` must hold
+    /// the root module's names.
     pub(super) fn replace_definitions(&mut self) -> Fallible<()> {
         let is_operator = |constant: &&Constant| matches!(constant.meaning, Meaning::Operator(_));
         let (operators, values): (Vec<_>, Vec<_>) = self.config.constants.iter().partition(is_operator);

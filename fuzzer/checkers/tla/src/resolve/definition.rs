@@ -2,7 +2,7 @@
 
 use super::{Entity, Entry, Instantiated, Names, Resolver, Setting, deeper};
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::program::{Definition, Mixing, Native, Op, Variables};
+use crate::program::{Definition, Native, Op, Refinement, Variables};
 use crate::syntax::{self, Declared, Instance, Kind, Name, Unit};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -71,7 +71,7 @@ impl<'a> Resolver<'a> {
         match unit {
             Unit::Recursive(operators) => operators.iter().try_for_each(|Declared { name, arity }| {
                 let index = self.declare(&name.text, name.span, vec![0; *arity].into());
-                self.promised.push(index);
+                self.undefined_recursive.push(index);
                 self.program.definitions[index].recursive = true;
                 self.define(name, Entity::Definition(index), exported(false))
             }),
@@ -81,9 +81,9 @@ impl<'a> Resolver<'a> {
         }
     }
 
-    fn promise_of(&self, name: &Name) -> Option<usize> {
+    fn recursive_declaration(&self, name: &Name) -> Option<usize> {
         let Entity::Definition(index) = self.lookup(&name.text)? else { return None };
-        self.promised.iter().position(|promised| promised == index)
+        self.undefined_recursive.iter().position(|undefined_recursive| undefined_recursive == index)
     }
 
     fn definition(&mut self, definition: &'a syntax::Definition, exported: Option<bool>) -> Fallible<()> {
@@ -98,10 +98,12 @@ impl<'a> Resolver<'a> {
         if let (Some(native), false) = (native, replaced) {
             return self.define(name, Entity::Native(native, arities(parameters)), exported);
         }
-        let promise = self.promise_of(name).map(|position| self.promised.remove(position));
-        let index = promise.unwrap_or_else(|| self.declare(&name.text, name.span, arities(parameters)));
+        let declaration =
+            self.recursive_declaration(name).map(|position| self.undefined_recursive.remove(position));
+        let index = declaration.unwrap_or_else(|| self.declare(&name.text, name.span, arities(parameters)));
         let declared = &mut self.program.definitions[index];
-        // RECURSIVE cannot say that a parameter is an operator. An earlier call has passed a value for it.
+        // RECURSIVE cannot declare that a parameter is an operator, so take the arities from the definition,
+        // unless an earlier call has already passed a value.
         if declared.parameters.len() == parameters.len() && !self.called_ahead.contains(&index) {
             declared.parameters = arities(parameters);
         }
@@ -115,7 +117,7 @@ impl<'a> Resolver<'a> {
                 .at(name.span, "misrule needs RECURSIVE and its definition in the same LET"));
         }
         self.program.definitions[index].function = *function;
-        if *function && promise.is_none() {
+        if *function && declaration.is_none() {
             self.define(name, Entity::Definition(index), exported)?;
         }
         let mut node = self.with_parameters(parameters, |this| match (native, marker) {
@@ -124,7 +126,7 @@ impl<'a> Resolver<'a> {
             _ => this.expression(body),
         })?;
         if parameters.is_empty() {
-            node = self.kept(node);
+            node = self.cached(node);
         }
         node = self.drawn_once(index, node);
         let entity = match &node.op {
@@ -139,11 +141,11 @@ impl<'a> Resolver<'a> {
                 node.op,
                 Op::Function | Op::Map | Op::Record(_) | Op::Case | Op::Native(Native::Merge)
             );
-        defined.memo = (converts && !replaced && promise.is_none()).then(Box::default);
+        defined.memo = (converts && !replaced && declaration.is_none()).then(Box::default);
         defined.body = node;
         defined.settled = !replaced;
         defined.span = name.span.to(body.span);
-        if *function || promise.is_some() { Ok(()) } else { self.define(name, entity, exported) }
+        if *function || declaration.is_some() { Ok(()) } else { self.define(name, entity, exported) }
     }
 
     fn instance(&mut self, instance: &'a Instance, exported: Option<bool>) -> Fallible<()> {
@@ -166,7 +168,8 @@ impl<'a> Resolver<'a> {
         self.enclosures.extend(self.program.definitions[earlier..].iter().map(|definition| definition.span));
         let mut names = Names::clone(&names);
         names.retain(|_, entry| entry.exported && !entry.parameter);
-        // As in TLC, `name <- other` replaces what a module with parameters gives this one, and not that module's own uses.
+        // As in TLC, `name <- other` replaces a definition that is imported from a module with parameters,
+        // but not its uses inside that module.
         if !self.shared.contains_key(&instance.module.text) {
             for constant in self.config.constants.iter().filter(|constant| constant.module.is_none()) {
                 let name = &constant.name.text;
@@ -207,9 +210,9 @@ impl<'a> Resolver<'a> {
                 _ => {
                     let index = self.declare("", expression.span, vec![0; parameter.arity].into());
                     let body = if parameter.arity == 0 {
-                        self.kept(node)
+                        self.cached(node)
                     } else {
-                        node.kids.into_vec().swap_remove(0)
+                        node.children.into_vec().swap_remove(0)
                     };
                     let defined = &mut self.program.definitions[index];
                     defined.body = body;
@@ -224,38 +227,41 @@ impl<'a> Resolver<'a> {
             .filter(|(_, is_variable)| *is_variable)
             .map(|(variable, _)| &variable.name)
             .collect();
-        let mixing = self.mix(&variables, &mut substitutions, instance.module.span)?;
+        let refinement = self.mark_refinement(&variables, &mut substitutions, instance.module.span)?;
         Ok(Setting {
             substitutions: Some((substitutions, instance.module.span)),
             resolved: BTreeMap::new(),
-            mixing,
+            refinement,
         })
     }
 
-    /// Unless each variable of an instance stands for a variable of its own, marks them all as [`Op::Mapped`].
-    fn mix(
+    /// Marks all variables of an instance as [`Op::Mapped`], unless each is replaced by a distinct variable.
+    fn mark_refinement(
         &mut self,
         variables: &[&Name],
         substitutions: &mut BTreeMap<String, Entity>,
         at: Span,
-    ) -> Fallible<Option<Mixing>> {
+    ) -> Fallible<Option<Refinement>> {
         let mut taken = BTreeSet::new();
-        let is_own = |variable: &&Name| matches!(substitutions.get(&variable.text), Some(Entity::Variable(index)) if taken.insert(*index));
+        let is_own = |variable: &&Name| match substitutions.get(&variable.text) {
+            Some(Entity::Variable(index)) => taken.insert(*index),
+            _ => false,
+        };
         if variables.iter().all(is_own) {
             return Ok(None);
         }
-        let mixing = Mixing(self.program.definitions.len() as u32);
+        let refinement = Refinement(self.program.definitions.len() as u32);
         self.mapped_max = self.mapped_max.max(variables.len());
         self.count_variables(0, at)?;
         for (variable, free) in variables.iter().zip((0..Variables::BITS as usize).rev()) {
             let Some(entity) = substitutions.get_mut(&variable.text) else { continue };
             let value = self.forward(entity, variable.span)?;
-            let body = self.node(Op::Mapped(mixing, free), vec![value], variable.span);
+            let body = self.node(Op::Mapped(refinement, free), vec![value], variable.span);
             let index = self.declare("", variable.span, Rc::new([]));
             self.program.definitions[index].body = body;
             self.program.definitions[index].settled = true;
             *entity = Entity::Definition(index);
         }
-        Ok(Some(mixing))
+        Ok(Some(refinement))
     }
 }

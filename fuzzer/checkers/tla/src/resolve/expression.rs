@@ -8,7 +8,7 @@ use crate::value::Value;
 use std::cell::Cell;
 use std::rc::Rc;
 
-/// Instances of instances can multiply a module's size.
+/// The maximum number of nodes. Nested instances can multiply a module's size.
 const MAX_NODES: usize = 2_000_000;
 /// How many bound names, `LET` definitions and updates of one `EXCEPT` may nest.
 const MAX_SCOPES: usize = 1000;
@@ -24,9 +24,9 @@ impl<'a> Resolver<'a> {
         deeper(|| self.form(expression))
     }
 
-    fn all(&mut self, op: Op, kids: impl IntoIterator<Item = &'a Expr>, span: Span) -> Fallible<Node> {
-        let kids = kids.into_iter().map(|kid| self.expression(kid)).collect::<Fallible<_>>()?;
-        Ok(self.node(op, kids, span))
+    fn all(&mut self, op: Op, children: impl IntoIterator<Item = &'a Expr>, span: Span) -> Fallible<Node> {
+        let children = children.into_iter().map(|child| self.expression(child)).collect::<Fallible<_>>()?;
+        Ok(self.node(op, children, span))
     }
 
     fn form(&mut self, Expr { kind, span }: &'a Expr) -> Fallible<Node> {
@@ -49,25 +49,29 @@ impl<'a> Resolver<'a> {
             ),
             Kind::Functions(parts) => self.all(Op::Functions, &**parts, span),
             Kind::Index(parts) => {
-                let kids = vec![self.expression(&parts[0])?, self.expression(&parts[1])?];
-                let pointwise = matches!(kids[0].op, Op::Call(index) if self.program.definitions[index].function)
-                    || self.recurses(&kids[0]);
-                let node =
-                    self.node(if pointwise { Op::Pointwise } else { Op::Index(Cell::new(0)) }, kids, span);
+                let children = vec![self.expression(&parts[0])?, self.expression(&parts[1])?];
+                let definitions = &self.program.definitions;
+                let pointwise = matches!(children[0].op, Op::Call(index) if definitions[index].function)
+                    || self.recurses(&children[0]);
+                let node = self.node(
+                    if pointwise { Op::Pointwise } else { Op::Index(Cell::new(0)) },
+                    children,
+                    span,
+                );
                 Ok(Node { grows: self.recurses(&node), ..node })
             }
             Kind::MayStep(parts) => self.all(Op::MayStep, &**parts, span),
             Kind::MustStep(parts) => self.all(Op::MustStep, &**parts, span),
             Kind::WeakFairness(parts) | Kind::StrongFairness(parts) => {
                 let strong = matches!(kind, Kind::StrongFairness(_));
-                self.all(Op::Temporal(Temporal::Fair { strong, mixing: self.mixing }), &**parts, span)
+                self.all(Op::Temporal(Temporal::Fair { strong, refinement: self.refinement }), &**parts, span)
             }
             Kind::TemporalQuantifier(..) => self.all(Op::Temporal(Temporal::Other), [], span),
             Kind::Let(units, body) => {
                 self.enclosures.push(span);
                 let locals = self.locals.len();
-                let promised = self.promised.len();
-                let node = self.definitions(units, body, promised, span);
+                let undefined_recursive = self.undefined_recursive.len();
+                let node = self.definitions(units, body, undefined_recursive, span);
                 self.locals.truncate(locals);
                 node
             }
@@ -94,24 +98,24 @@ impl<'a> Resolver<'a> {
 
     /// Whether the node is `f[a]` or `f[a][b]` inside the definition of `f`. There `f[a]` may depend on `f[a][b]`.
     fn recurses(&self, node: &Node) -> bool {
-        let Node { op: Op::Pointwise, kids, .. } = node.bare() else { return false };
-        matches!(kids[0].op, Op::Call(index) if !self.program.definitions[index].settled)
-            || self.recurses(&kids[0])
+        let Node { op: Op::Pointwise, children, .. } = node.bare() else { return false };
+        matches!(children[0].op, Op::Call(index) if !self.program.definitions[index].settled)
+            || self.recurses(&children[0])
     }
 
-    /// The rest of a `LET`. A plain definition opens a scope, which keeps its value.
+    /// Resolves the rest of a `LET`. A definition without parameters opens a scope, which caches its value.
     fn definitions(
         &mut self,
         units: &'a [Unit],
         body: &'a Expr,
-        promised: usize,
+        undefined_recursive: usize,
         span: Span,
     ) -> Fallible<Node> {
         for (position, unit) in units.iter().enumerate() {
             match unit {
                 // Between RECURSIVE and its definition no scope may open.
                 Unit::Definition(Definition { name, parameters, function: false, body: value, .. })
-                    if parameters.is_empty() && self.promised.len() == promised =>
+                    if parameters.is_empty() && self.undefined_recursive.len() == undefined_recursive =>
                 {
                     let value = self.expression(value)?;
                     let acts = value.acts;
@@ -125,14 +129,14 @@ impl<'a> Resolver<'a> {
                             lazy: acts || symbolic || varies,
                         };
                         this.locals.push((&name.text, local));
-                        this.definitions(&units[position + 1..], body, promised, span)
+                        this.definitions(&units[position + 1..], body, undefined_recursive, span)
                     })?;
                     return Ok(self.node(Op::Let, vec![value, rest], span));
                 }
                 _ => self.unit(unit, true)?,
             }
         }
-        self.keep_promises(promised)?;
+        self.check_recursive_defined(undefined_recursive)?;
         self.expression(body)
     }
 
@@ -141,7 +145,8 @@ impl<'a> Resolver<'a> {
             Some(set) => self.expression(set),
             None => Ok(Self::unsupported(
                 &format!(
-                    "{} without a set: write `{0} \\in S`, or give the definition a model value in the configuration",
+                    "{} without a set: write `{0} \\in S`, \
+                     or give the definition a model value in the configuration",
                     bound.names[0].text
                 ),
                 span,
@@ -185,7 +190,8 @@ impl<'a> Resolver<'a> {
         Ok(self.node(op, vec![product, inner], span))
     }
 
-    /// Names the items of the tuple at `depth`, from `item` on. One that is a tuple itself gets a scope of its own.
+    /// Binds the items of the tuple at `depth`, from `first` on. An item that is itself a tuple gets its own
+    /// scope.
     fn factors(&mut self, bounds: &'a [Bound], first: usize, depth: u16, body: &'a Expr) -> Fallible<Node> {
         for (item, bound) in bounds.iter().enumerate().skip(first) {
             let part = Entity::Part { depth, item, of: bounds.len() };
@@ -230,11 +236,11 @@ impl<'a> Resolver<'a> {
                 this.locals.push(("@", Entity::Local { depth: this.depth, index: 0, arity: 0, lazy: false }));
                 this.expression(value)
             })?;
-            let mut kids = vec![node, value];
+            let mut children = vec![node, value];
             for key in path {
-                kids.push(self.expression(key)?);
+                children.push(self.expression(key)?);
             }
-            node = self.node(Op::Except, kids, span);
+            node = self.node(Op::Except, children, span);
         }
         Ok(node)
     }

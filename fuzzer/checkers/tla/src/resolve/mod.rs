@@ -14,7 +14,7 @@ pub(crate) use behavior::{Behavior, decompose};
 
 use crate::config::Config;
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::program::{Definition, Mixing, Native, Node, Program, Variables};
+use crate::program::{Definition, Native, Node, Program, Refinement, Variables};
 use crate::sources::Sources;
 use crate::syntax::{Declared, Module, Name, Parsed, Unit};
 use crate::value::Value;
@@ -25,7 +25,7 @@ use std::rc::Rc;
 /// How deep `EXTENDS` and `INSTANCE` may nest.
 const MAX_NESTING: usize = 100;
 
-/// What a name stands for.
+/// The meaning of a name.
 #[derive(Clone)]
 enum Entity {
     Const(Value),
@@ -66,13 +66,13 @@ struct Entry {
 
 type Names = BTreeMap<String, Entry>;
 
-/// What the constants and variables of a module, and of those that it extends, stand for.
+/// The substitutions for the constants and variables of a module, and of the modules that it extends.
 #[derive(Default)]
 struct Setting {
-    /// None for the root module, where the configuration says it.
+    /// `None` for the root module, whose constants come from the configuration.
     substitutions: Option<(BTreeMap<String, Entity>, Span)>,
     resolved: BTreeMap<String, Rc<Names>>,
-    mixing: Option<Mixing>,
+    refinement: Option<Refinement>,
 }
 
 /// An operator of the root module, applied to the names of one scope.
@@ -84,13 +84,13 @@ pub(crate) struct Operator {
 /// The result of [`resolve`].
 pub(crate) struct Resolved {
     pub program: Program,
-    /// Those whose parameters are values.
+    /// The root module's operators, except those that take operators as arguments.
     pub operators: BTreeMap<String, Operator>,
-    /// Those of the root module and the modules that it extends.
+    /// The assumptions of the root module and of the modules that it extends.
     pub assumptions: Vec<Node>,
     /// The definitions that stand for constants without parameters, which `<-` has replaced.
     pub constants: Vec<usize>,
-    /// The files of these modules.
+    /// The files of the root module and of the modules that it extends.
     pub extended: Vec<u32>,
     /// Each `LET`, and each definition of an unnamed instance. Their parts use names that the root module may lack.
     pub enclosures: Vec<Span>,
@@ -100,34 +100,34 @@ struct Resolver<'a> {
     sources: &'a Sources,
     config: &'a Config,
     program: Program,
-    /// Each module with the names around it, which only one inside another module has.
+    /// Each module, with the names of its enclosing module if it is nested.
     modules: BTreeMap<&'a str, (&'a Module, Rc<Names>)>,
     /// Modules without parameters: all instances share them.
     shared: BTreeMap<String, Rc<Names>>,
-    /// Every time that a module was resolved, for `<- [M]`.
+    /// The names from each resolution of a module, for `<- [M]`.
     copies: Vec<(&'a str, Rc<Names>)>,
     open_modules: Vec<&'a str>,
-    /// That of the [`Setting`] at hand.
-    mixing: Option<Mixing>,
-    /// The most variables that such an instance has.
+    /// The refinement mapping of the current [`Setting`].
+    refinement: Option<Refinement>,
+    /// The largest number of variables in an instance with a refinement mapping.
     mapped_max: usize,
-    /// The instances around the module at hand, such as `A!B!`.
+    /// The instances around the current module, such as `A!B!`.
     prefix: Rc<str>,
-    /// For a definition that the configuration replaces, the one that keeps its body for `I!Op`.
+    /// For each definition that the configuration replaces, a copy with the original body for `I!Op`.
     originals: BTreeMap<usize, usize>,
     /// The definitions that draw at random, or run a command.
     drawing: BTreeSet<usize>,
-    /// Those of all files, each with the span of its expression.
+    /// The labels of all files, each with the span of its expression.
     labels: Vec<&'a Name>,
-    /// Those of the module at hand.
+    /// The names of the current module.
     names: Names,
-    /// The bound names and `LET` definitions around the expression at hand.
+    /// The bound names and `LET` definitions around the current expression.
     locals: Vec<(&'a str, Entity)>,
     depth: u16,
     nodes: usize,
     /// Declared `RECURSIVE`, and not defined yet.
-    promised: Vec<usize>,
-    /// Those that were called before their definition.
+    undefined_recursive: Vec<usize>,
+    /// The recursive operators that were called before their definition.
     called_ahead: BTreeSet<usize>,
     /// Constants that `<-` must define.
     open_constants: Vec<usize>,
@@ -150,7 +150,7 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
         shared: BTreeMap::new(),
         copies: Vec::new(),
         open_modules: Vec::new(),
-        mixing: None,
+        refinement: None,
         mapped_max: 0,
         prefix: "".into(),
         originals: BTreeMap::new(),
@@ -160,7 +160,7 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
         locals: Vec::new(),
         depth: 0,
         nodes: 0,
-        promised: Vec::new(),
+        undefined_recursive: Vec::new(),
         called_ahead: BTreeSet::new(),
         open_constants: Vec::new(),
         assumptions: Vec::new(),
@@ -225,8 +225,9 @@ impl<'a> Resolver<'a> {
         if setting.substitutions.is_none() && !self.extended.contains(&module.name.span.file) {
             self.extended.push(module.name.span.file);
         }
-        // Its `ENABLED` binds the variables of the instance that extends it.
-        let may_share = setting.mixing.is_none() || self.is_built_in(module.name.span);
+        // Under a refinement mapping, a module cannot be shared, because its `ENABLED` binds that instance's
+        // variables.
+        let may_share = setting.refinement.is_none() || self.is_built_in(module.name.span);
         if let Some(names) = setting.resolved.get(key).or_else(|| self.shared.get(key).filter(|_| may_share))
         {
             return Ok(Rc::clone(names));
@@ -243,17 +244,18 @@ impl<'a> Resolver<'a> {
             replace(&mut self.names, hidden.collect()),
             take(&mut self.locals),
             replace(&mut self.depth, depth),
-            self.mixing,
+            self.refinement,
         );
         // A module inside another one also has that one's variables.
-        self.mixing = setting.mixing.or(self.mixing.filter(|_| !around.is_empty())).filter(|_| !is_shared);
+        self.refinement =
+            setting.refinement.or(self.refinement.filter(|_| !around.is_empty())).filter(|_| !is_shared);
         self.open_modules.push(key);
         deeper(|| self.contents(module, setting))?;
         self.open_modules.pop();
         let names = Rc::new(replace(&mut self.names, outer.0));
         self.locals = outer.1;
         self.depth = outer.2;
-        self.mixing = outer.3;
+        self.refinement = outer.3;
         self.copies.push((key, Rc::clone(&names)));
         (if is_shared { &mut self.shared } else { &mut setting.resolved })
             .insert(key.to_owned(), Rc::clone(&names));
@@ -265,7 +267,7 @@ impl<'a> Resolver<'a> {
             let names = self.module(name, setting)?;
             self.import(names.iter().filter(|(_, entry)| entry.exported), true, name.span)?;
         }
-        let promised = self.promised.len();
+        let undefined_recursive = self.undefined_recursive.len();
         for unit in &module.units {
             match unit {
                 Unit::Constants(constants) => {
@@ -287,10 +289,10 @@ impl<'a> Resolver<'a> {
                     // Proofs are skipped, and a theorem may use names that only a prover knows.
                     let locals = self.locals.len();
                     let depth = self.depth;
-                    let promised = self.promised.len();
+                    let undefined_recursive = self.undefined_recursive.len();
                     let node = self.expression(formula);
                     self.locals.truncate(locals);
-                    self.promised.truncate(promised);
+                    self.undefined_recursive.truncate(undefined_recursive);
                     self.depth = depth;
                     self.fact(name, node.unwrap_or_else(|_| Self::unsupported("a theorem", formula.span)))?;
                 }
@@ -300,7 +302,7 @@ impl<'a> Resolver<'a> {
                 Unit::Recursive(_) | Unit::Definition(_) | Unit::Instance(_) => self.unit(unit, false)?,
             }
         }
-        self.keep_promises(promised)
+        self.check_recursive_defined(undefined_recursive)
     }
 
     fn fact(&mut self, name: &'a Name, body: Node) -> Fallible<()> {
@@ -309,8 +311,8 @@ impl<'a> Resolver<'a> {
         self.define(name, Entity::Definition(index), Some(true))
     }
 
-    fn keep_promises(&self, since: usize) -> Fallible<()> {
-        let Some(&index) = self.promised.get(since) else { return Ok(()) };
+    fn check_recursive_defined(&self, since: usize) -> Fallible<()> {
+        let Some(&index) = self.undefined_recursive.get(since) else { return Ok(()) };
         let Definition { name, span, .. } = &self.program.definitions[index];
         Err(ErrorKind::Name.at(*span, format!("{name} is declared RECURSIVE, but not defined")))
     }
@@ -355,7 +357,8 @@ impl<'a> Resolver<'a> {
         };
         let entry = Entry { entity, span: name.span, parameter: false, exported };
         match self.names.insert(name.text.clone(), entry) {
-            // A specification may be older than an operator of the community's modules.
+            // Redefining a built-in is allowed, because a specification may predate an operator of the
+            // community modules.
             Some(first) if !self.is_built_in(first.span) => {
                 let message =
                     format!("{} is already defined at {}", name.text, self.sources.place(first.span));
@@ -365,7 +368,8 @@ impl<'a> Resolver<'a> {
         }
     }
 
-    /// As SANY does, it keeps the first of two definitions with the same name and number of parameters.
+    /// Imports names. Like SANY, this keeps the first of two definitions with the same name and number of
+    /// parameters.
     fn import<'n>(
         &mut self,
         names: impl Iterator<Item = (&'n String, &'n Entry)>,

@@ -1,15 +1,15 @@
-//! Makes nodes, with what is known of them before any evaluation.
+//! Constructs nodes, and computes their static properties.
 
 use super::Resolver;
 use crate::error::Span;
-use crate::program::{Kept, Native, Node, Op, Variables};
+use crate::program::{ConstantCache, Native, Node, Op, Variables};
 
 impl Resolver<'_> {
     pub(super) fn unsupported(what: &str, span: Span) -> Node {
         let op = Op::Unsupported(what.into());
         Node {
             op,
-            kids: Box::new([]),
+            children: Box::new([]),
             span,
             id: 0,
             depth: 0,
@@ -22,19 +22,19 @@ impl Resolver<'_> {
         }
     }
 
-    /// A node at the present depth. One that builds a constant keeps it.
-    pub(super) fn node(&mut self, op: Op, mut kids: Vec<Node>, span: Span) -> Node {
+    /// A node at the current depth. A constant expression is wrapped, so that its value is cached.
+    pub(super) fn node(&mut self, op: Op, mut children: Vec<Node>, span: Span) -> Node {
         self.nodes += 1;
         let grows = matches!(op, Op::Call(index) if self.program.definitions[index].recursive);
-        for kid in kids.iter_mut().filter(|_| grows) {
+        for child in children.iter_mut().filter(|_| grows) {
             // A bound name would be passed on without being evaluated, and so without a check.
-            if matches!(kid.op, Op::Local(_) | Op::Part(..)) && !kid.acts {
-                *kid = Node { op: Op::Case, kids: Box::new([kid.clone()]), picks: false, ..*kid };
+            if matches!(child.op, Op::Local(_) | Op::Part(..)) && !child.acts {
+                *child = Node { op: Op::Case, children: Box::new([child.clone()]), picks: false, ..*child };
             }
-            kid.grows = true;
+            child.grows = true;
         }
-        let acts = self.acts(&op, &kids);
-        let symbolic = self.is_symbolic(&op, &kids);
+        let acts = self.acts(&op, &children);
+        let symbolic = self.is_symbolic(&op, &children);
         let (reach, varies) = match &op {
             Op::Local(slot) | Op::Part(slot, ..) | Op::CallLocal(slot) => (self.depth - slot.up, false),
             Op::Call(index) => {
@@ -49,16 +49,16 @@ impl Resolver<'_> {
             }
             _ => (u16::MAX, false),
         };
-        let reach = kids.iter().map(|kid| kid.reach).fold(reach, u16::min);
-        let varies = varies || kids.iter().any(|kid| kid.varies);
+        let reach = children.iter().map(|child| child.reach).fold(reach, u16::min);
+        let varies = varies || children.iter().any(|child| child.varies);
         let picks = match op {
             Op::Const(_) | Op::Variable(_) | Op::Local(_) | Op::Part(..) => true,
-            Op::Index(_) => kids.iter().all(|kid| kid.picks),
+            Op::Index(_) => children.iter().all(|child| child.picks),
             _ => false,
         };
         let node = Node {
             op,
-            kids: kids.into(),
+            children: children.into(),
             span,
             id: self.nodes as u32,
             depth: self.depth,
@@ -70,21 +70,21 @@ impl Resolver<'_> {
             grows,
         };
         match node.op {
-            Op::Call(_) | Op::Native(_) if node.kids.is_empty() => node,
+            Op::Call(_) | Op::Native(_) if node.children.is_empty() => node,
             Op::Lambda | Op::Once(_) | Op::Strings | Op::Temporal(_) => node,
-            _ => self.kept(node),
+            _ => self.cached(node),
         }
     }
 
     /// Wraps a node so that it is evaluated once, unless that cannot help.
-    pub(super) fn kept(&self, node: Node) -> Node {
+    pub(super) fn cached(&self, node: Node) -> Node {
         if node.varies
             || !node.is_closed()
             || matches!(node.op, Op::Const(_) | Op::Once(_) | Op::Unsupported(_))
         {
             return node;
         }
-        self.once(node, Kept::default())
+        self.once(node, ConstantCache::default())
     }
 
     /// Notes whether a definition draws at random, or runs a command. If it may be a constant, it does so once.
@@ -97,17 +97,17 @@ impl Resolver<'_> {
         });
         self.drawing.extend(draws.then_some(index));
         if draws && body.depth == 0 && !body.acts {
-            self.once(body, Kept { draws_once: true, ..Kept::default() })
+            self.once(body, ConstantCache { draws_once: true, ..ConstantCache::default() })
         } else {
             body
         }
     }
 
-    fn once(&self, node: Node, kept: Kept) -> Node {
+    fn once(&self, node: Node, kept: ConstantCache) -> Node {
         let Node { span, id, reach, acts, symbolic, .. } = node;
         Node {
             op: Op::Once(Box::new(kept)),
-            kids: Box::new([node]),
+            children: Box::new([node]),
             span,
             id,
             depth: self.depth,
@@ -120,7 +120,7 @@ impl Resolver<'_> {
         }
     }
 
-    fn acts(&self, op: &Op, kids: &[Node]) -> bool {
+    fn acts(&self, op: &Op, children: &[Node]) -> bool {
         match op {
             // `apply` clears it for names that quantifiers bind.
             Op::Local(_)
@@ -137,14 +137,14 @@ impl Resolver<'_> {
                 let definition = &self.program.definitions[*index];
                 !definition.settled || definition.body.acts
             }
-            Op::And | Op::Or | Op::Case => kids.iter().any(|kid| kid.acts),
-            Op::Implies | Op::Forall | Op::Exists | Op::Let => kids[1].acts,
-            Op::Equal | Op::In | Op::Subseteq => kids[0].acts,
+            Op::And | Op::Or | Op::Case => children.iter().any(|child| child.acts),
+            Op::Implies | Op::Forall | Op::Exists | Op::Let => children[1].acts,
+            Op::Equal | Op::In | Op::Subseteq => children[0].acts,
             _ => false,
         }
     }
 
-    fn is_symbolic(&self, op: &Op, kids: &[Node]) -> bool {
+    fn is_symbolic(&self, op: &Op, children: &[Node]) -> bool {
         match op {
             Op::Local(_)
             | Op::CallLocal(_)
@@ -159,12 +159,12 @@ impl Resolver<'_> {
                 let definition = &self.program.definitions[*index];
                 !definition.settled || definition.body.symbolic
             }
-            Op::Cup | Op::Cap | Op::Minus | Op::Case => kids.iter().any(|kid| kid.symbolic),
-            Op::Filter => kids[0].symbolic,
-            Op::Let => kids[1].symbolic,
-            Op::Union => match kids[0].bare() {
-                Node { op: Op::Set, kids, .. } => kids.iter().any(|kid| kid.symbolic),
-                Node { op: Op::Map, kids, .. } => kids[1].symbolic,
+            Op::Cup | Op::Cap | Op::Minus | Op::Case => children.iter().any(|child| child.symbolic),
+            Op::Filter => children[0].symbolic,
+            Op::Let => children[1].symbolic,
+            Op::Union => match children[0].bare() {
+                Node { op: Op::Set, children, .. } => children.iter().any(|child| child.symbolic),
+                Node { op: Op::Map, children, .. } => children[1].symbolic,
                 _ => false,
             },
             _ => false,
@@ -179,9 +179,9 @@ impl Resolver<'_> {
         while let Some(node) = open.pop() {
             match node.op {
                 Op::Variable(index) => variables |= 1 << index,
-                Op::Tuple => open.extend(&node.kids),
+                Op::Tuple => open.extend(&node.children),
                 Op::Call(index) if seen.contains(&index) => {}
-                Op::Call(index) if node.kids.is_empty() && self.program.definitions[index].settled => {
+                Op::Call(index) if node.children.is_empty() && self.program.definitions[index].settled => {
                     seen.push(index);
                     open.push(&self.program.definitions[index].body);
                 }

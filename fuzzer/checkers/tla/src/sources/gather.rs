@@ -7,7 +7,7 @@ use crate::library;
 use crate::syntax::{self, MAX_MODULES, Name, Need, Parsed};
 use std::collections::BTreeMap;
 
-/// Of all the user's files together.
+/// The maximum total size of the user's files.
 const MAX_BYTES: usize = 4 << 20;
 
 /// The modules after the first in the root's file, by name. As in TLC, they stand in for missing files.
@@ -94,9 +94,9 @@ fn parse_file(file: &File, index: u32, further: &mut Further) -> Fallible<Parsed
 struct Gathering {
     files: Vec<File>,
     bytes: usize,
-    /// What each module needs. The root is the first.
+    /// The dependencies of each module, starting with the root.
     modules: Vec<Vec<Need>>,
-    /// Into `modules`.
+    /// Each module's index in `modules`, by name.
     index: BTreeMap<String, usize>,
 }
 
@@ -169,13 +169,13 @@ impl Gathering {
         Ok(())
     }
 
-    /// The module that SANY loads next: one that is extended before any that is instantiated.
+    /// The module that SANY would load next. Extended modules come before instantiated ones.
     fn next_missing(&self) -> Option<Name> {
         let search = |extends| self.missing(0, extends, &mut vec![false; self.modules.len()]);
         search(true).or_else(|| search(false)).cloned()
     }
 
-    /// What `module` itself lacks comes before what the modules below it lack.
+    /// The first missing dependency. Direct dependencies of `module` come before indirect ones.
     fn missing(&self, module: usize, extends: bool, seen: &mut [bool]) -> Option<&Name> {
         if std::mem::replace(&mut seen[module], true) {
             return None;
@@ -212,7 +212,8 @@ impl Gathering {
     }
 }
 
-/// Whoever reads a file turns its encoding into UTF-8. The digest must not depend on its line ends either.
+/// Normalizes line endings, so that the digest does not depend on them. The caller has already converted the
+/// file to UTF-8.
 fn with_plain_line_ends(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).replace("\r\n", "\n").replace('\r', "\n")
 }

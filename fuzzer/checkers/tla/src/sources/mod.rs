@@ -1,4 +1,5 @@
-//! The texts of a specification: what the supervisor reads once, and workers and run directories get.
+//! The source files of a specification. The supervisor reads them once, and passes them to workers and run
+//! directories.
 
 mod gather;
 mod order;
@@ -10,9 +11,9 @@ use xxhash_rust::xxh3::Xxh3;
 /// One module or configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct File {
-    /// Without a directory, such as `Map.tla`.
+    /// The file name without a directory, such as `Map.tla`.
     pub name: String,
-    /// Without a byte order mark, and with `\n` for every line end.
+    /// The text, without a byte order mark and with `\n` line endings.
     pub text: String,
     /// Whether it is one of misrule's own modules.
     pub built_in: bool,

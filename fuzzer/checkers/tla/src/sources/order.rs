@@ -7,8 +7,8 @@ use crate::syntax::{Parsed, distinct};
 impl Sources {
     /// The words of the `trees` from [`Self::parse`], in TLC's order. The configuration's values come before all of them.
     ///
-    /// SANY meets the identifiers of all modules as it parses them. It meets the strings later, as it resolves names, and
-    /// then takes a module after those that it needs.
+    /// SANY sees the identifiers of all modules while it parses them. It sees the strings later, during name
+    /// resolution, which processes each module after its dependencies.
     pub fn words(&self, trees: &[Parsed]) -> Vec<String> {
         let mut words = Vec::new();
         for (file, tree) in self.files.iter().zip(trees) {

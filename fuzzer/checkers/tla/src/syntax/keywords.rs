@@ -5,8 +5,9 @@ use super::token::Tok;
 use super::tree::{Bound, Expr, Kind, Unit};
 use crate::error::{ErrorKind, Fallible};
 
-/// Each name of `x, y \in S` gets a copy of `S`. If `S` is again of this form, the tree grows exponentially.
-/// A short module may copy less than these bytes, so that many modules cannot multiply them.
+/// The maximum bytes of source whose trees may be copied. Each name in `x, y \in S` gets a copy of `S`, so
+/// nesting grows the tree exponentially. Short modules have a lower limit, so that many modules cannot
+/// multiply it.
 const MAX_COPIED: u64 = 1 << 18;
 
 impl Parser<'_> {

@@ -4,7 +4,7 @@ use super::operators::OPERATORS;
 use super::token::{Flaw, MARKS, Tok, Token, keyword};
 use std::sync::LazyLock;
 
-/// Messages quote names in full.
+/// The maximum length of a word, because error messages quote names in full.
 pub(super) const MAX_WORD: usize = 200;
 
 /// Every spelling of a mark or an operator, by first byte, the longest first.

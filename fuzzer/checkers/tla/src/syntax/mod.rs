@@ -24,7 +24,7 @@ pub use tree::*;
 use crate::error::{ErrorKind, Fallible, Span};
 use rustc_hash::FxHashSet;
 
-/// Of a specification, and of those after the first in one file.
+/// The maximum number of modules in a specification, and of extra modules in one file.
 pub(crate) const MAX_MODULES: usize = 256;
 
 /// The modules of a file whose lines end in `\n`.
@@ -71,7 +71,7 @@ pub(crate) fn join(mut first: Parsed, further: impl Iterator<Item = Parsed>) -> 
     first
 }
 
-/// Each word where it first appears.
+/// The distinct words, in order of first appearance.
 pub(crate) fn distinct<'a>(words: impl Iterator<Item = &'a str>) -> Vec<String> {
     let mut seen = FxHashSet::default();
     words.filter(|word| seen.insert(*word)).map(str::to_owned).collect()

@@ -2,7 +2,7 @@
 
 use Fix::{Infix, Left, Postfix, Prefix};
 
-/// Where an operator stands.
+/// An operator's fixity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fix {
     Prefix,
@@ -38,7 +38,7 @@ const fn row(name: &'static str, synonyms: &'static str, fix: Fix, low: u8, high
     Operator { name, synonyms, fix, low, high }
 }
 
-/// What `-` is before an operand.
+/// Unary minus.
 pub(super) const NEGATION: Operator = row("-.", "", Prefix, 12, 12);
 
 /// The ranges are SANY's, which differ from the book's for `SUBSET`, `UNION` and `DOMAIN`.

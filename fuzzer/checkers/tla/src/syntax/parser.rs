@@ -1,4 +1,4 @@
-//! The parser's position among the tokens, its look ahead and its errors. It never goes back.
+//! The parser's position, lookahead and errors. The parser never backtracks.
 
 use super::operators::{Fix, Operator};
 use super::token::{Flaw, Tok, Token};
@@ -7,8 +7,8 @@ use super::{Need, distinct, lexer};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
 use std::borrow::Cow;
 
-/// How deep expressions, proofs and modules may nest. Each operator of a chain such as `a + b + c` is one level, but for
-/// chains of `/\`, `\/`, `\X` and `\cdot`.
+/// How deep expressions, proofs and modules may nest. Each operator of a chain such as `a + b + c` adds a
+/// level, except in chains of `/\`, `\/`, `\X` and `\cdot`.
 pub const MAX_DEPTH: u32 = 300;
 
 pub(crate) struct Parser<'a> {
@@ -25,12 +25,12 @@ pub(crate) struct Parser<'a> {
     pub(super) copied: u64,
     /// The modules of other files that were named so far.
     pub(super) needs: Vec<Need>,
-    /// Those read so far, each with the span of its expression.
+    /// The labels read so far, each with the span of its expression.
     pub(super) labels: Vec<Name>,
     /// The inner modules that are in scope.
     pub(super) inner: Vec<&'a str>,
     depth: u32,
-    /// The depth of the deepest leaf of what the innermost call of `nested` has read.
+    /// The depth of the deepest leaf that the innermost call of `nested` has parsed.
     deepest: u32,
 }
 
@@ -69,7 +69,7 @@ impl<'a> Parser<'a> {
         Ok(Parsed { modules, words, identifiers, needs, labels: std::mem::take(&mut self.labels) })
     }
 
-    /// What stands in the module's header.
+    /// The name in the module's header.
     pub(super) fn title(&self) -> Name {
         let token = self.token(1);
         Name { text: self.spelling(token).to_owned(), span: self.span_of(token) }
@@ -240,7 +240,7 @@ impl<'a> Parser<'a> {
         result
     }
 
-    /// Notes that all that was read at this level becomes an operand.
+    /// Adds a level of depth, because the expression parsed so far becomes an operand.
     pub(super) fn deepen(&mut self) -> Fallible<()> {
         self.deepest += 1;
         if self.deepest > MAX_DEPTH { Err(self.too_deep()) } else { Ok(()) }
@@ -267,7 +267,9 @@ impl<'a> Parser<'a> {
         self.error(match token.kind {
             Tok::Bad(Flaw::OpenComment) => "this comment is never closed by `*)`".to_owned(),
             Tok::Bad(Flaw::OpenString) => "this string is not closed on its line".to_owned(),
-            Tok::Bad(Flaw::LongWord) => format!("a name or number may have at most {} characters", lexer::MAX_WORD),
+            Tok::Bad(Flaw::LongWord) => {
+                format!("a name or number may have at most {} characters", lexer::MAX_WORD)
+            }
             Tok::Bad(Flaw::Character) => match self.text().chars().next() {
                 Some(first) if !first.is_ascii_graphic() => {
                     format!("the character U+{:04X} may stand only in comments and strings", u32::from(first))
@@ -277,7 +279,8 @@ impl<'a> Parser<'a> {
             Tok::End => format!("expected {what}, found the end of the file"),
             Tok::Footer => format!("expected {what}, found the end of the module"),
             _ if token.column <= self.fence => format!(
-                r"expected {what}, found `{text}`, which ends the item: it is not to the right of the item's `/\` or `\/`"
+                "expected {what}, found `{text}`, which ends the item: \
+                 it is not to the right of the item's `/\\` or `\\/`"
             ),
             _ if self.defines(self.at) => format!("expected {what}, found the start of a definition"),
             _ => format!("expected {what}, found `{text}`"),

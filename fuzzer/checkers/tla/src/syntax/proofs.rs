@@ -5,7 +5,7 @@ use super::token::Tok;
 use super::tree::{Expr, Kind, Unit};
 use crate::error::Fallible;
 
-/// What stands between the `<` and `>` of a step.
+/// The level of a proof step, as written between `<` and `>`.
 #[derive(Clone, Copy)]
 enum Level {
     /// `*`.

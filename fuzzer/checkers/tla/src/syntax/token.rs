@@ -2,7 +2,7 @@
 
 use super::operators::Operator;
 
-/// What a token is.
+/// The kind of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tok {
     Name,
@@ -21,9 +21,9 @@ pub(crate) enum Tok {
     Footer,
     /// The end of the text.
     End,
-    /// Text that is no token. Nothing follows it.
+    /// An invalid token. No token follows it.
     Bad(Flaw),
-    /// What the parser sees in place of a token that is too far left for the current item of a `/\` or `\/` list.
+    /// Replaces a token that is too far left to belong to the current item of a `/\` or `\/` list.
     Outdented,
     Action,
     Assume,
@@ -90,7 +90,7 @@ pub(crate) enum Tok {
     Hiding,
 }
 
-/// Why text is no token.
+/// Why a token is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Flaw {
     Character,

@@ -7,7 +7,7 @@ use crate::error::Span;
 pub struct Name {
     /// The identifier or symbol.
     pub text: String,
-    /// Where it stands.
+    /// Its position in the source.
     pub span: Span,
 }
 
@@ -18,20 +18,20 @@ pub struct Module {
     pub name: Name,
     /// `EXTENDS`.
     pub extends: Vec<Name>,
-    /// What it declares and defines, in order.
+    /// The declarations and definitions, in order.
     pub units: Vec<Unit>,
 }
 
 /// The modules of one file.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Parsed {
-    /// The first is the file's own. Others may follow its last line.
+    /// The file's main module, then any modules that follow it.
     pub modules: Vec<Module>,
     /// Every identifier and string, once, in order of first appearance.
     pub words: Vec<String>,
-    /// The same without the strings.
+    /// Like `words`, but without the strings.
     pub identifiers: Vec<String>,
-    /// The modules in `EXTENDS` and `INSTANCE`, but for inner modules and those in proofs.
+    /// The modules named in `EXTENDS` and `INSTANCE`, except inner modules and those in proofs.
     pub needs: Vec<Need>,
     /// For each `label:: e`, the label and where `e` stands.
     pub labels: Vec<Name>,
@@ -83,7 +83,7 @@ pub struct Definition {
     pub local: bool,
     /// Its name or symbol.
     pub name: Name,
-    /// None for a function.
+    /// The parameters; empty for a function definition.
     pub parameters: Vec<Declared>,
     /// Whether it is written `f[x \in S] == e`. The body is then a [`Kind::Function`], and may mention `f`.
     pub function: bool,
@@ -98,7 +98,7 @@ pub struct Instance {
     pub local: bool,
     /// None if the module's definitions keep their names.
     pub name: Option<Name>,
-    /// Those of the name.
+    /// The parameters of a named instance.
     pub parameters: Vec<Declared>,
     /// The module.
     pub module: Name,
@@ -109,7 +109,7 @@ pub struct Instance {
 /// An expression. Parentheses and labels leave no node.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Expr {
-    /// What it is.
+    /// The form of the expression.
     pub kind: Kind,
     /// All of its text.
     pub span: Span,
@@ -118,7 +118,7 @@ pub struct Expr {
 /// `x \in S` or `<<x, y>> \in S`. `x, y \in S` is two of these.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bound {
-    /// One, unless `tuple`.
+    /// The bound names: exactly one, unless `tuple` is set.
     pub names: Vec<Name>,
     /// Whether the names take a tuple apart.
     pub tuple: bool,
@@ -154,9 +154,9 @@ pub struct Update {
 /// The forms of an expression.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Kind {
-    /// In any base. One that does not fit, and a decimal, is [`Kind::Unsupported`].
+    /// An integer in any base. An integer that overflows, or a decimal fraction, is [`Kind::Unsupported`].
     Number(i64),
-    /// Without quotes and escapes.
+    /// A string, unquoted and unescaped.
     String(String),
     /// `x`, `F(a)`, `I(a)!F(b)`, `@`, `TRUE`, `FALSE`, `BOOLEAN`, `STRING`, and every prefix, infix and postfix operator
     /// that has no form below. Of several spellings the canonical one is `~`, `-.` (negation), `[]`, `<>`, `=>`, `<=>`, `/=`,

@@ -111,7 +111,8 @@ impl Parser<'_> {
         Ok(Declared { name: self.name()?, arity: 0 })
     }
 
-    /// A definition of an operator, a function or an instance. `what` is all that may stand here.
+    /// Parses the definition of an operator, a function or an instance. `what` describes the expected input
+    /// for error messages.
     pub(super) fn definition(&mut self, local: bool, what: &str) -> Fallible<Unit> {
         let defines = self.defines(self.at);
         let mut bounds = None;

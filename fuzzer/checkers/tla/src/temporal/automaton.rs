@@ -1,6 +1,7 @@
-//! The automaton of a conjunction of temporal formulas, built as far as the steps of a graph need it.
+//! The automaton of a conjunction of temporal formulas. It is built lazily, for the steps that the graph has.
 //!
-//! Its state is what the rest of a behavior must satisfy. It accepts a run that puts off no `<>F` forever.
+//! A state is the set of formulas that the rest of the behavior must satisfy. A run is accepted if it
+//! postpones no `<>F` forever.
 
 use super::liveness::{Id, Term};
 use super::{Letter, Liveness};
@@ -8,26 +9,26 @@ use crate::error::{ErrorKind, Fallible};
 use rustc_hash::FxHashMap;
 use std::rc::Rc;
 
-/// How many ways to satisfy a state one step may have to try.
-const MAX_TRIES: usize = 100_000;
+/// The maximum number of tableau branches for one state and step.
+const MAX_BRANCHES: usize = 100_000;
 const MAX_STATES: usize = 100_000;
 
-/// A set of the formulas `<>F`, by their place in [`Automaton::promises`].
-pub(super) type Promises = u64;
+/// A set of the formulas `<>F`, by their place in [`Automaton::eventualities`].
+pub(super) type Eventualities = u64;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Move {
-    pub put_off: Promises,
+    pub postponed: Eventualities,
     pub to: u32,
 }
 
-/// One way to satisfy a state, half worked out.
+/// A partly expanded branch of the tableau.
 #[derive(Clone)]
-struct Try {
+struct Branch {
     now: Vec<Id>,
     done: Vec<Id>,
     next: Vec<Id>,
-    put_off: Promises,
+    postponed: Eventualities,
 }
 
 pub(super) struct Automaton<'a> {
@@ -36,7 +37,7 @@ pub(super) struct Automaton<'a> {
     /// The first is the initial one.
     states: Vec<Vec<Id>>,
     numbers: FxHashMap<Vec<Id>, u32>,
-    promises: Vec<Id>,
+    eventualities: Vec<Id>,
     /// By state and letter.
     moves: FxHashMap<(u32, u32), Rc<[Move]>>,
 }
@@ -48,7 +49,7 @@ impl<'a> Automaton<'a> {
             letters,
             states: Vec::new(),
             numbers: FxHashMap::default(),
-            promises: Vec::new(),
+            eventualities: Vec::new(),
             moves: FxHashMap::default(),
         };
         automaton.number(conjuncts.to_vec());
@@ -70,16 +71,16 @@ impl<'a> Automaton<'a> {
         }
         let mut moves = Vec::new();
         let now = self.states[state as usize].clone();
-        let mut open = vec![Try { now, done: Vec::new(), next: Vec::new(), put_off: 0 }];
+        let mut open = vec![Branch { now, done: Vec::new(), next: Vec::new(), postponed: 0 }];
         let mut tries = 0;
-        while let Some(mut way) = open.pop() {
+        while let Some(mut branch) = open.pop() {
             tries += 1;
-            if self.work_out(&mut way, &self.letters[letter as usize], &mut open) {
-                moves.push(Move { put_off: way.put_off, to: self.number(way.next) });
+            if self.expand(&mut branch, &self.letters[letter as usize], &mut open) {
+                moves.push(Move { postponed: branch.postponed, to: self.number(branch.next) });
             }
-            if tries > MAX_TRIES
+            if tries > MAX_BRANCHES
                 || self.states.len() > MAX_STATES
-                || self.promises.len() > Promises::BITS as usize
+                || self.eventualities.len() > Eventualities::BITS as usize
             {
                 return Err(ErrorKind::Limit.at(self.liveness.at, "its automaton is too large"));
             }
@@ -91,48 +92,51 @@ impl<'a> Automaton<'a> {
         Ok(moves)
     }
 
-    /// Returns whether the step fits. The alternatives that it meets go to `open`.
-    fn work_out(&mut self, way: &mut Try, letter: &Letter, open: &mut Vec<Try>) -> bool {
+    /// Expands a branch, and returns whether the step satisfies it. Alternative branches are added to `open`.
+    fn expand(&mut self, branch: &mut Branch, letter: &Letter, open: &mut Vec<Branch>) -> bool {
         let liveness = self.liveness;
         let truth = |id: Id| liveness.terms[id].1.then(|| liveness.holds(id, letter));
-        while let Some(id) = way.now.pop() {
-            if way.done.contains(&id) {
+        while let Some(id) = branch.now.pop() {
+            if branch.done.contains(&id) {
                 continue;
             }
-            way.done.push(id);
-            let with = |way: &Try, part: Id| Try { now: [&way.now[..], &[part]].concat(), ..way.clone() };
+            branch.done.push(id);
+            let with = |branch: &Branch, part: Id| Branch {
+                now: [&branch.now[..], &[part]].concat(),
+                ..branch.clone()
+            };
             match (truth(id), &liveness.terms[id].0) {
                 (Some(true), _) => {}
                 (Some(false), _) | (None, Term::Literal(..)) => return false,
-                (None, Term::And(parts)) => way.now.extend(parts),
+                (None, Term::And(parts)) => branch.now.extend(parts),
                 (None, Term::Or(parts)) if parts.iter().any(|part| truth(*part) == Some(true)) => {}
                 (None, Term::Or(parts)) => {
                     open.extend(
-                        parts.iter().filter(|part| truth(**part).is_none()).map(|part| with(way, *part)),
+                        parts.iter().filter(|part| truth(**part).is_none()).map(|part| with(branch, *part)),
                     );
                     return false;
                 }
                 (None, Term::Always(inner)) => {
-                    way.now.push(*inner);
-                    way.next.push(id);
+                    branch.now.push(*inner);
+                    branch.next.push(id);
                 }
                 (None, Term::Eventually(inner)) if truth(*inner) == Some(true) => {}
                 (None, Term::Eventually(inner)) => {
-                    open.extend(truth(*inner).is_none().then(|| with(way, *inner)));
-                    way.next.push(id);
-                    way.put_off |= self.promise(id);
+                    open.extend(truth(*inner).is_none().then(|| with(branch, *inner)));
+                    branch.next.push(id);
+                    branch.postponed |= self.eventuality(id);
                 }
             }
         }
         true
     }
 
-    /// One too many gets no bit, and `moves` then gives up.
-    fn promise(&mut self, id: Id) -> Promises {
-        let place = self.promises.iter().position(|known| *known == id).unwrap_or_else(|| {
-            self.promises.push(id);
-            self.promises.len() - 1
+    /// The bit of a formula `<>F`. Returns 0 if no bit is left, and `moves` then reports the limit.
+    fn eventuality(&mut self, id: Id) -> Eventualities {
+        let place = self.eventualities.iter().position(|known| *known == id).unwrap_or_else(|| {
+            self.eventualities.push(id);
+            self.eventualities.len() - 1
         });
-        Promises::checked_shl(1, place as u32).unwrap_or(0)
+        Eventualities::checked_shl(1, place as u32).unwrap_or(0)
     }
 }

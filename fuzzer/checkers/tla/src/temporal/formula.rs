@@ -1,8 +1,8 @@
 //! A temporal formula with its calls and quantifiers unfolded.
 
-use super::is_beyond_us;
+use super::is_uncheckable;
 use crate::error::{ErrorKind, Fallible, Problem, Span};
-use crate::eval::{Context, Hop, Level, MUCH_WORK, Machine, Path, Route};
+use crate::eval::{Context, DEFAULT_FUEL, Hop, Level, Machine, Path, Route};
 use crate::program::{Node, Op, Program, Temporal};
 use std::rc::Rc;
 
@@ -22,13 +22,13 @@ pub(super) enum Formula {
         route: Route,
     },
     Not(Box<Self>),
-    /// Empty, it is `TRUE`.
+    /// A conjunction; `TRUE` if empty.
     And(Vec<Self>),
-    /// Empty, it is `FALSE`.
+    /// A disjunction; `FALSE` if empty.
     Or(Vec<Self>),
     Always(Box<Self>),
     Eventually(Box<Self>),
-    /// A part that misrule cannot check. The others may still be.
+    /// A part that misrule cannot check. The other parts may still be checkable.
     Unknown(Box<Problem>),
 }
 
@@ -66,7 +66,7 @@ impl Formula {
         })
     }
 
-    /// Itself, or why it cannot be checked.
+    /// Returns the formula, or the reason why it cannot be checked.
     pub(super) fn checkable(self) -> Fallible<Self> {
         let mut open = vec![(&self, false)];
         while let Some((part, is_below)) = open.pop() {
@@ -91,12 +91,13 @@ impl Formula {
 /// # Errors
 /// A constant in it has no value.
 pub(super) fn of(program: &Program, node: &Node) -> Fallible<Formula> {
-    let machine = Machine::new(program, MUCH_WORK);
+    let machine = Machine::new(program, DEFAULT_FUEL);
     let nothing = Path::at(Rc::new([]));
     let formula = Unfolder { machine: &machine, constants: machine.before(&nothing), parts: 0 }
         .formula(&Route::to(node));
-    formula
-        .or_else(|problem| if is_beyond_us(&problem) { Ok(Formula::Unknown(problem)) } else { Err(problem) })
+    formula.or_else(
+        |problem| if is_uncheckable(&problem) { Ok(Formula::Unknown(problem)) } else { Err(problem) },
+    )
 }
 
 struct Unfolder<'a> {
@@ -105,10 +106,10 @@ struct Unfolder<'a> {
     parts: usize,
 }
 
-/// What the unfolder needs of a node.
+/// The properties of a node that the unfolder needs.
 struct Form {
     op: Op,
-    kids: usize,
+    children: usize,
     span: Span,
     level: Level,
 }
@@ -117,7 +118,7 @@ impl Unfolder<'_> {
     fn form(&self, route: &Route) -> Fallible<Form> {
         self.machine.inspect(route, |node, level| Form {
             op: node.op.clone(),
-            kids: node.kids.len(),
+            children: node.children.len(),
             span: node.span,
             level,
         })
@@ -131,49 +132,49 @@ impl Unfolder<'_> {
             return Err(ErrorKind::Limit.at(form.span, message));
         }
         match crate::resolve::deeper(|| self.unfolded(route, &form)) {
-            Err(problem) if is_beyond_us(&problem) && self.parts <= MAX_PARTS => {
+            Err(problem) if is_uncheckable(&problem) && self.parts <= MAX_PARTS => {
                 Ok(Formula::Unknown(problem))
             }
             result => result,
         }
     }
 
-    fn kid(&mut self, route: &Route, place: usize) -> Fallible<Formula> {
-        self.formula(&route.then(Hop::Kid(place)))
+    fn child(&mut self, route: &Route, place: usize) -> Fallible<Formula> {
+        self.formula(&route.then(Hop::Child(place)))
     }
 
     fn unfolded(&mut self, route: &Route, form: &Form) -> Fallible<Formula> {
         let unsupported = |message: &str| Err(ErrorKind::Unsupported.at(form.span, message));
         match (&form.op, form.level) {
-            // A property that is a constant is one of the initial states.
+            // A whole property that is constant is instead checked as a predicate of the initial states.
             (_, Level::Constant) if route.depth() > 0 => self.constants.holds(route).map(Formula::constant),
             (_, Level::Constant | Level::State) => Ok(Formula::State(route.clone())),
             (Op::Call(_) | Op::CallLocal(_) | Op::Let | Op::Local(_), _) => {
                 self.formula(&route.then(Hop::Enter))
             }
-            (Op::Once(_), _) => self.kid(route, 0),
+            (Op::Once(_), _) => self.child(route, 0),
             (Op::MayStep, Level::Step) => Ok(Formula::MayStep(route.clone())),
             (_, Level::Step) => Ok(Formula::Step(route.clone(), form.span)),
             (Op::And | Op::Or, _) => Formula::joined(
                 matches!(form.op, Op::And),
-                (0..form.kids).map(|place| self.kid(route, place)),
+                (0..form.children).map(|place| self.child(route, place)),
             ),
-            (Op::Not, _) => self.kid(route, 0).map(Formula::not),
+            (Op::Not, _) => self.child(route, 0).map(Formula::not),
             (Op::Implies, _) => {
-                let unless = self.kid(route, 0)?.not();
+                let unless = self.child(route, 0)?.not();
                 Formula::joined(
                     false,
-                    std::iter::once(Ok(unless)).chain(std::iter::once_with(|| self.kid(route, 1))),
+                    std::iter::once(Ok(unless)).chain(std::iter::once_with(|| self.child(route, 1))),
                 )
             }
             (Op::Equivalent, _) => {
-                let right = self.kid(route, 1)?;
-                let opposite = self.kid(route, 1)?.not();
+                let right = self.child(route, 1)?;
+                let opposite = self.child(route, 1)?.not();
                 self.choice(route, 0, right, opposite)
             }
             (Op::Case, _) => self.arms(route, 0, form),
             (Op::Forall | Op::Exists, _) => {
-                let set = route.then(Hop::Kid(0));
+                let set = route.then(Hop::Child(0));
                 if self.form(&set)?.level > Level::Constant {
                     return unsupported("a temporal formula is quantified over a set that is not constant");
                 }
@@ -182,11 +183,13 @@ impl Unfolder<'_> {
                     elements.iter().map(|element| self.formula(&route.then(Hop::Bind(element.clone()))));
                 Formula::joined(matches!(form.op, Op::Forall), parts)
             }
-            (Op::Temporal(Temporal::Always), _) => Ok(Formula::Always(Box::new(self.kid(route, 0)?))),
-            (Op::Temporal(Temporal::Eventually), _) => Ok(Formula::Eventually(Box::new(self.kid(route, 0)?))),
+            (Op::Temporal(Temporal::Always), _) => Ok(Formula::Always(Box::new(self.child(route, 0)?))),
+            (Op::Temporal(Temporal::Eventually), _) => {
+                Ok(Formula::Eventually(Box::new(self.child(route, 0)?)))
+            }
             (Op::Temporal(Temporal::LeadsTo), _) => {
-                let unless = self.kid(route, 0)?.not();
-                let then = Formula::Eventually(Box::new(self.kid(route, 1)?));
+                let unless = self.child(route, 0)?.not();
+                let then = Formula::Eventually(Box::new(self.child(route, 1)?));
                 Ok(Formula::Always(Box::new(Formula::Or(vec![unless, then]))))
             }
             (Op::Temporal(Temporal::Fair { strong, .. }), _) => {
@@ -196,32 +199,32 @@ impl Unfolder<'_> {
         }
     }
 
-    /// An `IF` or a `CASE`, from the kid `first` on.
+    /// An `IF` or a `CASE`, from the child `first` on.
     fn arms(&mut self, route: &Route, first: usize, form: &Form) -> Fallible<Formula> {
-        if first + 1 == form.kids {
-            return self.kid(route, first);
+        if first + 1 == form.children {
+            return self.child(route, first);
         }
-        if first == form.kids {
+        if first == form.children {
             return Err(ErrorKind::Unsupported.at(form.span, "a CASE of temporal formulas needs OTHER"));
         }
         if first > MAX_DEPTH {
             return Err(ErrorKind::Limit.at(form.span, "this CASE of temporal formulas has too many arms"));
         }
-        match self.kid(route, first)?.truth() {
-            Some(true) => self.kid(route, first + 1),
+        match self.child(route, first)?.truth() {
+            Some(true) => self.child(route, first + 1),
             Some(false) => self.arms(route, first + 2, form),
             None => {
-                let then = self.kid(route, first + 1)?;
+                let then = self.child(route, first + 1)?;
                 let otherwise = self.arms(route, first + 2, form)?;
                 self.choice(route, first, then, otherwise)
             }
         }
     }
 
-    /// `IF` the kid at `place` `THEN first ELSE second`. It unfolds the kid twice, so that both copies count as parts.
+    /// `IF` the child at `place` `THEN first ELSE second`. It unfolds the child twice, so that both copies count as parts.
     fn choice(&mut self, route: &Route, place: usize, first: Formula, second: Formula) -> Fallible<Formula> {
-        let then = Formula::joined(true, [self.kid(route, place), Ok(first)]);
-        let otherwise = Formula::joined(true, [self.kid(route, place).map(Formula::not), Ok(second)]);
+        let then = Formula::joined(true, [self.child(route, place), Ok(first)]);
+        let otherwise = Formula::joined(true, [self.child(route, place).map(Formula::not), Ok(second)]);
         Formula::joined(false, [then, otherwise])
     }
 }

@@ -23,7 +23,8 @@ pub(crate) struct Graph {
 }
 
 impl Graph {
-    /// Adds the edges of the next state. `successors` are the state and the number of each, for all letters but the first.
+    /// Adds the edges of the next state. `letters` starts with the stuttering step. For each further letter,
+    /// `successors` has the destination and the successor number.
     pub(crate) fn add(&mut self, successors: &[(u32, u32)], letters: Vec<Letter>) {
         assert_eq!(successors.len() + 1, letters.len(), "each step has a letter");
         let stuttering = (self.ends.len() as u32, 0);

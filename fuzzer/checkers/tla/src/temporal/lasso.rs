@@ -1,6 +1,6 @@
 //! Finds a behavior that satisfies a case: a path to a cycle, in the product of the state graph and the case's automaton.
 
-use super::automaton::{Automaton, Promises};
+use super::automaton::{Automaton, Eventualities};
 use super::graph::Edge;
 use super::liveness::Case;
 use super::{Graph, Liveness, Part};
@@ -11,14 +11,14 @@ use rustc_hash::FxHashMap;
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
 
-/// After how many nodes of a product the caller is asked whether to go on.
-const ASK_EVERY: usize = 1 << 16;
+/// The number of product nodes between calls to `may_continue`.
+const POLL_EVERY: usize = 1 << 16;
 
 /// A behavior that ends in a cycle.
 pub(crate) struct Lasso {
     /// An initial state.
     pub start: u32,
-    /// From there, without the stuttering steps.
+    /// The edges from `start`, without stuttering steps.
     pub edges: Vec<Edge>,
     /// How many of them lead to the cycle. If all do, the behavior stutters forever.
     pub prefix: usize,
@@ -29,10 +29,10 @@ struct Arrow {
     from: u32,
     to: u32,
     edge: Edge,
-    put_off: Promises,
+    postponed: Eventualities,
 }
 
-/// Its nodes are numbered breadth first.
+/// The product of the state graph and the automaton. Its nodes are numbered breadth first.
 struct Product<'a> {
     liveness: &'a Liveness,
     graph: &'a Graph,
@@ -45,9 +45,14 @@ struct Product<'a> {
 
 impl Liveness {
     /// Whether it is certain that no behavior of the graph is fair. Every liveness property then holds.
-    pub(crate) fn is_vacuous(&self, graph: &Graph, initial: u32, goes_on: &mut dyn FnMut() -> bool) -> bool {
+    pub(crate) fn is_vacuous(
+        &self,
+        graph: &Graph,
+        initial: u32,
+        may_continue: &mut dyn FnMut() -> bool,
+    ) -> bool {
         let is_empty = |case| {
-            Product::new(self, graph, case, initial, goes_on)
+            Product::new(self, graph, case, initial, may_continue)
                 .is_ok_and(|product| product.fair_component().is_none())
         };
         !self.fair.is_empty() && self.fair.iter().all(is_empty)
@@ -58,10 +63,10 @@ impl Liveness {
         &mut self,
         graph: &Graph,
         initial: u32,
-        goes_on: &mut dyn FnMut() -> bool,
+        may_continue: &mut dyn FnMut() -> bool,
     ) -> Option<Part<Lasso>> {
         for Part { name, formula } in std::mem::take(&mut self.cases) {
-            match Product::new(self, graph, &formula, initial, goes_on).map(|product| product.lasso()) {
+            match Product::new(self, graph, &formula, initial, may_continue).map(|product| product.lasso()) {
                 Ok(Some(formula)) => return Some(Part { name, formula }),
                 Ok(None) => {}
                 Err(formula) => self.unchecked.push(Part { name, formula }),
@@ -77,7 +82,7 @@ impl<'a> Product<'a> {
         graph: &'a Graph,
         case: &'a Case,
         initial: u32,
-        goes_on: &mut dyn FnMut() -> bool,
+        may_continue: &mut dyn FnMut() -> bool,
     ) -> Fallible<Self> {
         let mut automaton = Automaton::new(liveness, &graph.letters, &case.rest);
         let mut nodes: Vec<(u32, u32)> = (0..initial).map(|state| (state, 0)).collect();
@@ -85,18 +90,18 @@ impl<'a> Product<'a> {
         let mut origins = vec![None; nodes.len()];
         let mut arrows = Vec::new();
         let mut from = 0;
-        while let Some(&(state, duties)) = nodes.get(from) {
-            if arrows.len() > i32::MAX as usize || from % ASK_EVERY == 0 && !goes_on() {
+        while let Some(&(state, obligations)) = nodes.get(from) {
+            if arrows.len() > i32::MAX as usize || from % POLL_EVERY == 0 && !may_continue() {
                 return Err(ErrorKind::Limit.at(liveness.at, "the search for a cycle was stopped"));
             }
             for &edge in graph.edges(state) {
-                for step in automaton.moves(duties, edge.letter)?.iter() {
+                for step in automaton.moves(obligations, edge.letter)?.iter() {
                     let to = *numbers.entry((edge.to, step.to)).or_insert_with_key(|node| {
                         nodes.push(*node);
                         origins.push(Some(arrows.len() as u32));
                         nodes.len() as u32 - 1
                     });
-                    arrows.push(Arrow { from: from as u32, to, edge, put_off: step.put_off });
+                    arrows.push(Arrow { from: from as u32, to, edge, postponed: step.postponed });
                 }
             }
             from += 1;
@@ -114,21 +119,21 @@ impl<'a> Product<'a> {
         })
     }
 
-    /// The promises that none of these arrows keeps.
-    fn unkept(&self, arrows: &[u32]) -> Promises {
-        arrows.iter().fold(Promises::MAX, |all, index| all & self.arrow(*index).put_off)
+    /// The eventualities that all of these arrows postpone.
+    fn unfulfilled(&self, arrows: &[u32]) -> Eventualities {
+        arrows.iter().fold(Eventualities::MAX, |all, index| all & self.arrow(*index).postponed)
     }
 
-    /// The places of the pairs that a cycle through all these arrows breaks.
-    fn unanswered(&self, arrows: &[u32]) -> impl Iterator<Item = usize> {
+    /// The indexes of the Streett pairs that a cycle through all these arrows violates.
+    fn violated_pairs(&self, arrows: &[u32]) -> impl Iterator<Item = usize> {
         (0..self.case.pairs.len()).filter(move |place| {
             let pair = self.case.pairs[*place];
-            !arrows.iter().any(|index| self.satisfies(*index, pair.answer))
-                && !arrows.iter().all(|index| self.satisfies(*index, pair.calm))
+            !arrows.iter().any(|index| self.satisfies(*index, pair.recurrent))
+                && !arrows.iter().all(|index| self.satisfies(*index, pair.persistent))
         })
     }
 
-    /// The arrows inside each strongly connected component of these.
+    /// Groups the arrows by strongly connected component, and drops those between components.
     fn components(&self, mut arrows: Vec<u32>) -> Vec<Vec<u32>> {
         let mut graph = DiGraph::<(), ()>::default();
         let mut nodes = FxHashMap::<u32, NodeIndex>::default();
@@ -153,20 +158,24 @@ impl<'a> Product<'a> {
         arrows.chunk_by(together).map(<[_]>::to_vec).collect()
     }
 
-    /// Of the components through all of whose arrows a cycle satisfies the case, the one nearest to an initial state.
+    /// The accepting component nearest to an initial state. A component is accepting if a cycle through all
+    /// its arrows satisfies the case.
     fn fair_component(&self) -> Option<Vec<u32>> {
         let mut nearest: Option<Vec<u32>> = None;
         let mut open = self.components((0..self.arrows.len() as u32).collect());
         while let Some(mut arrows) = open.pop() {
-            if self.unkept(&arrows) != 0 || nearest.as_ref().is_some_and(|nearest| nearest[0] < arrows[0]) {
+            if self.unfulfilled(&arrows) != 0
+                || nearest.as_ref().is_some_and(|nearest| nearest[0] < arrows[0])
+            {
                 continue;
             }
-            // Such a pair has no answer here, so a cycle must stay calm.
-            let Some(pair) = self.unanswered(&arrows).next() else {
+            // No arrow here satisfies a violated pair's `recurrent` term, so a cycle may use only arrows that
+            // satisfy its `persistent` term.
+            let Some(pair) = self.violated_pairs(&arrows).next() else {
                 nearest = Some(arrows);
                 continue;
             };
-            arrows.retain(|index| self.satisfies(*index, self.case.pairs[pair].calm));
+            arrows.retain(|index| self.satisfies(*index, self.case.pairs[pair].persistent));
             if !arrows.is_empty() {
                 open.extend(self.components(arrows));
             }
@@ -174,7 +183,7 @@ impl<'a> Product<'a> {
         nearest
     }
 
-    /// A shortest path within a component, up to and with an arrow that is `wanted`.
+    /// A shortest path within a component that ends with a `wanted` arrow.
     fn path(&self, component: &[u32], start: u32, wanted: impl Fn(u32) -> bool) -> Vec<u32> {
         let mut origins = FxHashMap::from_iter([(start, None)]);
         let mut queue = VecDeque::from([start]);
@@ -196,23 +205,23 @@ impl<'a> Product<'a> {
         unreachable!("the component is connected, and has what its cycles lack")
     }
 
-    /// Starts with a shortest cycle, and goes out of its way for whatever that still lacks.
+    /// Builds an accepting cycle. Starts with a shortest cycle, and adds a detour for each unmet condition.
     fn cycle(&self, component: &[u32], start: u32) -> Vec<u32> {
-        let mut way: Vec<u32> = Vec::new();
+        let mut walk: Vec<u32> = Vec::new();
         loop {
-            let end = way.last().map_or(start, |index| self.arrow(*index).to);
-            let mut cycle = way.clone();
-            if way.is_empty() || end != start {
+            let end = walk.last().map_or(start, |index| self.arrow(*index).to);
+            let mut cycle = walk.clone();
+            if walk.is_empty() || end != start {
                 cycle.extend(self.path(component, end, |index| self.arrow(index).to == start));
             }
-            let unkept = self.unkept(&cycle);
-            let unanswered = self.unanswered(&cycle).next();
-            way.extend(match unanswered {
+            let unfulfilled = self.unfulfilled(&cycle);
+            let violated_pairs = self.violated_pairs(&cycle).next();
+            walk.extend(match violated_pairs {
                 Some(pair) => {
-                    self.path(component, end, |index| self.satisfies(index, self.case.pairs[pair].answer))
+                    self.path(component, end, |index| self.satisfies(index, self.case.pairs[pair].recurrent))
                 }
-                None if unkept != 0 => {
-                    self.path(component, end, |index| unkept & !self.arrow(index).put_off != 0)
+                None if unfulfilled != 0 => {
+                    self.path(component, end, |index| unfulfilled & !self.arrow(index).postponed != 0)
                 }
                 None => return cycle,
             });

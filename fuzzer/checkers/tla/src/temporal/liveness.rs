@@ -1,16 +1,16 @@
-//! What a behavior that breaks a property must satisfy, as formulas over the facts of its steps.
+//! Translates fairness and the negated properties into formulas over the atoms of each step.
 
 use super::formula::Formula;
-use super::{Part, Properties, is_beyond_us};
+use super::{Part, Properties, is_uncheckable};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
 use crate::eval::{Machine, Path, Route};
 use crate::program::{Node, Program};
 use smallvec::{SmallVec, smallvec};
 
-/// Into how many cases the negation of one conjunct may fall, with the fairness of the specification.
+/// The maximum number of cases into which fairness and one negated conjunct may split.
 const MAX_CASES: usize = 4096;
 
-/// Which atoms hold of a step, as bits. Those of a state are about the state before the step.
+/// A bit set of the atoms that hold of a step. State predicates refer to the state before the step.
 pub(crate) type Letter = SmallVec<[u64; 2]>;
 
 fn has(letter: &Letter, atom: usize) -> bool {
@@ -21,7 +21,7 @@ enum Atom {
     State(Route),
     /// `ENABLED <<A>>_v`, of a fairness condition.
     Enabled(Route),
-    /// `<<A>>_v` of the same, which is the atom before this one.
+    /// `<<A>>_v` of a fairness condition. The previous atom is its `Enabled`.
     Taken(Route),
     MayStep(Route),
     Step(Route),
@@ -39,18 +39,19 @@ pub(super) enum Term {
     Eventually(Id),
 }
 
-/// `<>[]calm \/ []<>answer`, where either may be missing. Fairness has this form, and a cycle alone decides it.
+/// `<>[]persistent \/ []<>recurrent`, where either side may be missing. Fairness has this form, and it
+/// depends only on a behavior's cycle.
 #[derive(Clone, Copy)]
-pub(super) struct Pair {
-    pub calm: Option<Id>,
-    pub answer: Option<Id>,
+pub(super) struct StreettPair {
+    pub persistent: Option<Id>,
+    pub recurrent: Option<Id>,
 }
 
 /// A conjunction.
 #[derive(Clone, Default)]
 pub(super) struct Case {
-    pub pairs: Vec<Pair>,
-    /// For the automaton.
+    pub pairs: Vec<StreettPair>,
+    /// The other conjuncts, which need the automaton.
     pub rest: Vec<Id>,
 }
 
@@ -58,13 +59,13 @@ pub(super) struct Case {
 #[derive(Default)]
 pub(crate) struct Liveness {
     atoms: Vec<Atom>,
-    /// Each with whether it has no temporal operator.
+    /// The terms, each with a flag that is true if it has no temporal operator.
     pub(super) terms: Vec<(Term, bool)>,
     /// A behavior that satisfies a case is fair, and breaks the property of that name.
     pub(super) cases: Vec<Part<Case>>,
     /// A behavior that satisfies one of these is fair.
     pub(super) fair: Vec<Case>,
-    /// The properties that have a conjunct without cases.
+    /// The properties with a conjunct that could not be checked, and the reasons.
     pub unchecked: Vec<Part<Box<Problem>>>,
     /// Where a limit is reported.
     pub(super) at: Span,
@@ -94,7 +95,7 @@ impl Liveness {
                 Ok(cases) => liveness
                     .cases
                     .extend(cases.into_iter().map(|formula| Part { name: name.clone(), formula })),
-                Err(problem) if is_beyond_us(&problem) => {
+                Err(problem) if is_uncheckable(&problem) => {
                     liveness.unchecked.push(Part { name: name.clone(), formula: problem });
                 }
                 Err(problem) => return Err(problem),
@@ -107,13 +108,13 @@ impl Liveness {
         !self.cases.is_empty()
     }
 
-    /// The conjuncts of the specification but its initial predicate and its next-state relation.
+    /// The specification's conjuncts, except its initial predicate and its next-state relation.
     fn fairness(&mut self, program: &Program, specification: Option<&Node>) -> Fallible<Vec<Id>> {
         let mut parts = Properties::default();
         if let Some(specification) = specification {
             parts.add(program, "", specification)?;
         }
-        // The search keeps to the initial predicate and to `[][Next]_v`, but knows nothing of what is below a quantifier.
+        // The search enforces the initial predicate and `[][Next]_v`, but not conjuncts under a quantifier.
         let below =
             |parts: Vec<Part<Route>>| parts.into_iter().map(|part| part.formula).filter(Route::is_bound);
         let states = parts.always.into_iter().map(|part| Formula::State(part.formula));
@@ -190,22 +191,28 @@ impl Liveness {
         }
     }
 
-    fn pair(&self, id: Id) -> Option<Pair> {
+    fn pair(&self, id: Id) -> Option<StreettPair> {
         let term = |id: &Id| &self.terms[*id].0;
         let plain = |id: &Id| self.terms[*id].1.then_some(*id);
         match term(&id) {
             Term::Always(inner) | Term::Eventually(inner) => match (term(&id), term(inner)) {
-                (Term::Always(_), Term::Eventually(answer)) => {
-                    Some(Pair { calm: None, answer: Some(plain(answer)?) })
+                (Term::Always(_), Term::Eventually(recurrent)) => {
+                    Some(StreettPair { persistent: None, recurrent: Some(plain(recurrent)?) })
                 }
-                (Term::Eventually(_), Term::Always(calm)) => {
-                    Some(Pair { calm: Some(plain(calm)?), answer: None })
+                (Term::Eventually(_), Term::Always(persistent)) => {
+                    Some(StreettPair { persistent: Some(plain(persistent)?), recurrent: None })
                 }
                 _ => None,
             },
             Term::Or(parts) if parts.len() == 2 => match (self.pair(parts[0])?, self.pair(parts[1])?) {
-                (Pair { calm, answer: None }, Pair { calm: None, answer })
-                | (Pair { calm: None, answer }, Pair { calm, answer: None }) => Some(Pair { calm, answer }),
+                (
+                    StreettPair { persistent, recurrent: None },
+                    StreettPair { persistent: None, recurrent },
+                )
+                | (
+                    StreettPair { persistent: None, recurrent },
+                    StreettPair { persistent, recurrent: None },
+                ) => Some(StreettPair { persistent, recurrent }),
                 _ => None,
             },
             _ => None,
@@ -260,7 +267,7 @@ impl Liveness {
         from: &Path,
         successors: &[Path],
     ) -> Fallible<Vec<Letter>> {
-        let chance = machine.chance.get();
+        let random = machine.random.get();
         let mut of_state: Letter = smallvec![0; self.atoms.len().div_ceil(64)];
         for (place, atom) in self.atoms.iter().enumerate() {
             let holds = match atom {
@@ -285,7 +292,7 @@ impl Liveness {
             Ok(letter)
         };
         let letters = std::iter::once(from).chain(successors).map(letter).collect();
-        if machine.chance.get() != chance {
+        if machine.random.get() != random {
             // An action that draws again would never count as taken.
             return Err(ErrorKind::Unsupported
                 .at(self.at, "liveness or fairness draws at random; pass --skip-liveness"));

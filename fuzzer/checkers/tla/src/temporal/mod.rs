@@ -40,19 +40,20 @@ pub(crate) struct Properties {
 }
 
 /// Whether a problem leaves a property unchecked. Any other one is a fault of the specification.
-fn is_beyond_us(problem: &Problem) -> bool {
+fn is_uncheckable(problem: &Problem) -> bool {
     matches!(problem.kind, ErrorKind::Unsupported | ErrorKind::Limit)
 }
 
 impl Properties {
     pub(crate) fn add(&mut self, program: &Program, name: &str, property: &Node) -> Fallible<()> {
         let falsity =
-            Node { op: Op::Const(Value::Bool(false)), kids: Box::new([]), picks: true, ..*property };
+            Node { op: Op::Const(Value::Bool(false)), children: Box::new([]), picks: true, ..*property };
         self.sort(name, formula::of(program, property)?, false, &Route::to(&falsity));
         Ok(())
     }
 
-    /// `always` tells whether the formula stands below `[]`. `falsity` is `FALSE` at the place of the property.
+    /// Files each conjunct under its form. `always` is true under `[]`. `falsity` is `FALSE` with the
+    /// property's source position.
     fn sort(&mut self, name: &str, formula: Formula, always: bool, falsity: &Route) {
         let part = |formula| Part { name: name.to_owned(), formula };
         match formula {
@@ -74,7 +75,7 @@ impl Properties {
         has(&self.initial) && !has(&self.always) && !has(&self.steps) && !self.beyond_safety().contains(&name)
     }
 
-    /// The properties that have a conjunct of another form than those three, each once.
+    /// The distinct properties that have a conjunct other than `P`, `[]P` and `[][A]_v`.
     pub(crate) fn beyond_safety(&self) -> Vec<&str> {
         let mut names: Vec<&str> = self.rest.iter().map(|part| part.name.as_str()).collect();
         names.dedup();

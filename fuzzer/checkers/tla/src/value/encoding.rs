@@ -45,7 +45,7 @@ impl Digester {
         &self.buffer[..self.length]
     }
 
-    /// Like the next two, it writes at a place and returns the place after.
+    /// Writes at offset `at` and returns the end offset, as `head` and `write` do.
     #[inline(never)]
     fn put(&mut self, at: usize, bytes: &[u8]) -> usize {
         let end = at + bytes.len();
@@ -138,7 +138,7 @@ fn split_value<'a>(bytes: &mut &'a [u8]) -> &'a [u8] {
     &all[..all.len() - bytes.len()]
 }
 
-/// Reads what a [`Digester`] of the same specification has written.
+/// Decodes the bytes that a [`Digester`] of the same specification has written.
 #[derive(Default)]
 pub(crate) struct Decoder {
     /// Functions share their domains, which saves memory and makes comparing them quick.

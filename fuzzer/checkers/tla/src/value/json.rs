@@ -4,7 +4,7 @@ use super::{Shape, Value, Words};
 use rustc_hash::FxHashMap;
 use serde_json::Value as Json;
 
-/// Why a text is no JSON.
+/// A JSON syntax error.
 pub(crate) struct NotJson {
     line: usize,
     column: usize,
@@ -50,7 +50,7 @@ impl<'a> Reader<'a> {
             Json::Bool(truth) => Value::Bool(truth),
             Json::Number(number) => match (number.as_i64(), number.as_u64(), number.as_f64()) {
                 (Some(whole), ..) => Value::Int(whole),
-                // Such as a hash. Wrapped, it still differs from the others.
+                // A large number, such as a hash. Wrapping keeps such numbers distinct.
                 (_, Some(large), _) => Value::Int(large.cast_signed()),
                 // TLC drops the fraction too.
                 (.., decimal) => Value::Int(decimal.unwrap_or_default() as i64),
@@ -70,7 +70,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// A set is an array, and a model value a string.
+/// Formats a value as JSON. A set becomes an array, and a model value a string.
 pub(crate) fn written(value: &Value) -> String {
     let quoted = |text: &str| Json::from(text).to_string();
     match value {

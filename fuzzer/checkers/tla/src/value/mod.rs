@@ -1,7 +1,7 @@
 //! Values. Each has one representation, so that equal values are equal structures.
 //!
-//! A value is always finite, so it needs no closure, and it compares, hashes and shares simply. `x \in S`
-//! goes by the form of `S` instead, which lets `S` be infinite.
+//! A value is always finite, so it needs no closure and is simple to compare, hash and share. `x \in S` is
+//! decided from the syntax of `S`, so `S` may still be infinite.
 
 mod encoding;
 pub(crate) mod json;
@@ -30,11 +30,12 @@ pub enum Value {
     Model(Text),
     /// `TRUE` or `FALSE`.
     Bool(bool),
-    /// Arithmetic has 32 bits, as in TLC. Larger numbers from a system under test can be compared.
+    /// An integer. Arithmetic has 32 bits, as in TLC, but larger numbers from a system under test can be
+    /// compared.
     Int(i64),
     /// A string.
     Str(Text),
-    /// Sorted, without duplicates. Make it with [`Value::set`].
+    /// A set, sorted and without duplicates. Make it with [`Value::set`].
     Set(Rc<[Value]>),
     /// A function over `1..n`: a tuple or a sequence, and the empty function.
     Seq(Rc<[Value]>),
@@ -42,7 +43,7 @@ pub enum Value {
     Fun(Function),
 }
 
-/// The domain, as a set that functions share, and then the value for each of its elements.
+/// A function. It stores its domain, which functions can share, followed by the value for each key.
 #[derive(Clone, Debug)]
 pub struct Function(Rc<[Value]>);
 
@@ -232,7 +233,8 @@ impl Value {
         }
     }
 
-    /// Its place in a set that starts with `first`, if that has no gaps: a range, or the model values of one constant.
+    /// The value's index in a set that starts with `first` and has no gaps, such as a range or the model
+    /// values of one constant.
     #[inline]
     fn distance_from(&self, first: &Self) -> usize {
         match (self, first) {

@@ -48,7 +48,7 @@ impl Value {
         }
     }
 
-    /// Of two values that differ, the first parts that differ, if TLC refuses to compare those.
+    /// The first differing parts of two unequal values, if TLC would refuse to compare those parts.
     pub(crate) fn clash(&self, other: &Self) -> Option<(Self, Self)> {
         let first = |a: &[Self], b: &[Self]| {
             let (a, b) = a.iter().zip(b).filter(|_| a.len() == b.len()).find(|(a, b)| a != b)?;
@@ -70,12 +70,12 @@ impl Value {
         }
     }
 
-    /// Where its parts are. Clones have the same.
+    /// The address of the value's parts, which its clones share.
     pub(crate) fn address(&self) -> usize {
         self.parts().as_ptr().addr()
     }
 
-    /// Whether its memory stays in use without it. A number has none of its own.
+    /// Whether dropping the value would free no memory. That is always true of a number.
     pub(crate) fn is_shared(&self) -> bool {
         match self {
             Self::Set(parts) | Self::Seq(parts) | Self::Fun(Function(parts)) => Rc::strong_count(parts) > 1,

@@ -59,7 +59,8 @@ pub(crate) fn difference(a: &Set, b: &Set) -> Set {
     shared(a, &elements)
 }
 
-/// The function that has, for each key of `f` or `g`, what `combine` makes of their values. None unless both are functions.
+/// Merges two functions by calling `combine` on their values for each key. Returns `None` unless both are
+/// functions.
 pub(crate) fn merge(
     f: &Value,
     g: &Value,
@@ -91,14 +92,15 @@ pub(crate) fn merge(
     ))
 }
 
-/// How the fields of two shapes of records merge: the domain, and for each key whether it is the first's, and its place.
+/// How to merge records of two shapes: the merged domain, and for each key whether it comes from the first
+/// record and at which index.
 struct Plan {
     of: [Set; 2],
     domain: Set,
     sources: Vec<(bool, usize)>,
 }
 
-/// Computes `f @@ g`. Mappings build messages that way, from a few shapes.
+/// Computes `f @@ g` with cached plans, because mappings build their messages this way from a few shapes.
 #[derive(Default)]
 pub(crate) struct Merges(Vec<Plan>);
 

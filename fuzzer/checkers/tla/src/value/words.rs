@@ -71,7 +71,7 @@ impl Ord for Text {
 pub(crate) struct Words {
     by_text: FxHashMap<String, Text>,
     by_rank: Vec<Text>,
-    /// The fields of each kind of record. Records that share them compare without reading them.
+    /// The interned field names of each record shape, so that equal domains compare by pointer.
     fields: BTreeSet<Rc<[Value]>>,
 }
 

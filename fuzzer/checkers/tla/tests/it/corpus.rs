@@ -61,10 +61,11 @@ fn read_tree(text: &str) -> Node {
 
 /// Nodes that are a node of ours too.
 const EXPRESSIONS: &str = "identifier_ref boolean string prev_func_val nat_number real_number binary_number
-    octal_number hex_number nat_number_set int_number_set real_number_set string_set boolean_set bound_op bound_infix_op
-    bound_prefix_op bound_postfix_op bound_nonfix_op conj_list disj_list if_then_else case let_in choose lambda
-    bounded_quantification unbounded_quantification finite_set_literal set_filter set_map tuple_literal function_literal
-    set_of_functions record_literal set_of_records step_expr_or_stutter step_expr_no_stutter fairness";
+    octal_number hex_number nat_number_set int_number_set real_number_set string_set boolean_set bound_op
+    bound_infix_op bound_prefix_op bound_postfix_op bound_nonfix_op conj_list disj_list if_then_else case
+    let_in choose lambda bounded_quantification unbounded_quantification finite_set_literal set_filter
+    set_map tuple_literal function_literal set_of_functions record_literal set_of_records
+    step_expr_or_stutter step_expr_no_stutter fairness";
 
 /// Nodes for which our tree has another shape, or none.
 const DIFFERENT: &str =

@@ -34,7 +34,10 @@ fn a_dead_action_is_named_however_it_is_nested() {
         (r"Tick /\ LET Do(A(_)) == A(1) IN Do(LAMBDA k : Up \/ Over)", "Over"),
         (r"LET Move == Up \/ n' = n - 1 IN Tick /\ Move /\ n' >= 0", ""),
         (
-            r"Tick /\ LET Move(k) == (n = 0 /\ n' = k) \/ n' = n - k IN (n = 0 /\ Move(1) /\ n' > 0) \/ (n' = 0 /\ Move(1))",
+            concat!(
+                r"Tick /\ LET Move(k) == (n = 0 /\ n' = k) \/ n' = n - k ",
+                r"IN (n = 0 /\ Move(1) /\ n' > 0) \/ (n' = 0 /\ Move(1))"
+            ),
             "",
         ),
         // It is satisfied, but no step comes of it.

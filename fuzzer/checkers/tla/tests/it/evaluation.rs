@@ -141,7 +141,8 @@ fn a_value_that_doubles_is_an_error() {
         "",
         &[
             (
-                "RECURSIVE F(_) F(n) == IF n = 0 THEN 1..999 ELSE LET a == F(n - 1) IN <<a, a>> ASSUME F(99) = F(99)",
+                "RECURSIVE F(_) F(n) == IF n = 0 THEN 1..999 ELSE LET a == F(n - 1) IN <<a, a>> \
+                 ASSUME F(99) = F(99)",
                 "F(n - 1)",
                 message,
             ),

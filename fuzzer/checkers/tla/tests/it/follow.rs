@@ -247,7 +247,8 @@ fn a_specifications_own_step_is_no_mapping() {
 
 #[test]
 fn a_refusal_shows_the_other_disjuncts_and_their_guard() {
-    let body = "VARIABLE x Init == x = 0\nOk(n) == x = n \\/ x = 2\nGo(n) == Ok(n + 0) /\\ x' = n\nNext == \\E n \\in {0} : Go(n)";
+    let body = "VARIABLE x Init == x = 0\nOk(n) == x = n \\/ x = 2\n\
+        Go(n) == Ok(n + 0) /\\ x' = n\nNext == \\E n \\in {0} : Go(n)";
     let sources = gather(&[("M", &format!("EXTENDS Naturals {body}"))], "INIT Init NEXT Next").unwrap();
     let spec = Rc::new(Spec::load(&sources).unwrap());
     let mut followed = Followed(Rc::clone(&spec), Follower::new(spec, &Following::default()).unwrap());

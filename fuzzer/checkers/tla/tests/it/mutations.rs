@@ -14,7 +14,10 @@ const CONFIG: &str = include_str!("../seed/Seed.cfg");
 
 /// Words that can take each other's place, so that a mutant gets past the parser.
 const ALIKE: [&str; 5] = [
-    r#"0 1 2 (-1) 2147483647 TRUE "ask" {} <<>> Nat STRING None Nodes Limit Messages queue seen holder queue' vars m x @"#,
+    concat!(
+        r#"0 1 2 (-1) 2147483647 TRUE "ask" {} <<>> Nat STRING "#,
+        r#"None Nodes Limit Messages queue seen holder queue' vars m x @"#
+    ),
     r"+ - * % ^ \div .. = # < >= \in \notin \subseteq \ \cup \X \o ++ :> @@ /\ \/ => <=> \cdot",
     "Len Head Tail Cardinality Seq Permutations Twice Weight Send ToString",
     "SUBSET UNION DOMAIN UNCHANGED ENABLED ~",

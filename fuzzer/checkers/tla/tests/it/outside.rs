@@ -60,7 +60,8 @@ Deep == TLCGet("stats").diameter = Len(Lines) + 1"#;
 fn a_trace_is_refused_at_its_line() {
     let trace = |by| {
         format!(
-            "{{\"op\":\"add\",\"by\":2}}\r\n\n{{}}\n{{\"op\":\"take\",\"by\":{by}}}\n{{\"op\":\"add\",\"by\":1}}"
+            "{{\"op\":\"add\",\"by\":2}}\r\n\n{{}}\n\
+             {{\"op\":\"take\",\"by\":{by}}}\n{{\"op\":\"add\",\"by\":1}}"
         )
     };
     for acceptance in ["PROPERTY Queued", "POSTCONDITION Deep"] {
@@ -94,7 +95,8 @@ fn a_constraint_that_reads_the_trace_is_blamed_at_its_line() {
         assert!(obstacle.refusal.to_string().contains(".n is 7"), "{}", obstacle.refusal);
     }
     let bounded = format!(
-        r"{TRACED} Init == stock = 0 /\ at = 1  Next == Take \/ (stock' = -1 /\ at' = at)  Bound == stock >= 0"
+        "{TRACED} Init == stock = 0 /\\ at = 1  \
+         Next == Take \\/ (stock' = -1 /\\ at' = at)  Bound == stock >= 0"
     );
     let config = "INIT Init NEXT Next CONSTRAINT Bound POSTCONDITION Deep";
     let found = with_file(&bounded, config, r#"{"op":"take","by":1}"#).0.unwrap();

@@ -168,7 +168,10 @@ fn all_of_a_specification_counts_for_liveness() {
 
 #[test]
 fn enabled_from_an_extended_module_binds_the_variables_of_the_instance() {
-    let root = r"EXTENDS Util VARIABLE y Init == y = 0 I == INSTANCE Abs WITH a <- y, b <- y Inv == I!Moves Next == FALSE";
+    let root = concat!(
+        r"EXTENDS Util VARIABLE y Init == y = 0 ",
+        r"I == INSTANCE Abs WITH a <- y, b <- y Inv == I!Moves Next == FALSE"
+    );
     let modules = [
         ("M", root),
         ("Abs", r"EXTENDS Util VARIABLES a, b Moves == Can(a' = 1 /\ b' = 2)"),

@@ -66,7 +66,8 @@ InOrder == [][Assert(Same, 0)]_<<x, y>>"
 
 fn generated(next: &str, property: &str) -> Result<u64, String> {
     let text = format!(
-        "EXTENDS Naturals, TLC\nVARIABLES x, y\nInit == x = 0 /\\ y = 0\nNext == {next}\nP == [][{property}]_x"
+        "EXTENDS Naturals, TLC\nVARIABLES x, y\nInit == x = 0 /\\ y = 0\n\
+         Next == {next}\nP == [][{property}]_x"
     );
     let found =
         explore(&[("M", &text)], "INIT Init NEXT Next PROPERTY P").map_err(|error| error.to_string())?;

@@ -40,7 +40,8 @@ fn a_file_replaces_only_a_community_module() {
 
 #[test]
 fn further_modules_stand_in_for_missing_files() {
-    let root = "EXTENDS B, C\n====\n---- MODULE B ----\nEXTENDS Naturals\n====\n---- MODULE C ----\nEXTENDS Gone\n====\n\
+    let root = "EXTENDS B, C\n====\n---- MODULE B ----\nEXTENDS Naturals\n====\n\
+        ---- MODULE C ----\nEXTENDS Gone\n====\n\
                 ---- MODULE Old ----\n?";
     let sources = gather(&[("A", root), ("C", "")], "").unwrap();
     assert_eq!(names(&sources), "A A.cfg C Naturals*");

@@ -114,7 +114,8 @@ f[n \in S] == 6";
 
 #[test]
 fn text_around_modules_is_a_comment() {
-    let text = "it's \"open (* \n----- MODULE A -----\nx == \"s\"\n---- MODULE Inner ----\n====\n=====\n` \"\n\
+    let text = "it's \"open (* \n----- MODULE A -----\nx == \"s\"\n\
+        ---- MODULE Inner ----\n====\n=====\n` \"\n\
                 ---- MODULE Broken ----\n? ====\n---- MODULE B ----\ny == x\n====\n(* never closed";
     let parsed = parse(text, 0).unwrap();
     let names: Vec<_> = parsed.modules.iter().map(|module| module.name.text.as_str()).collect();

@@ -8,29 +8,30 @@ use crate::value::Value;
 use std::collections::BTreeSet;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// After this many draws for each element that is wanted, a set is taken to have too few.
+/// The draws per requested element after which a set is assumed to be too small.
 const TRIES: usize = 20;
 
 impl Machine<'_> {
-    /// Starts the draws that belong to `purpose`, such as the digest of a state.
+    /// Seeds the random generator for `purpose`, which identifies the evaluation.
     pub(crate) fn draw_for(&self, purpose: u64) {
-        self.chance.set(xxh3_64_with_seed(&purpose.to_le_bytes(), self.program.seed()));
+        self.random.set(xxh3_64_with_seed(&purpose.to_le_bytes(), self.program.seed()));
     }
 
     /// A number below `bound`, which is not 0.
     pub(crate) fn draw(&self, bound: usize) -> usize {
-        self.chance.set(xxh3_64_with_seed(&[], self.chance.get()));
-        ((u128::from(self.chance.get()) * bound as u128) >> 64) as usize
+        self.random.set(xxh3_64_with_seed(&[], self.random.get()));
+        ((u128::from(self.random.get()) * bound as u128) >> 64) as usize
     }
 
-    /// Evaluates a constant, which must be the same whoever needs it first.
+    /// Evaluates a constant with its own random seed, so that its value does not depend on which expression
+    /// needs it first.
     pub(super) fn drawing_once<T>(&self, constant: &Node, work: impl FnOnce() -> T) -> T {
-        let chance = self.chance.get();
+        let random = self.random.get();
         let was_once = self.draws_once.replace(true);
         self.draw_for(constant.id.into());
         let result = work();
         self.draws_once.set(was_once);
-        self.chance.set(chance);
+        self.random.set(random);
         result
     }
 }
@@ -38,23 +39,23 @@ impl Machine<'_> {
 impl Context<'_> {
     pub(super) fn drawn(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
         let machine = self.machine;
-        machine.program.surroundings(native.name(), node.span)?;
+        machine.program.runtime(native.name(), node.span)?;
         machine.note_effect();
         if !machine.draws_once.get() {
             machine.note(READS_STATE);
         }
         let count = |place: usize| {
-            let number = self.number(&node.kids[place], env)?;
+            let number = self.number(&node.children[place], env)?;
             let count = usize::try_from(number)
                 .map_err(|_| expected("a number that is not negative", &Value::Int(number), node.span))?;
             super::sets::within_limit(count, node.span).map(|()| count)
         };
         match native {
-            Native::RandomElement => self.element(&node.kids[0], env),
-            Native::RandomSubset => self.subset(count(0)?, &node.kids[1], env),
+            Native::RandomElement => self.element(&node.children[0], env),
+            Native::RandomSubset => self.subset(count(0)?, &node.children[1], env),
             _ => {
                 let size = count(1)?;
-                let set = self.set(&node.kids[2], env)?;
+                let set = self.set(&node.children[2], env)?;
                 let subsets = count(0)?;
                 machine.spend(subsets * set.len(), node.span)?;
                 Ok(Value::set((0..subsets).map(|_| self.sieve(&set, size, set.len()))))
@@ -67,24 +68,25 @@ impl Context<'_> {
         Value::Set(set.iter().filter(|_| self.machine.draw(whole) < part).cloned().collect())
     }
 
-    /// One element. Sets of functions, records and subsets are often too large to build, so it draws their parts.
+    /// Draws one element. Sets of functions, records and subsets are often too large to build, so their
+    /// elements are drawn part by part.
     fn element(&self, set: &Node, env: Env<'_>) -> Fallible<Value> {
         if self.machine.stack_is_low() {
             return self.machine.on_more_stack(set.span, || self.element(set, env));
         }
         self.machine.spend(1, set.span)?;
         let set = set.bare();
-        let each = || set.kids.iter().map(|kid| self.element(kid, env)).collect::<Fallible<Vec<_>>>();
+        let each = || set.children.iter().map(|child| self.element(child, env)).collect::<Fallible<Vec<_>>>();
         match &set.op {
             Op::Call(_) | Op::Let if set.symbolic => {
                 self.machine.enter(set, env, |body, env| self.element(body, env))
             }
-            Op::Subset => Ok(self.sieve(&self.set(&set.kids[0], env)?, 1, 2)),
+            Op::Subset => Ok(self.sieve(&self.set(&set.children[0], env)?, 1, 2)),
             Op::Product => each().map(Value::sequence),
             Op::Records(fields) => Ok(Value::over(fields, each()?.into_iter())),
             Op::Functions => {
-                let domain = self.set(&set.kids[0], env)?;
-                let values = domain.iter().map(|_| self.element(&set.kids[1], env));
+                let domain = self.set(&set.children[0], env)?;
+                let values = domain.iter().map(|_| self.element(&set.children[1], env));
                 Ok(Value::over(&domain, values.collect::<Fallible<Vec<_>>>()?.into_iter()))
             }
             _ => match &*self.set(set, env)? {

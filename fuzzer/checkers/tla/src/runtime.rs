@@ -1,4 +1,4 @@
-//! What a specification may see and do beyond its states, while it is checked by itself.
+//! The files, registers and statistics that a specification can use during model checking.
 
 use crate::value::Value;
 use std::cell::{Cell, RefCell};
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-/// The machine, for the modules `Json`, `IOUtils` and `CSV`. An error is a sentence for the user.
+/// Access to the host, for the modules `Json`, `IOUtils` and `CSV`. Each error is a message for the user.
 #[expect(clippy::missing_errors_doc, reason = "the trait's text says it")]
 pub trait Outside: Send + Sync {
     /// The environment variables.
@@ -21,7 +21,7 @@ pub trait Outside: Send + Sync {
     fn seconds(&self) -> u64;
 }
 
-/// What a program did.
+/// The result of running a program.
 #[derive(Clone, Debug)]
 pub struct Ran {
     /// Its exit code.
@@ -32,21 +32,21 @@ pub struct Ran {
     pub err: String,
 }
 
-/// Random behaviors, in place of all states.
+/// Options for checking random behaviors instead of all states.
 #[derive(Clone, Copy, Debug)]
 pub struct Simulation {
-    /// How many.
+    /// The number of behaviors.
     pub behaviors: u64,
-    /// The most steps of each.
+    /// The maximum number of steps per behavior.
     pub depth: u32,
 }
 
-/// How a specification is checked by itself.
+/// The setup for model checking without an implementation.
 #[derive(Clone)]
 pub struct Setup {
     /// Its files, environment and clock.
     pub outside: Arc<dyn Outside>,
-    /// For simulation and the module `Randomization`.
+    /// The random seed for simulation and the module `Randomization`.
     pub seed: u64,
     /// None for a search of all states.
     pub simulation: Option<Simulation>,
@@ -57,11 +57,11 @@ pub struct Setup {
 pub struct Progress {
     /// Distinct states, or in a simulation the states of all behaviors.
     pub states: u64,
-    /// How many of them are initial; in a simulation, the behaviors.
+    /// The number of initial states. In a simulation, the number of behaviors.
     pub initial: u64,
     /// All states that were computed.
     pub generated: u64,
-    /// The states on the longest of the shortest paths.
+    /// The number of states on the longest shortest path.
     pub depth: u64,
     /// The states whose successors are still to be computed.
     pub queue: u64,
@@ -75,19 +75,19 @@ pub(crate) struct Recording {
     pub lines: Vec<u32>,
 }
 
-pub(crate) struct Surroundings {
+pub(crate) struct Runtime {
     pub setup: Setup,
     pub progress: Cell<Progress>,
-    /// Those of `TLCSet`.
+    /// The registers of `TLCSet`.
     pub registers: RefCell<BTreeMap<Value, Value>>,
     /// Whether the specification has asked to end the search.
     pub exits: Cell<bool>,
-    /// Set once the search is over. Steps are then computed a second time, which must have no effect.
+    /// Suppresses side effects once the search is over, while the steps of a counterexample are recomputed.
     pub is_muted: Cell<bool>,
     pub recordings: RefCell<Vec<Recording>>,
 }
 
-impl Surroundings {
+impl Runtime {
     pub(crate) fn new(setup: Setup) -> Self {
         Self {
             setup,
