@@ -1,4 +1,4 @@
-//! Checks what all workloads have in common, and asks the workload for the rest.
+//! Checks the properties that all workloads share, and reports the violations that the workload finds.
 
 use crate::counts::Executions;
 use crate::node::{Nodes, View};
@@ -19,10 +19,11 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// The lens: which kinds of messages are on their way to a node, and what is on its way between nodes and services.
+/// The lens: the kinds of messages in flight to a node, and the messages in flight between nodes and
+/// services.
 pub(crate) const LENS: &str = "waiting@impl";
 
-/// What nodes that run must not do, whatever the workload.
+/// The properties of running nodes, for every workload.
 pub(crate) const PROPERTIES: [(&str, &str); 5] = [
     ("node-runs", "A node never ends by itself."),
     ("node-settles", "A node reads its input, and is done with it after some time."),
@@ -31,8 +32,8 @@ pub(crate) const PROPERTIES: [(&str, &str); 5] = [
     AVAILABLE,
 ];
 
-/// Clients hold back while more messages than this are in flight. A recovery delivers all that they lead to, which would take
-/// far longer than the execution itself.
+/// Clients send no request while more messages than this are in flight. A recovery delivers these messages
+/// and all that they trigger, which would take far longer than the execution itself.
 const BACKLOG_MAX: usize = 64;
 
 pub(crate) struct Promises {
@@ -69,7 +70,7 @@ impl Promises {
         }
     }
 
-    /// Looks for a violation, and makes keys.
+    /// Looks for a violation, updates the shared state, and reports coverage points.
     fn look(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         if report.violation.is_none() {
             report.violation = self.violation(seen);
@@ -93,7 +94,7 @@ impl Promises {
                 let code = stable_hash(&(kinds, seen.up & (1 << to) != 0));
                 report.keys.push(Key { lens, facet: 0, code });
             }
-            // What nodes have under way to and from services, whichever nodes these are.
+            // Sorted, so that it does not matter which node has which messages in flight to or from services.
             let mut services: Vec<u16> = seen.views.iter().map(|view| view.services).collect();
             services.sort_unstable();
             report.keys.push(Key { lens, facet: 1, code: stable_hash(&services) });
@@ -116,7 +117,7 @@ impl Promises {
         broken.or_else(|| seen.views.iter().zip(0..).find_map(fault)).or_else(|| self.unanswered(seen))
     }
 
-    /// A request that nobody will answer any more, although it should be.
+    /// Reports a request that must be answered, but never will be because all nodes are idle.
     fn unanswered(&self, seen: &Seen<'_, Nodes>) -> Option<Violation> {
         let play = self.play.borrow();
         let (checker, property) = match play.disturbed {
@@ -154,7 +155,8 @@ fn links(seen: &Seen<'_, Nodes>) -> impl Iterator<Item = (NodeId, NodeId)> {
     (0..nodes).flat_map(move |from| (0..nodes).map(move |to| (from, to)))
 }
 
-/// When the oldest message was sent that is in flight. One that cannot arrive need not hold time back.
+/// When the oldest message in flight was sent. With `must_arrive`, ignores messages on closed links or to
+/// crashed nodes, which need not hold time back.
 fn oldest_in_flight(seen: &Seen<'_, Nodes>, must_arrive: bool) -> Option<Duration> {
     let can_arrive = |&(from, to): &(NodeId, NodeId)| seen.links.is_open(from, to) && seen.up >> to & 1 == 1;
     let links = links(seen).filter(|link| !must_arrive || can_arrive(link));
@@ -211,7 +213,7 @@ impl Checker<Nodes> for Promises {
 
 impl Recovers<Nodes> for Promises {
     fn policy(&self) -> Recovery {
-        // The director has its own limits.
+        // `RecoveryDriver` enforces its own limits.
         Recovery { operation: self.entry.converges, steps_max: u32::MAX, sampled: 0, ..Recovery::default() }
     }
 

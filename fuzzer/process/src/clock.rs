@@ -10,7 +10,8 @@ use std::time::Duration;
 pub(crate) enum Clock {
     /// Nodes read this clock, and their sleeps end when misrule says so.
     Simulated(misrule_tracer::Clock),
-    /// Nodes live in real time. This counts only what misrule has waited, so a busy machine does not use up a node's time.
+    /// Nodes run in real time. This counts only the time that misrule has waited on purpose, so a busy
+    /// machine does not use up a node's time.
     Real(Rc<Cell<Duration>>),
 }
 
@@ -30,7 +31,7 @@ impl Clock {
         }
     }
 
-    /// All that decides what a node reads next; `None` in real time.
+    /// The state that determines a node's next clock reading; `None` in real time.
     pub(crate) fn state(&self) -> Option<misrule_tracer::Reading> {
         let Self::Simulated(clock) = self else { return None };
         Some(clock.reading())

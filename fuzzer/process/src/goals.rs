@@ -5,14 +5,15 @@ use misrule_world::goals::{Kind, Line};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-/// A program that puts values into names has no end of goals. Those beyond this many count as one, [`OTHERS`].
+/// A program that puts values into goal names has unboundedly many goals. Goals beyond this limit count as
+/// one, [`OTHERS`].
 const GOALS_MAX: usize = 1_000;
 const OTHERS: &str = "(goals beyond the first 1000)";
 
 /// The names of the goals of a run.
 pub(crate) type Names = RefCell<BTreeSet<String>>;
 
-/// Tells the world the goal or invariant of a line, if it has one.
+/// Reports the line's goal or invariant to the world, if the line has one.
 pub(crate) fn tell(text: &str, node: &str, names: &Names) -> Result<(), Fault> {
     let Some(line) = Line::parse(text) else { return Ok(()) };
     let mut line = line.map_err(|why| {

@@ -1,4 +1,4 @@
-//! Nothing of a run is left over: neither processes nor folders.
+//! Removes the processes and folders of a run, however the run ends.
 
 use rustix::process::Pid;
 use std::fs;
@@ -8,15 +8,15 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// Waits until its standard input ends, which Linux sees to whatever becomes of misrule. Then it ends all processes of its group,
-/// itself last, and removes the folder.
+/// Waits until its standard input closes, which happens even if misrule is killed. Then it ends all processes
+/// of its group, itself last, and removes the folder.
 const SCRIPT: &str = r#"trap "" HUP INT TERM; read -r _; kill -TERM 0; rm -rf -- "$1"; kill -KILL 0"#;
 
 /// A disk that cannot take this much more counts as full.
 const PROBE_BYTES: usize = 64 << 10;
 
-/// A folder for the nodes of a run, and a process group in which they run. Both go with this value, and also if this process is
-/// killed.
+/// A folder for the nodes of a run, and a process group in which they run. Both are removed when this value
+/// is dropped or this process is killed.
 pub(crate) struct Guard {
     process: Child,
     folder: PathBuf,
@@ -32,7 +32,7 @@ impl Guard {
                 std::env::temp_dir().join(format!("misrule-nodes-{:07}-{count:06}", std::process::id()));
             match fs::create_dir(&folder) {
                 Ok(()) => break folder,
-                // Of a process that had the same number, such as in a container that was killed.
+                // Left by an earlier process with the same ID, for example in a container that was killed.
                 Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
                 Err(error) => return Err(unwritable(&folder, &error)),
             }
@@ -60,7 +60,7 @@ impl Guard {
         self.folder.join(name)
     }
 
-    /// Checks that the folder still takes data.
+    /// Checks that the folder is still writable, and its disk not full.
     pub(crate) fn probe(&self) -> io::Result<()> {
         let file = self.folder.join("probe");
         let written = fs::write(&file, vec![1; PROBE_BYTES]);
@@ -74,7 +74,7 @@ impl Guard {
     }
 }
 
-/// The error of a folder for nodes, with its place and the remedy.
+/// Adds the folder's path and a remedy to a write error.
 pub(crate) fn unwritable(folder: &Path, error: &io::Error) -> io::Error {
     let text =
         format!("cannot write to {}: {error}; TMPDIR says where nodes keep their files", folder.display());
@@ -100,7 +100,7 @@ mod tests {
         let folder = guard.folder.clone();
         std::fs::write(folder.join("file"), "x").unwrap();
         let group = guard.group().as_raw_nonzero().get();
-        // It does not mind being asked to end.
+        // The script ignores SIGTERM.
         let script = r#"trap "" TERM; while :; do sleep 1000; done"#;
         let mut node = Command::new("sh").args(["-c", script]).process_group(group).spawn().unwrap();
         assert!(folder.exists() && node.try_wait().unwrap().is_none());

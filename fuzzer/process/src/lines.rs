@@ -1,6 +1,6 @@
-//! Cuts a node's log into lines, wherever the steps cut it.
+//! Splits a node's log into lines. A line may span several steps.
 
-/// No valid line is this long, so the rest of a line need not be kept.
+/// Longer lines are truncated to this many bytes. No line that is meant for misrule is this long.
 pub(crate) const LINE_MAX: usize = 1 << 20;
 
 /// The lines of one node's log.

@@ -1,13 +1,14 @@
-//! What process nodes need from Linux.
+//! The Linux-specific parts of running a node.
 
 use misrule_world::SetupError;
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit, setrlimit};
 use std::path::Path;
 
-/// Checks that the kernel shows when a process is idle, and allows the open files that it takes: three for each thread of a node.
+/// Checks that the kernel shows when a process is idle. Also raises the limit on open files, because watching
+/// a node takes three for each of its threads.
 pub(crate) fn check() -> Result<(), SetupError> {
     let files = getrlimit(Resource::Nofile);
-    // Nodes inherit the limit, and some programs close every number below it.
+    // Nodes inherit the limit, and some programs close every descriptor below it.
     let wanted = files.maximum.unwrap_or(u64::MAX).min(1 << 16);
     if files.current.is_some_and(|current| current < wanted) {
         let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..files });
@@ -27,12 +28,12 @@ pub(crate) fn limit_data(process: Pid, bytes: u64) {
 /// Whether a system call, as `/proc/PID/syscall` shows it, ends by itself after some time.
 pub(crate) fn has_timeout(call: &str) -> bool {
     let mut words = call.split_whitespace();
-    // `running` stands there for a thread that has woken: its time has just come.
+    // The file says `running` for a thread that has woken, so its timeout has just expired.
     let Some(number) = words.next().and_then(|word| word.parse::<libc::c_long>().ok()) else { return true };
     let arguments: Vec<u64> =
         words.filter_map(|word| u64::from_str_radix(word.strip_prefix("0x")?, 16).ok()).collect();
     let argument = |at: usize| arguments.get(at).copied().unwrap_or(0);
-    // Milliseconds; negative ones stand for none.
+    // A negative timeout means none.
     let milliseconds = |at| (argument(at) as i32) > 0;
     match number {
         libc::SYS_nanosleep | libc::SYS_clock_nanosleep => true,

@@ -16,7 +16,8 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    /// Tells the world what the new part of the log says. Without a specification, views and events are ordinary lines.
+    /// Reports the goals, views and events in the new part of the log. Without a specification, views and
+    /// events are ordinary lines.
     pub(crate) fn read(&mut self, log: &[u8], node: &str, names: &Names) -> Result<(), Fault> {
         let mut result = Ok(());
         let is_followed = observe::is_followed();

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 /// Maelstrom's clients give up after this long.
 pub(crate) const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
-/// The most that passes in one step while no message is in flight.
+/// The most time that passes in one step while no message is in flight.
 const JUMP_MAX: Duration = Duration::from_secs(10);
 /// In a recovery a message takes at least this long, so that time passes while nodes keep talking.
 const LATENCY_MIN: Duration = Duration::from_micros(250);
@@ -21,12 +21,13 @@ enum Distribution {
 /// The settings that concern time.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pace {
-    /// What a silent step lets pass at most while a message is in flight.
+    /// The most time that passes without output while a message is in flight.
     pub(crate) wait: Duration,
     /// The longest that a message may take.
     delay: Option<Duration>,
     latency: (Duration, Distribution),
-    /// For how long clients ask steadily at the start of a recovery, and the mean time between their requests.
+    /// How long clients send steady requests at the start of a recovery, and the mean time between those
+    /// requests.
     pub(crate) load: Duration,
     interval: Duration,
 }

@@ -1,4 +1,4 @@
-//! What nodes and checkers share in one execution: the clients, the services and the time.
+//! The state that nodes and checkers share in one execution: the clients, the services and the time.
 
 use crate::clock::Clock;
 use crate::counts::Counts;
@@ -37,7 +37,7 @@ pub(crate) struct Play {
     pub(crate) open: BTreeMap<u32, Open>,
     /// The number of each client's last call.
     last: BTreeMap<u8, u32>,
-    /// How many requests each has sent.
+    /// How many requests each caller has sent.
     sent: BTreeMap<Caller, u32>,
     /// The number of each open call, by sender and `msg_id`.
     calls: BTreeMap<(Caller, u32), u32>,
@@ -47,7 +47,7 @@ pub(crate) struct Play {
     pub(crate) crowded: u64,
     /// Bit set of the nodes whose timers wait, since their link to themselves is clogged.
     pub(crate) paused: u64,
-    /// The first promise that was broken.
+    /// The first violation.
     pub(crate) violation: Option<Violation>,
     /// Whether misrule has stopped watching a node.
     pub(crate) is_unwatched: bool,
@@ -62,13 +62,13 @@ pub(crate) struct Play {
     pub(crate) due: Option<Duration>,
     /// When a timer last made a node write something.
     pub(crate) active: Duration,
-    /// When a timer of any node last did that, or a fault happened.
+    /// When a timer last made any node write something, or a fault last happened.
     pub(crate) stirred: Duration,
     /// In a recovery, up to when the next `wait` lets time pass.
     pub(crate) recovery: Option<Duration>,
     /// How many messages have been sent.
     messages: u64,
-    /// These two outlive the execution.
+    /// These two fields accumulate over all executions.
     pub(crate) repeated: Repeated,
     pub(crate) counts: Counts,
 }
@@ -126,7 +126,7 @@ impl Play {
         }
     }
 
-    /// A new execution.
+    /// Begins a new execution.
     pub(crate) fn reset(&mut self, entry: &Entry, settings: &Settings, clock: Clock) {
         let repeated = std::mem::take(&mut self.repeated);
         let mut counts = std::mem::take(&mut self.counts);
@@ -142,7 +142,7 @@ impl Play {
         Stamp { id: self.messages, sent, due: sent + self.pace.latency(self.messages) }
     }
 
-    /// For a thread that is held from now on.
+    /// The stamp for a thread that is held from now on.
     pub(crate) fn stamp_of_thread(&self) -> Stamp {
         let now = self.clock.now();
         Stamp { id: 0, sent: now, due: now }
@@ -152,10 +152,12 @@ impl Play {
         self.paused >> node & 1 != 0
     }
 
-    /// The body of a client's request, unless it holds back, the workload cannot say it, or the node has not answered `init` yet.
+    /// The body of a client's request. `None` if the client holds back, the protocol cannot express the
+    /// operation, or the node has not answered `init` yet.
     pub(crate) fn ask(&mut self, asked: Asked, is_ready: bool) -> Option<String> {
         if !is_ready {
-            // Only the search can be so early. If the node never gets ready, no request succeeds.
+            // Count the search's early requests, so that the summary shows no success if the node never gets
+            // ready.
             if self.recovery.is_none() {
                 self.counts.asked(asked.operation);
             }
@@ -180,13 +182,14 @@ impl Play {
         Some(text)
     }
 
-    /// If requests must not overlap: when the last of these times out.
+    /// When the last open request that matches `is_meant` times out. Zero if requests may overlap.
     pub(crate) fn awaited_until(&self, is_meant: impl Fn(&Open) -> bool) -> Duration {
         let awaited = self.open.values().filter(|open| !self.may_overlap && is_meant(open));
         awaited.map(|open| open.since + CLIENT_TIMEOUT).max().unwrap_or_default()
     }
 
-    /// Lets the node's last request time out, if nothing can happen before. Returns whether it may get the next.
+    /// Lets the node's last request time out, if nothing can happen before then. Returns whether the node may
+    /// get another request.
     fn take_turn_at(&self, node: NodeId) -> bool {
         let until = self.awaited_until(|open| open.asked.node == node);
         if self.oldest.is_none() && self.due.is_none_or(|due| until <= due) {
@@ -210,7 +213,8 @@ impl Play {
         self.open.remove(&self.calls.remove(&(caller, id))?)
     }
 
-    /// What the client learns from a reply. After an error that leaves the outcome open, that is nothing.
+    /// Checks a reply, and returns the client's answer. `None` after an error that leaves the outcome
+    /// unknown.
     pub(crate) fn hear(&mut self, open: &Open, reply: &Value) -> Option<Answer> {
         let asked = open.asked;
         let kind = open.request["type"].as_str().unwrap_or_default();

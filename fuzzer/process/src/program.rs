@@ -26,16 +26,17 @@ const FIXED: [(&str, &str); 7] = [
     ("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData"),
 ];
 
-/// How the names of scripts end.
+/// The file extensions of scripts.
 const SCRIPTS: [&str; 9] = [".py", ".js", ".mjs", ".ts", ".rb", ".pl", ".lua", ".php", ".jar"];
 
-/// A program with its arguments. Files are named by their whole path, since each node runs in a folder of its own.
+/// A program with its arguments. Paths are made absolute, since each node runs in a folder of its own.
 pub(crate) struct Program {
     words: Vec<String>,
-    /// Set if the program or its interpreter is a shim: a script that finds the version to start, as pyenv, rbenv and asdf have them.
-    /// That can take ten times as long as the program itself. The words from this one on are the arguments of what it starts.
+    /// Set if the program or its interpreter is a shim: a script that picks the version to start, as in
+    /// pyenv, rbenv and asdf. A shim can take ten times as long as the program itself. The value is the index
+    /// of the first word that the shim passes on as an argument.
     shim: Option<usize>,
-    /// What is behind the shim, once it has started something.
+    /// The program that the shim starts, once it is known.
     behind: OnceCell<PathBuf>,
 }
 
@@ -49,7 +50,11 @@ impl Program {
         Self::read(command, &|_| false).map_err(|why| SetupError(format!("node={command}: {why}")))
     }
 
-    /// The same, where some arguments name files that only the node has.
+    /// Parses a command such as `python3 broadcast.py`. Quotes work as in a shell; no other shell syntax
+    /// does. `is_own` recognizes the arguments that name files on the node's simulated disk.
+    ///
+    /// # Errors
+    /// The command is malformed, or its program, interpreter or script is missing.
     pub(crate) fn read(command: &str, is_own: &dyn Fn(&str) -> bool) -> Result<Self, String> {
         let words = shlex::split(command).ok_or("a quote is not closed")?;
         let program = words.first().ok_or("the command is empty")?;
@@ -83,6 +88,7 @@ impl Program {
         Ok(Self { words, shim, behind: OnceCell::new() })
     }
 
+    /// The command that starts the program, under the tracer if `is_traced`.
     pub(crate) fn command(&self, is_traced: bool) -> Command {
         let behind = self.behind.get().map(PathBuf::as_path).zip(self.shim);
         let (program, first) = behind.unwrap_or((Path::new(&self.words[0]), 1));
@@ -92,16 +98,19 @@ impl Program {
         command
     }
 
+    /// Whether the program or its interpreter is the shim of a version manager, such as pyenv.
     pub(crate) fn is_shim(&self) -> bool {
         self.shim.is_some()
     }
 
-    /// Looks at a process that the command has started, to leave out the shim from now on.
+    /// Finds the real program from a process that the command has started, so that later starts skip the
+    /// shim.
     pub(crate) fn look_behind(&self, process: u32) {
         let Some(first) = self.shim else { return };
         let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
         let mut words = line.split(|byte| *byte == 0).filter(|word| !word.is_empty());
-        // Not the file that it runs: the interpreter of a virtual environment is a link, and goes by the link's place.
+        // Use `argv[0]`, not the executable: the interpreter of a virtual environment is a symbolic link, and
+        // finds its environment by the link's path.
         let program = Path::new(OsStr::from_bytes(words.next().unwrap_or_default()));
         if program.is_absolute() && words.eq(self.words[first..].iter().map(String::as_bytes)) {
             let _ = self.behind.set(program.to_owned());
@@ -112,12 +121,12 @@ impl Program {
 /// Where a shell would find the program.
 fn executable(program: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").filter(|_| !program.contains('/')).unwrap_or_default();
-    // A path is looked for from here, as if `PATH` had one empty entry.
+    // A program with a slash is relative to the working directory, as if `PATH` had one empty entry.
     let mut places = std::env::split_paths(&path).map(|folder| folder.join(program));
     places.find(|place| place.is_file() && access(place, Access::EXEC_OK).is_ok())
 }
 
-/// The program that a script's `#!` line names, also behind `env`.
+/// The program that a script's `#!` line names, directly or through `env`.
 fn interpreter(script: &Path) -> Option<String> {
     /// Linux reads no more of the line.
     const LINE_MAX: u64 = 256;

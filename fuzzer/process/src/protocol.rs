@@ -15,7 +15,7 @@ pub(crate) enum Address {
     /// A position in [`SERVICES`].
     Service(usize),
     Client(Caller),
-    /// `c0`, which sends `init`, and what a workload sends to each node at the start. Clients have numbers from 1 on.
+    /// `c0`, which sends `init` and the workload's setup request. Other clients are numbered from 1.
     Starter,
 }
 
@@ -23,19 +23,19 @@ pub(crate) enum Address {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) struct Caller {
     pub(crate) client: u8,
-    /// Maelstrom's clients ask one node each, and programs rely on that. So ours have a name for each node: client 2 asks n3 as
-    /// `c203`. Before the third rules, they had one name.
+    /// Maelstrom's clients talk to one node each, and programs rely on that. So our clients have a name for
+    /// each node: client 2 talks to n3 as `c203`. `None` with `rules` below 3, where a client has one name.
     pub(crate) node: Option<NodeId>,
 }
 
 /// A line that a node has written.
 pub(crate) struct Said {
-    /// Usually the node itself. One that passes a client's request on may leave the client here.
+    /// Usually the node itself. A node that forwards a client's request may leave the client as the sender.
     pub(crate) from: Address,
     /// The receiver, or the name of one that does not exist.
     pub(crate) to: Result<Address, String>,
     pub(crate) body: Value,
-    /// The body as it was written. Another node gets that, with every digit of its numbers.
+    /// The body as it was written. The receiver gets this text, so that no number is rounded.
     pub(crate) text: Box<str>,
 }
 
@@ -105,7 +105,8 @@ impl Directory {
         let to = self.find(&to).ok_or(to);
         let body = match serde_json::from_str(text) {
             Ok(body) => body,
-            // Too deep or too large for misrule, which is no fault between nodes: only the type matters.
+            // Too deep or too large for misrule to parse. That is no error between nodes, where misrule needs
+            // only the type.
             Err(_) if matches!(to, Ok(Address::Node(_))) => Value::Null,
             Err(error) => return Err(not_json(error)),
         };

@@ -22,8 +22,8 @@ const QUIET_IN_REAL_TIME: Duration = Duration::from_millis(100);
 const QUIET_STEPS: u64 = 20;
 /// The least and the most time between two rounds of reads that show nothing new.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
-/// Nodes have stalled after the first of these times without progress, if they have also had `PATIENCE_STEPS`
-/// steps, or no timer is set. Those that do little get up to the second.
+/// Nodes have stalled after the first of these times without progress, if they have also had `STALL_STEPS`
+/// steps, or no timer is set. Nodes that take few steps get up to the second time.
 const PATIENCE: (Duration, Duration) = (Duration::from_secs(12), Duration::from_mins(5));
 const PATIENCE_STEPS: u64 = 600;
 /// After this many steps without a request of the steady load, a recovery is inconclusive.
@@ -50,13 +50,13 @@ enum Phase {
 
 #[derive(Default)]
 struct Reads {
-    /// The nodes that this round has yet to ask, from when on.
+    /// The nodes that this round has yet to read from, and the time at which the round begins.
     left: Vec<NodeId>,
     from: Duration,
     pause: Duration,
     /// Whether the nodes have stalled if this round shows nothing new.
     is_last: bool,
-    /// Hashes of what nodes have lacked so far.
+    /// Hashes of each node with the data that it was missing, over all rounds so far.
     seen: BTreeSet<u64>,
     /// The time and the step of the last round that showed something new.
     progress: (Duration, u64),
@@ -117,7 +117,8 @@ impl Director {
     fn next_timeout(&self, play: &Play, enabled: &Enabled) -> Option<(Duration, u8)> {
         let timeout = |client| match play.last_call(client) {
             Some(open) if open.since >= self.begun => open.since + CLIENT_TIMEOUT,
-            // It has asked before the recovery, or got an error that leaves the outcome open.
+            // The client sent its request before the recovery, or got an error that leaves the outcome
+            // unknown.
             _ => Duration::ZERO,
         };
         bits(enabled.clients_waiting).map(|client| (timeout(client), client)).min()
@@ -225,7 +226,7 @@ impl Reads {
     }
 }
 
-/// The end of a recovery, unless the workload's last check finds something.
+/// Returns `end`, unless the workload's final check finds a violation.
 fn conclude(play: &mut Play, end: Direction) -> Direction {
     play.workload.conclude().map_or(end, Direction::Failed)
 }

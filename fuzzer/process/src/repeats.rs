@@ -1,26 +1,26 @@
-//! Counts how often a node does the same again.
+//! Measures how deterministic nodes are.
 //!
-//! A branch begins like its parent, and a replay is alike to the end. So the same situations come again and again, and each time
-//! the node should say the same.
+//! A branch shares a prefix with its parent, and a replay repeats a whole execution. So a node often gets the
+//! same sequence of inputs again, and should then write the same output.
 
 use misrule_world::{NodeId, Repeats, mix};
 use rustc_hash::{FxHashMap, FxHasher};
 use std::hash::{Hash, Hasher};
 
-/// How many situations are remembered.
+/// How many input sequences are remembered.
 const SITUATIONS_MAX: usize = 1 << 18;
 
-/// What a node was given and has said since it started, as a hash.
+/// A hash of a node's inputs and outputs since it started.
 pub(crate) struct Situation(u64);
 
 impl Situation {
-    /// `seed` is the execution's, if that decides the node's random bytes.
+    /// `seed` is the execution's seed, if that determines the node's random bytes.
     pub(crate) fn new(node: NodeId, seed: Option<u64>) -> Self {
         Self(hash((node, seed)))
     }
 }
 
-/// What nodes said in each situation, and how often they said it again.
+/// The output after each sequence of inputs, and how often nodes repeated it.
 #[derive(Default)]
 pub(crate) struct Repeated {
     said: FxHashMap<u64, u64>,
@@ -28,7 +28,7 @@ pub(crate) struct Repeated {
 }
 
 impl Repeated {
-    /// A node was given a line and said something.
+    /// Records a node's output for one input, and compares it with the output after the same history.
     pub(crate) fn note(&mut self, situation: &mut Situation, given: impl Hash, said: &[u8]) {
         let given = mix(situation.0 ^ hash(given));
         let said = hash(said);

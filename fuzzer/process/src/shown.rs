@@ -1,11 +1,12 @@
-//! What a node shows a specification: JSON values, and the lines `misrule: {"view":…}` and `misrule: {"event":…}`.
+//! The data that a node shows to a specification: JSON values, and the lines `misrule: {"view":…}` and
+//! `misrule: {"event":…}`.
 
 use crate::lines::LINE_MAX;
 use misrule_world::goals::PREFIX;
 use misrule_world::observe::Datum;
 use serde_json::{Map, Value};
 
-/// What one such line says.
+/// The content of one such line.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Shown {
     /// The node's view from now on.

@@ -21,7 +21,7 @@ pub(crate) struct Starter {
     restarts: RefCell<BTreeMap<NodeId, u32>>,
     slice: Slice,
     program: Program,
-    /// What all starts have in common.
+    /// The fields of the identity that are the same for all starts.
     identity: Identity,
     /// Each node as it was after its last `init`. `None` if nodes are not copied.
     images: RefCell<Option<BTreeMap<NodeId, Image>>>,
@@ -38,7 +38,8 @@ impl Starter {
             program,
             identity: Identity {
                 lists_calls,
-                // Each request is timed then, and a node may count its naps.
+                // With total availability each request has a deadline, and a node may measure time by
+                // counting its sleeps.
                 polls_steadily: !has_third_rules(settings) || settings.word("availability") == "total",
                 ..Identity::default()
             },
@@ -47,8 +48,8 @@ impl Starter {
         }
     }
 
-    /// A process for the node: in the folder that it had if it starts again, else in an empty one. `seed` is the execution's, and
-    /// `init` the first line that it will get.
+    /// Starts a process for the node: in its old folder after a restart, otherwise in an empty one. `seed` is
+    /// the execution's seed, and `init` the first line that the node will get.
     pub(crate) fn start(
         &self,
         node: NodeId,
@@ -78,14 +79,16 @@ impl Starter {
         self.spawn(node, again, clock, identity)
     }
 
-    /// The node has had its first line. Later executions with the same seed start from here.
+    /// Saves an image of a node that has handled its first line. Later executions with the same seed start
+    /// from the image.
     pub(crate) fn keep(&self, node: NodeId, process: &mut Process) {
         if let Some(images) = &mut *self.images.borrow_mut() {
             images.extend(process.image().map(|image| (node, image)));
         }
     }
 
-    /// Once a node has changed a file, none is copied: a real start might read that file, or remove it.
+    /// Discards all images for good once a node has changed a file: a real start might read or remove that
+    /// file.
     pub(crate) fn watch(&self, process: &Process) {
         if process.is_entangled() {
             self.images.take();
@@ -99,7 +102,7 @@ impl Starter {
         let folder = guard.folder(&node.to_string());
         for (folder, is_kept) in [(&folder, again), (&temporary, again || node > 0)] {
             if !is_kept {
-                // What is left goes with the guard.
+                // The guard removes any leftovers.
                 _ = fs::remove_dir_all(folder);
             }
             fs::create_dir_all(folder).map_err(|error| unwritable(folder, &error))?;
@@ -114,7 +117,8 @@ impl Starter {
         })
     }
 
-    /// Starts a shim once before all executions, or the first would have other random bytes and IDs than its replay.
+    /// Runs a shim once before all executions. Otherwise the first execution would get different random bytes
+    /// and IDs than its replay.
     fn look_behind_shim(&self, clock: &Clock) -> io::Result<()> {
         if self.program.is_shim() {
             let mut process =

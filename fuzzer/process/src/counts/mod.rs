@@ -10,6 +10,7 @@ use stable::Stable;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+/// Statistics of requests, messages and simulated time, over all executions.
 #[derive(Debug, Default)]
 pub(crate) struct Counts {
     /// By operation: how many requests were sent, and how many succeeded.
@@ -23,7 +24,7 @@ pub(crate) struct Counts {
     after_fault: u64,
     /// Executions by the reason why they are inexact. One whose reason changes counts for both.
     inexact: BTreeMap<Inexact, u64>,
-    /// What is counted of this execution: its time, and why it is inexact.
+    /// The time and the reason for inexactness that are already counted for this execution.
     counted: (Duration, Option<Inexact>),
 }
 
@@ -55,12 +56,12 @@ impl Counts {
         self.after_fault += u64::from(is_after_fault);
     }
 
-    /// A request of the steady load, sent at `asked`, got this reply at `now`.
+    /// A request of the steady load, sent at `sent`, got this reply at `now`.
     pub(crate) fn timed(&mut self, request: &Value, reply: &Value, asked: Duration, now: Duration) {
         self.stable.hear(request, reply, asked, now);
     }
 
-    /// Somebody has sent a message. As in Maelstrom, a service counts as a node.
+    /// Counts a message. As in Maelstrom, a service counts as a node.
     pub(crate) fn sent(&mut self, between_nodes: bool) {
         self.messages += 1;
         self.between_nodes += u64::from(between_nodes);
@@ -71,6 +72,7 @@ impl Counts {
         self.real_time = true;
     }
 
+    /// Adds the statistics to a tally. `entry` names the operations.
     pub(crate) fn add_to(&self, entry: &Entry, tally: &mut Tally) {
         let requests = self.requests.iter().filter_map(|(operation, &(asked, succeeded))| {
             Some(Requests { name: entry.operations.get(usize::from(*operation))?.name, asked, succeeded })
@@ -92,15 +94,18 @@ impl Counts {
 /// Counts the executions in which something has happened.
 #[derive(Default)]
 pub(crate) struct Executions {
+    /// The number of such executions.
     pub(crate) count: u64,
     has_this_one: bool,
 }
 
 impl Executions {
+    /// Begins a new execution.
     pub(crate) fn begin(&mut self) {
         self.has_this_one = false;
     }
 
+    /// Counts the current execution, at most once, if the event has happened.
     pub(crate) fn note(&mut self, has_happened: bool) {
         self.count += u64::from(has_happened && !self.has_this_one);
         self.has_this_one |= has_happened;

@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// What the replies of one execution have shown.
+/// When each value was seen in the replies of one execution.
 #[derive(Debug, Default)]
 pub(super) struct Stable(BTreeMap<u64, Seen>);
 

@@ -17,18 +17,20 @@ use std::time::Duration;
 
 /// How long a node may take for its first replies, as in Maelstrom.
 const START_MAX: Duration = Duration::from_secs(10);
-/// The time before a node starts again, and before it starts first. Programs make IDs and seeds of the time of their start.
+/// The time that passes before a restart, and before a first start. Programs derive IDs and seeds from their
+/// start time.
 const RESTART: Duration = Duration::from_secs(1);
 const STAGGER: Duration = Duration::from_millis(1);
 /// At most this many messages to and from services are delivered while a node starts.
 const EXCHANGES_MAX: usize = 200;
 
-/// Whether a node has ended as shells, `env` and the loader do if they cannot find or run a program.
+/// Whether a node's exit code is the one that shells, `env` and the loader use if they cannot find or run a
+/// program.
 fn lacks_a_program(status: ExitStatus) -> bool {
     matches!(status.code(), Some(126 | 127))
 }
 
-/// Whether a node's last words say that it has run out of descriptors, memory, threads or processes.
+/// Whether a node's log says that it has run out of descriptors, memory, threads or processes.
 fn names_a_shortage(log: &str) -> bool {
     const WORDS: [&str; 9] = [
         "too many open files",
@@ -47,7 +49,8 @@ fn names_a_shortage(log: &str) -> bool {
 }
 
 impl Nodes {
-    /// Starts a node and waits until it is ready. One that needs other nodes for that gets ready in later steps.
+    /// Starts a node and waits until it is ready. A node that needs its peers for that gets ready in later
+    /// steps.
     pub(super) fn start(&self, cx: &mut Context<Message>) -> Result<Node, BootError> {
         if cancel::requested() {
             return Err(BootError("the execution was called off".to_owned()));
@@ -154,7 +157,7 @@ impl Node {
                 Some(due) if due <= deadline && clock.now() <= deadline => {
                     self.process.borrow_mut().pass(deadline)?;
                 }
-                // It may wait for something outside.
+                // The node may be waiting for something outside the simulation.
                 None if !clock.is_simulated() && clock.now() < deadline => {
                     self.process.borrow_mut().wait(START_MAX / 100)?;
                 }
@@ -169,7 +172,7 @@ impl Node {
         self.process.borrow_mut().give(&nodes.line_of(greeting, cx), Race::default())
     }
 
-    /// The node writes to the client that has started it.
+    /// Handles a message from the node to `c0`, the sender of the setup requests.
     pub(super) fn answers_greeting(
         &mut self,
         body: &Value,

@@ -1,4 +1,4 @@
-//! What is in flight between one node and the services, and its thread that is held.
+//! The messages in flight between one node and the services, and the node's held thread.
 
 use crate::play::Stamp;
 use crate::protocol::Address;
@@ -6,7 +6,8 @@ use misrule_world::Timing;
 use serde_json::Value;
 use std::collections::VecDeque;
 
-/// The local steps of a node. For each service, a request arrives there, and its reply arrives here. The last lets a thread go on.
+/// The local steps of a node. Each service has one that delivers a request to it, and one that delivers its
+/// reply. The last step resumes a held thread.
 pub(super) const STEPS: [&str; 9] = [
     "lin-kv",
     "lin-kv-reply",
@@ -23,13 +24,13 @@ const _: () = assert!(STEPS.len() == QUEUES + 1);
 
 /// A request to a service, or its reply.
 pub(super) struct Exchange {
-    /// Whom the request names as its sender.
+    /// The sender that the request names.
     pub(super) asker: Address,
     pub(super) body: Value,
     pub(super) stamp: Stamp,
 }
 
-/// What each of [`STEPS`] would do.
+/// The pending work for each of [`STEPS`].
 #[derive(Default)]
 pub(super) struct Exchanges {
     queues: [VecDeque<Exchange>; QUEUES],
@@ -37,7 +38,7 @@ pub(super) struct Exchanges {
     pub(super) held: Option<Stamp>,
 }
 
-/// What a local step delivers.
+/// The effect of a local step.
 pub(super) enum Arrival {
     Request { service: usize, request: Exchange },
     Reply { service: usize, reply: Exchange },
@@ -53,7 +54,8 @@ impl Exchanges {
         self.queues[2 * service + 1].push_back(reply);
     }
 
-    /// The message of that step that has so many `older` ones, or else the newest.
+    /// Removes the message at index `older` from the step's queue, or the newest message if the queue is
+    /// shorter.
     pub(super) fn take(&mut self, step: u8, older: usize) -> Option<Arrival> {
         if step == Timing::RESUME {
             return self.held.take().map(|_| Arrival::Resume);

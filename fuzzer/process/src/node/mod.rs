@@ -1,4 +1,4 @@
-//! Nodes as the world knows them.
+//! Implements [`System`] for Maelstrom programs.
 
 mod boot;
 mod exchanges;
@@ -50,9 +50,9 @@ pub(crate) struct Nodes {
 /// A message between nodes.
 #[derive(Clone)]
 pub(crate) struct Message {
-    /// The sender that it names.
+    /// The sender in the message's `src`.
     from: Address,
-    /// Its body as it was written, and as misrule has read it: null if it could not.
+    /// The body as it was written, and parsed. The parsed body is null if parsing failed.
     text: Rc<str>,
     body: Rc<Value>,
     kind: u8,
@@ -79,9 +79,10 @@ pub(crate) struct Node {
     process: Rc<RefCell<Process>>,
     log: Reader,
     started: Duration,
-    /// `init`, and what else it must answer before clients may ask. It has got the first of these.
+    /// The requests that the node must answer before clients may send any, starting with `init`. The first
+    /// has been sent.
     greetings: VecDeque<Value>,
-    /// Whether it has sent a message to a node or a service.
+    /// Whether the node has sent a message to a node or a service.
     has_spoken: bool,
     exchanges: Exchanges,
     situation: Situation,
@@ -90,7 +91,7 @@ pub(crate) struct Node {
     served: String,
     /// When its next timer expires.
     due: Option<Duration>,
-    /// Whether it said nothing when real time passed last, and got no input since.
+    /// Whether the node wrote nothing when real time last passed, and has had no input since.
     is_silent: bool,
     fault: Option<Fault>,
 }
@@ -103,18 +104,18 @@ impl Drop for Node {
     }
 }
 
-/// What is seen of a node.
+/// The state of a node that checkers and reports see.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct View {
     pub(crate) replied: String,
     served: String,
-    /// What the node has shown to a specification.
+    /// The view that the node has logged for a specification.
     shown: Option<Rc<Datum>>,
     /// Bit set of the local steps that are enabled.
     pub(crate) services: u16,
     /// The local step that a recovery takes next, and when.
     pub(crate) next_local: Option<(Duration, u8)>,
-    /// When the oldest message was sent that is in flight between it and a service.
+    /// When the oldest message in flight between the node and a service was sent.
     pub(crate) oldest: Option<Duration>,
     /// When its next timer expires.
     pub(crate) due: Option<Duration>,
@@ -124,7 +125,7 @@ pub(crate) struct View {
 }
 
 impl View {
-    /// Whether it will do nothing more unless it gets a message or a request.
+    /// Whether the node will do nothing more unless it gets a message or a request.
     pub(crate) fn is_idle(&self) -> bool {
         self.due.is_none() && self.services == 0
     }
@@ -139,7 +140,8 @@ impl Fields for View {
 
 /// The names that schedules of a workload use.
 pub(crate) fn vocabulary(entry: &Entry, directory: Directory, settings: &Settings) -> Vocabulary {
-    // In the order of `Timing`'s numbers. Old schedules may draw their tail from the lists that they knew.
+    // In the order of `Timing`'s constants. Old schedules may draw their random tail from this list, so it
+    // must not grow for them.
     let mut draws = vec![
         DrawName { name: "state", below: STATES },
         DrawName { name: "hold", below: 64 },
@@ -208,7 +210,7 @@ impl System for Nodes {
 }
 
 impl Node {
-    /// Hands on what the process has logged, and enables what it can do next.
+    /// Forwards the log of the process, and enables the node's next timer and local steps.
     fn end_step(&mut self, cx: &mut Context<Message>, nodes: &Nodes) {
         let text = self.process.borrow_mut().take_log(self.fault.is_none());
         if log::wanted() {
@@ -232,7 +234,7 @@ impl Node {
         if process.is_held() {
             self.exchanges.held.get_or_insert_with(|| nodes.play.borrow().stamp_of_thread());
         }
-        // A failure in a timer is still news after a step that has only moved a service's messages.
+        // A failure in a timer is still pending after a step that has only moved a service's messages.
         self.due = process.news().or_else(|| process.due());
         if self.due.is_some() {
             cx.set_timer(WAIT);

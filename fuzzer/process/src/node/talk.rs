@@ -11,7 +11,7 @@ use misrule_world::{Answer, Call, Context, Input, Timing, Violation};
 use serde_json::Value;
 use std::time::Duration;
 
-/// What an input takes, so that no two steps see the same microsecond.
+/// The simulated time that an input takes, so that no two steps see the same microsecond.
 const STEP: Duration = Duration::from_micros(5);
 
 impl Node {
@@ -65,7 +65,8 @@ impl Node {
         Ok(())
     }
 
-    /// A service gets a request of this node, or the node a reply: the oldest, unless a draw says otherwise. `draw` picks the state that answers.
+    /// Delivers a request of this node to a service, or a reply to the node: the oldest one, unless a draw
+    /// picks another. `draw` picks the state from which the service answers.
     pub(super) fn exchange(
         &mut self,
         step: u8,
@@ -85,7 +86,7 @@ impl Node {
                 self.exchanges.reply(service, Exchange { asker: request.asker, body, stamp });
                 Ok(())
             }
-            // The node has passed on a client's request as it was.
+            // The node forwarded a client's request unchanged, so the reply goes to the client.
             Some(Arrival::Reply { reply: Exchange { asker: Address::Client(client), body, .. }, .. }) => {
                 self.reply(client, &body, cx, nodes);
                 Ok(())
@@ -106,7 +107,7 @@ impl Node {
         }
     }
 
-    /// Takes what the process has said.
+    /// Routes all messages that the process has written.
     pub(super) fn hear(&mut self, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
         loop {
             // An answer to `init` is followed by more input.
@@ -120,7 +121,7 @@ impl Node {
         }
     }
 
-    /// The process sends a message.
+    /// Routes one message of the process to its receiver.
     fn say(&mut self, said: Said, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
         let Said { from, to, body, text } = said;
         let is_server = |address: &Address| matches!(address, Address::Node(_) | Address::Service(_));

@@ -1,4 +1,4 @@
-//! What the search and the summary learn of the nodes' clock.
+//! Reports the nodes' clock and timers to the search and the summary.
 
 use super::{Message, Nodes};
 use crate::process::Race;
@@ -21,7 +21,7 @@ pub(super) fn race(cx: &mut Context<Message>) -> Race {
 }
 
 impl Nodes {
-    /// `is_crowded` tells of the messages between the node that runs and the services.
+    /// `can_reorder` says whether a message between the current node and a service can overtake another.
     pub(super) fn tell_timing(&self, is_crowded: bool, cx: &mut Context<Message>) {
         let mut play = self.play.borrow_mut();
         if !play.clock.is_simulated() {

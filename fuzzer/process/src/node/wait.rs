@@ -7,7 +7,8 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// At most this many timers fire in one step. Programs that tick in silence would make it slow.
+/// At most this many timers fire in one step. Otherwise programs whose timers fire without output would make
+/// steps slow.
 const TIMERS_MAX: u32 = 24;
 /// After this long without a fault or any output from a timer, only this many fire in one step.
 const CALM: (Duration, u32) = (Duration::from_secs(6), 3);
@@ -15,7 +16,8 @@ const CALM: (Duration, u32) = (Duration::from_secs(6), 3);
 const SPIN_COST: u32 = 6;
 
 impl Node {
-    /// The `race` is for each timer of this node, until a thread is held. The first is often only a tick of its runtime.
+    /// `race` applies to each timer of this node until a thread is held, because the first timer is often
+    /// only a tick of the node's runtime.
     pub(super) fn wait(&mut self, race: Race, nodes: &Nodes) -> Result<(), Fault> {
         let mut play = nodes.play.borrow_mut();
         if let Some(until) = play.recovery {
@@ -40,10 +42,10 @@ impl Node {
         idle_until.filter(|_| play.disturbed.is_none()).map_or(Ok(()), |time| self.must_be_ready(time))
     }
 
-    /// Fires the timers of all nodes in their order, as far as the messages in flight allow. What another node writes is in flight
-    /// from then on, although it shows only in that node's next step.
+    /// Fires the timers of all nodes in order, as far as the messages in flight allow. Another node's output
+    /// counts as in flight at once, although that node sends it only in its next step.
     ///
-    /// Returns up to when the nodes have had nothing to do, if nothing is in flight.
+    /// Returns the time until which the nodes were idle, if nothing is in flight.
     fn fire_timers(&self, all: &[Rc<RefCell<Process>>], race: Race, play: &mut Play) -> Option<Duration> {
         let begun = play.clock.now();
         let oldest =

@@ -1,4 +1,4 @@
-//! The part of a node's log that tells why it has failed.
+//! Extracts the part of a node's log that explains why it has failed.
 
 use crate::shown::json_of;
 use misrule_world::goals::Line;
@@ -6,10 +6,11 @@ use misrule_world::goals::Line;
 /// Runtimes print the reason either before the stack or after it, so a long log keeps this many lines of each end.
 const END_LINES: usize = 15;
 const LINE_CHARS: usize = 300;
-/// Words of the line that gives the reason, the surest first.
+/// Words that mark the line with the reason, the most reliable first.
 const REASONS: [&str; 5] = ["panic", "fatal", "exception", "error", "assert"];
 
-/// What follows the description of a failure: the line with the reason, and on further lines the log around it.
+/// The text to append to the description of a failure: the log line with the reason, and then the lines
+/// around it.
 pub(crate) fn of(log: &str) -> String {
     let is_ours = |line: &str| Line::parse(line).is_some() || json_of(line.as_bytes()).is_some();
     let lines = log.lines().map(str::trim_end).filter(|line| !line.is_empty() && !is_ours(line.trim()));
@@ -37,7 +38,7 @@ pub(crate) fn of(log: &str) -> String {
 
 /// The position of the line that gives the reason, unless that is the last one.
 fn reason(lines: &[String]) -> Option<usize> {
-    // Python ends with it.
+    // Python prints the reason last.
     if lines.iter().any(|line| line.starts_with("Traceback (most recent call last)")) {
         return None;
     }

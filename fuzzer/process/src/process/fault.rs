@@ -1,4 +1,4 @@
-//! What can go wrong with a node.
+//! The errors that stop a node.
 
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
@@ -6,19 +6,19 @@ use std::time::Duration;
 
 /// A node that computes or sleeps this long without reading its input hangs.
 pub(super) const DEAF_MAX: Duration = Duration::from_secs(10);
-/// Before its first input it may compute this long: the command may compile the program.
+/// Before it reads its first input, a node may compute this long: the command may compile the program.
 const START_MAX: Duration = Duration::from_mins(2);
 
 /// Why a node cannot go on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
-    /// It did what no node may do.
+    /// The node has violated a property.
     Broke {
         property: &'static str,
-        /// What it did, in words that follow its name.
+        /// A description that follows the node's name in a sentence.
         text: String,
     },
-    /// misrule has stopped watching it, so the execution is inconclusive.
+    /// misrule has stopped watching the node, so the execution is inconclusive.
     Unwatched,
 }
 

@@ -1,4 +1,4 @@
-//! One node: a child process that is given lines and says lines.
+//! One node: a child process that reads and writes lines.
 
 pub(crate) mod excerpt;
 pub(crate) mod fault;
@@ -39,15 +39,15 @@ pub(crate) struct Process {
     runner: Runner,
     id: u32,
     clock: Clock,
-    /// When time last passed for it.
+    /// When time last passed for the node.
     passed: Duration,
     /// A hash of the times at which its timers have fired, and when the last did.
     fired: u64,
     fired_at: Duration,
-    /// When it last got an input, or a timer made it write.
+    /// When the node last got an input, or a timer made it write.
     stirred: Duration,
     timeout: Duration,
-    /// What went wrong in a timer.
+    /// An error in a timer, which the node's next step reports.
     failure: Option<Fault>,
     written: Written,
     /// The end of the log that was taken.
@@ -89,19 +89,19 @@ impl Process {
         }
     }
 
-    /// Keeps it for later starts, if it has had only one input and can be copied.
+    /// An image for later starts, if the process has had only one input and can be copied.
     pub(crate) fn image(&mut self) -> Option<Image> {
         let Runner::Traced(traced) = &mut self.runner else { return None };
         traced.program.as_mut()?.image()
     }
 
-    /// Whether it has changed a file, or the like.
+    /// Whether the process has had an effect that an image cannot capture, such as changing a file.
     pub(crate) fn is_entangled(&self) -> bool {
         self.traced().is_some_and(|traced| traced.last.is_entangled)
     }
 
-    /// Limits the memory that the node takes from now on. What it has reserved at its start does not count: sanitizers reserve
-    /// terabytes.
+    /// Limits the memory that the node allocates from now on. Memory that it reserved at its start does not
+    /// count: sanitizers reserve terabytes.
     pub(crate) fn limit_memory(&self) {
         let status = fs::read_to_string(format!("/proc/{}/status", self.id)).unwrap_or_default();
         let reserved =
@@ -113,7 +113,7 @@ impl Process {
         }
     }
 
-    /// The number of the process.
+    /// The process ID.
     pub(crate) fn id(&self) -> u32 {
         self.id
     }
@@ -134,7 +134,7 @@ impl Process {
         result.map_err(|fault| self.explained(fault))
     }
 
-    /// Lets the threads go on that are held.
+    /// Resumes the held threads.
     pub(crate) fn release(&mut self, race: Race) -> Result<(), Fault> {
         self.take_failure()?;
         let Runner::Traced(traced) = &mut self.runner else { return Ok(()) };
@@ -157,22 +157,22 @@ impl Process {
         self.traced().is_some_and(|traced| traced.last.threads > 1)
     }
 
-    /// Why it may not repeat itself under the tracer.
+    /// Why the process may be nondeterministic despite the tracer.
     pub(crate) fn inexact(&self) -> Option<Inexact> {
         self.traced()?.inexact()
     }
 
-    /// Stands for the timers that have fired, and their times.
+    /// A hash of the times at which timers have fired.
     pub(crate) fn fired(&self) -> u64 {
         self.fired
     }
 
-    /// What the node has written since it was asked last.
+    /// The output that has not been taken yet.
     pub(crate) fn written(&self) -> &[u8] {
         &self.written.output
     }
 
-    /// The lines of what it has written. They are asked for once.
+    /// Removes the complete lines from the output, and returns them.
     pub(crate) fn take_lines(&mut self) -> Vec<String> {
         let output = &mut self.written.output;
         let Some(end) = output.iter().rposition(|byte| *byte == b'\n') else { return Vec::new() };
@@ -192,7 +192,7 @@ impl Process {
         log
     }
 
-    /// The system calls that it has made since it was asked last, if they are listed.
+    /// The node's system calls since the last call of this method, with `calls=log`.
     pub(crate) fn take_calls(&mut self) -> Vec<String> {
         std::mem::take(&mut self.written.calls)
     }
@@ -212,7 +212,7 @@ impl Process {
         self.take_log(false)
     }
 
-    /// The failure of a node that has done what `text` says, with the telling part of its log.
+    /// The error for a node that has done what `text` says, with an excerpt of its log.
     pub(crate) fn fault(&mut self, property: &'static str, text: &str) -> Fault {
         self.flush_log();
         let log = if self.written.log.is_empty() { &self.log_end } else { &self.written.log };
@@ -226,7 +226,7 @@ impl Process {
         }
     }
 
-    /// How it has ended, if it has.
+    /// The exit status, if the process has ended.
     pub(crate) fn status(&mut self) -> Option<ExitStatus> {
         match &mut self.runner {
             Runner::Traced(traced) => {

@@ -1,4 +1,4 @@
-//! What both ways to run a node have in common.
+//! Types that traced nodes and real-time nodes share.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -7,7 +7,7 @@ use std::time::Duration;
 /// The bounds of a [`Slice`] that has just been used up.
 const SLICE: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(50));
 
-/// What a node has written and nobody has taken yet.
+/// A node's output that has not been taken yet.
 #[derive(Default)]
 pub(super) struct Written {
     pub(super) output: Vec<u8>,
@@ -22,8 +22,9 @@ pub(crate) struct Race {
     pub(crate) order: Option<u32>,
 }
 
-/// The CPU time after which a node that does not sleep is taken to poll, and its step is over. If it was at work after all, it
-/// goes on in a later step. The nodes of a run share this: it shrinks when one uses it up, and grows back slowly.
+/// The CPU time after which misrule assumes that a busy node is polling, and ends its step. A node that was
+/// doing real work continues in a later step. The nodes of a run share the slice: it shrinks when a node uses
+/// it up, and grows back slowly.
 #[derive(Clone, Debug)]
 pub(crate) struct Slice(Rc<Cell<Duration>>);
 
@@ -39,7 +40,7 @@ impl Slice {
         self.0.get()
     }
 
-    /// A step is over.
+    /// Shrinks or grows the slice after a step.
     pub(super) fn adapt(&self, has_spun: bool) {
         let slice = self.0.get();
         let slice =

@@ -1,4 +1,4 @@
-//! Whether all threads of a process sleep, as Linux tells in `/proc`.
+//! Finds out from `/proc` whether all threads of a process sleep.
 
 use crate::platform::has_timeout;
 use std::cell::{Cell, OnceCell};
@@ -25,11 +25,11 @@ struct Thread {
     schedstat: File,
     /// The processes that it has started, and the file that lists them, where the kernel has one.
     children: Option<(String, File)>,
-    /// The system call in which it sleeps; not everybody may read that.
+    /// The file that shows the system call in which the thread sleeps; `None` without permission to read it.
     syscall: OnceCell<Option<File>>,
     /// Whether it has children, or its process had some.
     is_parent: Cell<bool>,
-    /// What it had used when it was last seen asleep.
+    /// The thread's CPU usage when it was last seen asleep.
     used: Usage,
     has_ended: bool,
 }
@@ -39,10 +39,10 @@ type Usage = (u64, u64);
 
 enum Seen {
     Asleep,
-    /// It has ended, and stays until its parent has taken notice.
+    /// The thread has ended, but its parent has not reaped it yet.
     Ended,
     Awake,
-    /// There are other threads or processes than before.
+    /// The set of threads or processes has changed.
     Changed,
 }
 
@@ -51,11 +51,12 @@ impl Threads {
         Self { root: process, all: BTreeMap::new(), busy: process }
     }
 
-    /// Whether all threads slept at one moment during this call. The result is how often they have run until then: it is the
-    /// same again only if none has run in between.
+    /// If all threads slept at one moment during this call, returns how often they had been scheduled. Two
+    /// calls return the same count only if no thread has run in between.
     ///
-    /// Threads are looked at one by one, and one that slept may have been woken by the next before that fell asleep. So each is
-    /// looked at twice: if it sleeps, and has not run since the first look, it slept all the time in between.
+    /// Threads are inspected one by one, so a later thread may wake an earlier one and then fall asleep.
+    /// Therefore each is inspected twice: if it sleeps and has not run since the first inspection, it slept
+    /// all the time in between.
     pub(super) fn asleep(&mut self) -> io::Result<Option<u64>> {
         let mut text = [0; 1_024];
         let mut seen = self.all.get(&self.busy).map_or(Seen::Changed, |thread| thread.state(&mut text));
@@ -67,7 +68,7 @@ impl Threads {
                 seen = thread.look(*number, &mut text);
                 let had_ended = std::mem::replace(&mut thread.has_ended, matches!(seen, Seen::Ended));
                 if thread.has_ended && !had_ended {
-                    // Its end may have woken one that was looked at before.
+                    // Its exit may have woken a thread that was inspected earlier.
                     seen = Seen::Awake;
                 }
                 if matches!(seen, Seen::Awake | Seen::Changed) {
@@ -84,25 +85,26 @@ impl Threads {
         }
     }
 
-    /// For how long the threads that are known have computed, in all.
+    /// The total CPU time of the known threads.
     pub(super) fn computed(&self) -> Duration {
         let usage = |thread: &Thread| thread.usage(&mut [0; 256]).unwrap_or(thread.used);
         Duration::from_nanos(self.all.values().map(|thread| usage(thread).0).sum())
     }
 
-    /// Whether some thread sleeps until a time that it has set itself, or has just woken; also where Linux does not tell.
+    /// Whether some thread sleeps with a timeout or has just woken. Also true if Linux does not show a
+    /// thread's system call.
     pub(super) fn has_timer(&self) -> bool {
         let mut text = [0; 256];
         self.all.iter().any(|(number, thread)| thread.call(*number, &mut text).is_none_or(has_timeout))
     }
 
-    /// The processes that the first one has started, and those that they have.
+    /// The IDs of all descendants of the root process, once for each of their threads.
     pub(super) fn descendants(&self) -> impl Iterator<Item = u32> {
         self.all.values().map(|thread| thread.process).filter(|process| *process != self.root)
     }
 
-    /// Finds the threads anew. It fails if there are too many to keep their files open. It then knows none, so that the
-    /// next look lists them again.
+    /// Lists the threads again. Fails if there are too many to keep their files open. The list is then empty,
+    /// so that the next inspection retries.
     fn list(&mut self) -> io::Result<()> {
         let is_gone = |error: &io::Error| {
             error.kind() == ErrorKind::NotFound || error.raw_os_error() == Some(libc::ESRCH)
@@ -123,7 +125,7 @@ impl Threads {
             for number in &numbers {
                 let mut thread = match known.remove(number).map_or_else(|| Thread::open(process, *number), Ok)
                 {
-                    // The number of threads differs then, when they are looked at.
+                    // The next inspection notices that the number of threads has changed.
                     Err(error) if is_gone(&error) => continue,
                     thread => thread?,
                 };
@@ -202,7 +204,7 @@ impl Thread {
     }
 
     fn usage(&self, buffer: &mut [u8]) -> Option<Usage> {
-        // Between the two stand the nanoseconds that it has waited for a processor.
+        // The skipped field is the time that the thread has waited for a processor.
         let mut fields = read(&self.schedstat, buffer)?.split_whitespace();
         Some((fields.next()?.parse().ok()?, fields.nth(1)?.parse().ok()?))
     }

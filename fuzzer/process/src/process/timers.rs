@@ -10,7 +10,7 @@ use std::time::Duration;
 const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 
 impl Process {
-    /// When the node will next do something by itself, if ever. In real time that is not known, so it is looked at often.
+    /// When the node will next act by itself, if ever. In real time that is unknown, so the node is polled.
     pub(crate) fn due(&mut self) -> Option<Duration> {
         let soon = self.passed + POLL_INTERVAL;
         match &mut self.runner {
@@ -30,7 +30,8 @@ impl Process {
         self.take_failure()
     }
 
-    /// Its progress is timed from now on. It may count its naps, so they must not grow longer.
+    /// The node's progress has a deadline from now on. It may measure time by counting its sleeps, so the
+    /// tracer must not lengthen them.
     pub(crate) fn hurry(&mut self) {
         if let Runner::Traced(traced) = &mut self.runner {
             traced.is_urgent = true;
@@ -42,8 +43,9 @@ impl Process {
         self.failure.take().map_or(Ok(()), Err)
     }
 
-    /// Lets time pass up to the node's next timer, which is `due`, and fires it. This may be in the step of another node, so what
-    /// it does waits for its own next step. Returns whether it has computed until it was paused.
+    /// Lets time pass up to the node's next timer, which is `due`, and fires it. This may happen in another
+    /// node's step, so the output waits for this node's next step. Returns whether the node computed until it
+    /// was paused.
     pub(crate) fn fire(&mut self, due: Duration, race: Race) -> bool {
         self.fired = stable_hash(&(self.fired, self.clock.state()));
         // A pause is no part of a timeout.
@@ -57,19 +59,20 @@ impl Process {
         matches!(&self.runner, Runner::Traced(traced) if traced.last.has_spun)
     }
 
-    /// A timeout is a silence after which a node speaks, or a timer that an input puts off.
+    /// Records a likely timeout of the protocol: an idle time after which the node writes, or a timer that an
+    /// input postpones.
     pub(super) fn note_timeout(&mut self, timeout: Duration) {
         if timeout < TIMEOUT_MAX {
             self.timeout = self.timeout.max(timeout);
         }
     }
 
-    /// The longest that the node has shown.
+    /// The longest timeout that the node has shown.
     pub(crate) fn timeout(&self) -> Duration {
         self.timeout
     }
 
-    /// Since when it has had output or a failure that no step has taken yet.
+    /// Since when the node has had output or a failure that no step has taken yet.
     pub(crate) fn news(&self) -> Option<Duration> {
         (self.failure.is_some() || self.written.output.contains(&b'\n')).then_some(self.fired_at)
     }

@@ -6,13 +6,13 @@ use misrule_tracer::{Cause, End, Inexact, POLL_INTERVAL, Step, Stepped};
 use misrule_world::{cancel, outside};
 use std::time::Duration;
 
-/// Pausing a thread costs the exact replay, so that waits long.
+/// The longest time slice. It is long because pausing a thread makes the replay inexact.
 const SLICE: Duration = Duration::from_secs(1);
 
 pub(super) struct Traced {
     /// `None` once it is killed.
     pub(super) program: Option<misrule_tracer::Traced>,
-    /// Its last step, without what it wrote.
+    /// The result of the last step, without its output.
     pub(super) last: Stepped,
     slice: Slice,
     pub(super) is_urgent: bool,
@@ -31,7 +31,7 @@ impl Traced {
         }
     }
 
-    /// Runs it until none of its threads can.
+    /// Runs the node until all its threads are blocked.
     pub(super) fn step(&mut self, cause: Cause, race: Race, written: &mut Written) -> Result<(), Fault> {
         // A long computation must not be slower on the simulated clock than on a real one.
         let least = if matches!(cause, Cause::Time) { POLL_INTERVAL } else { Duration::ZERO };
@@ -67,19 +67,19 @@ impl Traced {
         }
     }
 
-    /// Whether something outside may wake it.
+    /// Whether the node has connected a real socket, through which something outside may wake it.
     pub(super) fn is_connected(&self) -> bool {
         self.last.inexact == Some(Inexact::Connect)
     }
 
-    /// Why it may not repeat itself.
+    /// Why the node may be nondeterministic.
     pub(super) fn inexact(&self) -> Option<Inexact> {
         self.last.inexact
     }
 }
 
 impl Drop for Traced {
-    /// The world drops its nodes on simulated time, and this waits for the tracer.
+    /// The world drops nodes while the clock is simulated, but waiting for the tracer needs the real one.
     fn drop(&mut self) {
         outside(|| self.program = None);
     }

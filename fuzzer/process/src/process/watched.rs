@@ -26,18 +26,18 @@ pub(super) struct Watched {
     stdout: ChildStdout,
     stderr: ChildStderr,
     threads: Threads,
-    /// How often its threads had run when it was quiet last.
+    /// How often the threads had been scheduled when the node was last idle.
     runs: u64,
     slice: Slice,
     /// Whether it has never read its input.
     is_starting: bool,
     /// Input that its pipe has had no room for.
     unsent: Vec<u8>,
-    /// What it has logged since it was quiet last.
+    /// The log since the node was last idle.
     unsettled: Vec<u8>,
 }
 
-/// What a node has used in one step.
+/// The time that a node has used in one step.
 #[derive(Default)]
 struct Used {
     /// Its CPU time when the step turned out to be long.
@@ -47,7 +47,8 @@ struct Used {
     asleep: Duration,
 }
 
-/// Reads what a pipe has, up to one byte beyond the limit of a step. `None` if it is closed.
+/// Reads the available bytes, up to one beyond the limit of a step. Returns whether there were any, or `None`
+/// if the pipe is closed.
 fn read_from(pipe: &mut impl Read, into: &mut Vec<u8>) -> Option<bool> {
     let before = into.len();
     let room = (BYTES_MAX + 1).saturating_sub(before) as u64;
@@ -146,7 +147,7 @@ impl Watched {
         Ok(())
     }
 
-    /// Some thread of the node runs. Returns whether it has used up its slice.
+    /// Whether a node that is still running has used up its slice.
     fn spins(&self, used: &mut Used) -> Result<bool, Fault> {
         let all = self.threads.computed();
         let computed = all.saturating_sub(*used.computed.get_or_insert(all));
@@ -173,7 +174,7 @@ impl Watched {
         }
     }
 
-    /// Takes what the node has written, if there is something.
+    /// Reads the node's output and log. Returns whether there was any.
     fn read(&mut self, written: &mut Written) -> Result<bool, Fault> {
         let has_logged = self.read_log();
         let has_written = read_from(&mut self.stdout, &mut written.output).ok_or_else(|| self.ended())?;
@@ -188,7 +189,7 @@ impl Watched {
         read_from(&mut self.stderr, &mut self.unsettled) == Some(true)
     }
 
-    /// All that it has logged, even in the middle of a step.
+    /// Takes the whole log, even in the middle of a step.
     pub(super) fn flush_log(&mut self, written: &mut Written) {
         self.read_log();
         written.log.append(&mut self.unsettled);
@@ -210,17 +211,17 @@ impl Watched {
         Fault::ended(self.status())
     }
 
-    /// How it has ended, if it has.
+    /// The exit status, if the process has ended.
     pub(super) fn status(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok()?
     }
 
-    /// Whether it may do something by itself.
+    /// Whether the node may act without input.
     pub(super) fn may_wake(&mut self) -> bool {
         self.threads.has_timer() || !self.is_still()
     }
 
-    /// Whether nothing in the node has run since it was quiet last.
+    /// Whether no thread has run since the node was last idle.
     fn is_still(&mut self) -> bool {
         self.threads.asleep().is_ok_and(|runs| runs == Some(self.runs))
     }
@@ -252,7 +253,7 @@ impl Watched {
             _ = process.map(|process| kill_process(process, Signal::KILL));
         }
         _ = self.child.wait();
-        // Their numbers may be given to other processes now.
+        // Linux may now reuse the IDs of these processes.
         self.threads = Threads::of(self.child.id());
     }
 }

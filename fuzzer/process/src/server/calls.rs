@@ -1,4 +1,4 @@
-//! Requests, on their way from the workload through a node's client and back.
+//! Sends the workload's requests through a node's client, and handles the replies.
 
 use super::client::error;
 use super::node::{Role, Turn};
@@ -74,7 +74,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Takes replies, gives up late requests, and asks for the status.
+    /// Handles replies, times out late requests, and polls the server's status.
     pub(super) fn tend_requests(&mut self) {
         let now = self.session.now;
         if let Client::BuiltIn { protocol, .. } = self.plan.client {
@@ -97,7 +97,7 @@ impl Turn<'_> {
         }
     }
 
-    /// A client program has written this.
+    /// Handles a line of output of a client program.
     pub(super) fn hear_line(&mut self, line: &str) {
         let reply: Value = serde_json::from_str(line).unwrap_or_default();
         match reply["in_reply_to"].as_u64() {
@@ -133,7 +133,7 @@ impl Turn<'_> {
             Reply::Ok => self.session.workload.hear(asked, &reply),
             Reply::Definite(code) => Ok(self.session.workload.refuse(asked, code)),
             Reply::Indefinite if kind == "read" => Ok(Answer::Failed),
-            // The client abandons it.
+            // The client abandons the request.
             Reply::Indefinite => return,
             Reply::Malformed => Err(wrong_type(asked, &kind, &reply)),
         };

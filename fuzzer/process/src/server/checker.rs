@@ -1,4 +1,4 @@
-//! Checks the steps of servers, and makes coverage of what they send and log.
+//! Checks the steps of servers, and derives coverage from their packets and logs.
 
 use super::plan::Plan;
 use super::recovery::Director;
@@ -54,7 +54,7 @@ impl Watcher {
         self.unwatched.note(session.is_unwatched && session.violation.is_none() && !cancel::requested());
         let shapes = take(&mut session.shapes);
         let Some(lens) = self.lens.filter(|_| seen.watch.keys) else { return };
-        // A term or an index only grows, so what counts is how it compares with those of the others.
+        // A term or an index only grows, so a number is replaced by its rank among the nodes.
         let values = || bits(seen.up).map(|node| &seen.views[usize::from(node)].values);
         let abstracted = |(at, value): (usize, &String)| match value.parse::<i64>() {
             Ok(own) => {
@@ -112,7 +112,7 @@ impl Checker<Servers> for Watcher {
 
 impl Recovers<Servers> for Watcher {
     fn policy(&self) -> Recovery {
-        // The director has its own limits.
+        // `RecoveryDriver` enforces its own limits.
         Recovery {
             operation: self.plan.read_operation(),
             steps_max: u32::MAX,

@@ -1,4 +1,4 @@
-//! A machine that runs: its kernel, and the programs on it.
+//! A running node: its kernel, and the programs on it.
 
 use super::client::Connections;
 use super::patterns::{shape, words};
@@ -22,9 +22,9 @@ pub(super) const RUNS: (&str, &str) =
 /// The facets of the lens for the kinds of lines, and of packets.
 const LINES: u8 = 1;
 pub(super) const PACKETS: u8 = 2;
-/// A server that was right to exit is started again after this long, as a service manager would.
+/// After an allowed exit, a server is restarted after this long, as a service manager would do.
 const RESTART_AFTER: Duration = Duration::from_secs(1);
-/// Programs that only talk to each other must let time pass after so many turns.
+/// After this many rounds, time passes even if the node's programs keep waking each other.
 const TURNS_MAX: u32 = 64;
 
 /// A packet on a link.
@@ -45,7 +45,7 @@ impl fmt::Debug for Message {
 pub(super) enum Role {
     Client,
     Server,
-    /// The setup, or an operator's.
+    /// The setup command, or an operator's command.
     Command,
 }
 
@@ -61,12 +61,13 @@ pub(super) struct Node {
     /// When the server is to start, and when its status is to be asked.
     pub(super) starts_at: Option<Duration>,
     pub(super) status_at: Option<Duration>,
-    /// Whether the server has logged a reason to.
+    /// Whether the server has logged a line that matches `may-exit`.
     pub(super) may_exit: bool,
     /// The name of the last command.
     pub(super) operator: &'static str,
     pub(super) stalled_until: Duration,
-    /// The draw, and the count of waits at which it was made.
+    /// The value of the draw `disorder`, and `Execution::waits` when it was drawn. It applies until that
+    /// count changes.
     pub(super) disorder: Option<(u32, u32)>,
 }
 
@@ -87,7 +88,7 @@ impl Turn<'_> {
         let me = self.node.me;
         let starts = &mut self.session.seat(me).starts[role as usize];
         *starts += 1;
-        // So that a program draws the same, whichever others the minimizer takes away.
+        // A program's random bytes must not change when the minimizer removes the starts of other programs.
         let number = (*starts * 3 + role as u32) * 16 + u32::from(me);
         let lists_calls = self.plan.settings.word("calls") == "log";
         let identity = Identity {
@@ -119,7 +120,7 @@ impl Turn<'_> {
         }
     }
 
-    /// The draw for this moment, if the node is disordered.
+    /// A random value for the current millisecond, if the draw `disorder` applies to the node.
     pub(super) fn disorder(&self) -> Option<u64> {
         let (draw, _) = self.node.disorder.filter(|(_, waits)| *waits == self.session.waits)?;
         Some(mix(u64::from(draw) << 48 ^ self.session.now.as_millis() as u64))
@@ -140,7 +141,7 @@ impl Turn<'_> {
         });
     }
 
-    /// Runs the node's programs until none can.
+    /// Runs the node's programs until all are blocked.
     pub(super) fn settle(&mut self) {
         if self.node.starts_at.take_if(|time| *time <= self.session.now).is_some() {
             self.launch(Role::Server, &self.plan.server);
@@ -158,17 +159,19 @@ impl Turn<'_> {
         if let Some(trouble) = self.node.machine.with(State::take_trouble) {
             machine::fails(trouble);
         }
-        // Short sleeps pass inside a step, and no node's clock may get ahead by them.
+        // Short sleeps advance the node's clock inside a step. The cluster's time follows, so that no node
+        // gets ahead.
         self.session.now =
             self.session.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
     }
 
-    /// In this call or an earlier one.
+    /// Whether the node's disk has failed, in this step or an earlier one.
     fn has_disk_failed(&mut self) -> bool {
         self.cx.disk().has_met_fault() || self.session.seat(self.node.me).has_disk_failed
     }
 
-    /// Call it after the last disk operation of a call, where the world looks too.
+    /// Records disk failures and a full disk. Call this after the step's last disk operation, which is when
+    /// the world checks too.
     fn note_disk(&mut self) {
         self.session.seat(self.node.me).has_disk_failed = self.has_disk_failed();
         self.session.is_full |= self.cx.disk().is_full();
@@ -180,7 +183,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Returns whether it has run.
+    /// Runs the program with this role if it can run, and returns whether it did.
     fn run(&mut self, role: Role) -> bool {
         let now = self.session.now;
         let me = self.node.me;

@@ -1,4 +1,4 @@
-//! What the lines of a log tell: goals, fields of a view, events, and what must never happen.
+//! Matches log lines against the patterns for goals, fields of a view, events and failures.
 
 use misrule_models::stable_hash;
 use misrule_world::goals::{Kind, Line};
@@ -37,13 +37,13 @@ pub(super) fn shape(line: &str) -> u64 {
     stable_hash(&words(line))
 }
 
-/// A goal, so that the summary names an operator's command that never works.
+/// Reports the command's success as a goal, so that the summary names an operator's command that never works.
 pub(super) fn tell_operator(name: &str, has_succeeded: bool) {
     Line { kind: Kind::Sometimes, name: &format!("{name} succeeds"), holds: has_succeeded }.tell(0);
 }
 
 impl Patterns {
-    /// So that a campaign can name the goals that it has not reached.
+    /// Declares all goals, so that a campaign can name those that it has not reached.
     pub(super) fn declare(&self) {
         for (name, _) in &self.goals {
             Line { kind: Kind::Sometimes, name, holds: false }.tell(0);
@@ -62,7 +62,7 @@ impl Patterns {
             Line { kind: Kind::Sometimes, name, holds: true }.tell(node);
         }
         for ((_, pattern), field) in self.view.iter().zip(fields) {
-            // Finding groups is far slower than finding none.
+            // `captures` is far slower than `is_match`, so it runs only on lines that match.
             if let Some(found) = pattern.is_match(line).then(|| pattern.captures(line)).flatten() {
                 found
                     .iter()

@@ -19,11 +19,12 @@ use std::time::Duration;
 
 /// The request whose replies count as lines of the log.
 pub(super) const STATUS: &str = "status";
-/// Clients ask for each operation this many times as often as an operator does.
+/// A client's operation is drawn this many times as often as an operator's.
 const WEIGHT: u16 = 6;
 const OPERATORS_MAX: usize = 32;
 
-/// `broadcast` is `g-set` with a topology, and `echo` stores nothing.
+/// The workloads for servers. Two are left out: `broadcast` is `g-set` with a topology, and `echo` stores
+/// nothing.
 pub(super) fn workloads() -> impl Iterator<Item = &'static Entry> {
     WORKLOADS.iter().filter(|entry| !matches!(entry.name, "broadcast" | "echo"))
 }
@@ -87,10 +88,10 @@ pub(super) enum Client {
     BuiltIn { protocol: Protocol, port: u16, templates: BTreeMap<String, Template> },
 }
 
-/// What an operator does to a node.
+/// An operator's action on a node.
 pub(super) enum Act {
     Kill,
-    /// By its argument in seconds, times this.
+    /// Shifts the time of day by the request's argument, in seconds, times this sign.
     ShiftDate(i64),
     Run(&'static str, Programs),
 }
@@ -104,7 +105,7 @@ pub(super) struct Plan {
     /// Each path, with its content on each node.
     pub(super) files: Vec<(String, Vec<String>)>,
     pub(super) client: Client,
-    /// For the operations after those of the workload.
+    /// The action for each operation that follows the workload's operations in the vocabulary.
     pub(super) acts: Vec<Act>,
     pub(super) ready: Option<Regex>,
     pub(super) may_exit: Option<Regex>,
@@ -114,7 +115,7 @@ pub(super) struct Plan {
     pub(super) patience: Duration,
 }
 
-/// The command line finds the setting's place in `misrule.toml` by this form.
+/// An error in a setting. The command line relies on this format to find the setting in `misrule.toml`.
 fn wrong(name: &str, why: impl Display) -> SetupError {
     SetupError(format!("setting `{name}`: {why}"))
 }
@@ -237,7 +238,7 @@ impl Reader<'_> {
             };
             template.encode(protocol, &body, 0).map_err(|why| wrong(&format!("requests.{name}"), why))?;
         }
-        // Without the first two, nothing would be checked.
+        // Without the workload's first two operations, nothing would be checked.
         match names.iter().take(2).find(|name| !templates.contains_key(**name)) {
             Some(name) => Err(wrong("requests", format_args!("`{name}` is missing"))),
             None => Ok(Client::BuiltIn { protocol, port, templates }),

@@ -1,4 +1,5 @@
-//! The requests of step 0. They show a wrong template or client before it looks like a bug of the server.
+//! The requests of step 0. They expose a wrong template or client, which would otherwise look like a bug of
+//! the server.
 
 use super::plan::{Plan, sample};
 use crate::workloads::Reply;
@@ -9,7 +10,7 @@ use serde_json::{Value, json};
 const KEY: u8 = 2;
 const VALUE: u16 = 4_242;
 
-/// It changes nothing that the workload will see.
+/// A request with an expected reply. It changes nothing that the workload will see.
 #[derive(Clone)]
 pub(super) struct Probe {
     pub(super) operation: &'static str,
@@ -37,7 +38,8 @@ impl Probe {
         Self { operation: "put", request, wanted: Wanted::Served }
     }
 
-    /// What must succeed before it is tried again. A `cas` may have had its effect despite an error.
+    /// The probe that must succeed before this one is retried. A `cas` may have taken effect despite an
+    /// error.
     pub(super) fn undoing(&self) -> Option<Self> {
         matches!(self.wanted, Wanted::Match).then(Self::put)
     }
@@ -65,7 +67,7 @@ impl Probe {
         all
     }
 
-    /// What is wrong with a reply, whose `text` the server has sent.
+    /// Explains why a reply is not the expected one, if it is not. `text` is the server's raw reply.
     pub(super) fn complaint(&self, reply: Reply, value: &Value, text: &str) -> Option<String> {
         let is_served = is_served(reply);
         match self.wanted {

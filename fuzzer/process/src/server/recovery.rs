@@ -1,6 +1,7 @@
 //! The end of each execution: faults stop, and clients ask all nodes in rounds.
 //!
-//! Some node must serve again, and a pass needs all. Where the workload keeps a set or a sum, each node that serves must also show all of it.
+//! Some node must serve again, and the execution passes only if all do, or as many as `serving` says. If the
+//! workload keeps a set or a sum, each node that serves must also show all of it.
 
 use super::plan::Plan;
 use super::session::Session;
@@ -21,7 +22,7 @@ pub(super) struct Director {
     /// The nodes that this round has yet to ask, each with a key.
     left: VecDeque<(NodeId, u8)>,
     rounds: u32,
-    /// What a node that serves has lacked, and since when.
+    /// The data that a serving node is missing, and since when.
     lacking: Option<(String, Duration)>,
 }
 
@@ -88,7 +89,7 @@ impl Director {
             }
             (Some(lacks), _) => self.lacking = Some((lacks, now)),
             (None, _) if serving.count_ones() >= wanted => return Some(Direction::Progressed),
-            // Nothing is known of what the others hold.
+            // The data on the nodes that do not serve is unknown.
             (None, _) if serving != 0 => {
                 return (now >= self.begun + plan.patience).then_some(Direction::Inconclusive);
             }

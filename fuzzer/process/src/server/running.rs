@@ -33,7 +33,7 @@ const KEPT: [&str; 10] = [
 const FIXED: [(&str, &str); 6] = [
     // One thread runs at a time anyway, and waking a second costs several stops.
     ("GOMAXPROCS", "1"),
-    // A goroutine has not run for long only because its thread was not let run.
+    // Go must not preempt a goroutine that only seems to run long because the tracer held its thread back.
     ("GODEBUG", "asyncpreemptoff=1"),
     // No node lives long enough to repay the optimizing compiler.
     ("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData -XX:TieredStopAtLevel=1"),
@@ -41,7 +41,7 @@ const FIXED: [(&str, &str); 6] = [
     ("TZ", "UTC"),
     ("USER", "nobody"),
 ];
-/// So many of the last lines explain an end: those of so long before the very last.
+/// The log that explains an exit: at most this many lines, from at most this long before the last line.
 const TAIL: (usize, Duration) = (2_000, Duration::from_millis(100));
 /// Roughly how much of a log an error quotes. Errors are cut at 2,000 characters.
 const END_BYTES: usize = 800;
@@ -52,9 +52,9 @@ pub(super) struct Running {
     traced: Option<Traced>,
     guest: Arc<Mutex<Guest>>,
     machine: Arc<Machine>,
-    /// Its last step, without what it wrote.
+    /// The result of the last step, without its output.
     pub(super) last: Stepped,
-    /// The kernel's count of changes after that.
+    /// The kernel's count of changes after the last step.
     seen: Option<u64>,
     /// The steps in which a thread was paused for spinning.
     spins: u32,
@@ -64,7 +64,7 @@ pub(super) struct Running {
     pub(super) started: Duration,
 }
 
-/// The whole lines of a step.
+/// The complete lines that a program wrote in one step.
 #[derive(Default)]
 pub(super) struct Written {
     pub(super) output: Vec<String>,
@@ -115,7 +115,7 @@ impl Running {
         self.last.end.is_none() && (has_news || self.last.due.is_some_and(|due| due <= now))
     }
 
-    /// Runs it until none of its threads can.
+    /// Runs the program until all its threads are blocked.
     pub(super) fn step(&mut self, now: Duration, order: Option<u64>) -> io::Result<Written> {
         let cause = if self.input.is_empty() { Cause::Time } else { Cause::Input(take(&mut self.input)) };
         // Once it has spun, replay is not exact anyway.
@@ -125,7 +125,7 @@ impl Running {
             1_000
         });
         let traced = self.traced.as_mut().ok_or(io::ErrorKind::NotFound)?;
-        // The tracer's thread has the node's disk meanwhile.
+        // Lend the node's disk to the tracer's thread for the step.
         self.machine.swap_locals();
         let stepped = traced.step(Step { order, slice, ..Step::of(cause) }, &cancel::requested);
         self.machine.swap_locals();
@@ -151,12 +151,13 @@ impl Running {
         Ok(written)
     }
 
-    /// Whether it has met one of misrule's limits.
+    /// Whether the program has hit one of misrule's limits.
     pub(super) fn is_given_up(&self) -> bool {
         self.spins > SPINS_MAX || !matches!(self.last.end, None | Some(End::Closed(_)))
     }
 
-    /// Set once all its processes have ended, one has crashed, or the first has failed. A daemon's first process ends well.
+    /// The exit status, once all processes have ended, one has crashed, or the first has failed. A successful
+    /// exit of the first process does not count, because daemons fork and exit.
     pub(super) fn status(&self) -> Option<ExitStatus> {
         let guest = self.guest();
         let is_over = matches!(self.last.end, Some(End::Closed(_)));
@@ -173,7 +174,8 @@ impl Running {
         self.tail.range(first..).map(|(_, line)| line.as_str()).collect::<Vec<_>>().join("\n")
     }
 
-    /// The end of an error's text.
+    /// The text to append to an error: the unsupported calls that the program has tried, and the end of its
+    /// log.
     pub(super) fn last_lines(&self) -> String {
         let lacked = self.guest().lacked.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
         let lacked =
@@ -193,14 +195,14 @@ impl Running {
         format!("{lacked}{}; the end of its log:{end}", excerpt.lines().next().unwrap_or_default())
     }
 
-    /// Kills it while its machine goes on.
+    /// Kills the program and closes its descriptors. Its node keeps running.
     pub(super) fn kill(self) {
         self.guest().close_all();
     }
 }
 
 impl Drop for Running {
-    /// The world drops its nodes on simulated time, and this waits for the tracer.
+    /// The world drops nodes while the clock is simulated, but waiting for the tracer needs the real one.
     fn drop(&mut self) {
         outside(|| self.traced = None);
     }

@@ -1,4 +1,4 @@
-//! What all nodes of one execution share.
+//! The state that all nodes of one execution share.
 
 use super::plan::Plan;
 use super::probes::Probe;
@@ -44,12 +44,12 @@ pub(super) enum Purpose {
 pub(super) struct Open {
     pub(super) purpose: Purpose,
     pub(super) node: NodeId,
-    /// Its type.
+    /// The request's `type`.
     pub(super) kind: String,
     pub(super) until: Duration,
 }
 
-/// What outlasts the starts of a node, and what others must know of it.
+/// The state of a node that survives its restarts, or that other nodes need.
 #[derive(Clone, Default)]
 pub(super) struct Seat {
     pub(super) machine: Weak<Machine>,
@@ -59,9 +59,9 @@ pub(super) struct Seat {
     /// The sum of its clock's jumps, in nanoseconds.
     pub(super) jumped: i64,
     pub(super) has_disk_failed: bool,
-    /// The packets that it has sent, of which older ones count less.
+    /// A count of the packets that the node has sent, which decays over time.
     pub(super) sent: u32,
-    /// What has gone wrong with its last request.
+    /// The error of the node's last request.
     pub(super) error: Option<String>,
 }
 
@@ -69,9 +69,9 @@ pub(super) struct Seat {
 pub(super) struct Session {
     pub(super) now: Duration,
     pub(super) stage: Stage,
-    /// Those that have yet to succeed.
+    /// The probes that have yet to succeed.
     pub(super) probes: Vec<Probe>,
-    /// The time that the step lets pass, and whether it ends once no client waits.
+    /// Until when the step lets time pass, and whether it ends early once no client waits.
     pub(super) wait: Option<(Duration, bool)>,
     /// How many steps have let time pass.
     pub(super) waits: u32,
@@ -99,7 +99,7 @@ pub(super) struct Session {
     pub(super) labels: Labels,
     /// The kinds of packets and of lines in this step, each with its facet of the lens.
     pub(super) shapes: BTreeSet<(u8, u64)>,
-    /// Over all executions.
+    /// Statistics over all executions.
     pub(super) counts: Counts,
 }
 
@@ -143,12 +143,12 @@ impl Session {
         self.is_unwatched || self.is_full || self.violation.is_some()
     }
 
-    /// Ends the command: something is wrong that is no failure of the server.
+    /// Ends misrule's command with an error that is not a failure of the server, such as a wrong setting.
     pub(super) fn give_up(&mut self, text: String) {
         self.violation.get_or_insert_with(|| observe::unsupported(text));
     }
 
-    /// Makes the trace hash depend on it.
+    /// Adds a value to the trace hash.
     pub(super) fn note(&mut self, value: impl Hash) {
         self.digest = stable_hash(&(self.digest, self.now, value));
     }

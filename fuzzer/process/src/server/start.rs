@@ -17,10 +17,10 @@ use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The pause after a probe that has failed, and after a setup.
+/// The delay before retrying a failed probe, and a failed setup command.
 const RETRY: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(1));
 
-/// No thread of this process belongs to a node.
+/// Hooks that do nothing: servers are child processes, so no thread of this process belongs to a node.
 struct NoRuntime;
 
 impl Hooks for NoRuntime {

@@ -1,4 +1,4 @@
-//! The servers as the world knows them.
+//! Implements [`System`] for servers.
 
 use super::node::{Message, Node, PACKETS, Role, Turn};
 use super::patterns::{datum, shape, tell_operator};
@@ -31,7 +31,7 @@ pub(super) struct Servers {
 /// The fields that the setting `view` has found.
 #[derive(Clone, Default)]
 pub(super) struct View {
-    /// They begin with the node's name, since one step changes the views of all.
+    /// Each name begins with the node's name, since one step changes the views of all nodes.
     names: Vec<String>,
     pub(super) values: Vec<String>,
 }
@@ -65,7 +65,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Asks the kernel of a node that is up.
+    /// Calls a function on a node's kernel. `None` if the node is down.
     fn of<R>(&self, node: NodeId, ask: impl FnOnce(&mut State) -> R) -> Option<R> {
         Some(self.session.seats[usize::from(node)].machine.upgrade()?.with(ask))
     }
@@ -117,11 +117,11 @@ impl Turn<'_> {
         self.cx.send(to, Message { packet, due: session.now + latency });
     }
 
-    /// Sends what the node has sent, and tells the world what it can do next.
+    /// Puts the node's outgoing packets on the links, and reports its timers to the world.
     fn end(&mut self) {
         let (sent, mut given_up) =
             self.node.machine.with(|state| (state.sent().collect::<Vec<_>>(), state.take_given_up()));
-        // The peer of a connection that has timed out hears of that only if it probes.
+        // The peer of a connection that has timed out gets a reset only if it probes.
         given_up.retain(|(node, reset)| self.of(*node, |state| state.would_get(reset)) == Some(true));
         for (to, packet) in sent.into_iter().chain(given_up) {
             self.transmit(to, packet);
@@ -148,7 +148,7 @@ impl Turn<'_> {
                 self.of(from, |state| state.acknowledge(&message.packet));
                 self.node.machine.with(|state| state.arrive(from, message.packet));
                 if is_inner {
-                    // It runs once for all that arrives at this time.
+                    // Run the node once, after all packets for this time have arrived.
                     self.session.seat(me).due = Some(self.session.now);
                     return;
                 }
@@ -217,7 +217,7 @@ fn inner_choice(session: &mut Session, enabled: &Enabled, links: &Messages<'_, M
         Some((_, true)) if enabled.clients_waiting == 0 => session.now,
         wait => wait?.0,
     };
-    // Only a node's call can tell the world the time at the end.
+    // Only a node's step can report the time to the world, so the wait ends with one.
     let last = || {
         bits(enabled.awake())
             .next()
@@ -265,7 +265,7 @@ impl System for Servers {
             session.seat(me).machine = Arc::downgrade(&node.machine);
             let mut turn = Turn { node: &mut node, plan, session, cx };
             if turn.cx.restarts() {
-                // What others still send to its last run.
+                // Reset the connections on which peers still send to the node as it was before the crash.
                 for other in 0..turn.cx.nodes() {
                     for reset in turn.of(other, |state| state.resets_from(me)).unwrap_or_default() {
                         turn.transmit(other, reset);

@@ -1,10 +1,10 @@
-//! Texts with names in braces. Other braces, as in JSON or in `${HOME}`, stay as they are.
+//! Templates with placeholders in braces. Other braces, as in JSON or in `${HOME}`, stay as they are.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use misrule_syscalls::DATA;
 use misrule_world::NodeId;
 
-/// `None` for a name that it does not know.
+/// Looks up the value of a placeholder. Returns `None` for an unknown name.
 type Values<'a> = dyn Fn(&str, Option<&str>) -> Result<Option<String>, String> + 'a;
 
 /// Replaces each `{NAME}`, `{NAME|base64}` and `{NAME:TEXT}` by what `value` gives for the name and the text.
@@ -50,7 +50,7 @@ fn escaped(text: &str) -> Option<(&str, &str)> {
     Some((word, rest.strip_prefix("}}").filter(|_| !word.is_empty())?))
 }
 
-/// What comes before and after the first brace that closes more than was opened.
+/// Splits the text at its first unmatched closing brace.
 fn balanced(text: &str) -> Option<(&str, &str)> {
     let mut depth = 0;
     let end = text.bytes().position(|byte| {
@@ -71,7 +71,7 @@ pub(super) fn of_node(name: &str, node: NodeId) -> Option<String> {
     })
 }
 
-/// A command or a file of one among so many nodes.
+/// Fills in the template of a command or a file for one node of the cluster.
 pub(super) fn for_node(text: &str, node: NodeId, nodes: NodeId) -> Result<String, String> {
     fill(text, &|name, inner| {
         let Some(inner) = inner else { return Ok(of_node(name, node)) };

@@ -1,5 +1,6 @@
-//! `lww-kv`. Replicas answer by themselves, and now and then tell the next one what they have. Of two writes of a key,
-//! the one with the later timestamp wins. Timestamps come from Lamport clocks, so that may be the earlier write.
+//! `lww-kv`. Replicas answer independently, and now and then gossip to the next replica. Of two writes of a
+//! key, the one with the later timestamp wins. Timestamps come from Lamport clocks, so that may be the
+//! earlier write.
 
 use super::{FORMER_STATES, Request};
 use serde_json::Value;
@@ -9,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 struct Replica {
     /// Each value with its timestamp, and the replica that gave it.
     values: BTreeMap<String, ((u64, usize), Value)>,
-    /// The keys that have changed since it last told the next replica.
+    /// The keys that have changed since this replica last gossiped.
     untold: BTreeSet<String>,
     clock: u64,
 }
@@ -46,8 +47,9 @@ impl Eventual {
         }
     }
 
-    /// The lowest bit of `draw` picks the replica that answers, and the next two which one gossips before, if any. Under
-    /// the former rules `requests`, their number so far, does that and is the timestamp.
+    /// The lowest bit of `draw` picks the replica that answers, and the next two bits which replica gossips
+    /// first, if any. With `rules=1`, the count of `requests` picks the replica that gossips, and is the
+    /// timestamp.
     pub(super) fn answer(&mut self, request: &Request<'_>, draw: usize, requests: u64) -> Value {
         let count = self.0.len();
         if request.is_former {

@@ -1,4 +1,5 @@
-//! What Maelstrom offers to nodes: three key-value stores that differ in what they promise, and a source of timestamps.
+//! Maelstrom's services for nodes: three key-value stores with different consistency models, and a source of
+//! timestamps.
 
 mod eventual;
 mod sequential;
@@ -15,7 +16,7 @@ pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"]
 
 /// How many states `seq-kv` remembers. A draw below this number picks one, or what the replicas of `lww-kv` do.
 pub(crate) const STATES: u32 = 32;
-/// Under the former rules: how many states `seq-kv` remembers, and how many replicas `lww-kv` has.
+/// With `rules=1`: how many states `seq-kv` remembers, and how many replicas `lww-kv` has.
 const FORMER_STATES: usize = 4;
 
 /// All services of one execution.
@@ -77,7 +78,7 @@ impl Services {
     }
 }
 
-/// What a key-value store is asked for.
+/// A request to a key-value store.
 struct Request<'a> {
     body: &'a Value,
     key: String,
@@ -85,7 +86,7 @@ struct Request<'a> {
 }
 
 impl<'a> Request<'a> {
-    /// The reply where the key has this value, and what is written there.
+    /// Returns the reply for a key with the value `current`, and the value to write, if any.
     fn meet(&self, current: Option<&Value>) -> (Value, Option<&'a Value>) {
         let body = self.body;
         let from = &self.body["from"];

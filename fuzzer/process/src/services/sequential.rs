@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 #[derive(Clone, Copy, Default)]
 struct Seen {
-    /// The number of the last state that the node met. It never goes back.
+    /// The number of the last state that the node has observed. It never decreases.
     state: usize,
     /// How many answers in a row came from a past state.
     stale: u32,

@@ -37,15 +37,15 @@ pub(super) const GROWING: Entry = Entry {
     ..ENTRY
 };
 
-/// The sums that some of a number of deltas have.
+/// The subset sums of a multiset of deltas.
 struct Sums {
     least: i64,
-    /// For each number from the least on, whether it is one.
+    /// For each number from `least` on, whether it is such a sum.
     is_sum: Vec<bool>,
 }
 
 impl Sums {
-    /// Of deltas, each with how often it is there.
+    /// `deltas` maps each delta to its count.
     fn of(deltas: &BTreeMap<i64, usize>) -> Self {
         let mut sums = Self { least: 0, is_sum: vec![true] };
         for (delta, count) in deltas {
@@ -79,14 +79,14 @@ impl Sums {
 #[derive(Default)]
 struct Counter {
     is_former: bool,
-    /// What nodes may show at any time, since they need not know all yet: from the least sum to the greatest.
+    /// The range of sums that a node may show at any time, since it may know only some of the deltas.
     least: i64,
     greatest: i64,
     acknowledged: i64,
-    /// What may be added besides: how many requests with each delta have no definite answer.
+    /// For each delta, how many requests have no definite answer. They may or may not have been applied.
     open: BTreeMap<i64, usize>,
     open_sums: OnceCell<Sums>,
-    /// What each node has shown last since faults stopped.
+    /// The last sum that each node has shown since faults stopped.
     shown: BTreeMap<NodeId, i64>,
 }
 

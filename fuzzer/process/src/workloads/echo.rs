@@ -1,4 +1,4 @@
-//! `echo`: a node says what it was told.
+//! `echo`: a node replies with the value that it was sent.
 
 use super::{Asked, Entry, WELL_FORMED, Workload, broken, field};
 use misrule_world::{Answer, Argument, Operation, Violation};

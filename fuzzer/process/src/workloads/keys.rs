@@ -1,5 +1,5 @@
-//! The keys of logs and transactions. A few are in use at a time; one that has had its writes gives its place to a
-//! new one. The values written to a key are whole numbers that increase.
+//! The keys of logs and transactions. Each of a few slots holds a key, which is replaced after a number of
+//! writes. The values written to a key are increasing integers.
 
 use crate::settings::has_former_rules;
 use misrule_models::stable_hash;
@@ -29,7 +29,7 @@ pub(super) struct Keys {
     places: Vec<Place>,
     next: u32,
     writes_max: u64,
-    /// Two keys stay, and each value is written as it is asked for.
+    /// With `rules=1`, there are two fixed keys, and each value is written as requested.
     is_former: bool,
 }
 
@@ -45,13 +45,13 @@ impl Keys {
         self.places.iter().map(|place| place.key)
     }
 
-    /// The key at a place. Places wrap around.
+    /// The key in a slot. The index wraps around.
     pub(super) fn at(&self, place: u32) -> u32 {
         self.places[place as usize % self.places.len()].key
     }
 
-    /// The key and the value of a write at a place. The value is `wanted` if that is greater than all before it, and 0
-    /// asks for the next.
+    /// The key and the value of a write to a slot. The value is `wanted` if that is greater than all earlier
+    /// values, and otherwise the next integer.
     pub(super) fn write(&mut self, place: u32, wanted: u32) -> (u32, u32) {
         let count = self.places.len();
         let place = &mut self.places[place as usize % count];
@@ -66,7 +66,8 @@ impl Keys {
     }
 }
 
-/// A place for a seed. As in Maelstrom, each is half as likely as the one before, so that requests meet.
+/// Picks a slot from a seed. As in Maelstrom, each slot is half as likely as the one before, so that requests
+/// conflict.
 pub(super) fn place(seed: impl std::hash::Hash) -> u32 {
     stable_hash(&seed).trailing_zeros()
 }

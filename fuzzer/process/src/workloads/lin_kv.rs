@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 const GET: u8 = 0;
 const CAS: u8 = 2;
 
-/// The errors that tell something of the value: there is none, or it is another.
+/// Maelstrom's error code for a key that does not exist.
 pub(crate) const NO_KEY: u64 = 20;
+/// Maelstrom's error code for a compare-and-set that has found another value.
 pub(crate) const OTHER_VALUE: u64 = 22;
 
 const COMPARES: (&str, &str) =
@@ -38,8 +39,8 @@ struct LinKv {
     is_former: bool,
 }
 
-/// Whether it compares with 0, which nobody writes. To the history that is a key without a value, with which the
-/// protocol cannot compare.
+/// Whether the request is a `cas` from 0, which nobody writes. In the history 0 means an absent key, and the
+/// protocol cannot compare with that.
 fn must_fail(asked: Asked) -> bool {
     asked.operation == CAS && Keyed::of(asked.argument).from == 0
 }

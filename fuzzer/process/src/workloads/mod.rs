@@ -1,4 +1,8 @@
-//! Maelstrom's workloads: what clients ask, what they may be answered, and what must hold in the end.
+//! Maelstrom's workloads: the requests of clients, and the checkers of the replies. Maelstrom programs and
+//! servers share them.
+//!
+//! [`WORKLOADS`] has an [`Entry`] for each, which creates a [`Workload`] for each execution. Internal to
+//! misrule; it may change in any release.
 
 mod counter;
 mod echo;
@@ -13,22 +17,24 @@ mod unique_ids;
 use misrule_world::{Answer, NodeId, Numbering, Operation, Setting, Settings, Violation};
 use serde_json::Value;
 
-/// A workload as it is registered.
+/// The description of a workload in [`WORKLOADS`].
 pub(crate) struct Entry {
     /// The name of the target.
     pub(crate) name: &'static str,
-    /// What the system promises, in one sentence.
+    /// The guarantee that the system must keep, in one sentence.
     pub(crate) promise: &'static str,
-    /// What clients ask. The workload knows each operation by its position.
+    /// The operations of clients. The workload identifies each by its index.
     pub(crate) operations: &'static [Operation],
-    /// The properties that it checks, each with what it promises.
+    /// The name and the description of each property that the workload checks.
     pub(crate) properties: &'static [(&'static str, &'static str)],
+    /// Creates the state for one execution. The settings must include `rules`, and for `broadcast` also
+    /// `names`.
     pub(crate) make: fn(&Settings) -> Box<dyn Workload>,
     /// The settings that not all workloads have.
     pub(crate) settings: fn() -> Vec<Setting>,
     /// Whether histories of `get`, `put` and `cas` must be linearizable.
     pub(crate) linearizable: bool,
-    /// The operation that shows whether all nodes agree, where they must do so in the end.
+    /// The operation for final reads, if all nodes must agree in the end.
     pub(crate) converges: Option<u8>,
 }
 
@@ -46,20 +52,25 @@ pub(crate) const WORKLOADS: [Entry; 10] = [
     unique_ids::ENTRY,
 ];
 
-/// What a client has asked.
+/// A client's invocation of an operation.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Asked {
     /// The number of the call.
     pub(crate) call: u32,
+    /// The client, numbered from 0.
     pub(crate) client: u8,
+    /// The node that gets the request.
     pub(crate) node: NodeId,
     /// Position in the operations of the workload.
     pub(crate) operation: u8,
+    /// The argument of the schedule's choice.
     pub(crate) argument: u32,
+    /// How messages name the nodes.
     pub(crate) names: Numbering,
 }
 
-/// A client of Maelstrom talks to one node only. What is promised to it holds here for each pair of client and node.
+/// A client of Maelstrom talks to one node only. So its guarantees apply here to each pair of client and
+/// node.
 type Session = (u8, NodeId);
 
 impl Asked {
@@ -76,13 +87,15 @@ impl Asked {
     }
 }
 
-/// What a reply says of its request.
+/// The outcome of a request, according to its reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reply {
+    /// The request has succeeded.
     Ok,
     /// An error with this code: the request did not happen, and never will.
     Definite(u64),
-    /// An error that leaves it open: a timeout, a crash, or any code that Maelstrom does not define.
+    /// An error that leaves the outcome unknown: a timeout, a crash, or any code that Maelstrom does not
+    /// define.
     Indefinite,
     /// Neither an error nor of the type that answers the request.
     Malformed,
@@ -100,24 +113,24 @@ impl Reply {
     }
 }
 
-/// The violation that a [`Reply::Malformed`] is.
+/// The violation to report for a [`Reply::Malformed`].
 pub(crate) fn wrong_type(asked: Asked, request: &str, body: &Value) -> Violation {
     malformed(asked, body, &format!("the type {request}_ok"))
 }
 
 /// One execution of a workload: makes requests, and checks replies.
 pub(crate) trait Workload {
-    /// The body of a request, without its number. `None` where the operation cannot be said in the protocol; the client is told
-    /// that it failed.
+    /// The body of a request, without its `msg_id`. `None` if the protocol cannot express the operation; the
+    /// client's call then fails.
     fn ask(&mut self, asked: Asked) -> Option<Value>;
 
-    /// Checks a reply and says what it means to the client.
+    /// Checks a successful reply, and returns the client's answer.
     ///
     /// # Errors
-    /// The reply breaks a promise.
+    /// The reply violates a property.
     fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation>;
 
-    /// What the client learns from an error that says that nothing happened.
+    /// Records that a request had no effect, and returns the client's answer.
     fn refuse(&mut self, _asked: Asked, _code: u64) -> Answer {
         Answer::Failed
     }
@@ -135,18 +148,18 @@ pub(crate) trait Workload {
     /// Faults have stopped: from now on nodes must come to agree, and [`Entry::converges`] asks for final reads.
     fn recovers(&mut self) {}
 
-    /// What the node has not shown yet of what all nodes must know in the end.
+    /// Describes the data that all nodes must have in the end, but that this node has not shown yet.
     fn lacks(&self, _node: NodeId) -> Option<String> {
         None
     }
 
-    /// The recovery is over: checks what was not checked at each reply.
+    /// Runs the checks that do not run at each reply. Call it when the recovery is over.
     fn conclude(&mut self) -> Option<Violation> {
         None
     }
 }
 
-/// A broken promise.
+/// A violation of one of the workload's properties.
 fn broken(property: &str, text: String) -> Violation {
     Violation::new("workload", property, text)
 }
@@ -170,13 +183,13 @@ fn list(value: &Value) -> Option<&[Value]> {
     if value.is_null() { Some(&[]) } else { value.as_array().map(Vec::as_slice) }
 }
 
-/// A reply that is not what the workload defines.
+/// The violation for a reply that lacks the form that the workload defines.
 fn malformed(asked: Asked, reply: &Value, expected: &str) -> Violation {
     let text = format!("{} replied {reply}, but {expected} is expected there", asked.node_name());
     broken(WELL_FORMED.0, text)
 }
 
-/// A whole number of a reply as clients know it.
+/// The client's answer for an integer, which carries the value only if it fits in a `u32`.
 fn number(value: i64) -> Answer {
     u32::try_from(value).map_or(Answer::Nothing, Answer::Number)
 }

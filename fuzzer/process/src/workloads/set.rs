@@ -1,4 +1,4 @@
-//! `broadcast` and `g-set`: what one node is told, all know in the end.
+//! `broadcast` and `g-set`: an element that is added at one node eventually reaches all nodes.
 
 use super::topology::{self, Topology};
 use super::{Asked, Entry, WELL_FORMED, Workload, broken, field, list, malformed};
@@ -74,12 +74,13 @@ pub(super) const GROWING: Entry = Entry {
 struct Set {
     words: &'static Words,
     topology: Option<Topology>,
-    /// Maelstrom lets a node show an element twice; the former rules do not.
+    /// Maelstrom lets a node show an element twice; `rules=1` does not.
     allows_repeats: bool,
     asked: BTreeSet<u32>,
-    /// What all nodes must know in the end: it was acknowledged, or some node has shown it.
+    /// The elements that all nodes must have in the end: those that were acknowledged, or that some node has
+    /// shown.
     known: BTreeSet<u32>,
-    /// What each node has shown last since faults stopped.
+    /// The last set that each node has shown since faults stopped.
     shown: BTreeMap<NodeId, BTreeSet<u32>>,
 }
 

@@ -59,7 +59,7 @@ impl Topology {
         near
     }
 
-    /// For each node's name those of its neighbors.
+    /// Maps each node's name to the names of its neighbors.
     pub(super) fn to_json(self, nodes: NodeId) -> Value {
         let entry = |node: NodeId| {
             let near = self.neighbors(node.into(), nodes.into()).into_iter().flat_map(NodeId::try_from);

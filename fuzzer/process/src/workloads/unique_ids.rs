@@ -25,7 +25,7 @@ struct UniqueIds {
     is_undecided: bool,
 }
 
-/// Whether it has a number beyond 64 bits. Those were rounded when the reply was read.
+/// Whether the ID contains a number beyond 64 bits. Parsing the reply has rounded such numbers.
 fn is_rounded(id: &Value) -> bool {
     match id {
         Value::Array(parts) => parts.iter().any(is_rounded),

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 
-/// A longer reply is given up.
+/// The client gives up on a longer reply.
 const REPLY_MAX: usize = 16 << 20;
 
 /// A request that waits for its reply.
@@ -41,7 +41,7 @@ fn connect(state: &mut State, ip: IpAddr, port: u16) -> Result<SocketId, Errno> 
 }
 
 impl Connections {
-    /// An error says why the server has not got the request.
+    /// Sends a request. After an error, the server has definitely not received it.
     pub(super) fn send(
         &mut self,
         state: &mut State,
@@ -81,7 +81,8 @@ impl Connections {
         }
     }
 
-    /// The replies that have come, as a client program would write them. Their field `text` is what the server has sent.
+    /// The complete replies, in the format of a client program. Their field `text` has the server's own
+    /// reply.
     pub(super) fn replies(&mut self, state: &mut State, protocol: Protocol) -> Vec<(u64, Value)> {
         let mut replies = Vec::new();
         self.open.retain(|id, Exchange { socket, received, template, request, is_cut }| {

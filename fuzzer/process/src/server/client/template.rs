@@ -1,4 +1,4 @@
-//! What a built-in client sends for one operation, and what it makes of the reply.
+//! Encodes a built-in client's request for one operation, and decodes the reply.
 
 use super::http;
 use crate::server::template::{fill, of_node};
@@ -92,7 +92,7 @@ pub(in crate::server) fn error(is_definite: bool, text: impl Display) -> Value {
     json!({ "type": "error", "code": if is_definite { UNAVAILABLE } else { CRASH }, "text": text.to_string() })
 }
 
-/// What the server has said.
+/// A server's response, before the template interprets it.
 struct Heard {
     text: String,
     value: Value,
@@ -171,13 +171,13 @@ impl Template {
     ) -> Result<(Value, bool), Unread> {
         let Heard { text, value, is_ok, is_reusable } = self.hear(protocol, bytes, has_ended)?;
         let says = |pattern: &Option<Pattern>| pattern.as_ref().map(|pattern| pattern.0.is_match(&text));
-        // That is how a transaction or a conditional write says that it has not happened.
+        // Redis replies nil to a transaction or a conditional write that did not take effect.
         let ends_in_nil = protocol == Protocol::Resp
             && value.as_array().and_then(|all| all.last()).unwrap_or(&value).is_null();
         let pointer = self.value.clone().unwrap_or_default();
         let is_absent = says(&self.absent) == Some(true);
         let value = if is_absent { Value::Null } else { pointer.find(&pointer.path, &value) };
-        // An empty body is how HTTP says yes.
+        // In HTTP, an empty body means success.
         let is_null = value.is_null() && (protocol == Protocol::Resp || self.value.is_some());
         let reply = match request["type"].as_str().unwrap_or_default() {
             _ if says(&self.refused) == Some(true) => error(true, &text),

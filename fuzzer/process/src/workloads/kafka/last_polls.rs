@@ -14,7 +14,7 @@ pub(super) type Unseen = BTreeMap<(u32, u64), u64>;
 /// How far one node has been polled.
 struct Walk {
     next: Offsets,
-    /// The keys whose end it has not reached yet.
+    /// The keys whose logs have not been read to the end yet.
     ahead: BTreeSet<u32>,
     messages: usize,
     /// Keys with unseen messages take turns, from this one on.
@@ -31,7 +31,7 @@ impl LastPolls {
         Self { keys, walks: BTreeMap::new() }
     }
 
-    /// What to ask the node next.
+    /// The keys and offsets for the node's next poll.
     pub(super) fn offsets(&mut self, node: NodeId, unseen: &Unseen) -> Offsets {
         let start = || Walk { next: Offsets::new(), ahead: self.keys.clone(), messages: 0, turn: 0 };
         let walk = self.walks.entry(node).or_insert_with(start);
@@ -58,7 +58,7 @@ impl LastPolls {
     ) {
         let Some(walk) = self.walks.get_mut(&node) else { return };
         let position = walk.next.entry(key).or_default();
-        // Another poll may have been faster, or this one was sent before the walk began.
+        // Another poll may have been faster, or this one was sent before the scan began.
         if *position == from {
             *position = next;
             walk.messages += count;

@@ -1,4 +1,4 @@
-//! What clients know of one log, and what contradicts it.
+//! Collects the clients' observations of one log, and finds contradictions among them.
 
 use super::{COMMITTED, COMPLETE, ONCE, SENT, UNIQUE};
 use crate::workloads::broken;
@@ -7,7 +7,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Unbounded};
 
-/// What has become of a message that a client sent.
+/// The outcome of sending a message.
 #[derive(Clone, Copy)]
 enum Fate {
     Unknown,
@@ -16,12 +16,12 @@ enum Fate {
 }
 
 pub(super) struct Log {
-    /// The key as texts have it.
+    /// The key's name in the text of a violation.
     name: String,
     fates: BTreeMap<u64, Fate>,
     /// By offset.
     messages: BTreeMap<u64, u64>,
-    /// Offsets that polls have passed over: for the offset that came next, the first of them.
+    /// The ranges of offsets that polls have skipped: maps the exclusive end of each to its start.
     gaps: BTreeMap<u64, u64>,
     /// The greatest offset that a client has committed.
     committed: Option<u64>,
@@ -48,12 +48,12 @@ impl Log {
         self.messages.contains_key(&offset)
     }
 
-    /// Whether a message is known at this offset or behind it.
+    /// Whether a message is known at this offset or a later one.
     pub(super) fn reaches(&self, offset: u64) -> bool {
         self.messages.range(offset..).next().is_some()
     }
 
-    /// The log has this message at this offset.
+    /// Records that the log has this message at this offset.
     pub(super) fn learn(&mut self, offset: u64, message: &Value) -> Result<(), Violation> {
         let name = &self.name;
         match self.messages.get(&offset) {
@@ -83,7 +83,7 @@ impl Log {
         }
     }
 
-    /// A poll that was to go on at offset `from` went on at `next`.
+    /// Records that a poll has skipped the offsets `from..next`.
     pub(super) fn pass_over(&mut self, from: u64, next: u64) -> Result<(), Violation> {
         if from < next {
             let first = self.gaps.entry(next).or_insert(from);

@@ -16,7 +16,8 @@ const SEND: u8 = 0;
 const POLL: u8 = 1;
 const COMMIT: u8 = 2;
 
-/// Arguments of `poll`. With any other, it goes on behind what the client has read.
+/// Arguments of `poll`. With any other argument, the poll continues after the last offset that the client has
+/// read.
 const FROM_START: u32 = 0;
 const FROM_COMMITTED: u32 = 1;
 
@@ -63,22 +64,22 @@ pub(super) const ENTRY: Entry = Entry {
 /// An offset for each of some keys.
 type Offsets = BTreeMap<u32, u64>;
 
-/// What a client remembers.
+/// The offsets that a client remembers.
 #[derive(Default)]
 struct Client {
     /// The offset of its last send.
     sent: Offsets,
-    /// One past what it has read.
+    /// One past the last offset that it has read.
     next: Offsets,
-    /// What it would commit: the last offsets of its last poll that returned any.
+    /// The offsets that it would commit: the last ones of its last poll that returned any.
     processed: Offsets,
-    /// The committed offsets that it was told.
+    /// The committed offsets that the node has listed to it.
     listed: Offsets,
 }
 
 /// A request that waits for its reply.
 enum Open {
-    /// With the offset of the client's send before it.
+    /// `after` is the offset of the client's previous send.
     Send {
         key: u32,
         message: u64,
@@ -89,7 +90,8 @@ enum Open {
 }
 
 struct Kafka {
-    /// Keys are `k0` and `k1`, a poll's argument is its offset, and a client commits what it read anywhere.
+    /// With `rules=1`, keys are `k0` and `k1`, a poll's argument is its offset, and a client commits offsets
+    /// that it read at any node.
     is_former: bool,
     keys: Keys,
     logs: BTreeMap<u32, Log>,
@@ -98,7 +100,7 @@ struct Kafka {
     open: BTreeMap<u32, Open>,
     unseen: Unseen,
     last_polls: Option<LastPolls>,
-    /// What an error has shown to be broken; the next reply tells.
+    /// A violation that an error reply has revealed. The next reply or the final check reports it.
     violation: Option<Violation>,
 }
 
@@ -137,7 +139,7 @@ impl Kafka {
         self.clients.entry(asked.session()).or_default()
     }
 
-    /// Who remembers what there is to commit.
+    /// The client state that holds the offsets to commit.
     fn committer(&mut self, asked: Asked) -> &mut Client {
         self.client(if self.is_former { Asked { node: 0, ..asked } } else { asked })
     }

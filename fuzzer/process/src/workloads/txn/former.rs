@@ -1,5 +1,6 @@
-//! Strict serializability of two registers under the former rules: a search for an order, which fails old schedules at
-//! the step at which they failed. A transaction is one operation on the whole database, so this is linearizability.
+//! Checks strict serializability of two registers with `rules=1`. It searches for an order, so that old
+//! schedules fail at their recorded step. A transaction is one operation on the whole database, so this is
+//! linearizability.
 
 use super::STRICT;
 use super::requests::{Part, Requests, trace};
@@ -109,7 +110,7 @@ impl Workload for Searched {
 
     fn refuse(&mut self, asked: Asked, _code: u64) -> Answer {
         if let Some((number, parts)) = self.open.remove(&asked.call) {
-            // If this breaks the history, the next reply tells.
+            // If this makes the history invalid, the next reply reports it.
             let _ =
                 self.online.answer(number, &self.event(asked, &parts, Some(Outcome::Failed { error: None })));
         }

@@ -84,9 +84,10 @@ struct Transactions {
     /// Whether a transaction must read its own writes although no model says so: `isolation=read-committed`.
     reads_own_writes: bool,
     history: History,
-    /// Who asked for each transaction of the history.
+    /// The invocation of each transaction of the history.
     askers: Vec<Asked>,
-    /// The process of the history that each session is. One that gave up a request goes on as a new process.
+    /// Each session's process number in the history. A session that abandons a request continues as a new
+    /// process.
     processes: BTreeMap<Session, u64>,
     /// By call: the process and the transaction.
     open: BTreeMap<u32, (u64, Vec<Part>)>,
@@ -132,7 +133,7 @@ impl Transactions {
     }
 }
 
-/// A key and the transaction's own write there, which it then did not read.
+/// The key and the value of a write that a later read of the same transaction has missed.
 fn missed_write(parts: &[Part]) -> Option<(u32, u32)> {
     let mut own = BTreeMap::new();
     parts.iter().find_map(|part| match part {

@@ -1,4 +1,4 @@
-//! The transaction that an operation stands for, and what a reply makes of it.
+//! Builds the transaction for an operation, and fills in its reads from the reply.
 
 use crate::settings::has_former_rules;
 use crate::workloads::keys::{self, Keys};
@@ -16,14 +16,14 @@ const UPDATE: u8 = 2;
 const READ_ONE_WRITE_OTHER: u8 = 3;
 const WRITE_TWICE: u8 = 4;
 
-/// Under the former rules, a write that its own transaction overwrites has a value from here on.
+/// With `rules=1`, a write that its own transaction overwrites has a value of at least this.
 const OVERWRITTEN: u32 = 1_000_000;
 
 const fn keyed(name: &'static str) -> Operation {
     Operation { name, argument: Argument::Keyed { keys: 2, values: KeyedValues::Fresh }, weight: 1 }
 }
 
-/// Five shapes on the first two keys, which meet often, and transactions as Maelstrom draws them.
+/// Five fixed patterns on the first two keys, which conflict often, and random transactions like Maelstrom's.
 pub(super) const OPERATIONS: &[Operation] = &[
     Operation { name: "read-all", argument: Argument::None, weight: 2 },
     Operation { name: "write-all", argument: Argument::Fresh, weight: 1 },
@@ -51,7 +51,7 @@ pub(super) fn trace(process: u64, outcome: Option<&Outcome>, asked: impl FnOnce(
 /// One micro-operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Part {
-    /// A key, and what was read there once that is known.
+    /// A key, and the value that was read, once it is known.
     Read(u32, Option<history::Value>),
     Write(u32, u32),
 }
@@ -73,7 +73,7 @@ impl Requests {
         let Keyed { key, value, .. } = Keyed::of(asked.argument);
         let place = u32::from(key);
         let value = u32::from(value);
-        // Each step is the place of a key, and the value that is wanted if it writes.
+        // Each step is the slot of a key and, for a write, the wanted value.
         let steps = match asked.operation {
             READ_ALL => vec![(0, None), (1, None)],
             WRITE_ALL => vec![(0, Some(asked.argument)), (1, Some(asked.argument))],
@@ -100,7 +100,7 @@ impl Requests {
         steps.into_iter().take(self.length_max).map(part).collect()
     }
 
-    /// As a history has it, and as JSON the protocol.
+    /// The transaction as a value of the history. Its JSON form is the one that the protocol uses.
     pub(super) fn to_value(&self, parts: &[Part]) -> history::Value {
         let write = if self.kind == Kind::ListAppend { "append" } else { "w" };
         let part = |part: &Part| {
