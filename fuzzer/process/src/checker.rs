@@ -1,11 +1,11 @@
 //! Checks the properties that all workloads share, and reports the violations that the workload finds.
 
-use crate::counts::Executions;
+use crate::counts::ExecutionCounter;
+use crate::execution::{AVAILABLE, Execution};
 use crate::node::{Nodes, View};
-use crate::play::{AVAILABLE, Play};
-use crate::process::Fault;
-use crate::recovery::Director;
-use crate::settings::has_former_rules;
+use crate::process::NodeError;
+use crate::recovery::RecoveryDriver;
+use crate::settings::has_v1_rules;
 use crate::workloads::Entry;
 use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
@@ -36,57 +36,57 @@ pub(crate) const PROPERTIES: [(&str, &str); 5] = [
 /// and all that they trigger, which would take far longer than the execution itself.
 const BACKLOG_MAX: usize = 64;
 
-pub(crate) struct Promises {
-    play: Rc<RefCell<Play>>,
+pub(crate) struct WorkloadChecker {
+    execution: Rc<RefCell<Execution>>,
     entry: &'static Entry,
     listener: Listener<Cell>,
     /// The position of [`LENS`] among the lenses of this run.
     lens: Option<u8>,
-    director: RefCell<Option<Director>>,
+    driver: RefCell<Option<RecoveryDriver>>,
     /// Whether clients hold back beyond [`BACKLOG_MAX`].
     limits_backlog: bool,
     /// Executions in which the workload's checker has given up, and those in which misrule has stopped watching a node.
-    undecided: Executions,
-    unwatched: Executions,
+    undecided: ExecutionCounter,
+    unwatched: ExecutionCounter,
 }
 
-impl Promises {
+impl WorkloadChecker {
     pub(crate) fn new(
-        play: Rc<RefCell<Play>>,
+        execution: Rc<RefCell<Execution>>,
         entry: &'static Entry,
         settings: &Settings,
         history: Option<Linearizable<Cell>>,
         lens: Option<u8>,
     ) -> Self {
         Self {
-            limits_backlog: entry.converges.is_some() && !has_former_rules(settings),
-            play,
+            limits_backlog: entry.converges.is_some() && !has_v1_rules(settings),
+            execution,
             entry,
             listener: Listener::new(history),
             lens,
-            director: RefCell::default(),
-            undecided: Executions::default(),
-            unwatched: Executions::default(),
+            driver: RefCell::default(),
+            undecided: ExecutionCounter::default(),
+            unwatched: ExecutionCounter::default(),
         }
     }
 
     /// Looks for a violation, updates the shared state, and reports coverage points.
-    fn look(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
+    fn check_step(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         if report.violation.is_none() {
             report.violation = self.violation(seen);
         }
-        let mut play = self.play.borrow_mut();
-        let paused = bits(seen.up).filter(|node| play.has_third_rules && !seen.links.is_open(*node, *node));
-        play.paused = paused.map(|node| 1 << node).sum();
-        if play.recovery.is_none() {
-            play.oldest = oldest_in_flight(seen, play.has_third_rules);
-            play.due = seen.views.iter().filter_map(|view| view.due).min();
-            play.is_congested = self.limits_backlog
+        let mut execution = self.execution.borrow_mut();
+        let paused = bits(seen.up).filter(|node| execution.has_v3_rules && !seen.links.is_open(*node, *node));
+        execution.paused = paused.map(|node| 1 << node).sum();
+        if execution.recovery.is_none() {
+            execution.oldest = oldest_in_flight(seen, execution.has_v3_rules);
+            execution.due = seen.views.iter().filter_map(|view| view.due).min();
+            execution.is_congested = self.limits_backlog
                 && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();
         }
         // An execution that the end of a campaign cuts short does not count.
-        self.undecided.note(play.workload.is_undecided() && !cancel::requested());
-        self.unwatched.note(play.is_unwatched && !cancel::requested());
+        self.undecided.note(execution.workload.is_undecided() && !cancel::requested());
+        self.unwatched.note(execution.is_unwatched && !cancel::requested());
         if let Some(lens) = self.lens.filter(|_| seen.watch.keys) {
             for to in bits(seen.touched) {
                 let waiting = (0..seen.views.len() as NodeId).flat_map(|from| seen.links.waiting(from, to));
@@ -102,32 +102,35 @@ impl Promises {
     }
 
     fn violation(&self, seen: &Seen<'_, Nodes>) -> Option<Violation> {
-        let broken = self.play.borrow_mut().violation.take();
-        if self.play.borrow().is_unwatched {
+        let broken = self.execution.borrow_mut().violation.take();
+        if self.execution.borrow().is_unwatched {
             return None;
         }
-        let fault = |(view, node): (&View, NodeId)| {
-            let Fault::Broke { property, text } = view.fault.as_ref()? else { return None };
+        let error = |(view, node): (&View, NodeId)| {
+            let NodeError::Violated { property, text } = view.error.as_ref()? else { return None };
             Some(Violation::new(
                 "node",
                 *property,
                 format!("{} {text}", seen.system.directory.names.name(node)),
             ))
         };
-        broken.or_else(|| seen.views.iter().zip(0..).find_map(fault)).or_else(|| self.unanswered(seen))
+        broken.or_else(|| seen.views.iter().zip(0..).find_map(error)).or_else(|| self.unanswered(seen))
     }
 
     /// Reports a request that must be answered, but never will be because all nodes are idle.
     fn unanswered(&self, seen: &Seen<'_, Nodes>) -> Option<Violation> {
-        let play = self.play.borrow();
-        let (checker, property) = match play.disturbed {
+        let execution = self.execution.borrow();
+        let (checker, property) = match execution.first_fault_at {
             None => ("node", "requests-are-answered"),
-            Some(_) if play.is_total && !play.has_crashed => ("workload", AVAILABLE.0),
+            Some(_) if execution.is_total && !execution.has_crashed => ("workload", AVAILABLE.0),
             Some(_) => return None,
         };
-        let starting =
-            seen.views.iter().zip(0..).find(|(view, _)| view.is_starting && play.disturbed.is_none());
-        let open = play.open.values().next();
+        let starting = seen
+            .views
+            .iter()
+            .zip(0..)
+            .find(|(view, _)| view.is_starting && execution.first_fault_at.is_none());
+        let open = execution.open.values().next();
         if open.is_none() && starting.is_none()
             || !seen.views.iter().all(View::is_idle)
             || oldest_in_flight(seen, false).is_some()
@@ -164,33 +167,33 @@ fn oldest_in_flight(seen: &Seen<'_, Nodes>, must_arrive: bool) -> Option<Duratio
     on_links.chain(bits(seen.up).filter_map(|node| seen.views[usize::from(node)].oldest)).min()
 }
 
-impl Checker<Nodes> for Promises {
+impl Checker<Nodes> for WorkloadChecker {
     fn reset(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         self.listener.reset();
         self.undecided.begin();
         self.unwatched.begin();
-        self.look(seen, report);
+        self.check_step(seen, report);
     }
 
     fn after(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
-        let mut play = self.play.borrow_mut();
+        let mut execution = self.execution.borrow_mut();
         if seen.choice.kind().is_fault() {
-            play.stirred = play.clock.now();
-            play.disturbed = play.disturbed.or(Some(play.stirred));
+            execution.last_activity = execution.clock.now();
+            execution.first_fault_at = execution.first_fault_at.or(Some(execution.last_activity));
         }
-        play.has_crashed |= matches!(seen.choice, Choice::Crash { .. });
+        execution.has_crashed |= matches!(seen.choice, Choice::Crash { .. });
         if let Choice::Recover { .. } = seen.choice {
-            play.recovery = Some(Duration::ZERO);
-            play.is_congested = false;
-            self.director = RefCell::new(Some(Director::new(&play, self.entry.converges)));
+            execution.recovery = Some(Duration::ZERO);
+            execution.is_congested = false;
+            self.driver = RefCell::new(Some(RecoveryDriver::new(&execution, self.entry.converges)));
         }
-        drop(play);
-        self.look(seen, report);
+        drop(execution);
+        self.check_step(seen, report);
         self.listener.after(seen.choice, seen.clients, report);
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<Nodes>> {
-        (self.entry.converges.is_some() || !self.play.borrow().pace.load.is_zero()).then_some(self)
+        (self.entry.converges.is_some() || !self.execution.borrow().pace.load.is_zero()).then_some(self)
     }
 
     fn reads_input(&self) -> bool {
@@ -202,32 +205,32 @@ impl Checker<Nodes> for Promises {
     }
 
     fn tally(&self) -> Tally {
-        let play = self.play.borrow();
+        let execution = self.execution.borrow();
         let mut undecided = self.listener.undecided();
         undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
-        let mut tally = Tally { undecided, repeats: play.repeated.counts, ..Tally::default() };
-        play.counts.add_to(self.entry, &mut tally);
+        let mut tally = Tally { undecided, repeats: execution.repeated.counts, ..Tally::default() };
+        execution.counts.add_to(self.entry, &mut tally);
         tally
     }
 }
 
-impl Recovers<Nodes> for Promises {
+impl Recovers<Nodes> for WorkloadChecker {
     fn policy(&self) -> Recovery {
         // `RecoveryDriver` enforces its own limits.
         Recovery { operation: self.entry.converges, steps_max: u32::MAX, sampled: 0, ..Recovery::default() }
     }
 
     fn progressed(&self, now: &Recovering<'_, Nodes>) -> bool {
-        let play = self.play.borrow();
-        bits(now.core).all(|node| play.workload.lacks(node).is_none())
+        let execution = self.execution.borrow();
+        bits(now.core).all(|node| execution.workload.missing_at(node).is_none())
     }
 
     fn waits_for(&self, _now: &Recovering<'_, Nodes>, node: NodeId) -> String {
-        self.play.borrow().workload.lacks(node).unwrap_or_else(|| "nothing".to_owned())
+        self.execution.borrow().workload.missing_at(node).unwrap_or_else(|| "nothing".to_owned())
     }
 
     fn direct(&self, now: &Recovering<'_, Nodes>, enabled: &Enabled) -> Option<Direction> {
-        let mut director = self.director.borrow_mut();
-        Some(director.as_mut()?.next(&mut self.play.borrow_mut(), now, enabled))
+        let mut driver = self.driver.borrow_mut();
+        Some(driver.as_mut()?.next(&mut self.execution.borrow_mut(), now, enabled))
     }
 }

@@ -1,6 +1,6 @@
 //! Finds the goals and invariants that a node writes to standard error.
 
-use crate::process::Fault;
+use crate::process::NodeError;
 use misrule_world::goals::{Kind, Line};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -14,11 +14,14 @@ const OTHERS: &str = "(goals beyond the first 1000)";
 pub(crate) type Names = RefCell<BTreeSet<String>>;
 
 /// Reports the line's goal or invariant to the world, if the line has one.
-pub(crate) fn tell(text: &str, node: &str, names: &Names) -> Result<(), Fault> {
+pub(crate) fn report(text: &str, node: &str, names: &Names) -> Result<(), NodeError> {
     let Some(line) = Line::parse(text) else { return Ok(()) };
     let mut line = line.map_err(|why| {
         let text: String = text.trim().chars().take(200).collect();
-        Fault::new("node-speaks-the-protocol", format!("wrote a line to standard error that {why}: {text}"))
+        NodeError::new(
+            "node-speaks-the-protocol",
+            format!("wrote a line to standard error that {why}: {text}"),
+        )
     })?;
     let mut names = names.borrow_mut();
     if line.kind == Kind::Sometimes && !names.contains(line.name) {

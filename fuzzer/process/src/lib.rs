@@ -14,15 +14,17 @@
 mod checker;
 mod clock;
 mod counts;
+mod execution;
 mod goals;
 mod guard;
+mod launcher;
 mod lines;
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
 mod linux;
 mod log;
 mod node;
+mod observation;
 mod pace;
-mod play;
 #[cfg(any(not(target_os = "linux"), misrule_portable))]
 mod portable;
 mod process;
@@ -34,23 +36,21 @@ mod repeats;
 mod server;
 mod services;
 mod settings;
-mod shown;
-mod starter;
 mod workloads;
 
-use checker::{LENS, PROPERTIES, Promises};
+use checker::{LENS, PROPERTIES, WorkloadChecker};
+use execution::Execution;
+use launcher::Launcher;
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
 use linux as platform;
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, Setup, SetupError, Target, target};
 use node::Nodes;
-use play::Play;
 #[cfg(any(not(target_os = "linux"), misrule_portable))]
 use portable as platform;
 use program::Program;
 use protocol::Directory;
-use starter::Starter;
 use std::cell::RefCell;
 use std::rc::Rc;
 use workloads::{Entry, WORKLOADS};
@@ -71,7 +71,7 @@ pub fn server() -> Option<Target> {
 fn target_of(entry: &'static Entry) -> Target {
     let mut target = target(entry.name, move |setup| open(entry, setup))
         .version("0.2.0")
-        .description(entry.promise)
+        .description(entry.guarantee)
         // The search then traces every execution: a replay takes long, and may not fail again.
         .processes()
         .formerly("rules", "2")
@@ -88,23 +88,23 @@ fn target_of(entry: &'static Entry) -> Target {
     if entry.linearizable { target.specification(Named::KeyValue) } else { target }
 }
 
-fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), SetupError> {
+fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, WorkloadChecker), SetupError> {
     platform::check()?;
     let number = |name| setup.settings.integer(name);
     let directory = Directory { names: settings::numbering(&setup.settings), nodes: number("nodes") as u8 };
     let vocabulary = node::vocabulary(entry, directory, &setup.settings);
     let history = entry.linearizable.then(|| Linearizable::new(&vocabulary, Cell::key_value()));
     let lens = setup.lenses.iter().zip(0..).find(|(lens, _)| *lens == LENS).map(|(_, at)| at);
-    let play = Rc::new(RefCell::new(Play::new(entry, &setup.settings)));
-    let checker = Promises::new(Rc::clone(&play), entry, &setup.settings, history, lens);
+    let execution = Rc::new(RefCell::new(Execution::new(entry, &setup.settings)));
+    let checker = WorkloadChecker::new(Rc::clone(&execution), entry, &setup.settings, history, lens);
     let nodes = Nodes {
         vocabulary,
-        starter: Starter::new(Program::parse(setup.settings.word("node"))?, &setup.settings),
+        launcher: Launcher::new(Program::parse(setup.settings.word("node"))?, &setup.settings),
         entry,
         may_overtake: setup.contract.order == misrule_world::LinkOrder::Reorder,
         settings: setup.settings.clone(),
         directory,
-        play,
+        execution,
         goals: goals::Names::default(),
         running: RefCell::default(),
     };

@@ -16,7 +16,8 @@ pub(crate) fn check() -> Result<(), SetupError> {
     if Path::new("/proc/self/schedstat").exists() {
         return Ok(());
     }
-    let text = "nodes that are processes need /proc/PID/schedstat to tell when a step is over, and this kernel lacks it";
+    let text = "nodes that are processes need /proc/PID/schedstat to tell when a step is over, and \
+                this kernel lacks it";
     Err(SetupError(text.to_owned()))
 }
 

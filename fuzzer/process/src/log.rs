@@ -2,8 +2,8 @@
 
 use crate::goals::{self, Names};
 use crate::lines::Lines;
-use crate::process::Fault;
-use crate::shown::{Shown, json_of};
+use crate::observation::{Observation, json_of};
+use crate::process::NodeError;
 use misrule_world::observe::{self, Datum};
 use std::rc::Rc;
 
@@ -18,11 +18,11 @@ pub(crate) struct Reader {
 impl Reader {
     /// Reports the goals, views and events in the new part of the log. Without a specification, views and
     /// events are ordinary lines.
-    pub(crate) fn read(&mut self, log: &[u8], node: &str, names: &Names) -> Result<(), Fault> {
+    pub(crate) fn read(&mut self, log: &[u8], node: &str, names: &Names) -> Result<(), NodeError> {
         let mut result = Ok(());
         let is_followed = observe::is_followed();
-        self.lines.read(log, |line| match is_followed.then(|| Shown::parse(line)).flatten() {
-            Some(Ok(Shown { view, event })) => {
+        self.lines.read(log, |line| match is_followed.then(|| Observation::parse(line)).flatten() {
+            Some(Ok(Observation { view, event })) => {
                 if let Some(view) = view {
                     self.view = Some(Rc::new(view));
                 }
@@ -34,7 +34,7 @@ impl Reader {
                 let line: String = String::from_utf8_lossy(line).trim().chars().take(200).collect();
                 observe::malformed(|| format!("{node} wrote a line to standard error that {why}: {line}"));
             }
-            None if result.is_ok() => result = goals::tell(&String::from_utf8_lossy(line), node, names),
+            None if result.is_ok() => result = goals::report(&String::from_utf8_lossy(line), node, names),
             None => {}
         });
         result

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Variables that make nodes behave alike on all machines, unless they are set already.
-const FIXED: [(&str, &str); 7] = [
+const DEFAULT_ENV: [(&str, &str); 7] = [
     // These languages seed the order of their hash maps for each process.
     ("PYTHONHASHSEED", "0"),
     ("PERL_HASH_SEED", "0"),
@@ -37,7 +37,7 @@ pub(crate) struct Program {
     /// of the first word that the shim passes on as an argument.
     shim: Option<usize>,
     /// The program that the shim starts, once it is known.
-    behind: OnceCell<PathBuf>,
+    resolved: OnceCell<PathBuf>,
 }
 
 impl Program {
@@ -85,16 +85,16 @@ impl Program {
             }
         };
         let words = words.into_iter().enumerate().map(whole).collect();
-        Ok(Self { words, shim, behind: OnceCell::new() })
+        Ok(Self { words, shim, resolved: OnceCell::new() })
     }
 
     /// The command that starts the program, under the tracer if `is_traced`.
     pub(crate) fn command(&self, is_traced: bool) -> Command {
-        let behind = self.behind.get().map(PathBuf::as_path).zip(self.shim);
-        let (program, first) = behind.unwrap_or((Path::new(&self.words[0]), 1));
+        let resolved = self.resolved.get().map(PathBuf::as_path).zip(self.shim);
+        let (program, first) = resolved.unwrap_or((Path::new(&self.words[0]), 1));
         let mut command = if is_traced { misrule_tracer::command(program) } else { Command::new(program) };
         command.args(&self.words[first..]);
-        command.envs(FIXED.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()));
+        command.envs(DEFAULT_ENV.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()));
         command
     }
 
@@ -105,7 +105,7 @@ impl Program {
 
     /// Finds the real program from a process that the command has started, so that later starts skip the
     /// shim.
-    pub(crate) fn look_behind(&self, process: u32) {
+    pub(crate) fn resolve_shim(&self, process: u32) {
         let Some(first) = self.shim else { return };
         let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
         let mut words = line.split(|byte| *byte == 0).filter(|word| !word.is_empty());
@@ -113,7 +113,7 @@ impl Program {
         // finds its environment by the link's path.
         let program = Path::new(OsStr::from_bytes(words.next().unwrap_or_default()));
         if program.is_absolute() && words.eq(self.words[first..].iter().map(String::as_bytes)) {
-            let _ = self.behind.set(program.to_owned());
+            let _ = self.resolved.set(program.to_owned());
         }
     }
 }
@@ -180,8 +180,8 @@ mod tests {
         fs::set_permissions(&shim, fs::Permissions::from_mode(0o755)).unwrap();
         let program = Program::parse(&format!("{} -u", shim.display())).unwrap();
         let mut child = program.command(false).stdin(Stdio::piped()).spawn().unwrap();
-        while program.behind.get().is_none() {
-            program.look_behind(child.id());
+        while program.resolved.get().is_none() {
+            program.resolve_shim(child.id());
         }
         drop(child.stdin.take());
         child.wait().unwrap();

@@ -1,6 +1,6 @@
 //! The lines of Maelstrom's protocol.
 
-use crate::process::Fault;
+use crate::process::NodeError;
 use crate::services::SERVICES;
 use misrule_world::{NodeId, Numbering};
 use serde_json::Value;
@@ -16,7 +16,7 @@ pub(crate) enum Address {
     Service(usize),
     Client(Caller),
     /// `c0`, which sends `init` and the workload's setup request. Other clients are numbered from 1.
-    Starter,
+    Setup,
 }
 
 /// A client as a node sees it.
@@ -29,7 +29,7 @@ pub(crate) struct Caller {
 }
 
 /// A line that a node has written.
-pub(crate) struct Said {
+pub(crate) struct Outgoing {
     /// Usually the node itself. A node that forwards a client's request may leave the client as the sender.
     pub(crate) from: Address,
     /// The receiver, or the name of one that does not exist.
@@ -55,7 +55,7 @@ impl Directory {
                 let node = node.map(|node| format!("{:02}", self.names.number(node)));
                 format!("c{}{}", u16::from(client) + 1, node.unwrap_or_default())
             }
-            Address::Starter => "c0".to_owned(),
+            Address::Setup => "c0".to_owned(),
         }
     }
 
@@ -69,9 +69,7 @@ impl Directory {
     fn client(self, number: u16) -> Option<Address> {
         let node = self.names.node(number % 100).filter(|node| number >= 100 && *node < self.nodes);
         let number = u8::try_from(if node.is_some() { number / 100 } else { number }).ok()?;
-        Some(
-            number.checked_sub(1).map_or(Address::Starter, |client| Address::Client(Caller { client, node })),
-        )
+        Some(number.checked_sub(1).map_or(Address::Setup, |client| Address::Client(Caller { client, node })))
     }
 
     /// A line for a node. `id` numbers the messages, as in Maelstrom.
@@ -82,10 +80,10 @@ impl Directory {
     }
 
     /// Reads a line of a node.
-    pub(crate) fn parse(self, line: &str, node: NodeId) -> Result<Said, Fault> {
+    pub(crate) fn parse(self, line: &str, node: NodeId) -> Result<Outgoing, NodeError> {
         let wrong = |what: &str| {
             let line: String = line.chars().take(200).collect();
-            Fault::new("node-speaks-the-protocol", format!("wrote a line {what}: {line}"))
+            NodeError::new("node-speaks-the-protocol", format!("wrote a line {what}: {line}"))
         };
         let not_json = |_| wrong("that is not JSON (logs belong on standard error)");
         let Ok(message) = serde_json::from_str::<BTreeMap<String, &RawValue>>(line) else {
@@ -110,7 +108,7 @@ impl Directory {
             Err(_) if matches!(to, Ok(Address::Node(_))) => Value::Null,
             Err(error) => return Err(not_json(error)),
         };
-        Ok(Said { from, to, body, text: text.into() })
+        Ok(Outgoing { from, to, body, text: text.into() })
     }
 
     /// Why there is no receiver of that name, and what may help.
@@ -129,7 +127,7 @@ impl Directory {
 }
 
 /// A message as people read it: `read_ok value=3`.
-pub(crate) fn shown(body: &Value) -> String {
+pub(crate) fn summarize(body: &Value) -> String {
     let mut text = body["type"].as_str().unwrap_or_default().to_owned();
     for (name, value) in body.as_object().into_iter().flatten() {
         if !matches!(name.as_str(), "type" | "msg_id" | "in_reply_to") {

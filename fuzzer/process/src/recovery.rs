@@ -7,9 +7,9 @@
 //! Nodes have stalled only when final reads have shown nothing new for a long time. Time is that of the
 //! nodes, so the load of the machine plays no part.
 
+use crate::execution::Execution;
 use crate::node::{Nodes, View, WAIT};
 use crate::pace::CLIENT_TIMEOUT;
-use crate::play::Play;
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Core, Direction, Enabled, NodeId, Recovering, Rng, bits};
 use std::collections::BTreeSet;
@@ -24,14 +24,14 @@ const QUIET_STEPS: u64 = 20;
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 /// Nodes have stalled after the first of these times without progress, if they have also had `STALL_STEPS`
 /// steps, or no timer is set. Nodes that take few steps get up to the second time.
-const PATIENCE: (Duration, Duration) = (Duration::from_secs(12), Duration::from_mins(5));
-const PATIENCE_STEPS: u64 = 600;
+const STALL_TIME: (Duration, Duration) = (Duration::from_secs(12), Duration::from_mins(5));
+const STALL_STEPS: u64 = 600;
 /// After this many steps without a request of the steady load, a recovery is inconclusive.
 const STEPS_MAX: u64 = 200_000;
 /// This many messages at the front of a link may overtake each other.
-const REACH: usize = 32;
+const REORDER_WINDOW: usize = 32;
 
-pub(crate) struct Director {
+pub(crate) struct RecoveryDriver {
     phase: Phase,
     /// The operation of final reads, if the workload has them.
     read: Option<u8>,
@@ -62,13 +62,13 @@ struct Reads {
     progress: (Duration, u64),
 }
 
-impl Director {
-    pub(crate) fn new(play: &Play, read: Option<u8>) -> Self {
-        let now = play.clock.now();
+impl RecoveryDriver {
+    pub(crate) fn new(execution: &Execution, read: Option<u8>) -> Self {
+        let now = execution.clock.now();
         Self {
-            phase: Phase::Load { next: now, until: now + play.pace.load },
+            phase: Phase::Load { next: now, until: now + execution.pace.load },
             read,
-            earliest_stall: now + now.saturating_sub(play.disturbed.unwrap_or(now)),
+            earliest_stall: now + now.saturating_sub(execution.first_fault_at.unwrap_or(now)),
             begun: now,
             steps: 0,
             rng: Rng::new(0),
@@ -77,45 +77,45 @@ impl Director {
 
     pub(crate) fn next(
         &mut self,
-        play: &mut Play,
+        execution: &mut Execution,
         now: &Recovering<'_, Nodes>,
         enabled: &Enabled,
     ) -> Direction {
         self.steps += 1;
-        if play.is_unwatched || self.steps > STEPS_MAX {
+        if execution.is_unwatched || self.steps > STEPS_MAX {
             return Direction::Inconclusive;
         }
         let event = next_event(now, enabled);
         loop {
-            let timeout = self.next_timeout(play, enabled);
-            let asks = matches!(self.phase, Phase::Reads(_)) || !play.pace.load.is_zero();
-            let earliest = play.awaited_until(|open| asks && open.since < self.begun);
+            let timeout = self.next_timeout(execution, enabled);
+            let asks = matches!(self.phase, Phase::Reads(_)) || !execution.pace.load.is_zero();
+            let earliest = execution.awaited_until(|open| asks && open.since < self.begun);
             let turn =
                 self.next_turn(enabled).max(earliest).min(timeout.map_or(Duration::MAX, |(time, _)| time));
             if let Some((time, choice)) = event.filter(|(time, _)| *time < turn) {
                 // A timer's own step lets its time pass.
                 match choice {
-                    Choice::Timer { .. } => play.recovery = Some(time),
-                    _ => play.clock.advance_to(time),
+                    Choice::Timer { .. } => execution.recovery = Some(time),
+                    _ => execution.clock.advance_to(time),
                 }
                 return Direction::Step(choice);
             }
-            play.clock.advance_to(turn);
+            execution.clock.advance_to(turn);
             if let Some((_, client)) = timeout.filter(|(time, _)| *time == turn) {
-                if let Some(open) = play.last_call(client).filter(|open| open.since >= self.begun) {
-                    play.time_out(open.asked.call);
+                if let Some(open) = execution.last_call(client).filter(|open| open.since >= self.begun) {
+                    execution.time_out(open.invocation.call);
                 }
                 return Direction::Step(Choice::Abandon { client });
             }
-            if let Some(direction) = self.take_turn(play, now, enabled) {
+            if let Some(direction) = self.take_turn(execution, now, enabled) {
                 return direction;
             }
         }
     }
 
     /// The client that gives up next, and when.
-    fn next_timeout(&self, play: &Play, enabled: &Enabled) -> Option<(Duration, u8)> {
-        let timeout = |client| match play.last_call(client) {
+    fn next_timeout(&self, execution: &Execution, enabled: &Enabled) -> Option<(Duration, u8)> {
+        let timeout = |client| match execution.last_call(client) {
             Some(open) if open.since >= self.begun => open.since + CLIENT_TIMEOUT,
             // The client sent its request before the recovery, or got an error that leaves the outcome
             // unknown.
@@ -141,14 +141,14 @@ impl Director {
     /// Makes a request, goes on to the next phase or round, or ends the recovery.
     fn take_turn(
         &mut self,
-        play: &mut Play,
+        execution: &mut Execution,
         now: &Recovering<'_, Nodes>,
         enabled: &Enabled,
     ) -> Option<Direction> {
-        let (time, core): (_, Vec<NodeId>) = (play.clock.now(), Core(now.core).nodes().collect());
+        let (time, core): (_, Vec<NodeId>) = (execution.clock.now(), Core(now.core).nodes().collect());
         match &mut self.phase {
             Phase::Load { next, until } if time < *until => {
-                *next = time + play.pace.interval(self.rng.next());
+                *next = time + execution.pace.interval(self.rng.next());
                 self.steps = 0;
                 let client = self.rng.bit_of(enabled.clients_free())?;
                 // As in Maelstrom, each client has its node.
@@ -159,24 +159,30 @@ impl Director {
                 return Some(Direction::Request { node: *node, operation, client });
             }
             Phase::Load { .. } => {
-                play.services.recovers();
-                let is_whole = !play.pace.load.is_zero();
-                let quiet = if is_whole || play.clock.is_simulated() { QUIET } else { QUIET_IN_REAL_TIME };
+                execution.services.begin_recovery();
+                let is_whole = !execution.pace.load.is_zero();
+                let quiet =
+                    if is_whole || execution.clock.is_simulated() { QUIET } else { QUIET_IN_REAL_TIME };
                 let steps_max = if is_whole { STEPS_MAX / 2 } else { QUIET_STEPS * core.len() as u64 };
                 self.phase = Phase::Quiet { until: time + quiet, steps_max };
             }
-            Phase::Quiet { .. } if self.read.is_none() => return Some(conclude(play, Direction::Progressed)),
+            Phase::Quiet { .. } if self.read.is_none() => {
+                return Some(conclude(execution, Direction::Progressed));
+            }
             Phase::Quiet { .. } => {
-                play.workload.recovers();
-                let left =
-                    core.into_iter().rev().filter(|node| play.workload.lacks(*node).is_some()).collect();
+                execution.workload.begin_recovery();
+                let left = core
+                    .into_iter()
+                    .rev()
+                    .filter(|node| execution.workload.missing_at(*node).is_some())
+                    .collect();
                 self.phase = Phase::Reads(Reads { left, from: time, ..Reads::default() });
             }
             Phase::Reads(reads) => {
                 let Some(node) = reads.left.pop() else {
                     let is_idle = now.core_views().all(View::is_idle);
-                    let end = reads.end_round(play, &core, self.steps, is_idle, self.earliest_stall)?;
-                    return Some(conclude(play, end));
+                    let end = reads.end_round(execution, &core, self.steps, is_idle, self.earliest_stall)?;
+                    return Some(conclude(execution, end));
                 };
                 let client = bits(enabled.clients_free()).next()?;
                 return Some(Direction::Request { node, operation: self.read?, client });
@@ -190,16 +196,16 @@ impl Reads {
     /// Every read of the round is answered or given up. Ends the recovery, or plans the next round.
     fn end_round(
         &mut self,
-        play: &Play,
+        execution: &Execution,
         core: &[NodeId],
         steps: u64,
         is_idle: bool,
         earliest: Duration,
     ) -> Option<Direction> {
-        let time = play.clock.now();
+        let time = execution.clock.now();
         let mut is_new = false;
         for node in core.iter().rev() {
-            if let Some(lacks) = play.workload.lacks(*node) {
+            if let Some(lacks) = execution.workload.missing_at(*node) {
                 is_new |= self.seen.insert(stable_hash(&(node, lacks)));
                 self.left.push(*node);
             }
@@ -210,7 +216,7 @@ impl Reads {
         if is_new {
             self.progress = (time, steps);
             self.pause = Duration::ZERO;
-        } else if self.is_last && self.left.iter().all(|node| play.refusing & 1 << node != 0) {
+        } else if self.is_last && self.left.iter().all(|node| execution.refusing & 1 << node != 0) {
             // Any request may fail, so nothing is known of what these nodes hold.
             return Some(Direction::Inconclusive);
         } else if self.is_last {
@@ -220,15 +226,15 @@ impl Reads {
         }
         self.from = time + self.pause;
         let waited = self.from.saturating_sub(self.progress.0.max(earliest));
-        let is_done = is_idle || !play.clock.is_simulated() || steps - self.progress.1 >= PATIENCE_STEPS;
-        self.is_last = waited >= if is_done { PATIENCE.0 } else { PATIENCE.1 };
+        let is_done = is_idle || !execution.clock.is_simulated() || steps - self.progress.1 >= STALL_STEPS;
+        self.is_last = waited >= if is_done { STALL_TIME.0 } else { STALL_TIME.1 };
         None
     }
 }
 
 /// Returns `end`, unless the workload's final check finds a violation.
-fn conclude(play: &mut Play, end: Direction) -> Direction {
-    play.workload.conclude().map_or(end, Direction::Failed)
+fn conclude(execution: &mut Execution, end: Direction) -> Direction {
+    execution.workload.final_check().map_or(end, Direction::Failed)
 }
 
 fn draw_operation(enabled: &Enabled, rng: &mut Rng) -> u8 {
@@ -246,7 +252,7 @@ fn next_event(now: &Recovering<'_, Nodes>, enabled: &Enabled) -> Option<(Duratio
     let links = enabled.deliverable.iter().enumerate().filter(|(_, count)| **count > 0);
     let messages = links.flat_map(|(link, count)| {
         let (from, to) = enabled.ends(link);
-        let ids = enabled.links.waiting(from, to).take(REACH.min(usize::from(*count)));
+        let ids = enabled.links.waiting(from, to).take(REORDER_WINDOW.min(usize::from(*count)));
         let both = ids.zip(now.links.waiting(from, to));
         both.map(|((id, _), (message, _))| (message.stamp.due, Choice::Deliver(id)))
     });

@@ -11,9 +11,9 @@ use std::hash::{Hash, Hasher};
 const SITUATIONS_MAX: usize = 1 << 18;
 
 /// A hash of a node's inputs and outputs since it started.
-pub(crate) struct Situation(u64);
+pub(crate) struct IoHash(u64);
 
-impl Situation {
+impl IoHash {
     /// `seed` is the execution's seed, if that determines the node's random bytes.
     pub(crate) fn new(node: NodeId, seed: Option<u64>) -> Self {
         Self(hash((node, seed)))
@@ -22,22 +22,22 @@ impl Situation {
 
 /// The output after each sequence of inputs, and how often nodes repeated it.
 #[derive(Default)]
-pub(crate) struct Repeated {
-    said: FxHashMap<u64, u64>,
+pub(crate) struct RepeatChecker {
+    output: FxHashMap<u64, u64>,
     pub(crate) counts: Repeats,
 }
 
-impl Repeated {
+impl RepeatChecker {
     /// Records a node's output for one input, and compares it with the output after the same history.
-    pub(crate) fn note(&mut self, situation: &mut Situation, given: impl Hash, said: &[u8]) {
-        let given = mix(situation.0 ^ hash(given));
-        let said = hash(said);
-        situation.0 = mix(given ^ said);
-        if let Some(known) = self.said.get(&given) {
+    pub(crate) fn note(&mut self, io_hash: &mut IoHash, input: impl Hash, output: &[u8]) {
+        let input = mix(io_hash.0 ^ hash(input));
+        let output = hash(output);
+        io_hash.0 = mix(input ^ output);
+        if let Some(known) = self.output.get(&input) {
             self.counts.steps += 1;
-            self.counts.same += u64::from(*known == said);
-        } else if self.said.len() < SITUATIONS_MAX {
-            self.said.insert(given, said);
+            self.counts.same += u64::from(*known == output);
+        } else if self.output.len() < SITUATIONS_MAX {
+            self.output.insert(input, output);
         }
     }
 }
@@ -50,15 +50,15 @@ fn hash(value: impl Hash) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use super::{Repeated, Situation};
+    use super::{IoHash, RepeatChecker};
 
     #[test]
     fn only_what_differs_in_the_same_situation_counts_as_different() {
-        let mut repeated = Repeated::default();
+        let mut repeated = RepeatChecker::default();
         let mut run = |lines: &[(&str, &str)]| {
-            let mut situation = Situation::new(0, None);
-            for (given, said) in lines {
-                repeated.note(&mut situation, given, said.as_bytes());
+            let mut io_hash = IoHash::new(0, None);
+            for (input, output) in lines {
+                repeated.note(&mut io_hash, input, output.as_bytes());
             }
             (repeated.counts.steps, repeated.counts.same)
         };

@@ -63,11 +63,11 @@ pub(crate) fn numbering(settings: &Settings) -> Numbering {
 }
 
 /// Whether requests and draws mean what they meant in schedules of version 0.1.0 of the targets.
-pub(crate) fn has_former_rules(settings: &Settings) -> bool {
+pub(crate) fn has_v1_rules(settings: &Settings) -> bool {
     settings.integer("rules") == 1
 }
 
 /// Whether each client numbers its own requests, threads can race, and time passes in a partition.
-pub(crate) fn has_third_rules(settings: &Settings) -> bool {
+pub(crate) fn has_v3_rules(settings: &Settings) -> bool {
     settings.integer("rules") >= 3
 }

@@ -6,7 +6,7 @@ use crate::workloads::Entry;
 use misrule_tracer::Inexact;
 use misrule_world::{Requests, Tally, Traffic};
 use serde_json::Value;
-use stable::Stable;
+use stable::StableLatencies;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ pub(crate) struct Counts {
     messages: u64,
     between_nodes: u64,
     real_time: bool,
-    stable: Stable,
+    stable: StableLatencies,
     /// Simulated time, and the part of it after a fault.
     simulated: (Duration, Duration),
     after_fault: u64,
@@ -31,7 +31,7 @@ pub(crate) struct Counts {
 impl Counts {
     /// A new execution begins.
     pub(crate) fn reset(&mut self) {
-        self.stable = Stable::default();
+        self.stable = StableLatencies::default();
         self.counted = (Duration::ZERO, None);
     }
 
@@ -46,7 +46,7 @@ impl Counts {
     }
 
     /// A client has sent a request.
-    pub(crate) fn asked(&mut self, operation: u8) {
+    pub(crate) fn requested(&mut self, operation: u8) {
         self.requests.entry(operation).or_default().0 += 1;
     }
 
@@ -57,8 +57,8 @@ impl Counts {
     }
 
     /// A request of the steady load, sent at `sent`, got this reply at `now`.
-    pub(crate) fn timed(&mut self, request: &Value, reply: &Value, asked: Duration, now: Duration) {
-        self.stable.hear(request, reply, asked, now);
+    pub(crate) fn timed(&mut self, request: &Value, reply: &Value, sent: Duration, now: Duration) {
+        self.stable.record(request, reply, sent, now);
     }
 
     /// Counts a message. As in Maelstrom, a service counts as a node.
@@ -93,13 +93,13 @@ impl Counts {
 
 /// Counts the executions in which something has happened.
 #[derive(Default)]
-pub(crate) struct Executions {
+pub(crate) struct ExecutionCounter {
     /// The number of such executions.
     pub(crate) count: u64,
     has_this_one: bool,
 }
 
-impl Executions {
+impl ExecutionCounter {
     /// Begins a new execution.
     pub(crate) fn begin(&mut self) {
         self.has_this_one = false;

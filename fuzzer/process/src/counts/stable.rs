@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// When each value was seen in the replies of one execution.
 #[derive(Debug, Default)]
-pub(super) struct Stable(BTreeMap<u64, Seen>);
+pub(super) struct StableLatencies(BTreeMap<u64, Seen>);
 
 #[derive(Debug)]
 struct Seen {
@@ -17,8 +17,8 @@ struct Seen {
     absent: Option<Duration>,
 }
 
-impl Stable {
-    pub(super) fn hear(&mut self, request: &Value, reply: &Value, asked: Duration, now: Duration) {
+impl StableLatencies {
+    pub(super) fn record(&mut self, request: &Value, reply: &Value, sent: Duration, now: Duration) {
         let read = reply["messages"].as_array();
         let shown: BTreeSet<u64> = match read {
             Some(values) => values.iter().filter_map(Value::as_u64).collect(),
@@ -31,7 +31,7 @@ impl Stable {
         if read.is_some() {
             for (value, seen) in &mut self.0 {
                 let last = if shown.contains(value) { &mut seen.present } else { &mut seen.absent };
-                *last = Some(asked).max(*last);
+                *last = Some(sent).max(*last);
             }
         }
     }
@@ -49,18 +49,18 @@ impl Stable {
 
 #[cfg(test)]
 mod tests {
-    use super::{Duration, Stable};
+    use super::{Duration, StableLatencies};
     use serde_json::json;
 
     #[test]
     fn a_value_is_stable_after_the_last_read_that_lacks_it() {
-        let mut stable = Stable::default();
+        let mut stable = StableLatencies::default();
         let at = Duration::from_millis;
         for value in 1..=3 {
-            stable.hear(&json!({ "message": value }), &json!({ "type": "broadcast_ok" }), at(0), at(10));
+            stable.record(&json!({ "message": value }), &json!({ "type": "broadcast_ok" }), at(0), at(10));
         }
         for (time, values) in [(20, vec![1, 2, 3]), (50, vec![1]), (90, vec![1, 2])] {
-            stable.hear(&json!({}), &json!({ "messages": values }), at(time), at(time + 5));
+            stable.record(&json!({}), &json!({ "messages": values }), at(time), at(time + 5));
         }
         assert_eq!(stable.latencies(), [(0, 1), (40, 1)]);
     }

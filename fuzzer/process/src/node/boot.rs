@@ -3,10 +3,10 @@
 use super::{Message, Node, Nodes};
 use crate::clock::Clock;
 use crate::log::Reader;
-use crate::process::{Fault, Race};
-use crate::protocol::{Address, shown};
-use crate::repeats::Situation;
-use crate::settings::has_former_rules;
+use crate::process::{NodeError, Race};
+use crate::protocol::{Address, summarize};
+use crate::repeats::IoHash;
+use crate::settings::has_v1_rules;
 use misrule_world::{BootError, Context, cancel, machine};
 use serde_json::{Value, json};
 use std::cell::RefCell;
@@ -61,19 +61,19 @@ impl Nodes {
             let clock = is_simulated.and_then(|is_simulated| Clock::new(is_simulated, cx.seed()));
             let clock =
                 clock.unwrap_or_else(|error| machine::fails(format_args!("no clock for the nodes: {error}")));
-            let mut play = self.play.borrow_mut();
+            let mut execution = self.execution.borrow_mut();
             if is_wanted && !clock.is_simulated() {
-                play.counts.real_time();
+                execution.counts.real_time();
             }
-            play.reset(self.entry, &self.settings, clock);
+            execution.reset(self.entry, &self.settings, clock);
         }
-        let clock = self.play.borrow().clock.clone();
+        let clock = self.execution.borrow().clock.clone();
         clock.advance_to(clock.now() + if cx.restarts() { RESTART } else { STAGGER });
-        let greetings = self.greetings(cx);
-        let init = self.line_of(&greetings[0], cx);
+        let setup_requests = self.setup_requests(cx);
+        let init = self.line_of(&setup_requests[0], cx);
         // None of the node's code has run yet, so an error here is not its fault.
         let process = self
-            .starter
+            .launcher
             .start(cx.me(), cx.restarts(), &clock, cx.seed(), &init)
             .unwrap_or_else(|error| machine::fails(error));
         let process = Rc::new(RefCell::new(process));
@@ -82,20 +82,20 @@ impl Nodes {
             process,
             log: Reader::default(),
             started: clock.now(),
-            greetings,
-            has_spoken: false,
+            setup_requests,
+            has_sent: false,
             exchanges: super::Exchanges::default(),
-            situation: Situation::new(cx.me(), clock.is_simulated().then(|| cx.seed())),
+            io_hash: IoHash::new(cx.me(), clock.is_simulated().then(|| cx.seed())),
             replied: String::new(),
             served: String::new(),
             due: None,
             is_silent: false,
-            fault: None,
+            error: None,
         };
-        node.fault = node.get_ready(&init, cx, self).err();
-        let failed = node.fault.clone();
+        node.error = node.get_ready(&init, cx, self).err();
+        let failed = node.error.clone();
         node.end_step(cx, self);
-        if let Some(Fault::Broke { text, .. }) = failed {
+        if let Some(NodeError::Violated { text, .. }) = failed {
             // No fault has happened before a first start, and the node has had no time to leak anything.
             let lacks = node
                 .process
@@ -111,16 +111,17 @@ impl Nodes {
         Ok(node)
     }
 
-    fn line_of(&self, greeting: &Value, cx: &Context<Message>) -> String {
-        let id = self.play.borrow_mut().stamp(false).id;
-        self.directory.line(id, Address::Starter, cx.me(), &greeting.to_string())
+    fn line_of(&self, setup_request: &Value, cx: &Context<Message>) -> String {
+        let id = self.execution.borrow_mut().stamp(false).id;
+        self.directory.line(id, Address::Setup, cx.me(), &setup_request.to_string())
     }
 
-    fn greetings(&self, cx: &Context<Message>) -> VecDeque<Value> {
+    fn setup_requests(&self, cx: &Context<Message>) -> VecDeque<Value> {
         let name = |node| self.directory.names.name(node);
         let all: Vec<String> = (0..cx.nodes()).map(name).collect();
         let init = json!({ "type": "init", "node_id": name(cx.me()), "node_ids": all });
-        let bodies = [Some(init), self.play.borrow().workload.greeting(cx.nodes())].into_iter().flatten();
+        let bodies =
+            [Some(init), self.execution.borrow().workload.setup_request(cx.nodes())].into_iter().flatten();
         let numbered = bodies.zip(1..).map(|(mut body, number)| {
             body["msg_id"] = Value::from(number);
             body
@@ -130,15 +131,15 @@ impl Nodes {
 }
 
 impl Node {
-    fn get_ready(&mut self, init: &str, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
-        self.process.borrow_mut().give(init, Race::default())?;
+    fn get_ready(&mut self, init: &str, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), NodeError> {
+        self.process.borrow_mut().send_input(init, Race::default())?;
         if !cx.restarts() {
-            nodes.starter.keep(cx.me(), &mut self.process.borrow_mut());
+            nodes.launcher.save_image(cx.me(), &mut self.process.borrow_mut());
         }
         let mut exchanges = 0..EXCHANGES_MAX;
         loop {
-            self.hear(cx, nodes)?;
-            if self.greetings.is_empty() {
+            self.route_output(cx, nodes)?;
+            if self.setup_requests.is_empty() {
                 return Ok(());
             }
             let next = self.exchanges.heads().next().filter(|_| exchanges.next().is_some());
@@ -147,10 +148,10 @@ impl Node {
                 self.exchange(step, |_| 0, cx, nodes)?;
                 continue;
             }
-            if self.has_spoken {
+            if self.has_sent {
                 return Ok(());
             }
-            let clock = nodes.play.borrow().clock.clone();
+            let clock = nodes.execution.borrow().clock.clone();
             let deadline = self.started + START_MAX;
             let due = self.process.borrow_mut().due();
             match due {
@@ -167,47 +168,48 @@ impl Node {
     }
 
     /// Sends the request that the node must answer next, if there is one.
-    fn greet(&mut self, cx: &Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
-        let Some(greeting) = self.greetings.front() else { return Ok(()) };
-        self.process.borrow_mut().give(&nodes.line_of(greeting, cx), Race::default())
+    fn send_setup_request(&mut self, cx: &Context<Message>, nodes: &Nodes) -> Result<(), NodeError> {
+        let Some(setup_request) = self.setup_requests.front() else { return Ok(()) };
+        self.process.borrow_mut().send_input(&nodes.line_of(setup_request, cx), Race::default())
     }
 
     /// Handles a message from the node to `c0`, the sender of the setup requests.
-    pub(super) fn answers_greeting(
+    pub(super) fn handle_setup_reply(
         &mut self,
         body: &Value,
         cx: &Context<Message>,
         nodes: &Nodes,
-    ) -> Result<(), Fault> {
-        let Some(request) = self.greetings.front() else { return Ok(()) };
+    ) -> Result<(), NodeError> {
+        let Some(request) = self.setup_requests.front() else { return Ok(()) };
         let kind = request["type"].as_str().unwrap_or_default();
         let is_reply = body["in_reply_to"] == request["msg_id"];
-        if body["type"] == format!("{kind}_ok") && (is_reply || has_former_rules(&nodes.settings)) {
-            self.greetings.pop_front();
-            return self.greet(cx, nodes);
+        if body["type"] == format!("{kind}_ok") && (is_reply || has_v1_rules(&nodes.settings)) {
+            self.setup_requests.pop_front();
+            return self.send_setup_request(cx, nodes);
         }
         let how = match body["type"].as_str() {
-            Some("error") if is_reply => format!("with {}", shown(body)),
+            Some("error") if is_reply => format!("with {}", summarize(body)),
             Some(reply) if reply == format!("{kind}_ok") => {
                 "without its `msg_id` as `in_reply_to`".to_owned()
             }
             _ => return Ok(()),
         };
-        Err(self.process.borrow_mut().fault("node-starts", &format!("has answered `{kind}` {how}")))
+        Err(self.process.borrow_mut().error_with_log("node-starts", &format!("has answered `{kind}` {how}")))
     }
 
     /// Fails if the node is still not ready at a `time` long after its start.
-    pub(super) fn must_be_ready(&mut self, time: Duration) -> Result<(), Fault> {
-        if self.greetings.is_empty() || time < self.started + START_MAX {
+    pub(super) fn must_be_ready(&mut self, time: Duration) -> Result<(), NodeError> {
+        if self.setup_requests.is_empty() || time < self.started + START_MAX {
             Ok(())
         } else {
             Err(self.not_started())
         }
     }
 
-    fn not_started(&mut self) -> Fault {
-        let kind = self.greetings.front().and_then(|request| request["type"].as_str()).unwrap_or_default();
+    fn not_started(&mut self) -> NodeError {
+        let kind =
+            self.setup_requests.front().and_then(|request| request["type"].as_str()).unwrap_or_default();
         let text = format!("has not answered `{kind}` (does the program flush its standard output?)");
-        self.process.borrow_mut().fault("node-starts", &text)
+        self.process.borrow_mut().error_with_log("node-starts", &text)
     }
 }

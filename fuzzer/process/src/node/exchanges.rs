@@ -1,6 +1,6 @@
 //! The messages in flight between one node and the services, and the node's held thread.
 
-use crate::play::Stamp;
+use crate::execution::Stamp;
 use crate::protocol::Address;
 use misrule_world::Timing;
 use serde_json::Value;
@@ -25,7 +25,7 @@ const _: () = assert!(STEPS.len() == QUEUES + 1);
 /// A request to a service, or its reply.
 pub(super) struct Exchange {
     /// The sender that the request names.
-    pub(super) asker: Address,
+    pub(super) sender: Address,
     pub(super) body: Value,
     pub(super) stamp: Stamp,
 }
@@ -71,7 +71,7 @@ impl Exchanges {
     }
 
     /// Whether a message could overtake another.
-    pub(super) fn is_crowded(&self) -> bool {
+    pub(super) fn can_reorder(&self) -> bool {
         self.queues.iter().any(|queue| queue.len() > 1)
     }
 

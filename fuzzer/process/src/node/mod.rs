@@ -2,20 +2,20 @@
 
 mod boot;
 mod exchanges;
-mod talk;
+mod routing;
 mod timing;
 mod wait;
 
+use crate::execution::{Execution, Stamp};
 use crate::goals;
+use crate::launcher::Launcher;
 use crate::log::Reader;
-use crate::play::{Play, Stamp};
-use crate::process::{Fault, Process};
+use crate::observation;
+use crate::process::{NodeError, Process};
 use crate::protocol::{Address, Directory};
-use crate::repeats::Situation;
+use crate::repeats::IoHash;
 use crate::services::STATES;
-use crate::settings::has_third_rules;
-use crate::shown;
-use crate::starter::Starter;
+use crate::settings::has_v3_rules;
 use crate::workloads::Entry;
 use exchanges::Exchanges;
 use misrule_world::observe::{self, Datum};
@@ -36,12 +36,12 @@ pub(crate) const WAIT: u8 = 0;
 pub(crate) struct Nodes {
     pub(crate) vocabulary: Vocabulary,
     pub(crate) directory: Directory,
-    pub(crate) starter: Starter,
+    pub(crate) launcher: Launcher,
     pub(crate) entry: &'static Entry,
     /// Whether messages to and from services may change their order.
     pub(crate) may_overtake: bool,
     pub(crate) settings: Settings,
-    pub(crate) play: Rc<RefCell<Play>>,
+    pub(crate) execution: Rc<RefCell<Execution>>,
     pub(crate) goals: goals::Names,
     /// The processes of the nodes that run. Time passes for all of them.
     pub(crate) running: RefCell<BTreeMap<NodeId, Weak<RefCell<Process>>>>,
@@ -81,11 +81,11 @@ pub(crate) struct Node {
     started: Duration,
     /// The requests that the node must answer before clients may send any, starting with `init`. The first
     /// has been sent.
-    greetings: VecDeque<Value>,
+    setup_requests: VecDeque<Value>,
     /// Whether the node has sent a message to a node or a service.
-    has_spoken: bool,
+    has_sent: bool,
     exchanges: Exchanges,
-    situation: Situation,
+    io_hash: IoHash,
     /// The last reply to a client, and the last exchange with a service.
     replied: String,
     served: String,
@@ -93,7 +93,7 @@ pub(crate) struct Node {
     due: Option<Duration>,
     /// Whether the node wrote nothing when real time last passed, and has had no input since.
     is_silent: bool,
-    fault: Option<Fault>,
+    error: Option<NodeError>,
 }
 
 impl Drop for Node {
@@ -121,7 +121,7 @@ pub(crate) struct View {
     pub(crate) due: Option<Duration>,
     /// Whether it has yet to answer `init`.
     pub(crate) is_starting: bool,
-    pub(crate) fault: Option<Fault>,
+    pub(crate) error: Option<NodeError>,
 }
 
 impl View {
@@ -148,7 +148,7 @@ pub(crate) fn vocabulary(entry: &Entry, directory: Directory, settings: &Setting
         DrawName { name: "order", below: 1 << 12 },
         DrawName { name: "overtake", below: 8 },
     ];
-    draws.truncate(if has_third_rules(settings) { draws.len() } else { 1 });
+    draws.truncate(if has_v3_rules(settings) { draws.len() } else { 1 });
     let vocabulary = Vocabulary {
         nodes: directory.nodes,
         timers: vec!["wait"],
@@ -177,8 +177,9 @@ impl System for Nodes {
 
     fn handle(&self, node: &mut Node, input: Input<Message>, cx: &mut Context<Message>) {
         outside(|| {
-            if node.fault.is_none() {
-                node.fault = node.take_in(input, cx, self).and_then(|()| node.hear(cx, self)).err();
+            if node.error.is_none() {
+                node.error =
+                    node.handle_input(input, cx, self).and_then(|()| node.route_output(cx, self)).err();
             }
             node.end_step(cx, self);
         });
@@ -192,12 +193,12 @@ impl System for Nodes {
         out.next_local = node.exchanges.heads().map(|(step, stamp)| (stamp.due, step)).min();
         out.oldest = node.exchanges.heads().map(|(_, stamp)| stamp.sent).min();
         out.due = node.due;
-        out.is_starting = !node.greetings.is_empty();
-        out.fault.clone_from(&node.fault);
+        out.is_starting = !node.setup_requests.is_empty();
+        out.error.clone_from(&node.error);
     }
 
     fn message_datum(&self, message: &Message) -> Datum {
-        shown::message(&message.body)
+        observation::message(&message.body)
     }
 
     fn view_datum(&self, view: &View) -> Datum {
@@ -212,30 +213,30 @@ impl System for Nodes {
 impl Node {
     /// Forwards the log of the process, and enables the node's next timer and local steps.
     fn end_step(&mut self, cx: &mut Context<Message>, nodes: &Nodes) {
-        let text = self.process.borrow_mut().take_log(self.fault.is_none());
+        let text = self.process.borrow_mut().take_log(self.error.is_none());
         if log::wanted() {
             String::from_utf8_lossy(&text).lines().for_each(|line| log::line(format_args!("{line}")));
         }
         for call in self.process.borrow_mut().take_calls() {
             log::line(format_args!("{}{call}", Timing::CALL));
         }
-        if let Err(fault) = self.log.read(&text, &nodes.directory.names.name(cx.me()), &nodes.goals) {
-            self.fault.get_or_insert(fault);
+        if let Err(error) = self.log.read(&text, &nodes.directory.names.name(cx.me()), &nodes.goals) {
+            self.error.get_or_insert(error);
         }
         // A node that cannot write its log or its files may end, through no fault of its own.
-        if matches!(self.fault, Some(Fault::Broke { .. }))
-            && let Err(error) = nodes.starter.probe()
+        if matches!(self.error, Some(NodeError::Violated { .. }))
+            && let Err(error) = nodes.launcher.probe()
         {
             misrule_world::machine::fails(error);
         }
-        nodes.play.borrow_mut().is_unwatched |= self.fault == Some(Fault::Unwatched);
-        nodes.tell_timing(nodes.may_overtake && self.exchanges.is_crowded(), cx);
+        nodes.execution.borrow_mut().is_unwatched |= self.error == Some(NodeError::Unwatched);
+        nodes.tell_timing(nodes.may_overtake && self.exchanges.can_reorder(), cx);
         let mut process = self.process.borrow_mut();
         if process.is_held() {
-            self.exchanges.held.get_or_insert_with(|| nodes.play.borrow().stamp_of_thread());
+            self.exchanges.held.get_or_insert_with(|| nodes.execution.borrow().stamp_of_thread());
         }
         // A failure in a timer is still pending after a step that has only moved a service's messages.
-        self.due = process.news().or_else(|| process.due());
+        self.due = process.pending_since().or_else(|| process.due());
         if self.due.is_some() {
             cx.set_timer(WAIT);
         } else {

@@ -2,7 +2,7 @@
 
 use super::{Message, Nodes};
 use crate::process::Race;
-use crate::settings::has_third_rules;
+use crate::settings::has_v3_rules;
 use misrule_tracer::Inexact;
 use misrule_world::observe::is_followed;
 use misrule_world::{Context, Timing};
@@ -22,35 +22,35 @@ pub(super) fn race(cx: &mut Context<Message>) -> Race {
 
 impl Nodes {
     /// `can_reorder` says whether a message between the current node and a service can overtake another.
-    pub(super) fn tell_timing(&self, is_crowded: bool, cx: &mut Context<Message>) {
-        let mut play = self.play.borrow_mut();
-        if !play.clock.is_simulated() {
+    pub(super) fn tell_timing(&self, can_reorder: bool, cx: &mut Context<Message>) {
+        let mut execution = self.execution.borrow_mut();
+        if !execution.clock.is_simulated() {
             return;
         }
-        let now = play.clock.now();
-        play.crowded = play.crowded & !(1 << cx.me()) | u64::from(is_crowded) << cx.me();
-        let mut timing = Timing { now: microseconds(now), crowded: play.crowded, ..Timing::default() };
+        let now = execution.clock.now();
+        execution.crowded = execution.crowded & !(1 << cx.me()) | u64::from(can_reorder) << cx.me();
+        let mut timing = Timing { now: microseconds(now), crowded: execution.crowded, ..Timing::default() };
         let mut next = None;
         for (node, process) in
             self.running.borrow().iter().filter_map(|(node, it)| Some((*node, it.upgrade()?)))
         {
             let mut process = process.borrow_mut();
-            self.starter.watch(&process);
-            play.timeout = play.timeout.max(process.timeout());
-            play.inexact = play.inexact.max(process.inexact());
+            self.launcher.invalidate_images(&process);
+            execution.timeout = execution.timeout.max(process.timeout());
+            execution.inexact = execution.inexact.max(process.inexact());
             timing.has_threads |= process.has_threads() && !is_followed();
-            if process.news().is_some() {
+            if process.pending_since().is_some() {
                 timing.acted |= 1 << node;
-            } else if let Some(due) = process.due().filter(|_| !play.is_paused(node)) {
+            } else if let Some(due) = process.due().filter(|_| !execution.is_paused(node)) {
                 next = next.into_iter().chain([(due, node)]).min();
             }
         }
-        let (disturbed, inexact) = (play.disturbed, play.inexact);
-        play.counts.passed(now, disturbed.is_some(), inexact);
-        if has_third_rules(&self.settings) {
+        let (first_fault_at, inexact) = (execution.first_fault_at, execution.inexact);
+        execution.counts.passed(now, first_fault_at.is_some(), inexact);
+        if has_v3_rules(&self.settings) {
             let next = next.map(|(_, node)| node);
             let inexact = inexact.map(Inexact::text);
-            cx.tell_timing(Timing { next, timeout: microseconds(play.timeout), inexact, ..timing });
+            cx.tell_timing(Timing { next, timeout: microseconds(execution.timeout), inexact, ..timing });
         }
     }
 }

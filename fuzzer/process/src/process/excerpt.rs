@@ -1,6 +1,6 @@
 //! Extracts the part of a node's log that explains why it has failed.
 
-use crate::shown::json_of;
+use crate::observation::json_of;
 use misrule_world::goals::Line;
 
 /// Runtimes print the reason either before the stack or after it, so a long log keeps this many lines of each end.

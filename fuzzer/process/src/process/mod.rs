@@ -1,20 +1,21 @@
 //! One node: a child process that reads and writes lines.
 
+pub(crate) mod error;
 pub(crate) mod excerpt;
-pub(crate) mod fault;
+mod real_time;
 mod step;
 mod threads;
 mod timers;
 mod traced;
-mod watched;
 
-pub(crate) use fault::Fault;
-pub(crate) use step::{Race, Slice};
+pub(crate) use error::NodeError;
+pub(crate) use step::{Race, TimeSlice};
 
 use crate::clock::Clock;
 use crate::platform;
 use misrule_tracer::{Cause, End, Identity, Image, Inexact};
 use misrule_world::observe::is_followed;
+use real_time::RealTime;
 use rustix::process::Pid;
 use std::fs;
 use std::io;
@@ -22,7 +23,6 @@ use std::process::{Command, ExitStatus};
 use std::time::Duration;
 use step::Written;
 use traced::Traced;
-use watched::Watched;
 
 /// Memory that a node may take once it has started, in bytes.
 const MEMORY: u64 = 4 << 30;
@@ -31,7 +31,7 @@ const LOG_END: usize = 4_096;
 
 enum Runner {
     Traced(Traced),
-    Watched(Watched),
+    RealTime(RealTime),
 }
 
 /// A running node.
@@ -45,10 +45,10 @@ pub(crate) struct Process {
     fired: u64,
     fired_at: Duration,
     /// When the node last got an input, or a timer made it write.
-    stirred: Duration,
+    last_activity: Duration,
     timeout: Duration,
     /// An error in a timer, which the node's next step reports.
-    failure: Option<Fault>,
+    failure: Option<NodeError>,
     written: Written,
     /// The end of the log that was taken.
     log_end: Vec<u8>,
@@ -60,16 +60,16 @@ impl Process {
         command: Command,
         clock: &Clock,
         identity: Identity,
-        slice: &Slice,
+        slice: &TimeSlice,
     ) -> io::Result<Self> {
         if let Clock::Simulated(simulated) = clock {
             return Ok(Self::of(misrule_tracer::Traced::start(command, simulated, identity)?, clock, slice));
         }
-        let watched = Watched::start(command, slice)?;
-        Ok(Self::new(watched.id(), Runner::Watched(watched), clock))
+        let real_time = RealTime::start(command, slice)?;
+        Ok(Self::new(real_time.id(), Runner::RealTime(real_time), clock))
     }
 
-    pub(crate) fn of(program: misrule_tracer::Traced, clock: &Clock, slice: &Slice) -> Self {
+    pub(crate) fn of(program: misrule_tracer::Traced, clock: &Clock, slice: &TimeSlice) -> Self {
         Self::new(program.id(), Runner::Traced(Traced::new(program, slice)), clock)
     }
 
@@ -81,7 +81,7 @@ impl Process {
             passed: Duration::ZERO,
             fired: 0,
             fired_at: Duration::ZERO,
-            stirred: clock.now(),
+            last_activity: clock.now(),
             timeout: Duration::ZERO,
             failure: None,
             written: Written::default(),
@@ -119,32 +119,32 @@ impl Process {
     }
 
     /// Gives the node a line and waits until it has nothing to do any more.
-    pub(crate) fn give(&mut self, line: &str, race: Race) -> Result<(), Fault> {
+    pub(crate) fn send_input(&mut self, line: &str, race: Race) -> Result<(), NodeError> {
         self.take_failure()?;
         let before = self.traced().and_then(|traced| traced.last.due);
         let result = match &mut self.runner {
             Runner::Traced(traced) => traced.step(Cause::Input(line.into()), race, &mut self.written),
-            Runner::Watched(watched) => watched.give(line, &mut self.written),
+            Runner::RealTime(real_time) => real_time.send_input(line, &mut self.written),
         };
-        self.stirred = self.clock.now();
+        self.last_activity = self.clock.now();
         let after = self.traced().and_then(|traced| traced.last.due);
         if let Some((_, due)) = before.zip(after).filter(|(before, after)| before < after) {
-            self.note_timeout(due.saturating_sub(self.stirred));
+            self.note_timeout(due.saturating_sub(self.last_activity));
         }
-        result.map_err(|fault| self.explained(fault))
+        result.map_err(|error| self.with_log(error))
     }
 
     /// Resumes the held threads.
-    pub(crate) fn release(&mut self, race: Race) -> Result<(), Fault> {
+    pub(crate) fn release(&mut self, race: Race) -> Result<(), NodeError> {
         self.take_failure()?;
         let Runner::Traced(traced) = &mut self.runner else { return Ok(()) };
-        traced.step(Cause::Release, race, &mut self.written).map_err(|fault| self.explained(fault))
+        traced.step(Cause::Release, race, &mut self.written).map_err(|error| self.with_log(error))
     }
 
     fn traced(&self) -> Option<&Traced> {
         match &self.runner {
             Runner::Traced(traced) => Some(traced),
-            Runner::Watched(_) => None,
+            Runner::RealTime(_) => None,
         }
     }
 
@@ -198,8 +198,8 @@ impl Process {
     }
 
     fn flush_log(&mut self) {
-        if let Runner::Watched(watched) = &mut self.runner {
-            watched.flush_log(&mut self.written);
+        if let Runner::RealTime(real_time) = &mut self.runner {
+            real_time.flush_log(&mut self.written);
         }
     }
 
@@ -207,22 +207,22 @@ impl Process {
     pub(crate) fn kill(&mut self) -> Vec<u8> {
         match &mut self.runner {
             Runner::Traced(traced) => traced.program = None,
-            Runner::Watched(watched) => watched.kill(),
+            Runner::RealTime(real_time) => real_time.kill(),
         }
         self.take_log(false)
     }
 
     /// The error for a node that has done what `text` says, with an excerpt of its log.
-    pub(crate) fn fault(&mut self, property: &'static str, text: &str) -> Fault {
+    pub(crate) fn error_with_log(&mut self, property: &'static str, text: &str) -> NodeError {
         self.flush_log();
         let log = if self.written.log.is_empty() { &self.log_end } else { &self.written.log };
-        Fault::new(property, format!("{text}{}", excerpt::of(&String::from_utf8_lossy(log))))
+        NodeError::new(property, format!("{text}{}", excerpt::of(&String::from_utf8_lossy(log))))
     }
 
-    fn explained(&mut self, fault: Fault) -> Fault {
-        match fault {
-            Fault::Broke { property, text } => self.fault(property, &text),
-            Fault::Unwatched => fault,
+    fn with_log(&mut self, error: NodeError) -> NodeError {
+        match error {
+            NodeError::Violated { property, text } => self.error_with_log(property, &text),
+            NodeError::Unwatched => error,
         }
     }
 
@@ -233,7 +233,7 @@ impl Process {
                 let Some(End::Closed(status)) = traced.last.end else { return None };
                 status
             }
-            Runner::Watched(watched) => watched.status(),
+            Runner::RealTime(real_time) => real_time.status(),
         }
     }
 }

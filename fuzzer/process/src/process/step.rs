@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// The bounds of a [`Slice`] that has just been used up.
+/// The bounds of a [`TimeSlice`] that has just been used up.
 const SLICE: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(50));
 
 /// A node's output that has not been taken yet.
@@ -26,15 +26,15 @@ pub(crate) struct Race {
 /// doing real work continues in a later step. The nodes of a run share the slice: it shrinks when a node uses
 /// it up, and grows back slowly.
 #[derive(Clone, Debug)]
-pub(crate) struct Slice(Rc<Cell<Duration>>);
+pub(crate) struct TimeSlice(Rc<Cell<Duration>>);
 
-impl Default for Slice {
+impl Default for TimeSlice {
     fn default() -> Self {
         Self(Rc::new(Cell::new(Duration::MAX)))
     }
 }
 
-impl Slice {
+impl TimeSlice {
     pub(super) fn get(&self, longest: Duration) -> Duration {
         self.0.set(self.0.get().min(longest));
         self.0.get()

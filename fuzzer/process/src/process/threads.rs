@@ -37,7 +37,7 @@ struct Thread {
 /// Nanoseconds that a thread has run, and how often it has run.
 type Usage = (u64, u64);
 
-enum Seen {
+enum ThreadState {
     Asleep,
     /// The thread has ended, but its parent has not reaped it yet.
     Ended,
@@ -59,29 +59,32 @@ impl Threads {
     /// all the time in between.
     pub(super) fn asleep(&mut self) -> io::Result<Option<u64>> {
         let mut text = [0; 1_024];
-        let mut seen = self.all.get(&self.busy).map_or(Seen::Changed, |thread| thread.state(&mut text));
-        if matches!(seen, Seen::Asleep | Seen::Ended) {
+        let mut seen =
+            self.all.get(&self.busy).map_or(ThreadState::Changed, |thread| thread.state(&mut text));
+        if matches!(seen, ThreadState::Asleep | ThreadState::Ended) {
             for thread in self.all.values_mut() {
                 thread.used = thread.usage(&mut text).unwrap_or(thread.used);
             }
             for (number, thread) in &mut self.all {
-                seen = thread.look(*number, &mut text);
-                let had_ended = std::mem::replace(&mut thread.has_ended, matches!(seen, Seen::Ended));
+                seen = thread.inspect(*number, &mut text);
+                let had_ended = std::mem::replace(&mut thread.has_ended, matches!(seen, ThreadState::Ended));
                 if thread.has_ended && !had_ended {
                     // Its exit may have woken a thread that was inspected earlier.
-                    seen = Seen::Awake;
+                    seen = ThreadState::Awake;
                 }
-                if matches!(seen, Seen::Awake | Seen::Changed) {
+                if matches!(seen, ThreadState::Awake | ThreadState::Changed) {
                     self.busy = *number;
                     break;
                 }
             }
         }
         match seen {
-            Seen::Asleep | Seen::Ended => Ok(Some(self.all.values().map(|thread| thread.used.1).sum())),
-            Seen::Awake => Ok(None),
+            ThreadState::Asleep | ThreadState::Ended => {
+                Ok(Some(self.all.values().map(|thread| thread.used.1).sum()))
+            }
+            ThreadState::Awake => Ok(None),
             // Once the process is gone, nothing of it runs.
-            Seen::Changed => self.list().map(|()| self.all.is_empty().then_some(0)),
+            ThreadState::Changed => self.list().map(|()| self.all.is_empty().then_some(0)),
         }
     }
 
@@ -164,36 +167,38 @@ impl Thread {
         })
     }
 
-    fn state(&self, buffer: &mut [u8]) -> Seen {
+    fn state(&self, buffer: &mut [u8]) -> ThreadState {
         // `17 (name) S …`: the state is the third field, the page faults of the children that it has waited for the
         // eleventh, and the number of threads the twentieth.
-        let Some(stat) = read(&self.stat, buffer) else { return Seen::Changed };
+        let Some(stat) = read(&self.stat, buffer) else { return ThreadState::Changed };
         let mut fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields).split_ascii_whitespace();
         let state = fields.next();
         let has_waited = fields.nth(7) != Some("0");
         let threads = fields.nth(8).and_then(|field| field.parse().ok());
         self.is_parent.set(has_waited || self.children.as_ref().is_some_and(|(known, _)| !known.is_empty()));
         match state {
-            Some("Z" | "X") => Seen::Ended,
-            _ if threads != Some(self.siblings) => Seen::Changed,
-            Some("S") => Seen::Asleep,
-            _ => Seen::Awake,
+            Some("Z" | "X") => ThreadState::Ended,
+            _ if threads != Some(self.siblings) => ThreadState::Changed,
+            Some("S") => ThreadState::Asleep,
+            _ => ThreadState::Awake,
         }
     }
 
     /// Whether it sleeps, and has not run since [`used`](Self::used) was read.
-    fn look(&self, number: u32, buffer: &mut [u8]) -> Seen {
+    fn inspect(&self, number: u32, buffer: &mut [u8]) -> ThreadState {
         match self.state(buffer) {
             // Linux shows a thread as asleep while `wait` cleans up an ended child. Its system call tells the truth.
-            Seen::Asleep if self.is_parent.get() && self.call(number, buffer).is_some_and(is_running) => {
-                Seen::Awake
+            ThreadState::Asleep
+                if self.is_parent.get() && self.call(number, buffer).is_some_and(is_running) =>
+            {
+                ThreadState::Awake
             }
-            Seen::Asleep
+            ThreadState::Asleep
                 if self.children.as_ref().is_some_and(|(known, file)| read(file, buffer) != Some(known)) =>
             {
-                Seen::Changed
+                ThreadState::Changed
             }
-            Seen::Asleep if self.usage(buffer) != Some(self.used) => Seen::Awake,
+            ThreadState::Asleep if self.usage(buffer) != Some(self.used) => ThreadState::Awake,
             seen => seen,
         }
     }

@@ -1,7 +1,7 @@
 //! Lets time pass for a node.
 
-use super::watched::rest;
-use super::{Fault, Process, Race, Runner};
+use super::real_time::sleep_real_time;
+use super::{NodeError, Process, Race, Runner};
 use misrule_models::stable_hash;
 use misrule_tracer::{Cause, POLL_INTERVAL};
 use std::time::Duration;
@@ -17,13 +17,13 @@ impl Process {
             Runner::Traced(traced) => {
                 traced.last.due.into_iter().chain(traced.is_connected().then_some(soon)).min()
             }
-            Runner::Watched(watched) => watched.may_wake().then_some(soon),
+            Runner::RealTime(real_time) => real_time.may_wake().then_some(soon),
         }
     }
 
     /// Fires the node's timers in their order, until it writes something or the next one is later than `until`.
-    pub(crate) fn pass(&mut self, until: Duration) -> Result<(), Fault> {
-        while self.news().is_none() {
+    pub(crate) fn pass(&mut self, until: Duration) -> Result<(), NodeError> {
+        while self.pending_since().is_none() {
             let Some(due) = self.due().filter(|due| *due <= until) else { break };
             self.fire(due, Race::default());
         }
@@ -32,14 +32,14 @@ impl Process {
 
     /// The node's progress has a deadline from now on. It may measure time by counting its sleeps, so the
     /// tracer must not lengthen them.
-    pub(crate) fn hurry(&mut self) {
+    pub(crate) fn mark_urgent(&mut self) {
         if let Runner::Traced(traced) = &mut self.runner {
             traced.is_urgent = true;
         }
     }
 
     /// Fails if something went wrong in a timer.
-    pub(crate) fn take_failure(&mut self) -> Result<(), Fault> {
+    pub(crate) fn take_failure(&mut self) -> Result<(), NodeError> {
         self.failure.take().map_or(Ok(()), Err)
     }
 
@@ -49,12 +49,12 @@ impl Process {
     pub(crate) fn fire(&mut self, due: Duration, race: Race) -> bool {
         self.fired = stable_hash(&(self.fired, self.clock.state()));
         // A pause is no part of a timeout.
-        self.stirred += self.clock.now().saturating_sub(due.max(self.stirred));
+        self.last_activity += self.clock.now().saturating_sub(due.max(self.last_activity));
         self.failure = self.sleep(due.saturating_sub(self.clock.now()), false, race).err();
         self.fired_at = self.clock.now();
-        if self.news().is_some() {
-            self.note_timeout(self.fired_at.saturating_sub(self.stirred));
-            self.stirred = self.fired_at;
+        if self.pending_since().is_some() {
+            self.note_timeout(self.fired_at.saturating_sub(self.last_activity));
+            self.last_activity = self.fired_at;
         }
         matches!(&self.runner, Runner::Traced(traced) if traced.last.has_spun)
     }
@@ -73,7 +73,7 @@ impl Process {
     }
 
     /// Since when the node has had output or a failure that no step has taken yet.
-    pub(crate) fn news(&self) -> Option<Duration> {
+    pub(crate) fn pending_since(&self) -> Option<Duration> {
         (self.failure.is_some() || self.written.output.contains(&b'\n')).then_some(self.fired_at)
     }
 
@@ -83,25 +83,25 @@ impl Process {
     }
 
     /// Lets real time pass until something in the node has run by itself, for `longest` at most.
-    pub(crate) fn wait(&mut self, longest: Duration) -> Result<(), Fault> {
+    pub(crate) fn wait(&mut self, longest: Duration) -> Result<(), NodeError> {
         self.sleep(longest, true, Race::default())
     }
 
-    fn sleep(&mut self, longest: Duration, ends_if_it_runs: bool, race: Race) -> Result<(), Fault> {
+    fn sleep(&mut self, longest: Duration, ends_if_it_runs: bool, race: Race) -> Result<(), NodeError> {
         let before = self.clock.now();
         let result = match &mut self.runner {
             Runner::Traced(traced) => {
                 if traced.is_connected() {
-                    rest(longest);
+                    sleep_real_time(longest);
                 }
                 self.clock.advance_to(before + longest);
                 traced.step(Cause::Time, race, &mut self.written)
             }
-            Runner::Watched(watched) => watched
+            Runner::RealTime(real_time) => real_time
                 .sleep(longest, ends_if_it_runs, &mut self.written)
                 .map(|passed| self.clock.advance_to(before + passed)),
         };
         self.passed = self.clock.now();
-        result.map_err(|fault| self.explained(fault))
+        result.map_err(|error| self.with_log(error))
     }
 }

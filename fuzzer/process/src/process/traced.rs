@@ -1,7 +1,7 @@
 //! A node under the tracer.
 
-use super::fault::{Fault, busy_max};
-use super::step::{Race, Slice, Written};
+use super::error::{NodeError, busy_max};
+use super::step::{Race, TimeSlice, Written};
 use misrule_tracer::{Cause, End, Inexact, POLL_INTERVAL, Step, Stepped};
 use misrule_world::{cancel, outside};
 use std::time::Duration;
@@ -14,14 +14,14 @@ pub(super) struct Traced {
     pub(super) program: Option<misrule_tracer::Traced>,
     /// The result of the last step, without its output.
     pub(super) last: Stepped,
-    slice: Slice,
+    slice: TimeSlice,
     pub(super) is_urgent: bool,
     /// Whether it has never read its input.
     is_starting: bool,
 }
 
 impl Traced {
-    pub(super) fn new(program: misrule_tracer::Traced, slice: &Slice) -> Self {
+    pub(super) fn new(program: misrule_tracer::Traced, slice: &TimeSlice) -> Self {
         Self {
             program: Some(program),
             last: Stepped::default(),
@@ -32,7 +32,7 @@ impl Traced {
     }
 
     /// Runs the node until all its threads are blocked.
-    pub(super) fn step(&mut self, cause: Cause, race: Race, written: &mut Written) -> Result<(), Fault> {
+    pub(super) fn step(&mut self, cause: Cause, race: Race, written: &mut Written) -> Result<(), NodeError> {
         // A long computation must not be slower on the simulated clock than on a real one.
         let least = if matches!(cause, Cause::Time) { POLL_INTERVAL } else { Duration::ZERO };
         let busy_max = busy_max(self.is_starting);
@@ -45,21 +45,21 @@ impl Traced {
             slice: self.slice.get(SLICE).max(least),
             busy_max,
         };
-        let program = self.program.as_mut().ok_or(Fault::Unwatched)?;
-        self.last = program.step(step, &cancel::requested).map_err(|error| Fault::unwatched(&error))?;
+        let program = self.program.as_mut().ok_or(NodeError::Unwatched)?;
+        self.last = program.step(step, &cancel::requested).map_err(|error| NodeError::unwatched(&error))?;
         written.output.append(&mut self.last.output);
         written.log.append(&mut self.last.log);
         written.calls.append(&mut self.last.calls);
         self.slice.adapt(self.last.has_spun);
         self.is_starting &= self.last.has_input;
-        let is_deaf =
+        let is_unresponsive =
             self.last.has_input && self.last.due.is_none() && !self.last.is_held && !self.is_connected();
         match self.last.end {
-            Some(End::Closed(status)) => Err(Fault::ended(status)),
-            Some(End::Busy) => Err(Fault::busy(busy_max)),
-            Some(End::Flood) => Err(Fault::flood()),
-            Some(End::CalledOff) => Err(Fault::Unwatched),
-            None if is_deaf => Err(Fault::new(
+            Some(End::Closed(status)) => Err(NodeError::ended(status)),
+            Some(End::Busy) => Err(NodeError::busy(busy_max)),
+            Some(End::Flood) => Err(NodeError::flood()),
+            Some(End::CalledOff) => Err(NodeError::Unwatched),
+            None if is_unresponsive => Err(NodeError::new(
                 "node-settles",
                 "does not read its input: all its threads sleep without a timer",
             )),

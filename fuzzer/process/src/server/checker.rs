@@ -1,10 +1,10 @@
 //! Checks the steps of servers, and derives coverage from their packets and logs.
 
-use super::plan::Plan;
-use super::recovery::Director;
-use super::session::Session;
+use super::config::Config;
+use super::execution::Execution;
+use super::recovery::RecoveryDriver;
 use super::system::Servers;
-use crate::counts::Executions;
+use crate::counts::ExecutionCounter;
 use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
 use misrule_world::histories::{Linearizable, Listener};
@@ -19,40 +19,40 @@ use std::rc::Rc;
 /// The lens: the views of all nodes, and the kinds of lines and packets of a step.
 pub(super) const LENS: &str = "activity@impl";
 
-pub(super) struct Watcher {
-    plan: Rc<Plan>,
-    session: Rc<RefCell<Session>>,
+pub(super) struct ServerChecker {
+    config: Rc<Config>,
+    execution: Rc<RefCell<Execution>>,
     listener: Listener<Cell>,
     /// The position of [`LENS`] among the lenses of this run.
     lens: Option<u8>,
-    director: RefCell<Director>,
-    undecided: Executions,
-    unwatched: Executions,
+    driver: RefCell<RecoveryDriver>,
+    undecided: ExecutionCounter,
+    unwatched: ExecutionCounter,
 }
 
-impl Watcher {
-    pub(super) fn new(Servers { plan, session, .. }: &Servers, setup: &Setup) -> Self {
+impl ServerChecker {
+    pub(super) fn new(Servers { config, execution, .. }: &Servers, setup: &Setup) -> Self {
         Self {
-            plan: Rc::clone(plan),
-            session: Rc::clone(session),
+            config: Rc::clone(config),
+            execution: Rc::clone(execution),
             listener: Listener::new(
-                plan.entry.linearizable.then(|| Linearizable::new(&plan.vocabulary, Cell::key_value())),
+                config.entry.linearizable.then(|| Linearizable::new(&config.vocabulary, Cell::key_value())),
             ),
             lens: setup.lenses.iter().position(|lens| lens == LENS).map(|at| at as u8),
-            director: RefCell::default(),
-            undecided: Executions::default(),
-            unwatched: Executions::default(),
+            driver: RefCell::default(),
+            undecided: ExecutionCounter::default(),
+            unwatched: ExecutionCounter::default(),
         }
     }
 
-    fn look(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
-        let session = &mut *self.session.borrow_mut();
-        report.violation.clone_from(&session.violation);
-        session.counts.passed(session.now, session.is_disturbed, session.inexact);
+    fn check_step(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
+        let execution = &mut *self.execution.borrow_mut();
+        report.violation.clone_from(&execution.violation);
+        execution.counts.passed(execution.now, execution.has_had_fault, execution.inexact);
         // An execution that the end of a campaign cuts short does not count.
-        self.undecided.note(session.workload.is_undecided() && !cancel::requested());
-        self.unwatched.note(session.is_unwatched && session.violation.is_none() && !cancel::requested());
-        let shapes = take(&mut session.shapes);
+        self.undecided.note(execution.workload.is_undecided() && !cancel::requested());
+        self.unwatched.note(execution.is_unwatched && execution.violation.is_none() && !cancel::requested());
+        let shapes = take(&mut execution.shapes);
         let Some(lens) = self.lens.filter(|_| seen.watch.keys) else { return };
         // A term or an index only grows, so a number is replaced by its rank among the nodes.
         let values = || bits(seen.up).map(|node| &seen.views[usize::from(node)].values);
@@ -70,20 +70,20 @@ impl Watcher {
     }
 }
 
-impl Checker<Servers> for Watcher {
+impl Checker<Servers> for ServerChecker {
     fn reset(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
         self.listener.reset();
         self.undecided.begin();
         self.unwatched.begin();
-        self.look(seen, report);
+        self.check_step(seen, report);
     }
 
     fn after(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
-        self.session.borrow_mut().is_disturbed |= seen.choice.kind().is_fault();
+        self.execution.borrow_mut().has_had_fault |= seen.choice.kind().is_fault();
         if let Choice::Recover { core } = seen.choice {
-            self.director.replace(Director::new(self.session.borrow().now, core));
+            self.driver.replace(RecoveryDriver::new(self.execution.borrow().now, core));
         }
-        self.look(seen, report);
+        self.check_step(seen, report);
         if report.violation.is_none() {
             self.listener.after(seen.choice, seen.clients, report);
         }
@@ -105,16 +105,16 @@ impl Checker<Servers> for Watcher {
         let mut undecided = self.listener.undecided();
         undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
         let mut tally = Tally { undecided, ..Tally::default() };
-        self.session.borrow().counts.add_to(self.plan.entry, &mut tally);
+        self.execution.borrow().counts.add_to(self.config.entry, &mut tally);
         tally
     }
 }
 
-impl Recovers<Servers> for Watcher {
+impl Recovers<Servers> for ServerChecker {
     fn policy(&self) -> Recovery {
         // `RecoveryDriver` enforces its own limits.
         Recovery {
-            operation: self.plan.read_operation(),
+            operation: self.config.read_operation(),
             steps_max: u32::MAX,
             sampled: 0,
             ..Recovery::default()
@@ -122,15 +122,15 @@ impl Recovers<Servers> for Watcher {
     }
 
     fn progressed(&self, _now: &Recovering<'_, Servers>) -> bool {
-        self.session.borrow().failing == 0
+        self.execution.borrow().failing == 0
     }
 
     fn waits_for(&self, _now: &Recovering<'_, Servers>, node: NodeId) -> String {
-        let error = self.session.borrow_mut().seat(node).error.clone();
+        let error = self.execution.borrow_mut().record(node).error.clone();
         format!("a request that succeeds (its last got: {:.200})", error.unwrap_or_default())
     }
 
     fn direct(&self, _now: &Recovering<'_, Servers>, enabled: &Enabled) -> Option<Direction> {
-        Some(self.director.borrow_mut().next(&self.plan, &mut self.session.borrow_mut(), enabled))
+        Some(self.driver.borrow_mut().next(&self.config, &mut self.execution.borrow_mut(), enabled))
     }
 }

@@ -6,34 +6,34 @@
 mod calls;
 mod checker;
 mod client;
+mod config;
+mod execution;
 mod node;
 mod patterns;
-mod plan;
 mod probes;
 mod recovery;
 mod running;
-mod session;
 mod start;
 mod system;
 mod template;
 
-use checker::{LENS, Watcher};
+use checker::{LENS, ServerChecker};
+use config::Config;
 use misrule_history::specifications::Named;
 use misrule_world::{Capabilities, Control, SetupError, Target, outside, target};
-use plan::Plan;
 use system::Servers;
 
 pub(crate) fn server() -> Target {
     let mut target = target("server", |setup| {
-        let plan = Plan::read(setup)?;
+        let config = Config::read(setup)?;
         if !outside(misrule_tracer::is_available).unwrap_or(true) {
             return Err(SetupError(
                 "servers need `ptrace`, which this machine or a debugger forbids".to_owned(),
             ));
         }
-        let servers = Servers::new(plan);
-        let watcher = Watcher::new(&servers, setup);
-        Ok((servers, watcher))
+        let servers = Servers::new(config);
+        let checker = ServerChecker::new(&servers, setup);
+        Ok((servers, checker))
     })
     .version("0.1.0")
     .description("An unmodified server keeps the promises of a workload.")
@@ -47,14 +47,14 @@ pub(crate) fn server() -> Target {
     .contract("tcp,ordered,names=journalled")
     .specification(Named::KeyValue)
     .lenses(&[LENS])
-    .properties(&[node::RUNS, patterns::CLEAN, recovery::KEEPS])
+    .properties(&[node::RUNS, patterns::CLEAN, recovery::WRITES_SURVIVE])
     .steps_max(120);
-    for property in plan::workloads().flat_map(|entry| entry.properties) {
+    for property in config::workloads().flat_map(|entry| entry.properties) {
         if !target.properties.contains(property) {
             target.properties.push(*property);
         }
     }
     target.controls = vec![Control::Delivery, Control::Time, Control::Crash, Control::Disk, Control::Draws];
-    target.settings.extend(plan::settings());
+    target.settings.extend(config::settings());
     target
 }

@@ -1,12 +1,12 @@
 //! A running node: its kernel, and the programs on it.
 
 use super::client::Connections;
+use super::config::{Config, Programs};
+use super::execution::{Execution, Stage, TICK};
 use super::patterns::{shape, words};
-use super::plan::{Plan, Programs};
 use super::running::Running;
-use super::session::{Session, Stage, TICK};
 use crate::process::excerpt;
-use crate::process::fault::ending;
+use crate::process::error::describe_exit;
 use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
 use misrule_tracer::{Clock, Identity};
@@ -25,7 +25,7 @@ pub(super) const PACKETS: u8 = 2;
 /// After an allowed exit, a server is restarted after this long, as a service manager would do.
 const RESTART_AFTER: Duration = Duration::from_secs(1);
 /// After this many rounds, time passes even if the node's programs keep waking each other.
-const TURNS_MAX: u32 = 64;
+const ROUNDS_MAX: u32 = 64;
 
 /// A packet on a link.
 #[derive(Clone)]
@@ -72,25 +72,25 @@ pub(super) struct Node {
 }
 
 /// One call of the world into a node.
-pub(super) struct Turn<'a> {
+pub(super) struct NodeStep<'a> {
     pub(super) node: &'a mut Node,
-    pub(super) plan: &'a Plan,
-    pub(super) session: &'a mut Session,
+    pub(super) config: &'a Config,
+    pub(super) execution: &'a mut Execution,
     pub(super) cx: &'a mut Context<Message>,
 }
 
-impl Turn<'_> {
+impl NodeStep<'_> {
     pub(super) fn program(&mut self, role: Role) -> &mut Option<Running> {
         &mut self.node.programs[role as usize]
     }
 
     pub(super) fn launch(&mut self, role: Role, programs: &Programs) {
         let me = self.node.me;
-        let starts = &mut self.session.seat(me).starts[role as usize];
+        let starts = &mut self.execution.record(me).starts[role as usize];
         *starts += 1;
         // A program's random bytes must not change when the minimizer removes the starts of other programs.
         let number = (*starts * 3 + role as u32) * 16 + u32::from(me);
-        let lists_calls = self.plan.settings.word("calls") == "log";
+        let lists_calls = self.config.settings.word("calls") == "log";
         let identity = Identity {
             seed: mix(self.cx.seed() ^ mix(number.into())),
             number,
@@ -99,7 +99,7 @@ impl Turn<'_> {
         };
         // Servers seed their timeouts with the time. Two that started at once would tie in every election.
         if role == Role::Server {
-            self.session.now += TICK * (3 + (identity.seed % 16) as u32);
+            self.execution.now += TICK * (3 + (identity.seed % 16) as u32);
             self.begin();
         }
         let program = &programs[usize::from(me)];
@@ -116,41 +116,42 @@ impl Turn<'_> {
         if role == Role::Server {
             self.node.fields.fill(String::new());
             self.node.may_exit = false;
-            self.node.connections.cut();
+            self.node.connections.mark_server_ended();
         }
     }
 
     /// A random value for the current millisecond, if the draw `disorder` applies to the node.
     pub(super) fn disorder(&self) -> Option<u64> {
-        let (draw, _) = self.node.disorder.filter(|(_, waits)| *waits == self.session.waits)?;
-        Some(mix(u64::from(draw) << 48 ^ self.session.now.as_millis() as u64))
+        let (draw, _) = self.node.disorder.filter(|(_, waits)| *waits == self.execution.waits)?;
+        Some(mix(u64::from(draw) << 48 ^ self.execution.now.as_millis() as u64))
     }
 
     /// Brings the node's clocks to the cluster's time.
     pub(super) fn begin(&mut self) {
         let pattern = self.disorder().map_or(0, |drawn| Disorder::CALM + (drawn >> 40) as u32);
         // No two nodes read the same nanosecond.
-        let lag = mix(self.cx.seed() ^ self.session.now.as_nanos() as u64 ^ u64::from(self.node.me)) % 50_000;
-        self.node.clock.advance_to(self.session.now + Duration::from_nanos(lag));
+        let lag =
+            mix(self.cx.seed() ^ self.execution.now.as_nanos() as u64 ^ u64::from(self.node.me)) % 50_000;
+        self.node.clock.advance_to(self.execution.now + Duration::from_nanos(lag));
         self.node.machine.with(|state| {
             state.begin(pattern);
-            if state.now() < self.session.now {
+            if state.now() < self.execution.now {
                 state.catch_up();
-                state.set_now(self.session.now);
+                state.set_now(self.execution.now);
             }
         });
     }
 
     /// Runs the node's programs until all are blocked.
     pub(super) fn settle(&mut self) {
-        if self.node.starts_at.take_if(|time| *time <= self.session.now).is_some() {
-            self.launch(Role::Server, &self.plan.server);
+        if self.node.starts_at.take_if(|time| *time <= self.execution.now).is_some() {
+            self.launch(Role::Server, &self.config.server);
         }
-        for _ in 0..TURNS_MAX {
+        for _ in 0..ROUNDS_MAX {
             self.prepare_cluster();
-            self.tend_requests();
+            self.poll_requests();
             let ran = [Role::Client, Role::Server, Role::Command].map(|role| self.run(role));
-            if !ran.contains(&true) || self.session.is_over() {
+            if !ran.contains(&true) || self.execution.is_over() {
                 break;
             }
         }
@@ -161,34 +162,34 @@ impl Turn<'_> {
         }
         // Short sleeps advance the node's clock inside a step. The cluster's time follows, so that no node
         // gets ahead.
-        self.session.now =
-            self.session.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
+        self.execution.now =
+            self.execution.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
     }
 
     /// Whether the node's disk has failed, in this step or an earlier one.
     fn has_disk_failed(&mut self) -> bool {
-        self.cx.disk().has_met_fault() || self.session.seat(self.node.me).has_disk_failed
+        self.cx.disk().has_met_fault() || self.execution.record(self.node.me).has_disk_failed
     }
 
     /// Records disk failures and a full disk. Call this after the step's last disk operation, which is when
     /// the world checks too.
     fn note_disk(&mut self) {
-        self.session.seat(self.node.me).has_disk_failed = self.has_disk_failed();
-        self.session.is_full |= self.cx.disk().is_full();
-        if self.session.is_full
-            && self.session.stage != Stage::Ready
+        self.execution.record(self.node.me).has_disk_failed = self.has_disk_failed();
+        self.execution.is_full |= self.cx.disk().is_full();
+        if self.execution.is_full
+            && self.execution.stage != Stage::Ready
             && let Effect::Skipped(why) = Effect::DISK_FULL
         {
-            self.session.give_up(format!("before the cluster was ready, {why}"));
+            self.execution.abort(format!("before the cluster was ready, {why}"));
         }
     }
 
     /// Runs the program with this role if it can run, and returns whether it did.
     fn run(&mut self, role: Role) -> bool {
-        let now = self.session.now;
+        let now = self.execution.now;
         let me = self.node.me;
         let order = self.disorder();
-        let has_stopped = self.session.is_over() || role != Role::Client && self.cx.disk().has_crashed();
+        let has_stopped = self.execution.is_over() || role != Role::Client && self.cx.disk().has_crashed();
         let Some(running) =
             self.node.programs[role as usize].as_mut().filter(|it| !has_stopped && it.can_run(now))
         else {
@@ -202,11 +203,11 @@ impl Turn<'_> {
             written => written.ok(),
         };
         if let Some(text) = self.node.machine.with(|state| state.refused().map(str::to_owned)) {
-            self.session.give_up(format!("on n{}, {text}{}", me + 1, running.last_lines()));
+            self.execution.abort(format!("on n{}, {text}{}", me + 1, running.last_lines()));
         }
         let has_crashed = self.cx.disk().has_crashed();
-        self.session.is_unwatched |= !has_crashed && (written.is_none() || running.is_given_up());
-        self.session.inexact = self.session.inexact.max(running.last.inexact);
+        self.execution.is_unwatched |= !has_crashed && (written.is_none() || running.has_hit_limit());
+        self.execution.inexact = self.execution.inexact.max(running.last.inexact);
         let end = running.status();
         let written = written.unwrap_or_default();
         for call in written.calls {
@@ -216,9 +217,9 @@ impl Turn<'_> {
             self.logged(role, &line);
         }
         for line in written.output {
-            if role == Role::Client { self.hear_line(&line) } else { self.logged(role, &line) }
+            if role == Role::Client { self.handle_client_line(&line) } else { self.logged(role, &line) }
         }
-        if let Some(status) = end.filter(|_| !self.session.is_over() && !has_crashed) {
+        if let Some(status) = end.filter(|_| !self.execution.is_over() && !has_crashed) {
             self.ended(role, status);
         }
         true
@@ -226,21 +227,21 @@ impl Turn<'_> {
 
     fn logged(&mut self, role: Role, line: &str) {
         let from = ["client: ", "", "command: "][role as usize];
-        self.session.log(self.node.me, format_args!("{from}{line}"));
-        self.session.shapes.insert((LINES, shape(line)));
-        self.node.may_exit |=
-            role == Role::Server && self.plan.may_exit.as_ref().is_some_and(|pattern| pattern.is_match(line));
+        self.execution.log(self.node.me, format_args!("{from}{line}"));
+        self.execution.shapes.insert((LINES, shape(line)));
+        self.node.may_exit |= role == Role::Server
+            && self.config.may_exit.as_ref().is_some_and(|pattern| pattern.is_match(line));
         self.read(line);
     }
 
     /// Matches a line of a log or of a status against the patterns.
     pub(super) fn read(&mut self, line: &str) {
-        self.plan.patterns.read(line, self.node.me, &mut self.node.fields);
-        if self.session.violation.is_none() {
-            self.session.violation = self.plan.patterns.violation(line, self.node.me);
+        self.config.patterns.read(line, self.node.me, &mut self.node.fields);
+        if self.execution.violation.is_none() {
+            self.execution.violation = self.config.patterns.violation(line, self.node.me);
         }
-        if let Stage::Logging(nodes) = &mut self.session.stage
-            && self.plan.ready.as_ref().is_some_and(|ready| ready.is_match(line))
+        if let Stage::Logging(nodes) = &mut self.execution.stage
+            && self.config.ready.as_ref().is_some_and(|ready| ready.is_match(line))
         {
             *nodes &= !(1 << self.node.me);
         }
@@ -252,36 +253,36 @@ impl Turn<'_> {
         let (tail, log) =
             self.program(role).as_ref().map(|it| (it.tail(), it.last_lines())).unwrap_or_default();
         self.kill(role);
-        let how = format!("{}{log}", ending(status));
+        let how = format!("{}{log}", describe_exit(status));
         match role {
             Role::Command => self.command_ended(status.success(), &how),
-            Role::Client => self.session.give_up(format!("the client on n{} {how}", me + 1)),
+            Role::Client => self.execution.abort(format!("the client on n{} {how}", me + 1)),
             Role::Server if is_allowed => {
-                self.session.log(me, format_args!("the server {}", ending(status)));
-                self.node.starts_at = Some(self.session.now + RESTART_AFTER);
+                self.execution.log(me, format_args!("the server {}", describe_exit(status)));
+                self.node.starts_at = Some(self.execution.now + RESTART_AFTER);
             }
-            Role::Server if self.session.stage != Stage::Ready => {
-                self.session
-                    .give_up(format!("before the cluster was ready, the server on n{} {how}", me + 1));
+            Role::Server if self.execution.stage != Stage::Ready => {
+                self.execution
+                    .abort(format!("before the cluster was ready, the server on n{} {how}", me + 1));
             }
             Role::Server => {
-                let how = format!("{}{}", ending(status), excerpt::of(&tail));
+                let how = format!("{}{}", describe_exit(status), excerpt::of(&tail));
                 let mut violation = Violation::new("node", RUNS.0, format!("n{} {how}", me + 1));
                 let reason = how.lines().next().and_then(|line| line.split_once(": ")).unwrap_or_default().1;
                 violation.detail = words(reason).join(" ");
-                self.session.violation = Some(violation);
+                self.execution.violation = Some(violation);
             }
         }
     }
 
     /// When the node has something to do by itself.
     pub(super) fn due(&self) -> Option<Duration> {
-        let now = self.session.now;
+        let now = self.execution.now;
         let Node { programs, machine, starts_at, status_at, me, .. } = &*self.node;
         let programs =
             programs.iter().flatten().map(|it| if it.can_run(now) { Some(now) } else { it.last.due });
         let kernel = machine.with(|state| if state.has_late() { Some(now) } else { state.deadline() });
-        let requests = self.session.open.values().filter(|open| open.node == *me).map(|open| open.until);
+        let requests = self.execution.open.values().filter(|open| open.node == *me).map(|open| open.until);
         let due = programs
             .chain([kernel, *starts_at, *status_at, self.next_preparation()])
             .flatten()

@@ -38,7 +38,7 @@ pub(super) fn shape(line: &str) -> u64 {
 }
 
 /// Reports the command's success as a goal, so that the summary names an operator's command that never works.
-pub(super) fn tell_operator(name: &str, has_succeeded: bool) {
+pub(super) fn report_operator(name: &str, has_succeeded: bool) {
     Line { kind: Kind::Sometimes, name: &format!("{name} succeeds"), holds: has_succeeded }.tell(0);
 }
 

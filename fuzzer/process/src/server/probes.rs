@@ -1,9 +1,9 @@
 //! The requests of step 0. They expose a wrong template or client, which would otherwise look like a bug of
 //! the server.
 
-use super::plan::{Plan, sample};
+use super::config::{Config, sample};
 use crate::workloads::Reply;
-use crate::workloads::lin_kv::{NO_KEY, OTHER_VALUE};
+use crate::workloads::lin_kv::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED};
 use serde_json::{Value, json};
 
 /// A key that `lin-kv` does not use, and its value.
@@ -15,11 +15,11 @@ const VALUE: u16 = 4_242;
 pub(super) struct Probe {
     pub(super) operation: &'static str,
     pub(super) request: Value,
-    wanted: Wanted,
+    wanted: Expected,
 }
 
 #[derive(Clone, Copy)]
-enum Wanted {
+enum Expected {
     Served,
     Written,
     Absent,
@@ -29,65 +29,66 @@ enum Wanted {
 
 /// Whether the reply shows that the server works.
 pub(super) fn is_served(reply: Reply) -> bool {
-    matches!(reply, Reply::Ok | Reply::Definite(NO_KEY | OTHER_VALUE))
+    matches!(reply, Reply::Ok | Reply::Definite(KEY_DOES_NOT_EXIST | PRECONDITION_FAILED))
 }
 
 impl Probe {
     fn put() -> Self {
         let request = json!({ "type": "write", "key": KEY, "value": VALUE });
-        Self { operation: "put", request, wanted: Wanted::Served }
+        Self { operation: "put", request, wanted: Expected::Served }
     }
 
     /// The probe that must succeed before this one is retried. A `cas` may have taken effect despite an
     /// error.
-    pub(super) fn undoing(&self) -> Option<Self> {
-        matches!(self.wanted, Wanted::Match).then(Self::put)
+    pub(super) fn before_retry(&self) -> Option<Self> {
+        matches!(self.wanted, Expected::Match).then(Self::put)
     }
 
-    pub(super) fn all(plan: &Plan) -> Vec<Self> {
+    pub(super) fn all(config: &Config) -> Vec<Self> {
         let probe = |operation, request, wanted| Self { operation, request, wanted };
-        let read = plan.read_operation().unwrap_or(0);
-        let name = plan.entry.operations[usize::from(read)].name;
-        if plan.entry.name.starts_with("txn") {
-            return vec![probe(name, json!({ "type": "txn", "txn": [["r", 0, null]] }), Wanted::Served)];
+        let read = config.read_operation().unwrap_or(0);
+        let name = config.entry.operations[usize::from(read)].name;
+        if config.entry.name.starts_with("txn") {
+            return vec![probe(name, json!({ "type": "txn", "txn": [["r", 0, null]] }), Expected::Served)];
         }
-        if !plan.entry.linearizable {
-            return vec![probe(name, sample(plan.entry, &plan.settings, read), Wanted::Served)];
+        if !config.entry.linearizable {
+            return vec![probe(name, sample(config.entry, &config.settings, read), Expected::Served)];
         }
         let cas = |from| json!({ "type": "cas", "key": KEY, "from": from, "to": VALUE + 1 });
         let mut all = vec![
             Self::put(),
-            probe("get", json!({ "type": "read", "key": KEY }), Wanted::Written),
-            probe("get", json!({ "type": "read", "key": 0 }), Wanted::Absent),
+            probe("get", json!({ "type": "read", "key": KEY }), Expected::Written),
+            probe("get", json!({ "type": "read", "key": 0 }), Expected::Absent),
         ];
-        if plan.vocabulary.operations.iter().any(|it| it.name == "cas" && it.weight > 0) {
-            all.push(probe("cas", cas(VALUE), Wanted::Match));
-            all.push(probe("cas", cas(1), Wanted::Mismatch));
+        if config.vocabulary.operations.iter().any(|it| it.name == "cas" && it.weight > 0) {
+            all.push(probe("cas", cas(VALUE), Expected::Match));
+            all.push(probe("cas", cas(1), Expected::Mismatch));
         }
         all
     }
 
     /// Explains why a reply is not the expected one, if it is not. `text` is the server's raw reply.
-    pub(super) fn complaint(&self, reply: Reply, value: &Value, text: &str) -> Option<String> {
+    pub(super) fn mismatch(&self, reply: Reply, value: &Value, text: &str) -> Option<String> {
         let is_served = is_served(reply);
         match self.wanted {
-            Wanted::Absent => (!is_served || !value.is_null()).then(|| {
+            Expected::Absent => (!is_served || !value.is_null()).then(|| {
                 format!(
-                    "`get` of a missing key gets {text}, which does not count as `absent` (code {NO_KEY})"
+                    "`get` of a missing key gets {text}, which does not count as `absent` (code \
+                     {KEY_DOES_NOT_EXIST})"
                 )
             }),
             // An error leaves the outcome open, which is never wrong.
-            Wanted::Mismatch => (reply == Reply::Ok)
+            Expected::Mismatch => (reply == Reply::Ok)
                 .then(|| format!("`cas` from a wrong value succeeds, by the reply {text}")),
-            Wanted::Match if !is_served => {
+            Expected::Match if !is_served => {
                 Some(format!("`cas` gets {text}; without one, set `cas = \"off\"`"))
             }
             _ if !is_served => Some(format!("`{}` gets {text}", self.operation)),
-            Wanted::Written => (*value != VALUE)
+            Expected::Written => (*value != VALUE)
                 .then(|| format!("`get` gives {value} after a `put` of {VALUE}, from the reply {text}")),
-            Wanted::Match => (reply != Reply::Ok)
+            Expected::Match => (reply != Reply::Ok)
                 .then(|| format!("`cas` from the right value has not matched, by the reply {text}")),
-            Wanted::Served => None,
+            Expected::Served => None,
         }
     }
 }

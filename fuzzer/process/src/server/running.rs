@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// Programs get only the variables that find their code, so that a replay does not depend on the shell.
-const KEPT: [&str; 10] = [
+const INHERITED_ENV: [&str; 10] = [
     "PATH",
     "HOME",
     "LD_LIBRARY_PATH",
@@ -30,7 +30,7 @@ const KEPT: [&str; 10] = [
     "CLASSPATH",
     "PYENV_VERSION",
 ];
-const FIXED: [(&str, &str); 6] = [
+const FIXED_ENV: [(&str, &str); 6] = [
     // One thread runs at a time anyway, and waking a second costs several stops.
     ("GOMAXPROCS", "1"),
     // Go must not preempt a goroutine that only seems to run long because the tracer held its thread back.
@@ -81,8 +81,8 @@ impl Running {
         identity: Identity,
     ) -> io::Result<Self> {
         let mut command = program.command(true);
-        let kept = KEPT.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
-        command.env_clear().envs(kept).envs(FIXED).current_dir("/").process_group(0);
+        let kept = INHERITED_ENV.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
+        command.env_clear().envs(kept).envs(FIXED_ENV).current_dir("/").process_group(0);
         let guest = Arc::new(Mutex::new(Guest::new(Arc::clone(machine), locks.clone())));
         let traced = Traced::start_with(command, clock, identity, Some(guest.clone()))?;
         // Linux would write a core dump to the real disk.
@@ -110,9 +110,9 @@ impl Running {
     }
 
     pub(super) fn can_run(&self, now: Duration) -> bool {
-        let has_news =
+        let has_input =
             self.seen != Some(self.machine.with(|state| state.changes())) || !self.input.is_empty();
-        self.last.end.is_none() && (has_news || self.last.due.is_some_and(|due| due <= now))
+        self.last.end.is_none() && (has_input || self.last.due.is_some_and(|due| due <= now))
     }
 
     /// Runs the program until all its threads are blocked.
@@ -152,7 +152,7 @@ impl Running {
     }
 
     /// Whether the program has hit one of misrule's limits.
-    pub(super) fn is_given_up(&self) -> bool {
+    pub(super) fn has_hit_limit(&self) -> bool {
         self.spins > SPINS_MAX || !matches!(self.last.end, None | Some(End::Closed(_)))
     }
 

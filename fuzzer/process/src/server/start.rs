@@ -1,12 +1,12 @@
 //! The start of a node, and step 0: the cluster runs without faults until it serves.
 
 use super::client::Connections;
-use super::node::{Message, Node, Role, Turn};
-use super::patterns::tell_operator;
-use super::plan::{Client, Plan, STATUS};
+use super::config::{Client, Config, STATUS};
+use super::execution::{Purpose, Stage};
+use super::node::{Message, Node, NodeStep, Role};
+use super::patterns::report_operator;
 use super::probes::Probe;
 use super::running::Running;
-use super::session::{Purpose, Stage};
 use crate::workloads::Reply;
 use misrule_kernel::files::{Mode, Place, Shared};
 use misrule_kernel::{Errno, Hooks, Machine, Rules, Setup, State};
@@ -43,7 +43,7 @@ fn install(state: &mut State, path: &str, content: &str) -> Result<(), Errno> {
 }
 
 impl Node {
-    pub(super) fn new(plan: &Plan, now: Duration, cx: &Context<Message>) -> Self {
+    pub(super) fn new(config: &Config, now: Duration, cx: &Context<Message>) -> Self {
         let me = cx.me();
         let seed = mix(cx.seed() ^ now.as_nanos() as u64 ^ u64::from(me)) as u32;
         let shared = Arc::new(Shared::none());
@@ -51,7 +51,7 @@ impl Node {
         let machine = Machine::new(setup, Box::new(NoRuntime));
         machine.with(State::serve_processes);
         let has_status =
-            matches!(&plan.client, Client::BuiltIn { templates, .. } if templates.contains_key(STATUS));
+            matches!(&config.client, Client::BuiltIn { templates, .. } if templates.contains_key(STATUS));
         Self {
             me,
             programs: Default::default(),
@@ -59,7 +59,7 @@ impl Node {
             clock: Clock::new(cx.seed())
                 .unwrap_or_else(|error| machine::fails(format_args!("a node has no clock: {error}"))),
             connections: Connections::default(),
-            fields: vec![String::new(); plan.patterns.view.len()],
+            fields: vec![String::new(); config.patterns.view.len()],
             starts_at: Some(now),
             may_exit: false,
             locks: Locks::default(),
@@ -71,16 +71,16 @@ impl Node {
     }
 }
 
-impl Turn<'_> {
+impl NodeStep<'_> {
     /// Fills the empty disk of a node.
     pub(super) fn install_files(&mut self) {
         self.node.machine.with(|state| {
             _ = state.make_directory(Place { at: None, path: DATA.as_bytes() });
-            for (path, contents) in &self.plan.files {
+            for (path, contents) in &self.config.files {
                 if let Err(error) =
                     install(state, &format!("{DATA}/{path}"), &contents[usize::from(self.node.me)])
                 {
-                    self.session.give_up(format!("setting `files.{path}`: {}", std::io::Error::from(error)));
+                    self.execution.abort(format!("setting `files.{path}`: {}", std::io::Error::from(error)));
                 }
             }
             _ = state.sync_all();
@@ -88,21 +88,21 @@ impl Turn<'_> {
     }
 
     pub(super) fn next_preparation(&self) -> Option<Duration> {
-        (self.session.stage != Stage::Ready).then(|| self.session.now + RETRY.0)
+        (self.execution.stage != Stage::Ready).then(|| self.execution.now + RETRY.0)
     }
 
     /// Does the node's part of the stage.
     pub(super) fn prepare_cluster(&mut self) {
-        let now = self.session.now;
+        let now = self.execution.now;
         let me = self.node.me;
-        let plan = self.plan;
-        self.session.stage = match (self.session.stage, &plan.setup) {
+        let config = self.config;
+        self.execution.stage = match (self.execution.stage, &config.setup) {
             (Stage::Ready, ..) => return,
             (Stage::Syncing(nodes), ..) => {
                 _ = self.node.machine.with(State::sync_all);
                 if nodes == 1 << me { Stage::Ready } else { Stage::Syncing(nodes & !(1 << me)) }
             }
-            (stage, ..) if now > plan.outage_max() => return self.give_up_start(stage),
+            (stage, ..) if now > config.outage_max() => return self.abort_start(stage),
             (Stage::Logging(0), Some(_)) => Stage::Setup(now),
             (Stage::Logging(0), None) => Stage::Probing(0, now),
             (Stage::Setup(time), Some(setup)) if me == 0 && time <= now => {
@@ -110,8 +110,8 @@ impl Turn<'_> {
                 Stage::Setup(Duration::MAX)
             }
             (Stage::Probing(node, time), _) if node == me && time <= now => {
-                self.session.stage = Stage::Probing(me, Duration::MAX);
-                let Probe { operation, request, .. } = self.session.probes[0].clone();
+                self.execution.stage = Stage::Probing(me, Duration::MAX);
+                let Probe { operation, request, .. } = self.execution.probes[0].clone();
                 return self.send(Purpose::Probe, operation, request);
             }
             (stage, ..) => stage,
@@ -119,34 +119,34 @@ impl Turn<'_> {
     }
 
     pub(super) fn command_ended(&mut self, is_success: bool, how: &str) {
-        let now = self.session.now;
-        if let Stage::Setup(_) = self.session.stage {
-            self.session.stage =
+        let now = self.execution.now;
+        if let Stage::Setup(_) = self.execution.stage {
+            self.execution.stage =
                 if is_success { Stage::Probing(0, now) } else { Stage::Setup(now + RETRY.1) };
-            self.session.seat(0).error = Some(how.to_owned());
+            self.execution.record(0).error = Some(how.to_owned());
         } else if is_success {
-            tell_operator(self.node.operator, true);
+            report_operator(self.node.operator, true);
         }
     }
 
     pub(super) fn probed(&mut self, reply: Reply, value: &Value, text: &str) {
         let me = self.node.me;
-        let probe = &self.session.probes[0];
-        self.session.stage = if let Some(complaint) = probe.complaint(reply, value, text) {
-            self.session.probes.splice(..0, probe.undoing());
-            self.session.seat(me).error = Some(complaint);
-            Stage::Probing((me + 1) % self.cx.nodes(), self.session.now + RETRY.0)
-        } else if self.session.probes.len() > 1 {
-            self.session.probes.remove(0);
-            Stage::Probing(me, self.session.now)
+        let probe = &self.execution.probes[0];
+        self.execution.stage = if let Some(mismatch) = probe.mismatch(reply, value, text) {
+            self.execution.probes.splice(..0, probe.before_retry());
+            self.execution.record(me).error = Some(mismatch);
+            Stage::Probing((me + 1) % self.cx.nodes(), self.execution.now + RETRY.0)
+        } else if self.execution.probes.len() > 1 {
+            self.execution.probes.remove(0);
+            Stage::Probing(me, self.execution.now)
         } else {
             Stage::Syncing((1 << self.cx.nodes()) - 1)
         };
     }
 
-    fn give_up_start(&mut self, stage: Stage) {
+    fn abort_start(&mut self, stage: Stage) {
         let me = self.node.me;
-        let error = self.session.seat(me).error.clone();
+        let error = self.execution.record(me).error.clone();
         let log = self.program(Role::Server).as_ref().map(Running::last_lines).unwrap_or_default();
         let why = match stage {
             Stage::Logging(nodes) if nodes == 0 || nodes >> me & 1 != 0 => {
@@ -158,9 +158,9 @@ impl Turn<'_> {
             }
             _ => return,
         };
-        self.session.give_up(format!(
+        self.execution.abort(format!(
             "the cluster is not ready after {} simulated seconds: {why}",
-            self.plan.outage_max().as_secs()
+            self.config.outage_max().as_secs()
         ));
     }
 }

@@ -2,7 +2,7 @@
 //! key, the one with the later timestamp wins. Timestamps come from Lamport clocks, so that may be the
 //! earlier write.
 
-use super::{FORMER_STATES, Request};
+use super::{Request, V1_STATES};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ struct Replica {
     /// Each value with its timestamp, and the replica that gave it.
     values: BTreeMap<String, ((u64, usize), Value)>,
     /// The keys that have changed since this replica last gossiped.
-    untold: BTreeSet<String>,
+    dirty: BTreeSet<String>,
     clock: u64,
 }
 
@@ -19,7 +19,7 @@ impl Replica {
     fn put(&mut self, key: String, stamp: (u64, usize), value: Value) {
         self.clock = self.clock.max(stamp.0);
         if self.values.get(&key).is_none_or(|(known, _)| *known < stamp) {
-            self.untold.insert(key.clone());
+            self.dirty.insert(key.clone());
             self.values.insert(key, (stamp, value));
         }
     }
@@ -28,13 +28,13 @@ impl Replica {
 pub(super) struct Eventual(Vec<Replica>);
 
 impl Eventual {
-    pub(super) fn new(is_former: bool) -> Self {
-        Self(vec![Replica::default(); if is_former { FORMER_STATES } else { 2 }])
+    pub(super) fn new(is_v1: bool) -> Self {
+        Self(vec![Replica::default(); if is_v1 { V1_STATES } else { 2 }])
     }
 
     fn gossip(&mut self, from: usize) {
         let to = (from + 1) % self.0.len();
-        for key in std::mem::take(&mut self.0[from].untold) {
+        for key in std::mem::take(&mut self.0[from].dirty) {
             let (stamp, value) = self.0[from].values[&key].clone();
             self.0[to].put(key, stamp, value);
         }
@@ -52,15 +52,15 @@ impl Eventual {
     /// timestamp.
     pub(super) fn answer(&mut self, request: &Request<'_>, draw: usize, requests: u64) -> Value {
         let count = self.0.len();
-        if request.is_former {
+        if request.is_v1 {
             self.gossip(requests as usize % count);
         } else if draw & 4 != 0 {
             self.gossip(draw / 2 % 2);
         }
         let replica = &mut self.0[draw % count];
-        let (reply, written) = request.meet(replica.values.get(&request.key).map(|(_, value)| value));
+        let (reply, written) = request.apply(replica.values.get(&request.key).map(|(_, value)| value));
         if let Some(value) = written {
-            let time = if request.is_former { requests } else { replica.clock + 1 };
+            let time = if request.is_v1 { requests } else { replica.clock + 1 };
             replica.put(request.key.clone(), (time, draw % count), value.clone());
         }
         reply

@@ -4,7 +4,7 @@
 mod eventual;
 mod sequential;
 
-use crate::settings::has_former_rules;
+use crate::settings::has_v1_rules;
 use eventual::Eventual;
 use misrule_world::Settings;
 use sequential::Sequential;
@@ -17,11 +17,11 @@ pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"]
 /// How many states `seq-kv` remembers. A draw below this number picks one, or what the replicas of `lww-kv` do.
 pub(crate) const STATES: u32 = 32;
 /// With `rules=1`: how many states `seq-kv` remembers, and how many replicas `lww-kv` has.
-const FORMER_STATES: usize = 4;
+const V1_STATES: usize = 4;
 
 /// All services of one execution.
 pub(crate) struct Services {
-    is_former: bool,
+    is_v1: bool,
     is_recovering: bool,
     linearizable: BTreeMap<String, Value>,
     sequential: Sequential,
@@ -32,21 +32,21 @@ pub(crate) struct Services {
 
 impl Services {
     pub(crate) fn new(settings: &Settings) -> Self {
-        let is_former = has_former_rules(settings);
+        let is_v1 = has_v1_rules(settings);
         Self {
-            is_former,
+            is_v1,
             is_recovering: false,
             linearizable: BTreeMap::new(),
             sequential: Sequential::default(),
-            eventual: Eventual::new(is_former),
+            eventual: Eventual::new(is_v1),
             requests: 0,
             timestamps: 0,
         }
     }
 
     /// Faults have stopped: from now on every store answers from its newest state.
-    pub(crate) fn recovers(&mut self) {
-        if !self.is_former {
+    pub(crate) fn begin_recovery(&mut self) {
+        if !self.is_v1 {
             self.is_recovering = true;
             self.eventual.converge();
         }
@@ -60,10 +60,10 @@ impl Services {
         // A key may be any JSON.
         let mut key = request["key"].clone();
         key.sort_all_objects();
-        let request = Request { body: request, key: key.to_string(), is_former: self.is_former };
+        let request = Request { body: request, key: key.to_string(), is_v1: self.is_v1 };
         match SERVICES[service] {
             "lin-kv" => {
-                let (reply, written) = request.meet(self.linearizable.get(&request.key));
+                let (reply, written) = request.apply(self.linearizable.get(&request.key));
                 self.linearizable.extend(written.map(|value| (request.key.clone(), value.clone())));
                 reply
             }
@@ -82,12 +82,12 @@ impl Services {
 struct Request<'a> {
     body: &'a Value,
     key: String,
-    is_former: bool,
+    is_v1: bool,
 }
 
 impl<'a> Request<'a> {
     /// Returns the reply for a key with the value `current`, and the value to write, if any.
-    fn meet(&self, current: Option<&Value>) -> (Value, Option<&'a Value>) {
+    fn apply(&self, current: Option<&Value>) -> (Value, Option<&'a Value>) {
         let body = self.body;
         let from = &self.body["from"];
         let creates = !matches!(body["create_if_not_exists"], Value::Null | Value::Bool(false));
@@ -98,7 +98,7 @@ impl<'a> Request<'a> {
             (Some("cas"), _) if current.map_or(creates, |current| current == from) => {
                 (json!({ "type": "cas_ok" }), Some(&body["to"]))
             }
-            (Some("cas"), Some(current)) if self.is_former => {
+            (Some("cas"), Some(current)) if self.is_v1 => {
                 error(22, &format!("expected {from}, but had {current}"))
             }
             (Some("cas"), Some(current)) => error(22, &format!("current value {current} is not {from}")),

@@ -1,7 +1,7 @@
 //! `seq-kv`. All nodes see one order of states, each at its own pace. A request that changes nothing in a past state may
 //! be answered there, even a write; any other acts on the newest.
 
-use super::{FORMER_STATES, Request, STATES};
+use super::{Request, STATES, V1_STATES};
 use serde_json::Value;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -30,8 +30,8 @@ impl Sequential {
     pub(super) fn answer(&mut self, node: u8, request: &Request<'_>, draw: usize) -> Value {
         let seen = self.seen.get(&node).copied().unwrap_or_default();
         let behind = self.newest - seen.state;
-        let back = if request.is_former {
-            (draw % FORMER_STATES).min(behind)
+        let back = if request.is_v1 {
+            (draw % V1_STATES).min(behind)
         } else if seen.stale < STATES {
             draw % (behind + 1)
         } else {
@@ -39,12 +39,12 @@ impl Sequential {
         };
         let state = self.newest - back;
         let current = self.value(&request.key, state);
-        let (reply, written) = request.meet(current);
-        if written.is_none() || (written == current && !request.is_former) {
+        let (reply, written) = request.apply(current);
+        if written.is_none() || (written == current && !request.is_v1) {
             self.seen.insert(node, Seen { state, stale: if back > 0 { seen.stale + 1 } else { 0 } });
             return reply;
         }
-        let (reply, written) = request.meet(self.value(&request.key, self.newest));
+        let (reply, written) = request.apply(self.value(&request.key, self.newest));
         self.newest += 1;
         self.seen.insert(node, Seen { state: self.newest, stale: 0 });
         if let Some(value) = written {

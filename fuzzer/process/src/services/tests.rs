@@ -9,7 +9,7 @@ fn services(rules: &str) -> Services {
     Services::new(&Settings::resolve(&crate::settings::common(), &given).unwrap())
 }
 
-fn ask(services: &mut Services, service: &str, node: u8, request: &Value, draw: u32) -> Value {
+fn request(services: &mut Services, service: &str, node: u8, request: &Value, draw: u32) -> Value {
     let service = SERVICES.iter().position(|known| *known == service).unwrap();
     services.answer(service, node, request, draw)
 }
@@ -113,7 +113,7 @@ fn repeated_reads_reach_the_newest_state_and_in_a_recovery_the_first_does() {
         assert_eq!(read(&mut services, "seq-kv", 1, STATES - 1), 69);
     }
     assert_eq!(read(&mut services, "seq-kv", 1, STATES - 1), 100);
-    services.recovers();
+    services.begin_recovery();
     assert_eq!(read(&mut services, "seq-kv", 2, STATES - 1), 100);
 }
 
@@ -127,6 +127,6 @@ fn replicas_disagree_until_they_gossip_or_recover() {
     assert_eq!(read(&mut services, "lww-kv", 0, 0b110), 2, "the other clock was ahead");
     ask(&mut services, "lww-kv", 0, &write(4), 1);
     assert_eq!(read(&mut services, "lww-kv", 0, 0), 2);
-    services.recovers();
+    services.begin_recovery();
     assert!((0..STATES).all(|draw| read(&mut services, "lww-kv", 0, draw) == 4));
 }

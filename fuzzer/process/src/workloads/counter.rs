@@ -1,7 +1,7 @@
 //! `g-counter` and `pn-counter`: nodes add, and agree on the sum in the end.
 
-use super::{Asked, Entry, WELL_FORMED, Workload, broken, field};
-use crate::settings::has_former_rules;
+use super::{Entry, Invocation, WELL_FORMED, Workload, field, violated};
+use crate::settings::has_v1_rules;
 use misrule_world::{Answer, Argument, NodeId, Operation, Violation};
 use serde_json::{Value, json};
 use std::cell::OnceCell;
@@ -18,13 +18,14 @@ const OPERATIONS: &[Operation] = &[
 
 pub(super) const ENTRY: Entry = Entry {
     name: "pn-counter",
-    promise: "Once faults have stopped, every node gets to know the sum of all that was added and subtracted.",
+    guarantee: "Once faults have stopped, every node gets to know the sum of all that was added and \
+                subtracted.",
     operations: OPERATIONS,
     properties: &[
         ("sum-is-possible", "No node shows a sum that cannot come from what clients have asked for."),
         WELL_FORMED,
     ],
-    make: |settings| Box::new(Counter { is_former: has_former_rules(settings), ..Counter::default() }),
+    make: |settings| Box::new(Counter { is_v1: has_v1_rules(settings), ..Counter::default() }),
     settings: Vec::new,
     linearizable: false,
     converges: Some(READ),
@@ -32,7 +33,7 @@ pub(super) const ENTRY: Entry = Entry {
 
 pub(super) const GROWING: Entry = Entry {
     name: "g-counter",
-    promise: "Once faults have stopped, every node gets to know the sum of all that was added.",
+    guarantee: "Once faults have stopped, every node gets to know the sum of all that was added.",
     operations: OPERATIONS.split_at(2).0,
     ..ENTRY
 };
@@ -78,7 +79,7 @@ impl Sums {
 
 #[derive(Default)]
 struct Counter {
-    is_former: bool,
+    is_v1: bool,
     /// The range of sums that a node may show at any time, since it may know only some of the deltas.
     least: i64,
     greatest: i64,
@@ -92,59 +93,59 @@ struct Counter {
 
 impl Counter {
     /// From -5 to 4, as in Maelstrom.
-    fn delta(&self, asked: Asked) -> i64 {
-        let argument = i64::from(asked.argument);
-        if asked.operation == ADD { argument } else { -argument - i64::from(!self.is_former) }
+    fn delta(&self, invocation: Invocation) -> i64 {
+        let argument = i64::from(invocation.argument);
+        if invocation.operation == ADD { argument } else { -argument - i64::from(!self.is_v1) }
     }
 
     /// How many requests like this one are open.
-    fn open(&mut self, asked: Asked) -> &mut usize {
+    fn open(&mut self, invocation: Invocation) -> &mut usize {
         self.open_sums.take();
-        self.open.entry(self.delta(asked)).or_default()
+        self.open.entry(self.delta(invocation)).or_default()
     }
 }
 
 impl Workload for Counter {
-    fn ask(&mut self, asked: Asked) -> Option<Value> {
-        if asked.operation == READ {
+    fn request(&mut self, invocation: Invocation) -> Option<Value> {
+        if invocation.operation == READ {
             return Some(json!({ "type": "read" }));
         }
-        let delta = self.delta(asked);
+        let delta = self.delta(invocation);
         self.least += delta.min(0);
         self.greatest += delta.max(0);
-        *self.open(asked) += 1;
+        *self.open(invocation) += 1;
         Some(json!({ "type": "add", "delta": delta }))
     }
 
-    fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
-        if asked.operation != READ {
-            *self.open(asked) -= 1;
-            self.acknowledged += self.delta(asked);
+    fn check_reply(&mut self, invocation: Invocation, reply: &Value) -> Result<Answer, Violation> {
+        if invocation.operation != READ {
+            *self.open(invocation) -= 1;
+            self.acknowledged += self.delta(invocation);
             return Ok(Answer::Nothing);
         }
-        let sum = field(asked, reply, "value", Value::as_i64)?;
+        let sum = field(invocation, reply, "value", Value::as_i64)?;
         let Self { least, greatest, .. } = *self;
         if !(least..=greatest).contains(&sum) {
             let text =
-                format!("{} shows {sum}, but the sum is from {least} to {greatest}", asked.node_name());
-            return Err(broken("sum-is-possible", text));
+                format!("{} shows {sum}, but the sum is from {least} to {greatest}", invocation.node_name());
+            return Err(violated("sum-is-possible", text));
         }
-        self.shown.insert(asked.node, sum);
+        self.shown.insert(invocation.node, sum);
         Ok(super::number(sum))
     }
 
-    fn refuse(&mut self, asked: Asked, _code: u64) -> Answer {
-        if asked.operation != READ {
-            *self.open(asked) -= 1;
+    fn on_definite_error(&mut self, invocation: Invocation, _code: u64) -> Answer {
+        if invocation.operation != READ {
+            *self.open(invocation) -= 1;
         }
         Answer::Failed
     }
 
-    fn recovers(&mut self) {
+    fn begin_recovery(&mut self) {
         self.shown.clear();
     }
 
-    fn lacks(&self, node: NodeId) -> Option<String> {
+    fn missing_at(&self, node: NodeId) -> Option<String> {
         let Some(shown) = self.shown.get(&node) else { return Some("an answer to `read`".to_owned()) };
         let sums = self.open_sums.get_or_init(|| Sums::of(&self.open));
         (!sums.has(shown - self.acknowledged)).then(|| {

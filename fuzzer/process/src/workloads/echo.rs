@@ -1,12 +1,12 @@
 //! `echo`: a node replies with the value that it was sent.
 
-use super::{Asked, Entry, WELL_FORMED, Workload, broken, field};
+use super::{Entry, Invocation, WELL_FORMED, Workload, field, violated};
 use misrule_world::{Answer, Argument, Operation, Violation};
 use serde_json::{Value, json};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "echo",
-    promise: "A node replies with the very value that the client has sent.",
+    guarantee: "A node replies with the very value that the client has sent.",
     operations: &[Operation { name: "echo", argument: Argument::Fresh, weight: 1 }],
     properties: &[
         ("echo-is-exact", "A node replies with the very value that the client has sent."),
@@ -20,22 +20,26 @@ pub(super) const ENTRY: Entry = Entry {
 
 struct Echo;
 
-fn said(asked: Asked) -> Value {
-    format!("Please echo {}", asked.argument).into()
+fn payload(invocation: Invocation) -> Value {
+    format!("Please echo {}", invocation.argument).into()
 }
 
 impl Workload for Echo {
-    fn ask(&mut self, asked: Asked) -> Option<Value> {
-        Some(json!({ "type": "echo", "echo": said(asked) }))
+    fn request(&mut self, invocation: Invocation) -> Option<Value> {
+        Some(json!({ "type": "echo", "echo": payload(invocation) }))
     }
 
-    fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
-        let sent = said(asked);
-        let heard = field(asked, reply, "echo", Some)?;
-        if sent == *heard {
+    fn check_reply(&mut self, invocation: Invocation, reply: &Value) -> Result<Answer, Violation> {
+        let sent = payload(invocation);
+        let received = field(invocation, reply, "echo", Some)?;
+        if sent == *received {
             return Ok(Answer::Nothing);
         }
-        let text = format!("{} sent {sent} to {} and got {heard}", asked.client_name(), asked.node_name());
-        Err(broken("echo-is-exact", text))
+        let text = format!(
+            "{} sent {sent} to {} and got {received}",
+            invocation.client_name(),
+            invocation.node_name()
+        );
+        Err(violated("echo-is-exact", text))
     }
 }

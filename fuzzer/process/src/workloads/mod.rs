@@ -22,7 +22,7 @@ pub(crate) struct Entry {
     /// The name of the target.
     pub(crate) name: &'static str,
     /// The guarantee that the system must keep, in one sentence.
-    pub(crate) promise: &'static str,
+    pub(crate) guarantee: &'static str,
     /// The operations of clients. The workload identifies each by its index.
     pub(crate) operations: &'static [Operation],
     /// The name and the description of each property that the workload checks.
@@ -54,7 +54,7 @@ pub(crate) const WORKLOADS: [Entry; 10] = [
 
 /// A client's invocation of an operation.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Asked {
+pub(crate) struct Invocation {
     /// The number of the call.
     pub(crate) call: u32,
     /// The client, numbered from 0.
@@ -73,7 +73,7 @@ pub(crate) struct Asked {
 /// node.
 type Session = (u8, NodeId);
 
-impl Asked {
+impl Invocation {
     fn node_name(self) -> String {
         self.names.name(self.node)
     }
@@ -114,24 +114,24 @@ impl Reply {
 }
 
 /// The violation to report for a [`Reply::Malformed`].
-pub(crate) fn wrong_type(asked: Asked, request: &str, body: &Value) -> Violation {
-    malformed(asked, body, &format!("the type {request}_ok"))
+pub(crate) fn wrong_type(invocation: Invocation, request: &str, body: &Value) -> Violation {
+    malformed(invocation, body, &format!("the type {request}_ok"))
 }
 
 /// One execution of a workload: makes requests, and checks replies.
 pub(crate) trait Workload {
     /// The body of a request, without its `msg_id`. `None` if the protocol cannot express the operation; the
     /// client's call then fails.
-    fn ask(&mut self, asked: Asked) -> Option<Value>;
+    fn request(&mut self, invocation: Invocation) -> Option<Value>;
 
     /// Checks a successful reply, and returns the client's answer.
     ///
     /// # Errors
     /// The reply violates a property.
-    fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation>;
+    fn check_reply(&mut self, invocation: Invocation, reply: &Value) -> Result<Answer, Violation>;
 
     /// Records that a request had no effect, and returns the client's answer.
-    fn refuse(&mut self, _asked: Asked, _code: u64) -> Answer {
+    fn on_definite_error(&mut self, _asked: Invocation, _code: u64) -> Answer {
         Answer::Failed
     }
 
@@ -141,26 +141,26 @@ pub(crate) trait Workload {
     }
 
     /// A request that each node gets once it has started.
-    fn greeting(&self, _nodes: NodeId) -> Option<Value> {
+    fn setup_request(&self, _nodes: NodeId) -> Option<Value> {
         None
     }
 
     /// Faults have stopped: from now on nodes must come to agree, and [`Entry::converges`] asks for final reads.
-    fn recovers(&mut self) {}
+    fn begin_recovery(&mut self) {}
 
     /// Describes the data that all nodes must have in the end, but that this node has not shown yet.
-    fn lacks(&self, _node: NodeId) -> Option<String> {
+    fn missing_at(&self, _node: NodeId) -> Option<String> {
         None
     }
 
     /// Runs the checks that do not run at each reply. Call it when the recovery is over.
-    fn conclude(&mut self) -> Option<Violation> {
+    fn final_check(&mut self) -> Option<Violation> {
         None
     }
 }
 
 /// A violation of one of the workload's properties.
-fn broken(property: &str, text: String) -> Violation {
+fn violated(property: &str, text: String) -> Violation {
     Violation::new("workload", property, text)
 }
 
@@ -170,12 +170,12 @@ pub(crate) const WELL_FORMED: (&str, &str) =
 
 /// The field of a reply, read by `as_it`.
 fn field<'a, T>(
-    asked: Asked,
+    invocation: Invocation,
     reply: &'a Value,
     name: &str,
-    as_it: impl FnOnce(&'a Value) -> Option<T>,
+    convert: impl FnOnce(&'a Value) -> Option<T>,
 ) -> Result<T, Violation> {
-    reply.get(name).and_then(as_it).ok_or_else(|| malformed(asked, reply, &format!("`{name}`")))
+    reply.get(name).and_then(convert).ok_or_else(|| malformed(invocation, reply, &format!("`{name}`")))
 }
 
 /// The elements of a list. As in Maelstrom's schemas, null is an empty one.
@@ -184,9 +184,9 @@ fn list(value: &Value) -> Option<&[Value]> {
 }
 
 /// The violation for a reply that lacks the form that the workload defines.
-fn malformed(asked: Asked, reply: &Value, expected: &str) -> Violation {
-    let text = format!("{} replied {reply}, but {expected} is expected there", asked.node_name());
-    broken(WELL_FORMED.0, text)
+fn malformed(invocation: Invocation, reply: &Value, expected: &str) -> Violation {
+    let text = format!("{} replied {reply}, but {expected} is expected there", invocation.node_name());
+    violated(WELL_FORMED.0, text)
 }
 
 /// The client's answer for an integer, which carries the value only if it fits in a `u32`.

@@ -1,8 +1,8 @@
 //! `broadcast` and `g-set`: an element that is added at one node eventually reaches all nodes.
 
 use super::topology::{self, Topology};
-use super::{Asked, Entry, WELL_FORMED, Workload, broken, field, list, malformed};
-use crate::settings::has_former_rules;
+use super::{Entry, Invocation, WELL_FORMED, Workload, field, list, malformed, violated};
+use crate::settings::has_v1_rules;
 use misrule_world::{Answer, Argument, NodeId, Operation, Settings, Violation};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,7 +48,8 @@ const fn operations(words: &Words) -> [Operation; 2] {
 
 pub(super) const BROADCAST: Entry = Entry {
     name: "broadcast",
-    promise: "Once faults have stopped, every node gets to know every message that a client was told is broadcast.",
+    guarantee: "Once faults have stopped, every node gets to know every message that a client was \
+                told is broadcast.",
     operations: &operations(&MESSAGES),
     properties: &[
         (MESSAGES.property, "A node shows only messages that a client has broadcast."),
@@ -62,7 +63,8 @@ pub(super) const BROADCAST: Entry = Entry {
 
 pub(super) const GROWING: Entry = Entry {
     name: "g-set",
-    promise: "Once faults have stopped, every node gets to know every element that a client was told is added.",
+    guarantee: "Once faults have stopped, every node gets to know every element that a client was \
+                told is added.",
     operations: &operations(&ELEMENTS),
     properties: &[(ELEMENTS.property, "A node shows only elements that a client has added."), WELL_FORMED],
     make: |settings| Box::new(Set::new(&ELEMENTS, None, settings)),
@@ -76,7 +78,7 @@ struct Set {
     topology: Option<Topology>,
     /// Maelstrom lets a node show an element twice; `rules=1` does not.
     allows_repeats: bool,
-    asked: BTreeSet<u32>,
+    requested: BTreeSet<u32>,
     /// The elements that all nodes must have in the end: those that were acknowledged, or that some node has
     /// shown.
     known: BTreeSet<u32>,
@@ -86,53 +88,53 @@ struct Set {
 
 impl Set {
     fn new(words: &'static Words, topology: Option<Topology>, settings: &Settings) -> Self {
-        let (asked, known, shown) = Default::default();
-        Self { words, topology, allows_repeats: !has_former_rules(settings), asked, known, shown }
+        let (requested, known, shown) = Default::default();
+        Self { words, topology, allows_repeats: !has_v1_rules(settings), requested, known, shown }
     }
 }
 
 impl Workload for Set {
-    fn ask(&mut self, asked: Asked) -> Option<Value> {
-        if asked.operation == READ {
+    fn request(&mut self, invocation: Invocation) -> Option<Value> {
+        if invocation.operation == READ {
             return Some(json!({ "type": "read" }));
         }
-        self.asked.insert(asked.argument);
-        Some(json!({ "type": self.words.add, self.words.element: asked.argument }))
+        self.requested.insert(invocation.argument);
+        Some(json!({ "type": self.words.add, self.words.element: invocation.argument }))
     }
 
-    fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
-        if asked.operation != READ {
-            self.known.insert(asked.argument);
+    fn check_reply(&mut self, invocation: Invocation, reply: &Value) -> Result<Answer, Violation> {
+        if invocation.operation != READ {
+            self.known.insert(invocation.argument);
             return Ok(Answer::Nothing);
         }
         let Words { elements, added, property, .. } = *self.words;
         let mut shown = BTreeSet::new();
-        for element in field(asked, reply, elements, list)? {
+        for element in field(invocation, reply, elements, list)? {
             let number = element.as_u64().and_then(|number| u32::try_from(number).ok());
-            let number = number.ok_or_else(|| malformed(asked, reply, "a list of numbers"))?;
-            if !self.asked.contains(&number) {
-                let text = format!("{} shows {number}, which nobody has {added}", asked.node_name());
-                return Err(broken(property, text));
+            let number = number.ok_or_else(|| malformed(invocation, reply, "a list of numbers"))?;
+            if !self.requested.contains(&number) {
+                let text = format!("{} shows {number}, which nobody has {added}", invocation.node_name());
+                return Err(violated(property, text));
             }
             if !shown.insert(number) && !self.allows_repeats {
-                return Err(broken(property, format!("{} shows {number} twice", asked.node_name())));
+                return Err(violated(property, format!("{} shows {number} twice", invocation.node_name())));
             }
         }
         let count = shown.len() as u32;
         self.known.extend(&shown);
-        self.shown.insert(asked.node, shown);
+        self.shown.insert(invocation.node, shown);
         Ok(Answer::Number(count))
     }
 
-    fn greeting(&self, nodes: NodeId) -> Option<Value> {
+    fn setup_request(&self, nodes: NodeId) -> Option<Value> {
         Some(json!({ "type": "topology", "topology": self.topology?.to_json(nodes) }))
     }
 
-    fn recovers(&mut self) {
+    fn begin_recovery(&mut self) {
         self.shown.clear();
     }
 
-    fn lacks(&self, node: NodeId) -> Option<String> {
+    fn missing_at(&self, node: NodeId) -> Option<String> {
         let Some(shown) = self.shown.get(&node) else { return Some("an answer to `read`".to_owned()) };
         let count = self.known.len() - shown.len();
         (count > 0).then(|| {

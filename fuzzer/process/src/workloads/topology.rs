@@ -1,6 +1,6 @@
 //! The neighbors that `broadcast` suggests to each node, in Maelstrom's order.
 
-use crate::settings::{has_former_rules, numbering};
+use crate::settings::{has_v1_rules, numbering};
 use misrule_world::{NodeId, Numbering, Setting, Settings};
 use serde_json::Value;
 
@@ -35,7 +35,7 @@ impl Topology {
             "tree4" => Shape::Tree(4),
             _ => Shape::Tree(2),
         };
-        Self { shape, names: numbering(settings), is_sorted: has_former_rules(settings) }
+        Self { shape, names: numbering(settings), is_sorted: has_v1_rules(settings) }
     }
 
     fn neighbors(self, node: i32, nodes: i32) -> Vec<i32> {

@@ -1,17 +1,17 @@
 //! `unique-ids`: nodes make identifiers.
 
-use super::{Asked, Entry, WELL_FORMED, Workload, broken, field};
+use super::{Entry, Invocation, WELL_FORMED, Workload, field, violated};
 use misrule_world::{Answer, Argument, NodeId, Operation, Violation};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-const PROMISE: &str = "No two requests get the same identifier, from whichever nodes.";
+const GUARANTEE: &str = "No two requests get the same identifier, from whichever nodes.";
 
 pub(super) const ENTRY: Entry = Entry {
     name: "unique-ids",
-    promise: PROMISE,
+    guarantee: GUARANTEE,
     operations: &[Operation { name: "generate", argument: Argument::None, weight: 1 }],
-    properties: &[("ids-are-unique", PROMISE), WELL_FORMED],
+    properties: &[("ids-are-unique", GUARANTEE), WELL_FORMED],
     make: |_| Box::new(UniqueIds::default()),
     settings: Vec::new,
     linearizable: false,
@@ -35,19 +35,19 @@ fn is_rounded(id: &Value) -> bool {
 }
 
 impl Workload for UniqueIds {
-    fn ask(&mut self, _asked: Asked) -> Option<Value> {
+    fn request(&mut self, _asked: Invocation) -> Option<Value> {
         Some(json!({ "type": "generate" }))
     }
 
-    fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
-        let mut id = field(asked, reply, "id", Some)?.clone();
+    fn check_reply(&mut self, invocation: Invocation, reply: &Value) -> Result<Answer, Violation> {
+        let mut id = field(invocation, reply, "id", Some)?.clone();
         id.sort_all_objects();
-        match self.makers.insert(id.to_string(), asked.node) {
+        match self.makers.insert(id.to_string(), invocation.node) {
             Some(_) if is_rounded(&id) => self.is_undecided = true,
             Some(first) => {
-                let first = asked.names.name(first);
-                let second = asked.node_name();
-                return Err(broken(
+                let first = invocation.names.name(first);
+                let second = invocation.node_name();
+                return Err(violated(
                     "ids-are-unique",
                     format!("{first} and then {second} made the identifier {id}"),
                 ));

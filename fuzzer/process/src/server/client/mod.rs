@@ -23,7 +23,7 @@ struct Exchange {
     template: Template,
     request: Value,
     /// Whether the server has ended meanwhile.
-    is_cut: bool,
+    has_server_ended: bool,
 }
 
 /// The connections of one node to its own server. Each has one request at a time.
@@ -64,14 +64,20 @@ impl Connections {
         state.send(socket, bytes, None).inspect_err(|_| state.close_socket(socket))?;
         self.open.insert(
             id,
-            Exchange { socket, received: Vec::new(), template: template.clone(), request, is_cut: false },
+            Exchange {
+                socket,
+                received: Vec::new(),
+                template: template.clone(),
+                request,
+                has_server_ended: false,
+            },
         );
         Ok(())
     }
 
     /// The server has ended, so a reply without a length may be truncated.
-    pub(super) fn cut(&mut self) {
-        self.open.values_mut().for_each(|exchange| exchange.is_cut = true);
+    pub(super) fn mark_server_ended(&mut self) {
+        self.open.values_mut().for_each(|exchange| exchange.has_server_ended = true);
     }
 
     /// Closes the connections of requests that nobody waits for.
@@ -85,7 +91,7 @@ impl Connections {
     /// reply.
     pub(super) fn replies(&mut self, state: &mut State, protocol: Protocol) -> Vec<(u64, Value)> {
         let mut replies = Vec::new();
-        self.open.retain(|id, Exchange { socket, received, template, request, is_cut }| {
+        self.open.retain(|id, Exchange { socket, received, template, request, has_server_ended }| {
             if !state.readiness(*socket).is_readable {
                 return true;
             }
@@ -97,7 +103,7 @@ impl Connections {
                 }
             };
             let has_ended = last != Err(Errno::WOULD_BLOCK);
-            let is_whole = last.is_ok() && !*is_cut;
+            let is_whole = last.is_ok() && !*has_server_ended;
             let (reply, is_reusable) = match template.decode(protocol, request, received, is_whole) {
                 Ok(decoded) => decoded,
                 Err(Unread::Incomplete) if !has_ended && received.len() < REPLY_MAX => return true,

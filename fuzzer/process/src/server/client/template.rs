@@ -2,7 +2,7 @@
 
 use super::http;
 use crate::server::template::{fill, of_node};
-use crate::workloads::lin_kv::OTHER_VALUE;
+use crate::workloads::lin_kv::PRECONDITION_FAILED;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use misrule_kernel::labels::{Unread, resp};
 use misrule_world::NodeId;
@@ -89,11 +89,12 @@ const CRASH: u8 = 13;
 
 /// A reply that is an error. If it `is_definite`, the request has had no effect.
 pub(in crate::server) fn error(is_definite: bool, text: impl Display) -> Value {
-    json!({ "type": "error", "code": if is_definite { UNAVAILABLE } else { CRASH }, "text": text.to_string() })
+    let code = if is_definite { UNAVAILABLE } else { CRASH };
+    json!({ "type": "error", "code": code, "text": text.to_string() })
 }
 
 /// A server's response, before the template interprets it.
-struct Heard {
+struct Response {
     text: String,
     value: Value,
     is_ok: bool,
@@ -145,11 +146,16 @@ impl Template {
         if out.is_empty() { Err("`send` is empty".to_owned()) } else { Ok(out.into_bytes()) }
     }
 
-    fn hear(&self, protocol: Protocol, mut bytes: &[u8], has_ended: bool) -> Result<Heard, Unread> {
+    fn parse_response(
+        &self,
+        protocol: Protocol,
+        mut bytes: &[u8],
+        has_ended: bool,
+    ) -> Result<Response, Unread> {
         if protocol == Protocol::Http {
             let (status, body, is_reusable) = http::response(bytes, has_ended)?;
             let text = format!("{status} {}", String::from_utf8_lossy(&body).trim());
-            return Ok(Heard { text, value: parsed(&body), is_ok: status < 300, is_reusable });
+            return Ok(Response { text, value: parsed(&body), is_ok: status < 300, is_reusable });
         }
         let mut is_ok = true;
         let all =
@@ -158,7 +164,7 @@ impl Template {
             Ok([only]) => only,
             Err(all) => all.into(),
         };
-        Ok(Heard { text: bare(&value), value, is_ok, is_reusable: bytes.is_empty() })
+        Ok(Response { text: bare(&value), value, is_ok, is_reusable: bytes.is_empty() })
     }
 
     /// Returns the reply, and whether the connection takes another request.
@@ -169,25 +175,25 @@ impl Template {
         bytes: &[u8],
         has_ended: bool,
     ) -> Result<(Value, bool), Unread> {
-        let Heard { text, value, is_ok, is_reusable } = self.hear(protocol, bytes, has_ended)?;
-        let says = |pattern: &Option<Pattern>| pattern.as_ref().map(|pattern| pattern.0.is_match(&text));
+        let Response { text, value, is_ok, is_reusable } = self.parse_response(protocol, bytes, has_ended)?;
+        let is_match = |pattern: &Option<Pattern>| pattern.as_ref().map(|pattern| pattern.0.is_match(&text));
         // Redis replies nil to a transaction or a conditional write that did not take effect.
         let ends_in_nil = protocol == Protocol::Resp
             && value.as_array().and_then(|all| all.last()).unwrap_or(&value).is_null();
         let pointer = self.value.clone().unwrap_or_default();
-        let is_absent = says(&self.absent) == Some(true);
+        let is_absent = is_match(&self.absent) == Some(true);
         let value = if is_absent { Value::Null } else { pointer.find(&pointer.path, &value) };
         // In HTTP, an empty body means success.
         let is_null = value.is_null() && (protocol == Protocol::Resp || self.value.is_some());
         let reply = match request["type"].as_str().unwrap_or_default() {
-            _ if says(&self.refused) == Some(true) => error(true, &text),
-            kind if !(is_ok && says(&self.ok) != Some(false)
+            _ if is_match(&self.refused) == Some(true) => error(true, &text),
+            kind if !(is_ok && is_match(&self.ok) != Some(false)
                 || is_absent && matches!(kind, "read" | "cas")) =>
             {
                 error(false, &text)
             }
             "cas" if is_absent || is_null || value == false || value == 0 => {
-                json!({ "type": "error", "code": OTHER_VALUE, "text": text })
+                json!({ "type": "error", "code": PRECONDITION_FAILED, "text": text })
             }
             "write" | "add" if ends_in_nil && self.ok.is_none() => error(false, &text),
             "generate" => json!({ "type": "generate_ok", "id": value, "text": text }),
@@ -204,7 +210,7 @@ mod tests {
     use serde_json::{Value, json};
 
     /// The value of the reply, or its error code as a string.
-    fn heard(mut template: Value, kind: &str, bytes: &str) -> Value {
+    fn decoded(mut template: Value, kind: &str, bytes: &str) -> Value {
         let protocol = if bytes.starts_with("HTTP") { Protocol::Http } else { Protocol::Resp };
         template.as_object_mut().unwrap().entry("send").or_insert("X".into());
         let template: Template = serde_json::from_value(template).unwrap();
@@ -243,7 +249,7 @@ mod tests {
             (json!({ "refused": "^READONLY" }), "write", "-READONLY\r\n", json!("11")),
             (json!({ "send": "SET\nWAIT", "ok": "2" }), "write", "+OK\r\n:1\r\n", json!("13")),
         ] {
-            assert_eq!(heard(template, kind, bytes), value, "{bytes}");
+            assert_eq!(decoded(template, kind, bytes), value, "{bytes}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Collects the clients' observations of one log, and finds contradictions among them.
 
 use super::{COMMITTED, COMPLETE, ONCE, SENT, UNIQUE};
-use crate::workloads::broken;
+use crate::workloads::violated;
 use misrule_world::Violation;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -9,7 +9,7 @@ use std::ops::Bound::{Excluded, Unbounded};
 
 /// The outcome of sending a message.
 #[derive(Clone, Copy)]
-enum Fate {
+enum SendOutcome {
     Unknown,
     At(u64),
     Refused,
@@ -18,7 +18,7 @@ enum Fate {
 pub(super) struct Log {
     /// The key's name in the text of a violation.
     name: String,
-    fates: BTreeMap<u64, Fate>,
+    outcomes: BTreeMap<u64, SendOutcome>,
     /// By offset.
     messages: BTreeMap<u64, u64>,
     /// The ranges of offsets that polls have skipped: maps the exclusive end of each to its start.
@@ -29,17 +29,17 @@ pub(super) struct Log {
 
 impl Log {
     pub(super) fn new(key: &str) -> Self {
-        let (fates, messages, gaps) = Default::default();
-        Self { name: format!("key {key}"), fates, messages, gaps, committed: None }
+        let (outcomes, messages, gaps) = Default::default();
+        Self { name: format!("key {key}"), outcomes, messages, gaps, committed: None }
     }
 
     pub(super) fn send(&mut self, message: u64) {
-        self.fates.insert(message, Fate::Unknown);
+        self.outcomes.insert(message, SendOutcome::Unknown);
     }
 
     pub(super) fn refuse(&mut self, message: u64) -> Result<(), Violation> {
-        match self.fates.insert(message, Fate::Refused) {
-            Some(Fate::At(offset)) => Err(self.unsent(offset, &message.into(), "whose send failed")),
+        match self.outcomes.insert(message, SendOutcome::Refused) {
+            Some(SendOutcome::At(offset)) => Err(self.unsent(offset, &message.into(), "whose send failed")),
             _ => Ok(()),
         }
     }
@@ -60,22 +60,22 @@ impl Log {
             Some(known) if message == known => return Ok(()),
             Some(known) => {
                 let text = format!("offset {offset} of {name} has the messages {known} and {message}");
-                return Err(broken(UNIQUE, text));
+                return Err(violated(UNIQUE, text));
             }
             None => {}
         }
-        let number = match message.as_u64().and_then(|number| self.fates.get_key_value(&number)) {
+        let number = match message.as_u64().and_then(|number| self.outcomes.get_key_value(&number)) {
             None => return Err(self.unsent(offset, message, "which nobody has sent there")),
-            Some((_, Fate::Refused)) => return Err(self.unsent(offset, message, "whose send failed")),
-            Some((_, Fate::At(other))) => {
+            Some((_, SendOutcome::Refused)) => return Err(self.unsent(offset, message, "whose send failed")),
+            Some((_, SendOutcome::At(other))) => {
                 let text = format!(
                     "message {message} was sent once to {name}, and is at offsets {other} and {offset}"
                 );
-                return Err(broken(ONCE, text));
+                return Err(violated(ONCE, text));
             }
-            Some((number, Fate::Unknown)) => *number,
+            Some((number, SendOutcome::Unknown)) => *number,
         };
-        self.fates.insert(number, Fate::At(offset));
+        self.outcomes.insert(number, SendOutcome::At(offset));
         self.messages.insert(offset, number);
         match self.gaps.range((Excluded(offset), Unbounded)).next() {
             Some((next, from)) => self.check_gap(*from, *next),
@@ -84,7 +84,7 @@ impl Log {
     }
 
     /// Records that a poll has skipped the offsets `from..next`.
-    pub(super) fn pass_over(&mut self, from: u64, next: u64) -> Result<(), Violation> {
+    pub(super) fn skip(&mut self, from: u64, next: u64) -> Result<(), Violation> {
         if from < next {
             let first = self.gaps.entry(next).or_insert(from);
             *first = from.min(*first);
@@ -97,11 +97,11 @@ impl Log {
         let name = &self.name;
         let text =
             format!("a poll of {name} went on to offset {next} without message {message} at offset {offset}");
-        Err(broken(COMPLETE, text))
+        Err(violated(COMPLETE, text))
     }
 
     fn unsent(&self, offset: u64, message: &Value, why: &str) -> Violation {
-        broken(SENT, format!("offset {offset} of {} has the message {message}, {why}", self.name))
+        violated(SENT, format!("offset {offset} of {} has the message {message}, {why}", self.name))
     }
 
     pub(super) fn commit(&mut self, offset: u64) {
@@ -115,7 +115,7 @@ impl Log {
             return Ok(());
         }
         let most = self.committed.map_or_else(|| "none".to_owned(), |most| format!("{most} at most"));
-        Err(broken(
+        Err(violated(
             COMMITTED,
             format!("{} is committed up to {listed}, but clients committed {most}", self.name),
         ))

@@ -1,12 +1,12 @@
 //! `kafka`: logs to which clients append, and from which they read by offset.
 
-mod last_polls;
+mod final_polls;
 mod log;
 
 use super::keys::{self, Keys};
-use super::{Asked, Entry, Session, WELL_FORMED, Workload, broken, field, list, malformed};
-use crate::settings::has_former_rules;
-use last_polls::{LastPolls, Unseen};
+use super::{Entry, Invocation, Session, WELL_FORMED, Workload, field, list, malformed, violated};
+use crate::settings::has_v1_rules;
+use final_polls::{FinalPolls, Unseen};
 use log::Log;
 use misrule_world::{Answer, Argument, Keyed, KeyedValues, NodeId, Operation, Settings, Violation};
 use serde_json::{Value, json};
@@ -31,7 +31,8 @@ const COMMITTED: &str = "commits-were-asked-for";
 
 pub(super) const ENTRY: Entry = Entry {
     name: "kafka",
-    promise: "Each message keeps its offset, polls skip none, and once faults have stopped they return all.",
+    guarantee: "Each message keeps its offset, polls skip none, and once faults have stopped they \
+                return all.",
     operations: &[
         Operation {
             name: "send",
@@ -92,14 +93,14 @@ enum Open {
 struct Kafka {
     /// With `rules=1`, keys are `k0` and `k1`, a poll's argument is its offset, and a client commits offsets
     /// that it read at any node.
-    is_former: bool,
+    is_v1: bool,
     keys: Keys,
     logs: BTreeMap<u32, Log>,
     clients: BTreeMap<Session, Client>,
     /// By call.
     open: BTreeMap<u32, Open>,
     unseen: Unseen,
-    last_polls: Option<LastPolls>,
+    final_polls: Option<FinalPolls>,
     /// A violation that an error reply has revealed. The next reply or the final check reports it.
     violation: Option<Violation>,
 }
@@ -116,14 +117,14 @@ fn map(value: &Value) -> Option<&Value> {
 
 impl Kafka {
     fn new(settings: &Settings) -> Self {
-        let is_former = has_former_rules(settings);
+        let is_v1 = has_v1_rules(settings);
         let keys = Keys::of(settings);
         let (logs, clients, open, unseen) = Default::default();
-        Self { is_former, keys, logs, clients, open, unseen, last_polls: None, violation: None }
+        Self { is_v1, keys, logs, clients, open, unseen, final_polls: None, violation: None }
     }
 
     fn name(&self, key: u32) -> String {
-        if self.is_former { format!("k{key}") } else { key.to_string() }
+        if self.is_v1 { format!("k{key}") } else { key.to_string() }
     }
 
     fn to_json(&self, offsets: &Offsets) -> Value {
@@ -135,23 +136,23 @@ impl Kafka {
         self.logs.entry(key).or_insert_with(|| Log::new(&name))
     }
 
-    fn client(&mut self, asked: Asked) -> &mut Client {
-        self.clients.entry(asked.session()).or_default()
+    fn client(&mut self, invocation: Invocation) -> &mut Client {
+        self.clients.entry(invocation.session()).or_default()
     }
 
     /// The client state that holds the offsets to commit.
-    fn committer(&mut self, asked: Asked) -> &mut Client {
-        self.client(if self.is_former { Asked { node: 0, ..asked } } else { asked })
+    fn committer(&mut self, invocation: Invocation) -> &mut Client {
+        self.client(if self.is_v1 { Invocation { node: 0, ..invocation } } else { invocation })
     }
 
     /// Where a poll begins. It is never beyond what this node has shown or listed to this client.
-    fn poll_offsets(&mut self, asked: Asked) -> Offsets {
-        if let Some(last_polls) = &mut self.last_polls {
-            return last_polls.offsets(asked.node, &self.unseen);
+    fn poll_offsets(&mut self, invocation: Invocation) -> Offsets {
+        if let Some(final_polls) = &mut self.final_polls {
+            return final_polls.offsets(invocation.node, &self.unseen);
         }
-        let client = self.clients.entry(asked.session()).or_default();
-        let offset = |key| match asked.argument {
-            offset if self.is_former => offset.into(),
+        let client = self.clients.entry(invocation.session()).or_default();
+        let offset = |key| match invocation.argument {
+            offset if self.is_v1 => offset.into(),
             FROM_START => 0,
             FROM_COMMITTED => client.listed.get(&key).copied().unwrap_or(0),
             _ => client.next.get(&key).copied().unwrap_or(0),
@@ -159,43 +160,48 @@ impl Kafka {
         self.keys.in_use().map(|key| (key, offset(key))).collect()
     }
 
-    fn polled(&mut self, asked: Asked, offsets: &Offsets, reply: &Value) -> Result<Answer, Violation> {
-        let logs = field(asked, reply, "msgs", map)?;
+    fn polled(
+        &mut self,
+        invocation: Invocation,
+        offsets: &Offsets,
+        reply: &Value,
+    ) -> Result<Answer, Violation> {
+        let logs = field(invocation, reply, "msgs", map)?;
         let mut count = 0;
         let mut processed = Offsets::new();
         for (&key, &from) in offsets {
             let pairs = list(&logs[self.name(key)]).and_then(|all| all.iter().map(pair).collect());
             let pairs: Vec<_> =
-                pairs.ok_or_else(|| malformed(asked, reply, "a list of [offset, message]"))?;
+                pairs.ok_or_else(|| malformed(invocation, reply, "a list of [offset, message]"))?;
             let offsets: Vec<u64> = pairs.iter().map(|(offset, _)| *offset).collect();
             if offsets.first().is_some_and(|first| *first < from) || !offsets.is_sorted_by(|a, b| a < b) {
-                let node = asked.node_name();
+                let node = invocation.node_name();
                 let key = self.name(key);
                 let text =
                     format!("{node} was polled for key {key} from offset {from} on and returned {offsets:?}");
-                return Err(broken(INCREASING, text));
+                return Err(violated(INCREASING, text));
             }
             let log = self.log(key);
             let mut next = from;
             for (offset, message) in pairs {
                 log.learn(offset, message)?;
-                log.pass_over(next, offset)?;
+                log.skip(next, offset)?;
                 next = offset.saturating_add(1);
             }
             let is_end = offsets.is_empty() || !log.reaches(next);
             for offset in &offsets {
                 self.unseen.remove(&(key, *offset));
             }
-            if let Some(last_polls) = &mut self.last_polls {
-                last_polls.polled(asked.node, key, (from, next), offsets.len(), is_end);
+            if let Some(final_polls) = &mut self.final_polls {
+                final_polls.polled(invocation.node, key, (from, next), offsets.len(), is_end);
             }
             count += offsets.len() as u32;
             processed.extend(offsets.last().map(|last| (key, *last)));
-            self.client(asked).next.insert(key, next);
+            self.client(invocation).next.insert(key, next);
         }
-        let is_former = self.is_former;
-        let kept = &mut self.committer(asked).processed;
-        if !is_former && !processed.is_empty() {
+        let is_v1 = self.is_v1;
+        let kept = &mut self.committer(invocation).processed;
+        if !is_v1 && !processed.is_empty() {
             kept.clear();
         }
         for (key, last) in processed {
@@ -204,16 +210,16 @@ impl Kafka {
         Ok(Answer::Number(count))
     }
 
-    fn listed(&mut self, asked: Asked, keys: &[u32], reply: &Value) -> Result<Answer, Violation> {
-        let offsets = field(asked, reply, "offsets", map)?;
+    fn listed(&mut self, invocation: Invocation, keys: &[u32], reply: &Value) -> Result<Answer, Violation> {
+        let offsets = field(invocation, reply, "offsets", map)?;
         for key in keys {
             let offset = &offsets[self.name(*key)];
             if let Some(offset) = offset.as_u64() {
                 self.log(*key).check_committed(offset)?;
-                self.client(asked).listed.insert(*key, offset);
+                self.client(invocation).listed.insert(*key, offset);
             } else if !offset.is_null() && !offset.is_i64() {
                 // Null and numbers below 0 say that nothing is committed.
-                return Err(malformed(asked, reply, "an offset"));
+                return Err(malformed(invocation, reply, "an offset"));
             }
         }
         Ok(Answer::Nothing)
@@ -221,14 +227,14 @@ impl Kafka {
 }
 
 impl Workload for Kafka {
-    fn ask(&mut self, asked: Asked) -> Option<Value> {
-        let (body, open) = match asked.operation {
+    fn request(&mut self, invocation: Invocation) -> Option<Value> {
+        let (body, open) = match invocation.operation {
             SEND => {
-                let Keyed { key, value, .. } = Keyed::of(asked.argument);
-                let seed = if value < Keyed::VALUE_MAX { value.into() } else { asked.call };
-                let (key, message) = self.keys.write(u32::from(key) + 2 * keys::place(seed), value.into());
+                let Keyed { key, value, .. } = Keyed::of(invocation.argument);
+                let seed = if value < Keyed::VALUE_MAX { value.into() } else { invocation.call };
+                let (key, message) = self.keys.write(u32::from(key) + 2 * keys::slot(seed), value.into());
                 let message = message.into();
-                let after = self.client(asked).sent.get(&key).copied();
+                let after = self.client(invocation).sent.get(&key).copied();
                 self.log(key).send(message);
                 (
                     json!({ "type": "send", "key": self.name(key), "msg": message }),
@@ -236,11 +242,11 @@ impl Workload for Kafka {
                 )
             }
             POLL => {
-                let offsets = self.poll_offsets(asked);
+                let offsets = self.poll_offsets(invocation);
                 (json!({ "type": "poll", "offsets": self.to_json(&offsets) }), Open::Poll(offsets))
             }
             COMMIT => {
-                let offsets = self.committer(asked).processed.clone();
+                let offsets = self.committer(invocation).processed.clone();
                 for (key, offset) in &offsets {
                     self.log(*key).commit(*offset);
                 }
@@ -253,39 +259,39 @@ impl Workload for Kafka {
                 (json!({ "type": "list_committed_offsets", "keys": names }), Open::List(keys))
             }
         };
-        self.open.insert(asked.call, open);
+        self.open.insert(invocation.call, open);
         Some(body)
     }
 
-    fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
-        self.conclude().map_or(Ok(()), Err)?;
-        match self.open.remove(&asked.call) {
+    fn check_reply(&mut self, invocation: Invocation, reply: &Value) -> Result<Answer, Violation> {
+        self.final_check().map_or(Ok(()), Err)?;
+        match self.open.remove(&invocation.call) {
             Some(Open::Send { key, message, after }) => {
-                let offset = field(asked, reply, "offset", Value::as_u64)?;
+                let offset = field(invocation, reply, "offset", Value::as_u64)?;
                 if !self.log(key).has(offset) {
                     self.unseen.insert((key, offset), message);
                 }
                 self.log(key).learn(offset, &message.into())?;
                 if let Some(after) = after.filter(|after| *after > offset) {
-                    let node = asked.node_name();
-                    let client = asked.client_name();
+                    let node = invocation.node_name();
+                    let client = invocation.client_name();
                     let key = self.name(key);
                     let text = format!(
                         "{node} gave {client}'s sends to key {key} the offsets {after} and then {offset}"
                     );
-                    return Err(broken(SENDS_INCREASE, text));
+                    return Err(violated(SENDS_INCREASE, text));
                 }
-                self.client(asked).sent.insert(key, offset);
+                self.client(invocation).sent.insert(key, offset);
                 Ok(u32::try_from(offset).map_or(Answer::Nothing, Answer::Number))
             }
-            Some(Open::Poll(offsets)) => self.polled(asked, &offsets, reply),
-            Some(Open::List(keys)) => self.listed(asked, &keys, reply),
+            Some(Open::Poll(offsets)) => self.polled(invocation, &offsets, reply),
+            Some(Open::List(keys)) => self.listed(invocation, &keys, reply),
             None => Ok(Answer::Nothing),
         }
     }
 
-    fn refuse(&mut self, asked: Asked, _code: u64) -> Answer {
-        if let Some(Open::Send { key, message, .. }) = self.open.remove(&asked.call)
+    fn on_definite_error(&mut self, invocation: Invocation, _code: u64) -> Answer {
+        if let Some(Open::Send { key, message, .. }) = self.open.remove(&invocation.call)
             && let Err(violation) = self.log(key).refuse(message)
         {
             self.violation.get_or_insert(violation);
@@ -293,18 +299,18 @@ impl Workload for Kafka {
         Answer::Failed
     }
 
-    fn recovers(&mut self) {
+    fn begin_recovery(&mut self) {
         // A poll of a key without messages may fail.
         let keys = self.logs.iter().filter(|(_, log)| log.reaches(0)).map(|(key, _)| *key);
-        self.last_polls = Some(LastPolls::new(keys.collect()));
+        self.final_polls = Some(FinalPolls::new(keys.collect()));
     }
 
-    fn lacks(&self, node: NodeId) -> Option<String> {
-        let Some(last_polls) = &self.last_polls else { return Some("an answer to `poll`".to_owned()) };
-        last_polls.lacks(node, &self.unseen)
+    fn missing_at(&self, node: NodeId) -> Option<String> {
+        let Some(final_polls) = &self.final_polls else { return Some("an answer to `poll`".to_owned()) };
+        final_polls.missing_at(node, &self.unseen)
     }
 
-    fn conclude(&mut self) -> Option<Violation> {
+    fn final_check(&mut self) -> Option<Violation> {
         self.violation.take()
     }
 }

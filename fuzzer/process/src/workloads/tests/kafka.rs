@@ -1,6 +1,6 @@
 //! Logs.
 
-use super::{Client, FORMER, breaks, keyed};
+use super::{Client, V1, breaks, keyed};
 use misrule_world::Answer;
 use serde_json::{Value, json};
 
@@ -63,12 +63,12 @@ fn a_send_that_failed_is_in_no_log() {
     let all = json!([[0, 7], [2, 8], [3, 9]]);
     let mut client = kafka();
     client.refuse("send", keyed(0, 9));
-    assert_eq!(client.workload.conclude(), None);
+    assert_eq!(client.workload.final_check(), None);
     assert_eq!(poll(&mut client, 0, 0, &all), breaks("messages-were-sent"));
     let mut client = kafka();
     assert!(poll(&mut client, 0, 0, &all).is_ok());
     client.refuse("send", keyed(0, 9));
-    assert_eq!(client.workload.conclude().unwrap().property, "messages-were-sent");
+    assert_eq!(client.workload.final_check().unwrap().property, "messages-were-sent");
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn polls_begin_where_the_node_has_been() {
     assert!(client.call(0, "committed", 0, &json!({ "offsets": { "0": 2 } })).is_ok());
     assert_eq!([0, 1, 2, 3].map(|argument| from(&mut client, 0, argument)["0"].clone()), [0, 2, 3, 3]);
     assert_eq!(from(&mut client, 1, ONWARD)["0"], 0, "another node may be behind");
-    assert_eq!(from(&mut Client::with("kafka", &[FORMER]), 0, 3), json!({ "k0": 3, "k1": 3 }));
+    assert_eq!(from(&mut Client::with("kafka", &[V1]), 0, 3), json!({ "k0": 3, "k1": 3 }));
 }
 
 #[test]
@@ -90,8 +90,8 @@ fn a_committed_offset_passes_over_no_message_that_is_not_processed() {
         client.call(1, "committed", 0, &json!({ "offsets": { "0": offset } })).map(drop)
     };
     let mut client = kafka();
-    let commit = client.asked(0, "commit", 0);
-    assert_eq!(client.workload.ask(commit), None, "the client has read nothing");
+    let commit = client.invocation(0, "commit", 0);
+    assert_eq!(client.workload.request(commit), None, "the client has read nothing");
     assert_eq!([-1, 0].map(|offset| listed(&mut client, offset)), [Ok(()), Ok(())]);
     assert_eq!(listed(&mut client, 1), breaks("commits-were-asked-for"));
     assert!(poll(&mut client, 0, 0, &json!([[0, 7]])).is_ok());
@@ -103,12 +103,12 @@ fn a_committed_offset_passes_over_no_message_that_is_not_processed() {
 #[test]
 fn final_polls_walk_each_log_and_must_return_what_was_acknowledged() {
     let mut client = kafka();
-    client.workload.recovers();
-    let mut lacks = vec![client.workload.lacks(0)];
+    client.workload.begin_recovery();
+    let mut lacks = vec![client.workload.missing_at(0)];
     for (from, messages) in [(0, json!([[0, 7]])), (1, json!([])), (1, json!([[2, 8]]))] {
         assert_eq!(client.ask(0, "poll", 0)["offsets"]["0"], from);
         assert!(client.hear(0, "poll", 0, &json!({ "msgs": { "0": messages } })).is_ok());
-        lacks.push(client.workload.lacks(0));
+        lacks.push(client.workload.missing_at(0));
     }
     let expected = [
         Some("an answer to `poll`"),
@@ -118,7 +118,7 @@ fn final_polls_walk_each_log_and_must_return_what_was_acknowledged() {
     ];
     assert_eq!(lacks.iter().map(Option::as_deref).collect::<Vec<_>>(), expected);
     assert!(poll(&mut client, 1, 0, &json!([])).is_ok());
-    assert_eq!(client.workload.lacks(1), None, "one node that returns a message is enough");
+    assert_eq!(client.workload.missing_at(1), None, "one node that returns a message is enough");
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn final_polls_reach_keys_that_are_no_longer_in_use() {
     for message in 1..=40 {
         assert!(send(&mut client, 0, message, 0).is_ok());
     }
-    client.workload.recovers();
+    client.workload.begin_recovery();
     // The node has nothing at first, and later only the last key.
     for _ in 0..3 {
         assert!(client.call(0, "poll", 0, &json!({ "msgs": {} })).is_ok());
@@ -135,5 +135,5 @@ fn final_polls_reach_keys_that_are_no_longer_in_use() {
     for _ in 0..3 {
         assert!(client.call(0, "poll", 0, &json!({ "msgs": { "40": [[0, 40]] } })).is_ok());
     }
-    assert!(client.workload.lacks(0).unwrap().contains("key 0 and 38 more"));
+    assert!(client.workload.missing_at(0).unwrap().contains("key 0 and 38 more"));
 }

@@ -3,7 +3,7 @@
 mod kafka;
 mod txn;
 
-use super::{Asked, Reply, WORKLOADS, Workload};
+use super::{Invocation, Reply, WORKLOADS, Workload};
 use crate::settings::numbering;
 use misrule_world::{Answer, Keyed, Numbering, Settings};
 use serde_json::{Value, json};
@@ -35,26 +35,26 @@ impl Client {
         }
     }
 
-    fn asked(&self, node: u8, operation: &str, argument: u32) -> Asked {
+    fn invocation(&self, node: u8, operation: &str, argument: u32) -> Invocation {
         let operation = self.operations.iter().position(|known| *known == operation).unwrap() as u8;
         let call = 100_000 * u32::from(operation) + argument;
-        Asked { call, client: 0, node, operation, argument, names: self.names }
+        Invocation { call, client: 0, node, operation, argument, names: self.names }
     }
 
     fn ask(&mut self, node: u8, operation: &str, argument: u32) -> Value {
-        self.workload.ask(self.asked(node, operation, argument)).unwrap()
+        self.workload.request(self.invocation(node, operation, argument)).unwrap()
     }
 
     fn hear(&mut self, node: u8, operation: &str, argument: u32, reply: &Value) -> Result<Answer, String> {
-        let asked = self.asked(node, operation, argument);
-        self.workload.hear(asked, reply).map_err(|violation| {
+        let invocation = self.invocation(node, operation, argument);
+        self.workload.check_reply(invocation, reply).map_err(|violation| {
             self.text = violation.message;
             violation.property
         })
     }
 
     fn refuse(&mut self, operation: &str, argument: u32) {
-        self.workload.refuse(self.asked(0, operation, argument), 11);
+        self.workload.on_definite_error(self.invocation(0, operation, argument), 11);
     }
 
     /// Asks and gets this reply. An error is the property that the reply breaks.
@@ -64,7 +64,7 @@ impl Client {
     }
 }
 
-const FORMER: (&str, &str) = ("rules", "1");
+const V1: (&str, &str) = ("rules", "1");
 
 fn keyed(key: u8, value: u16) -> u32 {
     Keyed { key, from: 0, value }.argument()
@@ -98,14 +98,20 @@ fn nodes_know_all_messages_in_the_end() {
     assert!(client.call(0, "broadcast", 1, &json!({})).is_ok());
     client.ask(0, "broadcast", 2);
     assert_eq!(client.call(0, "read", 0, &json!({ "messages": [1] })), Ok(Answer::Number(1)));
-    client.workload.recovers();
-    assert_eq!(client.workload.lacks(0).as_deref(), Some("an answer to `read`"));
+    client.workload.begin_recovery();
+    assert_eq!(client.workload.missing_at(0).as_deref(), Some("an answer to `read`"));
     assert!(client.call(0, "read", 0, &json!({ "messages": [1] })).is_ok());
     assert!(client.call(1, "read", 0, &json!({ "messages": [] })).is_ok());
-    assert_eq!((client.workload.lacks(0), client.workload.lacks(1).as_deref()), (None, Some("message 1")));
+    assert_eq!(
+        (client.workload.missing_at(0), client.workload.missing_at(1).as_deref()),
+        (None, Some("message 1"))
+    );
     // Nobody was told that 2 is broadcast, but now somebody has seen it.
     assert!(client.call(1, "read", 0, &json!({ "messages": [2, 1] })).is_ok());
-    assert_eq!((client.workload.lacks(0).as_deref(), client.workload.lacks(1)), (Some("message 2"), None));
+    assert_eq!(
+        (client.workload.missing_at(0).as_deref(), client.workload.missing_at(1)),
+        (Some("message 2"), None)
+    );
     assert_eq!(client.call(0, "read", 0, &json!({ "messages": [1, 1] })), Ok(Answer::Number(1)));
     assert_eq!(client.call(0, "read", 0, &json!({ "messages": null })), Ok(Answer::Number(0)));
     assert_eq!(client.call(0, "read", 0, &json!({ "messages": [3] })), breaks("messages-were-broadcast"));
@@ -122,15 +128,15 @@ fn counters_agree_on_a_sum_that_is_possible() {
     assert!(shows(&mut client, -2).is_ok() && shows(&mut client, 7).is_ok());
     assert_eq!(shows(&mut client, 8), breaks("sum-is-possible"));
     assert_eq!(shows(&mut client, -3), breaks("sum-is-possible"));
-    client.workload.recovers();
+    client.workload.begin_recovery();
     for (value, is_complete) in [(0, false), (1, true), (3, false), (5, true), (6, false)] {
         assert!(shows(&mut client, value).is_ok());
-        assert_eq!(client.workload.lacks(0).is_none(), is_complete, "{value}: 1, and perhaps 4 more");
+        assert_eq!(client.workload.missing_at(0).is_none(), is_complete, "{value}: 1, and perhaps 4 more");
     }
     client.refuse("add", 4);
     assert!(shows(&mut client, 5).is_ok());
-    assert_eq!(client.workload.lacks(0).as_deref(), Some("the sum 1: it shows 5"));
-    assert_eq!(Client::with("pn-counter", &[FORMER]).ask(0, "subtract", 1)["delta"], -1);
+    assert_eq!(client.workload.missing_at(0).as_deref(), Some("the sum 1: it shows 5"));
+    assert_eq!(Client::with("pn-counter", &[V1]).ask(0, "subtract", 1)["delta"], -1);
     assert_eq!(Client::new("g-counter").operations, ["read", "add"]);
 }
 
@@ -139,15 +145,15 @@ fn a_store_answers_as_its_specification_knows_it() {
     let mut client = Client::new("lin-kv");
     let cas = Keyed { key: 1, from: 3, value: 4 }.argument();
     assert_eq!(client.ask(0, "cas", cas), json!({ "type": "cas", "key": 1, "from": 3, "to": 4 }));
-    let (get, cas) = (client.asked(0, "get", keyed(1, 0)), client.asked(0, "cas", cas));
-    for (asked, code, answer) in [
+    let (get, cas) = (client.invocation(0, "get", keyed(1, 0)), client.invocation(0, "cas", cas));
+    for (invocation, code, answer) in [
         (get, 20, Answer::Nothing),
         (cas, 20, Answer::Bool(false)),
         (cas, 22, Answer::Bool(false)),
         (cas, 11, Answer::Failed),
         (get, 11, Answer::Failed),
     ] {
-        assert_eq!(client.workload.refuse(asked, code), answer);
+        assert_eq!(client.workload.on_definite_error(invocation, code), answer);
     }
     assert_eq!(client.call(0, "get", keyed(1, 0), &json!({ "value": 3 })), Ok(Answer::Number(3)));
     let odd = client.call(0, "get", keyed(1, 0), &json!({ "value": "x" }));
@@ -157,11 +163,11 @@ fn a_store_answers_as_its_specification_knows_it() {
 #[test]
 fn a_cas_from_what_nobody_wrote_must_fail() {
     let mut client = Client::with("lin-kv", &[("names", "n0")]);
-    let cas = client.asked(0, "cas", keyed(1, 4));
-    assert_eq!(client.workload.refuse(cas, 20), Answer::Failed);
+    let cas = client.invocation(0, "cas", keyed(1, 4));
+    assert_eq!(client.workload.on_definite_error(cas, 20), Answer::Failed);
     assert_eq!(client.call(0, "cas", keyed(1, 4), &json!({})), breaks("cas-compares"));
     assert!(client.text.starts_with("n0 "), "{}", client.text);
-    assert_eq!(Client::with("lin-kv", &[FORMER]).workload.ask(cas), None);
+    assert_eq!(Client::with("lin-kv", &[V1]).workload.request(cas), None);
 }
 
 #[test]
@@ -194,16 +200,16 @@ fn identifiers_that_were_rounded_are_not_called_the_same() {
 #[test]
 fn a_set_has_all_elements_in_the_end_and_no_others() {
     let mut client = Client::new("g-set");
-    assert_eq!(client.workload.greeting(3), None);
+    assert_eq!(client.workload.setup_request(3), None);
     assert_eq!(client.ask(0, "add", 11), json!({ "type": "add", "element": 11 }));
     for element in 1..=10 {
         assert!(client.call(0, "add", element, &json!({})).is_ok());
     }
-    client.workload.recovers();
+    client.workload.begin_recovery();
     assert!(client.call(1, "read", 0, &json!({ "value": [2] })).is_ok());
-    assert_eq!(client.workload.lacks(1).unwrap(), "elements 1, 3, 4, 5, 6, 7, 8, 9 and 1 more");
+    assert_eq!(client.workload.missing_at(1).unwrap(), "elements 1, 3, 4, 5, 6, 7, 8, 9 and 1 more");
     assert!(client.call(1, "read", 0, &json!({ "value": (1..=10).collect::<Value>() })).is_ok());
-    assert_eq!(client.workload.lacks(1), None);
+    assert_eq!(client.workload.missing_at(1), None);
     assert_eq!(client.call(1, "read", 0, &json!({ "value": [12] })), breaks("elements-were-added"));
 }
 
@@ -211,7 +217,7 @@ fn a_set_has_all_elements_in_the_end_and_no_others() {
 fn neighbors_are_those_of_the_topology() {
     let neighbors = |given: &[(&str, &str)], nodes| {
         let greeting =
-            Client::with("broadcast", &[given, &[("names", "n0")]].concat()).workload.greeting(nodes);
+            Client::with("broadcast", &[given, &[("names", "n0")]].concat()).workload.setup_request(nodes);
         let all =
             (0..nodes).map(|node| greeting.as_ref().unwrap()["topology"][format!("n{node}")].to_string());
         all.collect::<Vec<_>>().join(" ").replace(['n', '"', ',', '[', ']'], "")
@@ -228,7 +234,7 @@ fn neighbors_are_those_of_the_topology() {
         assert_eq!(neighbors(&[("topology", topology)], 5), expected, "{topology}");
         assert_eq!(neighbors(&[("topology", topology)], 1), "", "{topology}");
     }
-    assert_eq!(neighbors(&[FORMER], 5), "13 024 1 04 13");
+    assert_eq!(neighbors(&[V1], 5), "13 024 1 04 13");
 }
 
 #[test]
@@ -237,10 +243,10 @@ fn a_final_sum_has_each_delta_without_an_answer_once_or_not_at_all() {
     for (operation, argument) in [("add", 4), ("add", 4), ("add", 4), ("add", 4), ("subtract", 4)] {
         client.ask(0, operation, argument);
     }
-    client.workload.recovers();
+    client.workload.begin_recovery();
     let is_final = |value: &i64| {
         client.call(0, "read", 0, &json!({ "value": value })).unwrap();
-        client.workload.lacks(0).is_none()
+        client.workload.missing_at(0).is_none()
     };
     assert_eq!((-5..=16).filter(is_final).collect::<Vec<_>>(), [-5, -1, 0, 3, 4, 7, 8, 11, 12, 16]);
 }

@@ -1,13 +1,13 @@
 //! Transactions on registers and lists.
 
-use super::{Client, FORMER, breaks, keyed};
+use super::{Client, V1, breaks, keyed};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 #[test]
 fn transactions_see_all_of_another_or_nothing() {
     see_all_or_nothing(&[]);
-    see_all_or_nothing(&[FORMER]);
+    see_all_or_nothing(&[V1]);
 }
 
 fn see_all_or_nothing(given: &[(&str, &str)]) {
@@ -36,7 +36,7 @@ fn see_all_or_nothing(given: &[(&str, &str)]) {
 
 #[test]
 fn committed_reads_may_be_old_but_not_dirty() {
-    let given = [("isolation", "read-committed"), FORMER];
+    let given = [("isolation", "read-committed"), V1];
     let write = |value: u32| json!({ "txn": [["w", 0, value], ["w", 1, value]] });
     let read = |one: Value, other: Value| json!({ "txn": [["r", 0, one], ["r", 1, other]] });
     let dirty = "reads-are-committed";
@@ -79,7 +79,7 @@ fn the_models_say_whether_a_failed_write_may_be_read() {
         client.ask(0, "write-all", 8);
         assert!(client.call(1, "read-all", 0, &json!({ "txn": [["r", 0, 8], ["r", 1, 8]] })).is_ok());
         client.refuse("write-all", 8);
-        assert_eq!(client.workload.conclude().map(|it| it.property).as_deref(), expected, "{given:?}");
+        assert_eq!(client.workload.final_check().map(|it| it.property).as_deref(), expected, "{given:?}");
     }
 }
 
@@ -109,8 +109,8 @@ fn a_reply_is_the_request_with_its_reads() {
         json!([["r", 0, []]]),
         json!([7, 8]),
     ] {
-        let heard = Client::new("txn-list-append").call(0, "update", keyed(0, 5), &json!({ "txn": txn }));
-        assert_eq!(heard, breaks("replies-are-well-formed"), "{txn}");
+        let received = Client::new("txn-list-append").call(0, "update", keyed(0, 5), &json!({ "txn": txn }));
+        assert_eq!(received, breaks("replies-are-well-formed"), "{txn}");
     }
 }
 
@@ -137,8 +137,8 @@ fn a_long_history_keeps_to_the_settings_and_is_checked_in_the_end() {
         assert!(client.hear(0, operation, argument, &body).is_ok(), "{}", client.text);
     }
     assert_eq!((longest, lists.values().map(Vec::len).max()), (6, Some(7)));
-    assert!(client.workload.conclude().is_none() && !client.workload.is_undecided());
+    assert!(client.workload.final_check().is_none() && !client.workload.is_undecided());
     let stale = client.ask(0, "read-all", 0);
     assert!(client.hear(0, "read-all", 0, &stale).is_ok(), "not checked yet");
-    assert!(client.workload.conclude().is_some());
+    assert!(client.workload.final_check().is_some());
 }

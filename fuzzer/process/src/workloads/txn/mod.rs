@@ -1,15 +1,15 @@
 //! `txn-rw-register` and `txn-list-append`: transactions on registers or lists. `misrule-history` checks their history
 //! by cycles in its dependency graph.
 
-mod former;
 mod requests;
+mod v1;
 
-use super::{Asked, Entry, Session, WELL_FORMED, Workload, broken, keys};
-use crate::settings::has_former_rules;
+use super::{Entry, Invocation, Session, WELL_FORMED, Workload, keys, violated};
+use crate::settings::has_v1_rules;
 use misrule_history::transactions::{Kind, Model, check};
 use misrule_history::{History, Limits, Outcome, Verdict};
 use misrule_world::{Answer, Setting, Settings, Violation};
-use requests::{OPERATIONS, Part, Requests, trace};
+use requests::{MicroOp, OPERATIONS, Requests, trace};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -28,7 +28,8 @@ const STRICT: (&str, &str) = (
 );
 const COMMITTED: (&str, &str) = (
     "reads-are-committed",
-    "Under read-committed, a transaction reads of others only what they left and committed; no two read from each other.",
+    "Under read-committed, a transaction reads of others only what they left and committed; no two \
+     read from each other.",
 );
 const ISOLATED: (&str, &str) = (
     "transactions-are-isolated",
@@ -49,7 +50,8 @@ fn settings() -> Vec<Setting> {
 
 pub(super) const LISTS: Entry = Entry {
     name: "txn-list-append",
-    promise: "Transactions on lists take effect one after another, each at one moment between request and reply.",
+    guarantee: "Transactions on lists take effect one after another, each at one moment between \
+                request and reply.",
     operations: OPERATIONS,
     properties: &[STRICT, COMMITTED, ISOLATED, WELL_FORMED],
     make: |settings| Box::new(Transactions::new(Kind::ListAppend, Model::STRICT_SERIALIZABLE, settings)),
@@ -60,12 +62,12 @@ pub(super) const LISTS: Entry = Entry {
 
 pub(super) const REGISTERS: Entry = Entry {
     name: "txn-rw-register",
-    promise: STRICT.1,
+    guarantee: STRICT.1,
     make: |settings| {
         let isolation = Model::find(settings.word(ISOLATION)).unwrap_or(Model::STRICT_SERIALIZABLE);
         let transactions = Transactions::new(Kind::RwRegister, isolation, settings);
-        if has_former_rules(settings) && transactions.models == [Model::STRICT_SERIALIZABLE] {
-            return Box::new(former::Searched::new(transactions.requests));
+        if has_v1_rules(settings) && transactions.models == [Model::STRICT_SERIALIZABLE] {
+            return Box::new(v1::OrderSearch::new(transactions.requests));
         }
         Box::new(transactions)
     },
@@ -85,12 +87,12 @@ struct Transactions {
     reads_own_writes: bool,
     history: History,
     /// The invocation of each transaction of the history.
-    askers: Vec<Asked>,
+    invocations: Vec<Invocation>,
     /// Each session's process number in the history. A session that abandons a request continues as a new
     /// process.
     processes: BTreeMap<Session, u64>,
     /// By call: the process and the transaction.
-    open: BTreeMap<u32, (u64, Vec<Part>)>,
+    open: BTreeMap<u32, (u64, Vec<MicroOp>)>,
     /// How long the history was at the last check, and up to which length each reply is checked.
     checked: usize,
     each_reply_max: usize,
@@ -106,82 +108,84 @@ impl Transactions {
             reads_own_writes: given.is_empty() && default == Model::READ_COMMITTED,
             models: if given.is_empty() { vec![default] } else { given },
             history: History::new(),
-            askers: Vec::new(),
+            invocations: Vec::new(),
             processes: BTreeMap::new(),
             open: BTreeMap::new(),
             checked: 0,
-            each_reply_max: if has_former_rules(settings) { usize::MAX } else { EACH_REPLY_MAX },
+            each_reply_max: if has_v1_rules(settings) { usize::MAX } else { EACH_REPLY_MAX },
             is_undecided: false,
         }
     }
 
-    fn end(&mut self, process: u64, parts: &[Part], outcome: Outcome) {
+    fn end(&mut self, process: u64, parts: &[MicroOp], outcome: Outcome) {
         trace(process, Some(&outcome), || self.requests.to_value(parts));
         self.is_undecided |= self.history.complete(process, outcome).is_err();
     }
 
     /// The transaction at a position of the history, for people.
     fn describe(&self, at: usize) -> String {
-        let asked = self.askers[at];
+        let invocation = self.invocations[at];
         let operation = &self.history.operations()[at];
         let (txn, end) = match &operation.outcome {
             Outcome::Ok(result) => (result, ""),
             Outcome::Failed { .. } => (&operation.argument, ", failed"),
             Outcome::Unknown => (&operation.argument, ", no answer"),
         };
-        format!("{txn} ({} at {}{end})", asked.client_name(), asked.node_name())
+        format!("{txn} ({} at {}{end})", invocation.client_name(), invocation.node_name())
     }
 }
 
 /// The key and the value of a write that a later read of the same transaction has missed.
-fn missed_write(parts: &[Part]) -> Option<(u32, u32)> {
+fn missed_write(parts: &[MicroOp]) -> Option<(u32, u32)> {
     let mut own = BTreeMap::new();
     parts.iter().find_map(|part| match part {
-        Part::Write(key, value) => own.insert(*key, *value).and(None),
-        Part::Read(key, read) => {
+        MicroOp::Write(key, value) => own.insert(*key, *value).and(None),
+        MicroOp::Read(key, read) => {
             own.get(key).filter(|value| *read != Some(i64::from(**value).into())).map(|value| (*key, *value))
         }
     })
 }
 
 impl Workload for Transactions {
-    fn ask(&mut self, asked: Asked) -> Option<Value> {
-        let parts = self.requests.parts(asked);
-        let fresh = self.askers.len() as u64;
-        let process = self.processes.entry(asked.session()).or_insert(fresh);
+    fn request(&mut self, invocation: Invocation) -> Option<Value> {
+        let parts = self.requests.parts(invocation);
+        let fresh = self.invocations.len() as u64;
+        let process = self.processes.entry(invocation.session()).or_insert(fresh);
         if self.history.open(*process).is_some() {
             *process = fresh;
         }
         self.history.invoke(*process, "txn", None, self.requests.to_value(&parts)).ok()?;
         trace(*process, None, || self.requests.to_value(&parts));
-        self.askers.push(asked);
+        self.invocations.push(invocation);
         let body = self.requests.body(&parts);
-        self.open.insert(asked.call, (*process, parts));
+        self.open.insert(invocation.call, (*process, parts));
         Some(body)
     }
 
-    fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
-        let Some((process, mut parts)) = self.open.remove(&asked.call) else { return Ok(Answer::Nothing) };
-        self.requests.complete(asked, &mut parts, reply)?;
+    fn check_reply(&mut self, invocation: Invocation, reply: &Value) -> Result<Answer, Violation> {
+        let Some((process, mut parts)) = self.open.remove(&invocation.call) else {
+            return Ok(Answer::Nothing);
+        };
+        self.requests.complete(invocation, &mut parts, reply)?;
         let result = self.requests.to_value(&parts);
         if let Some((key, value)) = self.reads_own_writes.then(|| missed_write(&parts)).flatten() {
-            let node = asked.node_name();
-            let client = asked.client_name();
+            let node = invocation.node_name();
+            let client = invocation.client_name();
             let text = format!(
                 "{node} replied {result} to {client}: it reads key {key} without its own write of {value}"
             );
-            return Err(broken(COMMITTED.0, text));
+            return Err(violated(COMMITTED.0, text));
         }
         self.end(process, &parts, Outcome::Ok(result));
-        let length = self.askers.len();
+        let length = self.invocations.len();
         if length <= self.each_reply_max || length > self.checked + self.checked / 8 {
-            self.conclude().map_or(Ok(()), Err)?;
+            self.final_check().map_or(Ok(()), Err)?;
         }
         Ok(Answer::Nothing)
     }
 
-    fn refuse(&mut self, asked: Asked, _code: u64) -> Answer {
-        if let Some((process, parts)) = self.open.remove(&asked.call) {
+    fn on_definite_error(&mut self, invocation: Invocation, _code: u64) -> Answer {
+        if let Some((process, parts)) = self.open.remove(&invocation.call) {
             self.end(process, &parts, Outcome::Failed { error: None });
         }
         Answer::Failed
@@ -191,8 +195,8 @@ impl Workload for Transactions {
         self.is_undecided
     }
 
-    fn conclude(&mut self) -> Option<Violation> {
-        self.checked = self.askers.len();
+    fn final_check(&mut self) -> Option<Violation> {
+        self.checked = self.invocations.len();
         let expired = &mut misrule_world::cancel::requested;
         let limits = Limits { stop_after_steps: STEPS_MAX * self.checked as u64, expired };
         let checked = check(&self.history, self.requests.kind, &self.models, limits).ok();
@@ -207,6 +211,6 @@ impl Workload for Transactions {
             [model] if model == Model::READ_COMMITTED => COMMITTED,
             _ => ISOLATED,
         };
-        Some(broken(property, anomaly.describe(|at| self.describe(at)) + hint))
+        Some(violated(property, anomaly.describe(|at| self.describe(at)) + hint))
     }
 }

@@ -5,15 +5,15 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 /// A node that computes or sleeps this long without reading its input hangs.
-pub(super) const DEAF_MAX: Duration = Duration::from_secs(10);
+pub(super) const UNRESPONSIVE_MAX: Duration = Duration::from_secs(10);
 /// Before it reads its first input, a node may compute this long: the command may compile the program.
 const START_MAX: Duration = Duration::from_mins(2);
 
 /// Why a node cannot go on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Fault {
+pub(crate) enum NodeError {
     /// The node has violated a property.
-    Broke {
+    Violated {
         property: &'static str,
         /// A description that follows the node's name in a sentence.
         text: String,
@@ -24,11 +24,11 @@ pub(crate) enum Fault {
 
 /// How long a node may compute in one step.
 pub(super) fn busy_max(is_starting: bool) -> Duration {
-    if is_starting { START_MAX } else { DEAF_MAX }
+    if is_starting { START_MAX } else { UNRESPONSIVE_MAX }
 }
 
 /// How a process has ended, in words that follow its name.
-pub(crate) fn ending(status: ExitStatus) -> String {
+pub(crate) fn describe_exit(status: ExitStatus) -> String {
     match (status.signal(), status.code()) {
         (Some(signal), _) => format!("ended by signal {signal}"),
         (None, Some(code)) => format!("ended by itself with exit code {code}"),
@@ -36,16 +36,16 @@ pub(crate) fn ending(status: ExitStatus) -> String {
     }
 }
 
-impl Fault {
+impl NodeError {
     pub(crate) fn new(property: &'static str, text: impl Into<String>) -> Self {
-        Self::Broke { property, text: text.into() }
+        Self::Violated { property, text: text.into() }
     }
 
     /// The node has closed a stream.
     pub(super) fn ended(status: Option<ExitStatus>) -> Self {
         Self::new(
             "node-runs",
-            status.map_or_else(|| "closed its standard input or output".to_owned(), ending),
+            status.map_or_else(|| "closed its standard input or output".to_owned(), describe_exit),
         )
     }
 

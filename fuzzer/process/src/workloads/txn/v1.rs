@@ -3,8 +3,8 @@
 //! linearizability.
 
 use super::STRICT;
-use super::requests::{Part, Requests, trace};
-use crate::workloads::{Asked, Workload, broken};
+use super::requests::{MicroOp, Requests, trace};
+use crate::workloads::{Invocation, Workload, violated};
 use misrule_history::{Misfit, Online, OnlineVerdict, Operation, Outcome, Specification, Value};
 use misrule_world::histories::CONFIGURATIONS_MAX;
 use misrule_world::{Answer, Violation};
@@ -62,57 +62,64 @@ impl Specification for Database {
     }
 }
 
-pub(super) struct Searched {
+pub(super) struct OrderSearch {
     requests: Requests,
     online: Online<Database>,
     /// By call: the number by which `online` knows the transaction.
-    open: BTreeMap<u32, (usize, Vec<Part>)>,
+    open: BTreeMap<u32, (usize, Vec<MicroOp>)>,
 }
 
-impl Searched {
+impl OrderSearch {
     pub(super) fn new(requests: Requests) -> Self {
         let online = Online::new(Database, CONFIGURATIONS_MAX).stopped_by(misrule_world::cancel::requested);
         Self { requests, online, open: BTreeMap::new() }
     }
 
     /// The transaction as it begins, without an outcome, or as it ends.
-    fn event(&self, asked: Asked, parts: &[Part], outcome: Option<Outcome>) -> Operation {
+    fn event(&self, invocation: Invocation, parts: &[MicroOp], outcome: Option<Outcome>) -> Operation {
         let function = "txn".into();
         let argument = self.requests.to_value(parts);
-        trace(asked.call.into(), outcome.as_ref(), || argument.clone());
+        trace(invocation.call.into(), outcome.as_ref(), || argument.clone());
         let outcome = outcome.unwrap_or(Outcome::Unknown);
         Operation { process: 0, function, key: None, argument, outcome, invoked: 0, returned: None }
     }
 }
 
-impl Workload for Searched {
-    fn ask(&mut self, asked: Asked) -> Option<serde_json::Value> {
-        let parts = self.requests.parts(asked);
-        let number = self.online.invoke(&self.event(asked, &parts, None)).ok()?;
+impl Workload for OrderSearch {
+    fn request(&mut self, invocation: Invocation) -> Option<serde_json::Value> {
+        let parts = self.requests.parts(invocation);
+        let number = self.online.invoke(&self.event(invocation, &parts, None)).ok()?;
         let body = self.requests.body(&parts);
-        self.open.insert(asked.call, (number, parts));
+        self.open.insert(invocation.call, (number, parts));
         Some(body)
     }
 
-    fn hear(&mut self, asked: Asked, reply: &serde_json::Value) -> Result<Answer, Violation> {
-        let Some((number, mut parts)) = self.open.remove(&asked.call) else { return Ok(Answer::Nothing) };
-        self.requests.complete(asked, &mut parts, reply)?;
+    fn check_reply(
+        &mut self,
+        invocation: Invocation,
+        reply: &serde_json::Value,
+    ) -> Result<Answer, Violation> {
+        let Some((number, mut parts)) = self.open.remove(&invocation.call) else {
+            return Ok(Answer::Nothing);
+        };
+        self.requests.complete(invocation, &mut parts, reply)?;
         let result = self.requests.to_value(&parts);
-        let operation = self.event(asked, &parts, Some(Outcome::Ok(result.clone())));
+        let operation = self.event(invocation, &parts, Some(Outcome::Ok(result.clone())));
         if self.online.answer(number, &operation) != Ok(OnlineVerdict::Broken) {
             return Ok(Answer::Nothing);
         }
-        let node = asked.node_name();
-        let client = asked.client_name();
+        let node = invocation.node_name();
+        let client = invocation.client_name();
         let allowed = self.online.allowed().join(" or ");
-        Err(broken(STRICT.0, format!("{node} replied {result} to {client}; possible is {allowed}")))
+        Err(violated(STRICT.0, format!("{node} replied {result} to {client}; possible is {allowed}")))
     }
 
-    fn refuse(&mut self, asked: Asked, _code: u64) -> Answer {
-        if let Some((number, parts)) = self.open.remove(&asked.call) {
+    fn on_definite_error(&mut self, invocation: Invocation, _code: u64) -> Answer {
+        if let Some((number, parts)) = self.open.remove(&invocation.call) {
             // If this makes the history invalid, the next reply reports it.
-            let _ =
-                self.online.answer(number, &self.event(asked, &parts, Some(Outcome::Failed { error: None })));
+            let _ = self
+                .online
+                .answer(number, &self.event(invocation, &parts, Some(Outcome::Failed { error: None })));
         }
         Answer::Failed
     }

@@ -1,8 +1,8 @@
 //! A node in real time. Only `/proc` tells when its step is over. Every limit counts the node's CPU time or its sleep, never the
 //! time that a busy machine makes it wait.
 
-use super::fault::{DEAF_MAX, Fault, busy_max};
-use super::step::{Slice, Written};
+use super::error::{NodeError, UNRESPONSIVE_MAX, busy_max};
+use super::step::{TimeSlice, Written};
 use super::threads::Threads;
 use misrule_tracer::BYTES_MAX;
 use misrule_world::cancel;
@@ -20,7 +20,7 @@ const WATCH_MAX: Duration = Duration::from_mins(10);
 const PAUSE: (Duration, Duration) = (Duration::from_micros(10), Duration::from_millis(1));
 const SLICE: Duration = Duration::from_millis(200);
 
-pub(super) struct Watched {
+pub(super) struct RealTime {
     child: Child,
     stdin: ChildStdin,
     stdout: ChildStdout,
@@ -28,7 +28,7 @@ pub(super) struct Watched {
     threads: Threads,
     /// How often the threads had been scheduled when the node was last idle.
     runs: u64,
-    slice: Slice,
+    slice: TimeSlice,
     /// Whether it has never read its input.
     is_starting: bool,
     /// Input that its pipe has had no room for.
@@ -64,12 +64,12 @@ fn now() -> Instant {
 }
 
 /// Sleeps in real time.
-pub(super) fn rest(time: Duration) {
+pub(super) fn sleep_real_time(time: Duration) {
     _ = poll(&mut [], Timespec::try_from(time).ok().as_ref());
 }
 
-impl Watched {
-    pub(super) fn start(mut command: Command, slice: &Slice) -> io::Result<Self> {
+impl RealTime {
+    pub(super) fn start(mut command: Command, slice: &TimeSlice) -> io::Result<Self> {
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let (Some(stdin), Some(stdout), Some(stderr)) =
@@ -98,7 +98,7 @@ impl Watched {
         self.child.id()
     }
 
-    pub(super) fn give(&mut self, line: &str, written: &mut Written) -> Result<(), Fault> {
+    pub(super) fn send_input(&mut self, line: &str, written: &mut Written) -> Result<(), NodeError> {
         self.unsent.extend_from_slice(line.as_bytes());
         self.write()?;
         self.settle(written)
@@ -108,15 +108,15 @@ impl Watched {
     ///
     /// A timer may wake the node right afterward. A specification must not see half of what it does then, so its output and its log
     /// are both read up to the same moment at which it slept.
-    fn settle(&mut self, written: &mut Written) -> Result<(), Fault> {
+    fn settle(&mut self, written: &mut Written) -> Result<(), NodeError> {
         let mut used = Used::default();
         let mut pause = PAUSE.0;
         let has_spun = loop {
             if cancel::requested() || used.awake > WATCH_MAX {
-                return Err(Fault::Unwatched);
+                return Err(NodeError::Unwatched);
             }
             let had_input = self.has_input();
-            let asleep = self.threads.asleep().map_err(|error| Fault::unwatched(&error))?;
+            let asleep = self.threads.asleep().map_err(|error| NodeError::unwatched(&error))?;
             self.is_starting &= had_input;
             // It may have slept because a pipe was full.
             let has_moved = self.read(written)? | self.write()? || had_input != self.has_input();
@@ -126,9 +126,9 @@ impl Watched {
                     self.runs = runs;
                     break false;
                 }
-                Some(_) if used.asleep > DEAF_MAX => {
-                    let text = format!("has not read its input for {} s", DEAF_MAX.as_secs());
-                    return Err(Fault::new("node-settles", text));
+                Some(_) if used.asleep > UNRESPONSIVE_MAX => {
+                    let text = format!("has not read its input for {} s", UNRESPONSIVE_MAX.as_secs());
+                    return Err(NodeError::new("node-settles", text));
                 }
                 Some(_) => {
                     self.pause(PAUSE.1);
@@ -148,11 +148,11 @@ impl Watched {
     }
 
     /// Whether a node that is still running has used up its slice.
-    fn spins(&self, used: &mut Used) -> Result<bool, Fault> {
+    fn spins(&self, used: &mut Used) -> Result<bool, NodeError> {
         let all = self.threads.computed();
         let computed = all.saturating_sub(*used.computed.get_or_insert(all));
         if computed > busy_max(self.is_starting) {
-            return Err(Fault::busy(busy_max(self.is_starting)));
+            return Err(NodeError::busy(busy_max(self.is_starting)));
         }
         Ok(computed >= self.slice.get(SLICE))
     }
@@ -163,7 +163,7 @@ impl Watched {
     }
 
     /// Writes as much input as the pipe takes, if there is some.
-    fn write(&mut self) -> Result<bool, Fault> {
+    fn write(&mut self) -> Result<bool, NodeError> {
         if self.unsent.is_empty() {
             return Ok(false);
         }
@@ -175,10 +175,10 @@ impl Watched {
     }
 
     /// Reads the node's output and log. Returns whether there was any.
-    fn read(&mut self, written: &mut Written) -> Result<bool, Fault> {
+    fn read(&mut self, written: &mut Written) -> Result<bool, NodeError> {
         let has_logged = self.read_log();
         let has_written = read_from(&mut self.stdout, &mut written.output).ok_or_else(|| self.ended())?;
-        if written.output.len() > BYTES_MAX { Err(Fault::flood()) } else { Ok(has_logged || has_written) }
+        if written.output.len() > BYTES_MAX { Err(NodeError::flood()) } else { Ok(has_logged || has_written) }
     }
 
     /// The start of a log that grows without end is dropped.
@@ -202,13 +202,13 @@ impl Watched {
     }
 
     /// The node has closed a stream: it has ended, or is about to.
-    fn ended(&mut self) -> Fault {
+    fn ended(&mut self) -> NodeError {
         let begun = now();
         while self.status().is_none() && begun.elapsed() < Duration::from_secs(1) {
             self.read_log();
-            rest(Duration::from_micros(200));
+            sleep_real_time(Duration::from_micros(200));
         }
-        Fault::ended(self.status())
+        NodeError::ended(self.status())
     }
 
     /// The exit status, if the process has ended.
@@ -218,11 +218,11 @@ impl Watched {
 
     /// Whether the node may act without input.
     pub(super) fn may_wake(&mut self) -> bool {
-        self.threads.has_timer() || !self.is_still()
+        self.threads.has_timer() || !self.has_stayed_idle()
     }
 
     /// Whether no thread has run since the node was last idle.
-    fn is_still(&mut self) -> bool {
+    fn has_stayed_idle(&mut self) -> bool {
         self.threads.asleep().is_ok_and(|runs| runs == Some(self.runs))
     }
 
@@ -232,12 +232,12 @@ impl Watched {
         longest: Duration,
         ends_if_it_runs: bool,
         written: &mut Written,
-    ) -> Result<Duration, Fault> {
+    ) -> Result<Duration, NodeError> {
         let begun = now();
         let before = written.output.len();
         while begun.elapsed() < longest && !cancel::requested() {
             self.read(written)?;
-            if written.output.len() > before || ends_if_it_runs && !self.is_still() {
+            if written.output.len() > before || ends_if_it_runs && !self.has_stayed_idle() {
                 break;
             }
             self.pause(PAUSE.1);
@@ -258,7 +258,7 @@ impl Watched {
     }
 }
 
-impl Drop for Watched {
+impl Drop for RealTime {
     fn drop(&mut self) {
         self.kill();
     }

@@ -1,9 +1,9 @@
 //! The state that all nodes of one execution share.
 
-use super::plan::Plan;
+use super::config::Config;
 use super::probes::Probe;
 use crate::counts::Counts;
-use crate::workloads::{Asked, Workload};
+use crate::workloads::{Invocation, Workload};
 use misrule_kernel::Machine;
 use misrule_kernel::labels::Labels;
 use misrule_models::stable_hash;
@@ -35,7 +35,7 @@ pub(super) enum Stage {
 /// Why a request is made.
 #[derive(Clone, Copy)]
 pub(super) enum Purpose {
-    Workload(Call, Asked),
+    Workload(Call, Invocation),
     Probe,
     Status,
 }
@@ -51,7 +51,7 @@ pub(super) struct Open {
 
 /// The state of a node that survives its restarts, or that other nodes need.
 #[derive(Clone, Default)]
-pub(super) struct Seat {
+pub(super) struct NodeRecord {
     pub(super) machine: Weak<Machine>,
     pub(super) due: Option<Duration>,
     /// How many programs it has started in each role.
@@ -66,7 +66,7 @@ pub(super) struct Seat {
 }
 
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
-pub(super) struct Session {
+pub(super) struct Execution {
     pub(super) now: Duration,
     pub(super) stage: Stage,
     /// The probes that have yet to succeed.
@@ -78,11 +78,11 @@ pub(super) struct Session {
     /// Whether the choice that runs is an inner one.
     pub(super) is_inner: bool,
     pub(super) series: Option<misrule_tracer::Series>,
-    pub(super) seats: Vec<Seat>,
+    pub(super) records: Vec<NodeRecord>,
     pub(super) open: BTreeMap<u64, Open>,
     pub(super) last_id: u64,
     /// The last request of each client.
-    pub(super) asked: BTreeMap<u8, u64>,
+    pub(super) last_requests: BTreeMap<u8, u64>,
     /// Bit set of the nodes at which a request has failed in this round of a recovery.
     pub(super) failing: u64,
     pub(super) workload: Box<dyn Workload>,
@@ -93,7 +93,7 @@ pub(super) struct Session {
     pub(super) is_full: bool,
     /// Whether a read has returned a well-formed value. After that, a malformed one is the server's fault, not the client's.
     pub(super) has_read: bool,
-    pub(super) is_disturbed: bool,
+    pub(super) has_had_fault: bool,
     pub(super) inexact: Option<Inexact>,
     pub(super) digest: u64,
     pub(super) labels: Labels,
@@ -103,30 +103,30 @@ pub(super) struct Session {
     pub(super) counts: Counts,
 }
 
-impl Session {
-    pub(super) fn new(plan: &Plan, mut counts: Counts) -> Self {
+impl Execution {
+    pub(super) fn new(config: &Config, mut counts: Counts) -> Self {
         counts.reset();
-        let nodes = plan.vocabulary.nodes;
+        let nodes = config.vocabulary.nodes;
         Self {
             now: Duration::ZERO,
-            stage: Stage::Logging(if plan.ready.is_some() { (1 << nodes) - 1 } else { 0 }),
-            probes: Probe::all(plan),
+            stage: Stage::Logging(if config.ready.is_some() { (1 << nodes) - 1 } else { 0 }),
+            probes: Probe::all(config),
             wait: None,
             waits: 0,
             is_inner: false,
             series: None,
-            seats: vec![Seat::default(); nodes.into()],
+            records: vec![NodeRecord::default(); nodes.into()],
             open: BTreeMap::new(),
             last_id: 0,
-            asked: BTreeMap::new(),
+            last_requests: BTreeMap::new(),
             failing: 0,
-            workload: (plan.entry.make)(&plan.settings),
+            workload: (config.entry.make)(&config.settings),
             violation: None,
             is_unwatched: false,
             is_full: false,
             // The probes read a register.
-            has_read: plan.entry.linearizable,
-            is_disturbed: false,
+            has_read: config.entry.linearizable,
+            has_had_fault: false,
             inexact: None,
             digest: 0,
             labels: Labels::with_resp(),
@@ -135,8 +135,8 @@ impl Session {
         }
     }
 
-    pub(super) fn seat(&mut self, node: NodeId) -> &mut Seat {
-        &mut self.seats[usize::from(node)]
+    pub(super) fn record(&mut self, node: NodeId) -> &mut NodeRecord {
+        &mut self.records[usize::from(node)]
     }
 
     pub(super) fn is_over(&self) -> bool {
@@ -144,7 +144,7 @@ impl Session {
     }
 
     /// Ends misrule's command with an error that is not a failure of the server, such as a wrong setting.
-    pub(super) fn give_up(&mut self, text: String) {
+    pub(super) fn abort(&mut self, text: String) {
         self.violation.get_or_insert_with(|| observe::unsupported(text));
     }
 

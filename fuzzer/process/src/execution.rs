@@ -3,11 +3,11 @@
 use crate::clock::Clock;
 use crate::counts::Counts;
 use crate::pace::{CLIENT_TIMEOUT, Pace};
-use crate::protocol::{Caller, shown};
-use crate::repeats::Repeated;
+use crate::protocol::{Caller, summarize};
+use crate::repeats::RepeatChecker;
 use crate::services::Services;
-use crate::settings::has_third_rules;
-use crate::workloads::{Asked, Entry, Reply, Workload, wrong_type};
+use crate::settings::has_v3_rules;
+use crate::workloads::{Entry, Invocation, Reply, Workload, wrong_type};
 use misrule_tracer::Inexact;
 use misrule_world::{Answer, NodeId, Settings, Violation};
 use serde_json::Value;
@@ -19,7 +19,7 @@ pub(crate) const AVAILABLE: (&str, &str) =
     ("requests-succeed", "With availability=total, every request succeeds within 5 s, also in a partition.");
 
 #[expect(clippy::struct_excessive_bools, reason = "each is independent of the others")]
-pub(crate) struct Play {
+pub(crate) struct Execution {
     pub(crate) workload: Box<dyn Workload>,
     pub(crate) services: Services,
     pub(crate) clock: Clock,
@@ -28,7 +28,7 @@ pub(crate) struct Play {
     pub(crate) is_total: bool,
     /// Whether a node may get a request before it has answered the last.
     may_overlap: bool,
-    pub(crate) has_third_rules: bool,
+    pub(crate) has_v3_rules: bool,
     /// The longest timeout that a node has shown.
     pub(crate) timeout: Duration,
     /// Why a replay may differ.
@@ -52,7 +52,7 @@ pub(crate) struct Play {
     /// Whether misrule has stopped watching a node.
     pub(crate) is_unwatched: bool,
     /// When the first fault happened.
-    pub(crate) disturbed: Option<Duration>,
+    pub(crate) first_fault_at: Option<Duration>,
     pub(crate) has_crashed: bool,
     /// Whether so many messages are in flight that clients hold back.
     pub(crate) is_congested: bool,
@@ -63,19 +63,19 @@ pub(crate) struct Play {
     /// When a timer last made a node write something.
     pub(crate) active: Duration,
     /// When a timer last made any node write something, or a fault last happened.
-    pub(crate) stirred: Duration,
+    pub(crate) last_activity: Duration,
     /// In a recovery, up to when the next `wait` lets time pass.
     pub(crate) recovery: Option<Duration>,
     /// How many messages have been sent.
     messages: u64,
     /// These two fields accumulate over all executions.
-    pub(crate) repeated: Repeated,
+    pub(crate) repeated: RepeatChecker,
     pub(crate) counts: Counts,
 }
 
 /// A request without a reply.
 pub(crate) struct Open {
-    pub(crate) asked: Asked,
+    pub(crate) invocation: Invocation,
     pub(crate) request: Value,
     pub(crate) since: Duration,
     /// How much time has passed since then with no message in flight.
@@ -85,13 +85,13 @@ pub(crate) struct Open {
 impl Open {
     /// `c1 gets no reply to "read" from n2`
     pub(crate) fn unanswered(&self) -> String {
-        let client = self.asked.client + 1;
-        let node = self.asked.names.name(self.asked.node);
+        let client = self.invocation.client + 1;
+        let node = self.invocation.names.name(self.invocation.node);
         format!("c{client} gets no reply to {} from {node}", self.request["type"])
     }
 }
 
-impl Play {
+impl Execution {
     pub(crate) fn new(entry: &Entry, settings: &Settings) -> Self {
         Self {
             workload: (entry.make)(settings),
@@ -104,7 +104,7 @@ impl Play {
             last: BTreeMap::new(),
             sent: BTreeMap::new(),
             calls: BTreeMap::new(),
-            has_third_rules: has_third_rules(settings),
+            has_v3_rules: has_v3_rules(settings),
             timeout: Duration::ZERO,
             inexact: None,
             refusing: 0,
@@ -112,16 +112,16 @@ impl Play {
             paused: 0,
             violation: None,
             is_unwatched: false,
-            disturbed: None,
+            first_fault_at: None,
             has_crashed: false,
             is_congested: false,
             oldest: None,
             due: None,
             active: Duration::ZERO,
-            stirred: Duration::ZERO,
+            last_activity: Duration::ZERO,
             recovery: None,
             messages: 0,
-            repeated: Repeated::default(),
+            repeated: RepeatChecker::default(),
             counts: Counts::default(),
         }
     }
@@ -154,31 +154,33 @@ impl Play {
 
     /// The body of a client's request. `None` if the client holds back, the protocol cannot express the
     /// operation, or the node has not answered `init` yet.
-    pub(crate) fn ask(&mut self, asked: Asked, is_ready: bool) -> Option<String> {
+    pub(crate) fn request(&mut self, invocation: Invocation, is_ready: bool) -> Option<String> {
         if !is_ready {
             // Count the search's early requests, so that the summary shows no success if the node never gets
             // ready.
             if self.recovery.is_none() {
-                self.counts.asked(asked.operation);
+                self.counts.requested(invocation.operation);
             }
             return None;
         }
         // A recovery keeps its requests apart by itself.
-        if self.is_congested || self.recovery.is_none() && !self.take_turn_at(asked.node) {
+        if self.is_congested || self.recovery.is_none() && !self.take_turn_at(invocation.node) {
             return None;
         }
-        let mut request = self.workload.ask(asked)?;
-        let caller = self.caller(asked);
+        let mut request = self.workload.request(invocation)?;
+        let caller = self.caller(invocation);
         let sent = self.sent.entry(caller).or_default();
         *sent += 1;
-        let id = if self.has_third_rules { *sent } else { asked.call };
+        let id = if self.has_v3_rules { *sent } else { invocation.call };
         request["msg_id"] = id.into();
         let text = request.to_string();
-        self.counts.asked(asked.operation);
-        self.last.insert(asked.client, asked.call);
-        self.calls.insert((caller, id), asked.call);
-        self.open
-            .insert(asked.call, Open { asked, request, since: self.clock.now(), waited: Duration::ZERO });
+        self.counts.requested(invocation.operation);
+        self.last.insert(invocation.client, invocation.call);
+        self.calls.insert((caller, id), invocation.call);
+        self.open.insert(
+            invocation.call,
+            Open { invocation, request, since: self.clock.now(), waited: Duration::ZERO },
+        );
         Some(text)
     }
 
@@ -191,15 +193,15 @@ impl Play {
     /// Lets the node's last request time out, if nothing can happen before then. Returns whether the node may
     /// get another request.
     fn take_turn_at(&self, node: NodeId) -> bool {
-        let until = self.awaited_until(|open| open.asked.node == node);
+        let until = self.awaited_until(|open| open.invocation.node == node);
         if self.oldest.is_none() && self.due.is_none_or(|due| until <= due) {
             self.clock.advance_to(until);
         }
         until <= self.clock.now()
     }
 
-    pub(crate) fn caller(&self, asked: Asked) -> Caller {
-        Caller { client: asked.client, node: self.has_third_rules.then_some(asked.node) }
+    pub(crate) fn caller(&self, invocation: Invocation) -> Caller {
+        Caller { client: invocation.client, node: self.has_v3_rules.then_some(invocation.node) }
     }
 
     /// The client's last request, if it has no reply.
@@ -215,30 +217,30 @@ impl Play {
 
     /// Checks a reply, and returns the client's answer. `None` after an error that leaves the outcome
     /// unknown.
-    pub(crate) fn hear(&mut self, open: &Open, reply: &Value) -> Option<Answer> {
-        let asked = open.asked;
+    pub(crate) fn check_reply(&mut self, open: &Open, reply: &Value) -> Option<Answer> {
+        let invocation = open.invocation;
         let kind = open.request["type"].as_str().unwrap_or_default();
         let class = Reply::of(kind, reply);
         let is_error = matches!(class, Reply::Definite(_) | Reply::Indefinite);
-        self.refusing = self.refusing & !(1 << asked.node) | u32::from(is_error) << asked.node;
+        self.refusing = self.refusing & !(1 << invocation.node) | u32::from(is_error) << invocation.node;
         if self.is_total && is_error {
-            let client = asked.client + 1;
-            let node = asked.names.name(asked.node);
-            self.unavailable(format!("{node} answers {kind:?} of c{client} with {}", shown(reply)));
+            let client = invocation.client + 1;
+            let node = invocation.names.name(invocation.node);
+            self.unavailable(format!("{node} answers {kind:?} of c{client} with {}", summarize(reply)));
         }
-        let heard = match class {
+        let checked = match class {
             Reply::Ok => {
-                self.counts.succeeded(asked.operation, self.disturbed.is_some());
+                self.counts.succeeded(invocation.operation, self.first_fault_at.is_some());
                 if self.recovery.is_some() && !self.pace.load.is_zero() {
                     self.counts.timed(&open.request, reply, open.since, self.clock.now());
                 }
-                self.workload.hear(asked, reply)
+                self.workload.check_reply(invocation, reply)
             }
-            Reply::Definite(code) => Ok(self.workload.refuse(asked, code)),
+            Reply::Definite(code) => Ok(self.workload.on_definite_error(invocation, code)),
             Reply::Indefinite => return None,
-            Reply::Malformed => Err(wrong_type(asked, kind, reply)),
+            Reply::Malformed => Err(wrong_type(invocation, kind, reply)),
         };
-        Some(heard.unwrap_or_else(|violation| {
+        Some(checked.unwrap_or_else(|violation| {
             self.violation.get_or_insert(violation);
             Answer::Nothing
         }))
@@ -246,10 +248,10 @@ impl Play {
 
     /// Notes that `time` has passed with no message in flight. Requests time out, unless a node has crashed.
     pub(crate) fn keep_waiting(&mut self, time: Duration) {
-        let awake = self.open.values_mut().filter(|open| self.paused >> open.asked.node & 1 == 0);
+        let awake = self.open.values_mut().filter(|open| self.paused >> open.invocation.node & 1 == 0);
         awake.for_each(|open| open.waited += time);
         let late = self.open.values().find(|open| open.waited > CLIENT_TIMEOUT && !self.has_crashed);
-        if let Some(call) = late.map(|open| open.asked.call) {
+        if let Some(call) = late.map(|open| open.invocation.call) {
             self.time_out(call);
         }
     }

@@ -4,7 +4,7 @@ use super::client::{Protocol, Template};
 use super::patterns::{Named, Patterns};
 use super::template::for_node;
 use crate::program::Program;
-use crate::workloads::{Asked, Entry, WORKLOADS};
+use crate::workloads::{Entry, Invocation, WORKLOADS};
 use misrule_kernel::Disorder;
 use misrule_world::{
     Argument, Cluster, DrawName, NodeId, Numbering, Operation, Setting, Settings, Setup, SetupError,
@@ -89,14 +89,14 @@ pub(super) enum Client {
 }
 
 /// An operator's action on a node.
-pub(super) enum Act {
+pub(super) enum OperatorAction {
     Kill,
     /// Shifts the time of day by the request's argument, in seconds, times this sign.
     ShiftDate(i64),
     Run(&'static str, Programs),
 }
 
-pub(super) struct Plan {
+pub(super) struct Config {
     pub(super) settings: Settings,
     pub(super) vocabulary: Vocabulary,
     pub(super) entry: &'static Entry,
@@ -106,7 +106,7 @@ pub(super) struct Plan {
     pub(super) files: Vec<(String, Vec<String>)>,
     pub(super) client: Client,
     /// The action for each operation that follows the workload's operations in the vocabulary.
-    pub(super) acts: Vec<Act>,
+    pub(super) actions: Vec<OperatorAction>,
     pub(super) ready: Option<Regex>,
     pub(super) may_exit: Option<Regex>,
     pub(super) patterns: Patterns,
@@ -116,7 +116,7 @@ pub(super) struct Plan {
 }
 
 /// An error in a setting. The command line relies on this format to find the setting in `misrule.toml`.
-fn wrong(name: &str, why: impl Display) -> SetupError {
+fn invalid(name: &str, why: impl Display) -> SetupError {
     SetupError(format!("setting `{name}`: {why}"))
 }
 
@@ -134,13 +134,13 @@ impl Reader<'_> {
 
     fn table<T: DeserializeOwned>(&self, name: &str) -> Result<BTreeMap<String, T>, SetupError> {
         let all: BTreeMap<String, Value> = serde_json::from_str(self.text(name).unwrap_or("{}"))
-            .map_err(|error| wrong(name, format_args!("it must be a table, or a JSON object: {error}")))?;
+            .map_err(|error| invalid(name, format_args!("it must be a table, or a JSON object: {error}")))?;
         let read = |(key, value): (String, Value)| match T::deserialize(&value) {
             Ok(value) => Ok((key, value)),
             Err(_) if name == "files" && value.is_object() => {
-                Err(wrong(name, format_args!("the name that begins with `{key}.` needs quotes")))
+                Err(invalid(name, format_args!("the name that begins with `{key}.` needs quotes")))
             }
-            Err(error) => Err(wrong(&format!("{name}.{key}"), error)),
+            Err(error) => Err(invalid(&format!("{name}.{key}"), error)),
         };
         all.into_iter().map(read).collect()
     }
@@ -154,26 +154,28 @@ impl Reader<'_> {
         };
         match table.keys().find(|key| !is_word(key)) {
             Some(key) => {
-                Err(wrong(name, format_args!("`{key}` must be up to 40 letters, digits, `-` and `_`")))
+                Err(invalid(name, format_args!("`{key}` must be up to 40 letters, digits, `-` and `_`")))
             }
             None => Ok(table),
         }
     }
 
     fn pattern(&self, name: &str) -> Result<Option<Regex>, SetupError> {
-        self.text(name).map(Regex::new).transpose().map_err(|error| wrong(name, error))
+        self.text(name).map(Regex::new).transpose().map_err(|error| invalid(name, error))
     }
 
     fn patterns(&self, name: &str) -> Result<Named, SetupError> {
         let read = |(key, text): (String, String)| match Regex::new(&text) {
             Ok(pattern) => Ok((key, pattern)),
-            Err(error) => Err(wrong(&format!("{name}.{key}"), error)),
+            Err(error) => Err(invalid(&format!("{name}.{key}"), error)),
         };
         self.named(name)?.into_iter().map(read).collect()
     }
 
     fn filled(&self, name: &str, text: &str) -> Result<Vec<String>, SetupError> {
-        (0..self.nodes).map(|node| for_node(text, node, self.nodes).map_err(|why| wrong(name, why))).collect()
+        (0..self.nodes)
+            .map(|node| for_node(text, node, self.nodes).map_err(|why| invalid(name, why)))
+            .collect()
     }
 
     fn programs(&self, name: &str, text: &str) -> Result<Programs, SetupError> {
@@ -182,7 +184,7 @@ impl Reader<'_> {
         let is_script = |word: &&String| files.contains_key(word.trim_start_matches("./"));
         let is_operator = |word: &&String| [">", ">>", "2>&1", "|", "&&", "&"].contains(&word.as_str());
         if let Some(word) = words.first().filter(is_script).or(words.iter().find(is_operator)) {
-            return Err(wrong(
+            return Err(invalid(
                 name,
                 format_args!("`{word}` needs a shell, as in `sh -c '...'` or `sh FILE`"),
             ));
@@ -194,7 +196,7 @@ impl Reader<'_> {
         };
         self.filled(name, text)?
             .iter()
-            .map(|command| Program::read(command, &is_own).map_err(|why| wrong(name, why)))
+            .map(|command| Program::read(command, &is_own).map_err(|why| invalid(name, why)))
             .collect()
     }
 
@@ -202,7 +204,7 @@ impl Reader<'_> {
         let read = |(path, text): (String, String)| {
             let name = format!("files.{path}");
             if path.split('/').any(|part| matches!(part, "" | "." | "..")) {
-                return Err(wrong(&name, "the path must be relative, and lead below the node's directory"));
+                return Err(invalid(&name, "the path must be relative, and lead below the node's directory"));
             }
             Ok((path, self.filled(&name, &text)?))
         };
@@ -211,18 +213,18 @@ impl Reader<'_> {
 
     fn client(&self, entry: &Entry) -> Result<Client, SetupError> {
         let text = self.text("client").ok_or_else(|| {
-            wrong("client", "say how to ask the server: http:PORT, resp:PORT, or a command")
+            invalid("client", "say how to ask the server: http:PORT, resp:PORT, or a command")
         })?;
         let templates = self.table::<Template>("requests")?;
         let (protocol, port) = match text.split_once(':') {
             Some(("http", port)) => (Protocol::Http, port),
             Some(("resp", port)) => (Protocol::Resp, port),
             _ if templates.is_empty() => return self.programs("client", text).map(Client::Program),
-            _ => return Err(wrong("requests", "only the clients http:PORT and resp:PORT send these")),
+            _ => return Err(invalid("requests", "only the clients http:PORT and resp:PORT send these")),
         };
-        let port = port.parse().map_err(|_| wrong("client", format_args!("`{port}` is no port")))?;
+        let port = port.parse().map_err(|_| invalid("client", format_args!("`{port}` is no port")))?;
         if entry.name == "kafka" || entry.name.starts_with("txn") {
-            return Err(wrong("client", format_args!("the workload {} needs a program", entry.name)));
+            return Err(invalid("client", format_args!("the workload {} needs a program", entry.name)));
         }
         let names: Vec<&str> = entry.operations.iter().map(|operation| operation.name).collect();
         for (name, template) in &templates {
@@ -230,23 +232,23 @@ impl Reader<'_> {
                 Some(operation) => sample(entry, self.settings, operation as u8),
                 None if name == STATUS => json!({}),
                 None => {
-                    return Err(wrong(
+                    return Err(invalid(
                         "requests",
                         format_args!("{} has no `{name}`, only {}", entry.name, names.join(", ")),
                     ));
                 }
             };
-            template.encode(protocol, &body, 0).map_err(|why| wrong(&format!("requests.{name}"), why))?;
+            template.encode(protocol, &body, 0).map_err(|why| invalid(&format!("requests.{name}"), why))?;
         }
         // Without the workload's first two operations, nothing would be checked.
         match names.iter().take(2).find(|name| !templates.contains_key(**name)) {
-            Some(name) => Err(wrong("requests", format_args!("`{name}` is missing"))),
+            Some(name) => Err(invalid("requests", format_args!("`{name}` is missing"))),
             None => Ok(Client::BuiltIn { protocol, port, templates }),
         }
     }
 
     /// Adds the operators' operations to those of the workload.
-    fn acts(&self, operations: &mut Vec<Operation>) -> Result<Vec<Act>, SetupError> {
+    fn actions(&self, operations: &mut Vec<Operation>) -> Result<Vec<OperatorAction>, SetupError> {
         let jumps = self.settings.integer("jumps") as u32;
         let jump =
             |name| Operation { name, argument: Argument::Below(jumps + 1), weight: u16::from(jumps > 0) };
@@ -256,29 +258,31 @@ impl Reader<'_> {
             jump("clock-ahead"),
             jump("clock-back"),
         ]);
-        let mut acts = vec![Act::Kill, Act::ShiftDate(1), Act::ShiftDate(-1)];
+        let mut actions =
+            vec![OperatorAction::Kill, OperatorAction::ShiftDate(1), OperatorAction::ShiftDate(-1)];
         for (count, (name, command)) in self.named("operators")?.into_iter().enumerate() {
             if count == OPERATORS_MAX || operations.iter().any(|known| known.name == name) {
-                return Err(wrong(
+                return Err(invalid(
                     "operators",
                     format_args!("`{name}` is taken, or there are more than {OPERATORS_MAX}"),
                 ));
             }
             let name = misrule_world::kept(&name);
-            acts.push(Act::Run(name, self.programs(&format!("operators.{name}"), &command)?));
+            actions.push(OperatorAction::Run(name, self.programs(&format!("operators.{name}"), &command)?));
             operations.push(Operation::new(name, Argument::None));
         }
-        Ok(acts)
+        Ok(actions)
     }
 }
 
 /// A request that is no part of any execution's history.
 pub(super) fn sample(entry: &Entry, settings: &Settings, operation: u8) -> Value {
-    let asked = Asked { call: 0, client: 0, node: 0, operation, argument: 0, names: Numbering::FromOne };
-    (entry.make)(settings).ask(asked).unwrap_or_default()
+    let invocation =
+        Invocation { call: 0, client: 0, node: 0, operation, argument: 0, names: Numbering::FromOne };
+    (entry.make)(settings).request(invocation).unwrap_or_default()
 }
 
-impl Plan {
+impl Config {
     pub(super) fn read(Setup { settings, contract, .. }: &Setup) -> Result<Self, SetupError> {
         if !contract.connections || contract.loss || contract.duplication || contract.clock.within.is_some() {
             return Err(SetupError("servers need the links `tcp`, and have a clock of their own".to_owned()));
@@ -290,7 +294,7 @@ impl Plan {
             .find(|entry| entry.name == settings.word("workload"))
             .expect("the setting is checked");
         let command = reader.text("node").ok_or_else(|| {
-            wrong("node", "say how to start the server; `misrule new --kind server` has an example")
+            invalid("node", "say how to start the server; `misrule new --kind server` has an example")
         })?;
         reader.programs("node", command)?;
         // Whatever is wrong now is in the flags.
@@ -305,11 +309,11 @@ impl Plan {
             ..*it
         };
         let mut operations = entry.operations.iter().map(weighed).collect();
-        let acts = reader.acts(&mut operations)?;
+        let actions = reader.actions(&mut operations)?;
         let vocabulary = Vocabulary {
             nodes,
             timers: Cluster::WAITS.map(|(name, _)| name).into(),
-            operators: ((1 << acts.len()) - 1) << entry.operations.len(),
+            operators: ((1 << actions.len()) - 1) << entry.operations.len(),
             operations,
             draws: vec![
                 DrawName { name: "stall", below: 4_096 },
@@ -329,7 +333,7 @@ impl Plan {
             setup: reader.text("setup").map(|text| reader.programs("setup", text)).transpose()?,
             files: reader.files()?,
             client,
-            acts,
+            actions,
             ready: reader.pattern("ready")?,
             may_exit: reader.pattern("may-exit")?,
             patterns: Patterns { goals: goals?, never: never?, view: view?, events: events? },

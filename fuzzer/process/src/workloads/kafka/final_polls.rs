@@ -12,7 +12,7 @@ const KEYS_MAX: usize = 16;
 pub(super) type Unseen = BTreeMap<(u32, u64), u64>;
 
 /// How far one node has been polled.
-struct Walk {
+struct Scan {
     next: Offsets,
     /// The keys whose logs have not been read to the end yet.
     ahead: BTreeSet<u32>,
@@ -21,30 +21,30 @@ struct Walk {
     turn: u32,
 }
 
-pub(super) struct LastPolls {
+pub(super) struct FinalPolls {
     keys: BTreeSet<u32>,
-    walks: BTreeMap<NodeId, Walk>,
+    scans: BTreeMap<NodeId, Scan>,
 }
 
-impl LastPolls {
+impl FinalPolls {
     pub(super) fn new(keys: BTreeSet<u32>) -> Self {
-        Self { keys, walks: BTreeMap::new() }
+        Self { keys, scans: BTreeMap::new() }
     }
 
     /// The keys and offsets for the node's next poll.
     pub(super) fn offsets(&mut self, node: NodeId, unseen: &Unseen) -> Offsets {
-        let start = || Walk { next: Offsets::new(), ahead: self.keys.clone(), messages: 0, turn: 0 };
-        let walk = self.walks.entry(node).or_insert_with(start);
-        let mut keys: BTreeSet<u32> = walk.ahead.iter().copied().take(KEYS_MAX).collect();
+        let start = || Scan { next: Offsets::new(), ahead: self.keys.clone(), messages: 0, turn: 0 };
+        let scan = self.scans.entry(node).or_insert_with(start);
+        let mut keys: BTreeSet<u32> = scan.ahead.iter().copied().take(KEYS_MAX).collect();
         for _ in keys.len()..KEYS_MAX {
-            let Some(((key, _), _)) = unseen.range((walk.turn, 0)..).chain(unseen).next() else { break };
+            let Some(((key, _), _)) = unseen.range((scan.turn, 0)..).chain(unseen).next() else { break };
             keys.insert(*key);
-            walk.turn = key + 1;
+            scan.turn = key + 1;
         }
         if keys.is_empty() {
             keys.extend(self.keys.first());
         }
-        keys.into_iter().map(|key| (key, walk.next.get(&key).copied().unwrap_or(0))).collect()
+        keys.into_iter().map(|key| (key, scan.next.get(&key).copied().unwrap_or(0))).collect()
     }
 
     /// A poll from offset `from` returned `count` messages, and the next is to begin at `next`.
@@ -56,27 +56,27 @@ impl LastPolls {
         count: usize,
         is_end: bool,
     ) {
-        let Some(walk) = self.walks.get_mut(&node) else { return };
-        let position = walk.next.entry(key).or_default();
+        let Some(scan) = self.scans.get_mut(&node) else { return };
+        let position = scan.next.entry(key).or_default();
         // Another poll may have been faster, or this one was sent before the scan began.
         if *position == from {
             *position = next;
-            walk.messages += count;
+            scan.messages += count;
             if is_end {
-                walk.ahead.remove(&key);
+                scan.ahead.remove(&key);
             }
         }
     }
 
-    pub(super) fn lacks(&self, node: NodeId, unseen: &Unseen) -> Option<String> {
+    pub(super) fn missing_at(&self, node: NodeId, unseen: &Unseen) -> Option<String> {
         if self.keys.is_empty() && unseen.is_empty() {
             return None;
         }
-        let Some(walk) = self.walks.get(&node) else { return Some("an answer to `poll`".to_owned()) };
-        if let Some(key) = walk.ahead.first() {
+        let Some(scan) = self.scans.get(&node) else { return Some("an answer to `poll`".to_owned()) };
+        if let Some(key) = scan.ahead.first() {
             return Some(format!(
                 "an answer to `poll` for the rest of key {key}, after {} messages",
-                walk.messages
+                scan.messages
             ));
         }
         let ((key, offset), message) = unseen.first_key_value()?;

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 /// The content of one such line.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Shown {
+pub(crate) struct Observation {
     /// The node's view from now on.
     pub(crate) view: Option<Datum>,
     /// An event's name and arguments.
@@ -21,7 +21,7 @@ pub(crate) fn json_of(line: &[u8]) -> Option<&[u8]> {
     Some(line.strip_prefix(PREFIX.as_bytes())?.trim_ascii_start()).filter(|json| json.starts_with(b"{"))
 }
 
-impl Shown {
+impl Observation {
     /// Reads a line of a log, with its `\n`. `None` for an ordinary line; an error says what is wrong with it.
     pub(crate) fn parse(line: &[u8]) -> Option<Result<Self, String>> {
         let json = json_of(line)?;
@@ -77,10 +77,10 @@ pub(crate) fn message(body: &Value) -> Datum {
 
 #[cfg(test)]
 mod tests {
-    use super::{Datum, Shown};
+    use super::{Datum, Observation};
 
-    fn parse(line: &str) -> Option<Result<Shown, String>> {
-        Shown::parse(format!("{line}\n").as_bytes())
+    fn parse(line: &str) -> Option<Result<Observation, String>> {
+        Observation::parse(format!("{line}\n").as_bytes())
     }
 
     #[test]
@@ -95,9 +95,9 @@ mod tests {
         let event = Some(("Add".to_owned(), vec![Datum::Int(-2), "n1".into()]));
         let both =
             "\u{feff} misrule:{\"view\":{\"a\":[null,true,0.5]},\"event\":\"Add\",\"args\":[-2,\"n1\"]}\r";
-        assert_eq!(parse(both), Some(Ok(Shown { view: Some(view), event })));
+        assert_eq!(parse(both), Some(Ok(Observation { view: Some(view), event })));
         let event = Some(("Tick".to_owned(), Vec::new()));
-        assert_eq!(parse(r#"misrule: {"event":"Tick"}"#), Some(Ok(Shown { view: None, event })));
+        assert_eq!(parse(r#"misrule: {"event":"Tick"}"#), Some(Ok(Observation { view: None, event })));
     }
 
     #[test]
@@ -119,7 +119,7 @@ mod tests {
             let error = parse(&format!("misrule: {json}")).unwrap().unwrap_err();
             assert!(error.starts_with(words), "{error}");
         }
-        assert!(Shown::parse(b"misrule: {\"view\":\"\xff\"}\n").unwrap().is_err());
-        assert!(Shown::parse(b"misrule: {\"view\":1}").unwrap().unwrap_err().starts_with("is longer"));
+        assert!(Observation::parse(b"misrule: {\"view\":\"\xff\"}\n").unwrap().is_err());
+        assert!(Observation::parse(b"misrule: {\"view\":1}").unwrap().unwrap_err().starts_with("is longer"));
     }
 }

@@ -4,9 +4,9 @@
 
 use crate::clock::Clock;
 use crate::guard::{Guard, unwritable};
-use crate::process::{Process, Race, Slice};
+use crate::process::{Process, Race, TimeSlice};
 use crate::program::Program;
-use crate::settings::{NODES_MAX, has_third_rules};
+use crate::settings::{NODES_MAX, has_v3_rules};
 use misrule_tracer::{Identity, Image};
 use misrule_world::{NodeId, Settings, mix};
 use std::cell::{OnceCell, RefCell};
@@ -16,10 +16,10 @@ use std::io;
 use std::os::unix::process::CommandExt;
 
 /// Starts the nodes of a run.
-pub(crate) struct Starter {
+pub(crate) struct Launcher {
     /// How often each node has started again in this execution.
     restarts: RefCell<BTreeMap<NodeId, u32>>,
-    slice: Slice,
+    slice: TimeSlice,
     program: Program,
     /// The fields of the identity that are the same for all starts.
     identity: Identity,
@@ -29,18 +29,18 @@ pub(crate) struct Starter {
     guard: OnceCell<Guard>,
 }
 
-impl Starter {
+impl Launcher {
     pub(crate) fn new(program: Program, settings: &Settings) -> Self {
         let lists_calls = settings.word("calls") == "log";
         Self {
             restarts: RefCell::default(),
-            slice: Slice::default(),
+            slice: TimeSlice::default(),
             program,
             identity: Identity {
                 lists_calls,
                 // With total availability each request has a deadline, and a node may measure time by
                 // counting its sleeps.
-                polls_steadily: !has_third_rules(settings) || settings.word("availability") == "total",
+                polls_steadily: !has_v3_rules(settings) || settings.word("availability") == "total",
                 ..Identity::default()
             },
             images: RefCell::new((settings.word("start") == "copy").then(BTreeMap::new)),
@@ -60,7 +60,7 @@ impl Starter {
     ) -> io::Result<Process> {
         if self.guard.get().is_none() {
             _ = self.guard.set(Guard::start()?);
-            self.look_behind_shim(clock)?;
+            self.resolve_shim(clock)?;
         }
         let mut restarts = self.restarts.borrow_mut();
         let restarts = restarts.entry(node).or_default();
@@ -81,7 +81,7 @@ impl Starter {
 
     /// Saves an image of a node that has handled its first line. Later executions with the same seed start
     /// from the image.
-    pub(crate) fn keep(&self, node: NodeId, process: &mut Process) {
+    pub(crate) fn save_image(&self, node: NodeId, process: &mut Process) {
         if let Some(images) = &mut *self.images.borrow_mut() {
             images.extend(process.image().map(|image| (node, image)));
         }
@@ -89,7 +89,7 @@ impl Starter {
 
     /// Discards all images for good once a node has changed a file: a real start might read or remove that
     /// file.
-    pub(crate) fn watch(&self, process: &Process) {
+    pub(crate) fn invalidate_images(&self, process: &Process) {
         if process.is_entangled() {
             self.images.take();
         }
@@ -119,12 +119,12 @@ impl Starter {
 
     /// Runs a shim once before all executions. Otherwise the first execution would get different random bytes
     /// and IDs than its replay.
-    fn look_behind_shim(&self, clock: &Clock) -> io::Result<()> {
+    fn resolve_shim(&self, clock: &Clock) -> io::Result<()> {
         if self.program.is_shim() {
             let mut process =
                 self.spawn(0, false, &Clock::new(clock.is_simulated(), 0)?, Identity::default())?;
-            if process.give("", Race::default()).is_ok() {
-                self.program.look_behind(process.id());
+            if process.send_input("", Race::default()).is_ok() {
+                self.program.resolve_shim(process.id());
             }
         }
         Ok(())
