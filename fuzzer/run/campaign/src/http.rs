@@ -1,4 +1,4 @@
-//! A small HTTP server for people and programs on the same machine: one answer a connection.
+//! A small HTTP server for people and programs on the same machine. It answers one request per connection.
 
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -6,28 +6,28 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// How long a client may take to ask, and again to read the answer.
+/// How long a client may take to send its request, and again to read the response.
 const PATIENCE: Duration = Duration::from_secs(2);
 /// Longer requests are refused. Those of browsers and Prometheus have a few hundred bytes.
 const REQUEST_MAX: usize = 16 << 10;
 /// More connections at a time are closed at once. Each has a thread.
 const CONNECTIONS_MAX: usize = 64;
 
-/// What a client asks.
+/// An HTTP request. All fields are empty if its head is malformed.
 #[derive(Debug)]
 pub struct Request {
     /// `GET` or the like.
     pub method: String,
-    /// What it asks for, without what follows a `?`.
+    /// The path, without the query.
     pub path: String,
-    /// The lines of its head, the first one too.
+    /// The name and the value of each header.
     head: String,
-    /// What follows the head.
+    /// The body.
     pub body: String,
 }
 
 impl Request {
-    /// The value of a line of the head. If there are several, the first.
+    /// The value of the first header with this name.
     pub fn header(&self, name: &str) -> Option<&str> {
         header(&self.head, name)
     }
@@ -38,10 +38,10 @@ fn header<'a>(head: &'a str, name: &str) -> Option<&'a str> {
     lines.find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
 }
 
-/// What a client gets.
+/// An HTTP response.
 #[derive(Debug)]
 pub struct Response {
-    /// Number and words, such as `200 OK`.
+    /// The status code and its reason phrase, such as `200 OK`.
     pub status: &'static str,
     /// The type of the body, such as `text/html; charset=utf-8`.
     pub kind: &'static str,
@@ -71,11 +71,11 @@ pub fn serve(
 fn listen(listener: &TcpListener, answer: &Arc<impl Fn(Request) -> Response + Send + Sync + 'static>) {
     loop {
         let Ok((stream, _)) = listener.accept() else {
-            // Mostly there are too many open files, which takes a while to change.
+            // The usual cause is too many open files, which takes a while to change.
             pause();
             continue;
         };
-        // Each connection shares the function; one more belongs to this thread.
+        // The reference count is one for each connection, plus one for this thread.
         if Arc::strong_count(answer) <= CONNECTIONS_MAX {
             let answer = Arc::clone(answer);
             // A client that goes away, or a thread that cannot start, costs one answer.
@@ -100,7 +100,7 @@ fn talk(mut stream: TcpStream, answer: &impl Fn(Request) -> Response) -> io::Res
     stream.write_all((head + &body).as_bytes())
 }
 
-/// Reads the head of a request, up to the empty line behind it, and as much of a body as the head announces.
+/// Reads one request, within [`TIMEOUT`] and [`REQUEST_MAX`].
 #[expect(
     clippy::disallowed_methods,
     reason = "a client that sends a byte a second must not hold a thread for long"

@@ -5,7 +5,7 @@ use super::HELD_MAX;
 use httlib_hpack::table::Table;
 use httlib_huffman::DecoderSpeed;
 
-/// Follows the table of one end.
+/// Tracks the dynamic table of one sender.
 #[derive(Default)]
 pub(super) struct Decoder(Table<'static>);
 

@@ -1,13 +1,13 @@
-//! The messages of HTTP/1 (RFC 9112).
+//! Labels the messages of HTTP/1.
 
 use super::{OPEN_MAX, Piece, Unread, reply, request};
 use httparse::{EMPTY_HEADER, Header, Request, Response, Status};
 use std::collections::VecDeque;
 
-/// As many headers as hyper takes.
+/// The same limit as hyper's.
 const HEADERS_MAX: usize = 100;
 
-/// What comes next. A body has the label of its head.
+/// The part of a message that comes next. A body has the label of its head.
 pub(super) enum Reader {
     Head,
     Chunk(String),

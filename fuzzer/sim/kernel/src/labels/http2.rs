@@ -44,24 +44,24 @@ const STATUSES: [&str; 17] = [
     "UNAUTHENTICATED",
 ];
 
-/// Reads what one end sends.
+/// Reads one direction of a connection.
 #[derive(Default)]
 pub(super) struct Reader {
     is_client: bool,
     /// Whether the preface comes next.
     has_preface: bool,
     decoder: Decoder,
-    /// The fields that wait for a continuation.
+    /// The header block so far, which a `CONTINUATION` frame may extend.
     block: Vec<u8>,
-    /// Whether the stream ends with them.
+    /// Whether the stream ends with that block.
     is_last: bool,
     /// The status of each response that is no success and has not ended.
     problems: BTreeMap<u32, String>,
 }
 
 impl Reader {
-    /// A reader, if an end that sends these bytes first speaks HTTP/2. A server may send its settings before the client says
-    /// anything.
+    /// A reader, if these first bytes of a direction are HTTP/2. A server may send its settings before the
+    /// client sends anything.
     pub(super) fn of(bytes: &[u8]) -> Result<Option<Self>, Unread> {
         match bytes {
             _ if bytes.starts_with(PREFACE) => {

@@ -1,7 +1,8 @@
-//! Names for the packets of a connection, read from their bytes: the HTTP request or the RPC that they are a part of.
+//! Labels each packet of a connection with the HTTP request, RPC or command that it is a part of.
 //!
-//! Labels enter the trace hash, so a changed label needs new `tokio-rules`. Only traced executions make them, so this code must
-//! leave no mark on a node: it uses no `HashMap`, which would draw from the thread's random keys.
+//! Labels enter the trace hash, so a changed label needs new `tokio-rules`. Among tokio nodes only traced
+//! executions make labels, so this code must not affect a node: it uses no `HashMap`, which would draw from
+//! the thread's random keys.
 
 mod hpack;
 mod http1;
@@ -12,7 +13,7 @@ use crate::state::net::{Body, Packet};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
-/// A side gets no more labels once this many of its bytes have made no sense yet.
+/// A direction gets no more labels once more than this many of its bytes wait to be parsed.
 const HELD_MAX: usize = 64 << 10;
 /// A connection remembers this many requests that wait for their reply.
 const OPEN_MAX: usize = 256;
@@ -25,7 +26,7 @@ const PARTS_MAX: usize = 3;
 #[derive(Default)]
 pub struct Labels {
     knows_resp: bool,
-    /// By their ends, the lesser first.
+    /// Keyed by the two addresses, the smaller first.
     connections: BTreeMap<(SocketAddr, SocketAddr), Connection>,
 }
 
@@ -42,7 +43,7 @@ struct Open {
     by_stream: BTreeMap<u32, String>,
 }
 
-/// What one end sends.
+/// One direction of a connection.
 #[derive(Default)]
 struct Side {
     protocol: Protocol,
@@ -63,7 +64,7 @@ enum Protocol {
     Other,
 }
 
-/// A record, a frame or a part of a message. It may be longer than the bytes that have come.
+/// A record, a frame or a part of a message. It may extend beyond the bytes that have arrived.
 #[derive(Clone)]
 struct Piece {
     length: u64,
@@ -75,7 +76,7 @@ struct Piece {
 enum About {
     /// The connection itself. That is only worth a label in a packet with nothing else.
     Connection,
-    /// A stream. Its last piece in a packet speaks for all.
+    /// A stream. Only its last piece in a packet contributes a label.
     Stream(u32),
     Other,
 }
@@ -104,7 +105,8 @@ impl Labels {
         }
     }
 
-    /// The label of the next packet from `from` to `to`, if its protocol is known.
+    /// The label of the next packet from `from` to `to`, if its protocol is known. Call this for all data of
+    /// a connection, in order.
     pub fn see(&mut self, from: SocketAddr, to: SocketAddr, bytes: &[u8]) -> Option<String> {
         let Connection { sides, open } = self.connections.entry((from.min(to), from.max(to))).or_default();
         let side = &mut sides[usize::from(from > to)];
@@ -115,7 +117,7 @@ impl Labels {
         label(&side.read(bytes, open))
     }
 
-    /// A new connection begins between these ends.
+    /// Call this when a new connection begins between these addresses.
     pub fn forget(&mut self, from: SocketAddr, to: SocketAddr) {
         self.connections.remove(&(from.min(to), from.max(to)));
     }

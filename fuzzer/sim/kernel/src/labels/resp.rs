@@ -21,7 +21,7 @@ pub enum Value<'a> {
 /// Takes a value from the front of the bytes.
 ///
 /// # Errors
-/// They have only a part of one, or are not RESP.
+/// The bytes hold only a part of a value, or are not RESP.
 pub fn take<'a>(bytes: &mut &'a [u8]) -> Result<Value<'a>, Unread> {
     nested(bytes, DEPTH_MAX)
 }
@@ -62,7 +62,8 @@ fn words(value: &Value<'_>) -> Vec<u8> {
     }
 }
 
-/// A replica gets its snapshot without a frame. So bytes that make no sense end only their own packet.
+/// Redis sends a snapshot to a replica without RESP framing. So invalid bytes skip only the rest of their
+/// packet.
 pub(super) fn next(bytes: &[u8]) -> Result<Piece, Unread> {
     let mut rest = bytes;
     match take(&mut rest) {
