@@ -1,5 +1,6 @@
 //! A small HTTP server for people and programs on the same machine. It answers one request per connection.
 
+use misrule_protocols::{ParseError, http1};
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
@@ -7,21 +8,23 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 /// How long a client may take to send its request, and again to read the response.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// Longer requests are refused. Those of browsers and Prometheus have a few hundred bytes.
 const REQUEST_MAX: usize = 16 << 10;
+/// A header line has at least four bytes, so this many are enough for the longest request.
+const HEADERS_MAX: usize = REQUEST_MAX / 4;
 /// More connections at a time are closed at once. Each has a thread.
 const CONNECTIONS_MAX: usize = 64;
 
 /// An HTTP request. All fields are empty if its head is malformed.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Request {
     /// `GET` or the like.
     pub method: String,
     /// The path, without the query.
     pub path: String,
     /// The name and the value of each header.
-    head: String,
+    headers: Vec<(String, String)>,
     /// The body.
     pub body: String,
 }
@@ -29,13 +32,25 @@ pub struct Request {
 impl Request {
     /// The value of the first header with this name.
     pub fn header(&self, name: &str) -> Option<&str> {
-        header(&self.head, name)
+        let (_, value) = self.headers.iter().find(|(known, _)| known.eq_ignore_ascii_case(name))?;
+        Some(value)
     }
-}
 
-fn header<'a>(head: &'a str, name: &str) -> Option<&'a str> {
-    let mut lines = head.lines().skip(1).filter_map(|line| line.split_once(':'));
-    lines.find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
+    fn parse(bytes: &[u8]) -> Result<Self, ParseError> {
+        let Ok(head) = http1::Request::parse(bytes, HEADERS_MAX) else {
+            // A malformed head still gets a response once it has ended: an empty request matches no path.
+            let has_ended = bytes.windows(4).any(|end| end == b"\r\n\r\n");
+            return has_ended.then(Self::default).ok_or(ParseError::Incomplete);
+        };
+        let body = head.framing()?.body(&bytes[head.length..], false, HEADERS_MAX)?;
+        let text = |bytes| String::from_utf8_lossy(bytes).into_owned();
+        Ok(Self {
+            method: head.method.to_owned(),
+            path: head.target.split('?').next().unwrap_or_default().to_owned(),
+            headers: head.headers.iter().map(|header| (header.name.to_owned(), text(header.value))).collect(),
+            body: text(&body),
+        })
+    }
 }
 
 /// An HTTP response.
@@ -79,7 +94,7 @@ fn listen(listener: &TcpListener, answer: &Arc<impl Fn(Request) -> Response + Se
         if Arc::strong_count(answer) <= CONNECTIONS_MAX {
             let answer = Arc::clone(answer);
             // A client that goes away, or a thread that cannot start, costs one answer.
-            let _ = thread::Builder::new().spawn(move || talk(stream, &*answer));
+            let _ = thread::Builder::new().spawn(move || handle_connection(stream, &*answer));
         }
     }
 }
@@ -89,14 +104,14 @@ fn pause() {
     thread::sleep(Duration::from_millis(100));
 }
 
-fn talk(mut stream: TcpStream, answer: &impl Fn(Request) -> Response) -> io::Result<()> {
+fn handle_connection(mut stream: TcpStream, answer: &impl Fn(Request) -> Response) -> io::Result<()> {
     let Response { status, kind, body } = answer(read(&mut stream)?);
     let length = body.len();
     let head = format!(
         "HTTP/1.1 {status}\r\nContent-Type: {kind}\r\nContent-Length: {length}\r\nCache-Control: no-store\r\n\
          Connection: close\r\n\r\n"
     );
-    stream.set_write_timeout(Some(PATIENCE))?;
+    stream.set_write_timeout(Some(TIMEOUT))?;
     stream.write_all((head + &body).as_bytes())
 }
 
@@ -110,21 +125,12 @@ fn read(stream: &mut TcpStream) -> io::Result<Request> {
     let mut bytes = Vec::new();
     let mut buffer = [0; 1 << 10];
     loop {
-        let end = bytes.windows(4).position(|end| end == b"\r\n\r\n");
-        if let Some(end) = end {
-            let head = String::from_utf8_lossy(&bytes[..end]).into_owned();
-            let length = header(&head, "Content-Length").map_or(Ok(0), str::parse::<usize>);
-            let length = length.map_err(|_| io::ErrorKind::InvalidData)?;
-            if let Some(body) = bytes.get(end + 4..).and_then(|rest| rest.get(..length)) {
-                let mut words = head.split(' ');
-                let mut word = || words.next().unwrap_or_default().to_owned();
-                let method = word();
-                let path = word();
-                let path = path.split('?').next().unwrap_or_default().to_owned();
-                return Ok(Request { method, path, body: String::from_utf8_lossy(body).into_owned(), head });
-            }
+        match Request::parse(&bytes) {
+            Ok(request) => return Ok(request),
+            Err(ParseError::Invalid) => return Err(io::ErrorKind::InvalidData.into()),
+            Err(ParseError::Incomplete) => {}
         }
-        let left = PATIENCE.checked_sub(start.elapsed()).filter(|left| !left.is_zero());
+        let left = TIMEOUT.checked_sub(start.elapsed()).filter(|left| !left.is_zero());
         stream.set_read_timeout(Some(left.ok_or(io::ErrorKind::TimedOut)?))?;
         let length = stream.read(&mut buffer)?;
         if length == 0 || bytes.len() + length > REQUEST_MAX {

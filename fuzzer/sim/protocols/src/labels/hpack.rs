@@ -1,7 +1,7 @@
 //! The fields in a header block (RFC 7541, section 6). Tables and Huffman codes are `httlib`'s. Its decoder is not used: it
 //! panics on a block that is cut short.
 
-use super::HELD_MAX;
+use super::BUFFERED_MAX;
 use httlib_hpack::table::Table;
 use httlib_huffman::DecoderSpeed;
 
@@ -19,7 +19,7 @@ impl Decoder {
                     each(name, value);
                 }
                 0x20..0x40 => {
-                    let size = integer(&mut block, 5).filter(|size| *size as usize <= HELD_MAX)?;
+                    let size = integer(&mut block, 5).filter(|size| *size as usize <= BUFFERED_MAX)?;
                     self.0.update_max_dynamic_size(size);
                 }
                 _ => {

@@ -1,7 +1,7 @@
 //! The frames of HTTP/2 (RFC 9113), and the calls of gRPC in them.
 
 use super::hpack::Decoder;
-use super::{About, HELD_MAX, OPEN_MAX, Piece, Unread, name, reply, request};
+use super::{BUFFERED_MAX, OPEN_MAX, ParseError, Piece, Scope, name, reply, request};
 use std::collections::BTreeMap;
 
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -62,26 +62,30 @@ pub(super) struct Reader {
 impl Reader {
     /// A reader, if these first bytes of a direction are HTTP/2. A server may send its settings before the
     /// client sends anything.
-    pub(super) fn of(bytes: &[u8]) -> Result<Option<Self>, Unread> {
+    pub(super) fn of(bytes: &[u8]) -> Result<Option<Self>, ParseError> {
         match bytes {
             _ if bytes.starts_with(PREFACE) => {
                 Ok(Some(Self { is_client: true, has_preface: true, ..Self::default() }))
             }
             [0, 0, length, SETTINGS, 0, 0, 0, 0, 0, ..] if length % 6 == 0 => Ok(Some(Self::default())),
             _ if PREFACE.starts_with(bytes) || bytes.len() < HEAD && bytes.starts_with(&[0]) => {
-                Err(Unread::Incomplete)
+                Err(ParseError::Incomplete)
             }
             _ => Ok(None),
         }
     }
 
     /// The frame that these bytes begin with. `open` has the names of the requests whose response has not ended.
-    pub(super) fn next(&mut self, bytes: &[u8], open: &mut BTreeMap<u32, String>) -> Result<Piece, Unread> {
+    pub(super) fn next(
+        &mut self,
+        bytes: &[u8],
+        open: &mut BTreeMap<u32, String>,
+    ) -> Result<Piece, ParseError> {
         if std::mem::take(&mut self.has_preface) {
             return Ok(Piece::of_connection(PREFACE.len() as u64, "HTTP/2 settings"));
         }
         let (&[high, middle, low, kind, flags, stream @ ..], rest) =
-            bytes.split_first_chunk::<HEAD>().ok_or(Unread::Incomplete)?;
+            bytes.split_first_chunk::<HEAD>().ok_or(ParseError::Incomplete)?;
         let size = u32::from_be_bytes([0, high, middle, low]) as usize;
         let length = (HEAD + size) as u64;
         let stream = u32::from_be_bytes(stream) & u32::MAX >> 1;
@@ -89,12 +93,12 @@ impl Reader {
         let is_last = match kind {
             DATA => flags & END_STREAM != 0,
             HEADERS | PUSH_PROMISE | CONTINUATION => {
-                self.gather(kind, flags, rest.get(..size).ok_or(Unread::Incomplete)?)
-                    .ok_or(Unread::Invalid)?;
+                self.gather(kind, flags, rest.get(..size).ok_or(ParseError::Incomplete)?)
+                    .ok_or(ParseError::Invalid)?;
                 if flags & END_HEADERS == 0 {
                     return of_connection("HTTP/2 partial frame");
                 }
-                self.read_fields(stream, open).ok_or(Unread::Invalid)?;
+                self.read_fields(stream, open).ok_or(ParseError::Invalid)?;
                 self.is_last
             }
             RST_STREAM => {
@@ -115,7 +119,7 @@ impl Reader {
             open.remove(&stream);
             self.problems.remove(&stream);
         }
-        Ok(Piece { length, label, about: About::Stream(stream) })
+        Ok(Piece { length, label, scope: Scope::Stream(stream) })
     }
 
     /// Adds the fields in a frame to the block.
@@ -129,7 +133,7 @@ impl Reader {
             let before = if kind == PUSH_PROMISE { 4 } else { 5 * usize::from(flags & PRIORITY != 0) };
             payload = payload.get(before..)?;
         }
-        (self.block.len() + payload.len() <= HELD_MAX).then(|| self.block.extend_from_slice(payload))
+        (self.block.len() + payload.len() <= BUFFERED_MAX).then(|| self.block.extend_from_slice(payload))
     }
 
     /// Takes the name of a request, or the status of a response, from a complete block.

@@ -7,14 +7,14 @@
 mod hpack;
 mod http1;
 mod http2;
-pub mod resp;
+mod resp;
 
-use crate::state::net::{Body, Packet};
+use crate::ParseError;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
 /// A direction gets no more labels once more than this many of its bytes wait to be parsed.
-const HELD_MAX: usize = 64 << 10;
+const BUFFERED_MAX: usize = 64 << 10;
 /// A connection remembers this many requests that wait for their reply.
 const OPEN_MAX: usize = 256;
 /// The longest name of a request.
@@ -48,7 +48,7 @@ struct Open {
 struct Side {
     protocol: Protocol,
     /// The beginning of a piece that cannot be read yet.
-    held: Vec<u8>,
+    buffered: Vec<u8>,
     /// The rest of a piece that has been read.
     rest: Option<Piece>,
 }
@@ -69,11 +69,11 @@ enum Protocol {
 struct Piece {
     length: u64,
     label: String,
-    about: About,
+    scope: Scope,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum About {
+enum Scope {
     /// The connection itself. That is only worth a label in a packet with nothing else.
     Connection,
     /// A stream. Only its last piece in a packet contributes a label.
@@ -81,28 +81,10 @@ enum About {
     Other,
 }
 
-/// Why there is no piece.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unread {
-    /// More bytes must come.
-    Incomplete,
-    /// They are of another protocol.
-    Invalid,
-}
-
 impl Labels {
-    /// Labels that name RESP too.
+    /// Also recognizes RESP.
     pub fn with_resp() -> Self {
         Self { knows_resp: true, ..Self::default() }
-    }
-
-    /// Gives a packet its label. It must see all packets of a connection, in order.
-    pub fn name(&mut self, packet: &mut Packet) {
-        match &packet.body {
-            Body::Connect => self.forget(packet.from, packet.to),
-            Body::Data(bytes) => packet.label = self.see(packet.from, packet.to, bytes),
-            _ => {}
-        }
     }
 
     /// The label of the next packet from `from` to `to`, if its protocol is known. Call this for all data of
@@ -110,7 +92,9 @@ impl Labels {
     pub fn see(&mut self, from: SocketAddr, to: SocketAddr, bytes: &[u8]) -> Option<String> {
         let Connection { sides, open } = self.connections.entry((from.min(to), from.max(to))).or_default();
         let side = &mut sides[usize::from(from > to)];
-        if self.knows_resp && matches!(side.protocol, Protocol::Unseen) && resp::take(&mut { bytes }).is_ok()
+        if self.knows_resp
+            && matches!(side.protocol, Protocol::Unseen)
+            && crate::resp::take(&mut { bytes }).is_ok()
         {
             side.protocol = Protocol::Resp;
         }
@@ -127,9 +111,9 @@ impl Side {
     /// The pieces that these bytes belong to.
     fn read(&mut self, bytes: &[u8], open: &mut Open) -> Vec<Piece> {
         let mut pieces = Vec::new();
-        let mut held = std::mem::take(&mut self.held);
-        held.extend_from_slice(bytes);
-        let mut unread = &held[..];
+        let mut buffered = std::mem::take(&mut self.buffered);
+        buffered.extend_from_slice(bytes);
+        let mut unread = &buffered[..];
         while !unread.is_empty() {
             match self.rest.take().map_or_else(|| self.protocol.next(unread, open), Ok) {
                 Ok(piece) => {
@@ -139,11 +123,11 @@ impl Side {
                         (here < piece.length).then(|| Piece { length: piece.length - here, ..piece.clone() });
                     pieces.push(piece);
                 }
-                Err(Unread::Incomplete) if unread.len() <= HELD_MAX => {
+                Err(ParseError::Incomplete) if unread.len() <= BUFFERED_MAX => {
                     if let Protocol::Http2(_) = self.protocol {
                         pieces.push(Piece::of_connection(0, "HTTP/2 partial frame"));
                     }
-                    self.held = unread.to_vec();
+                    self.buffered = unread.to_vec();
                     break;
                 }
                 Err(_) => {
@@ -158,7 +142,7 @@ impl Side {
 
 impl Protocol {
     /// The piece that these bytes begin with.
-    fn next(&mut self, bytes: &[u8], open: &mut Open) -> Result<Piece, Unread> {
+    fn next(&mut self, bytes: &[u8], open: &mut Open) -> Result<Piece, ParseError> {
         match self {
             Self::Unseen => {
                 *self = match bytes.first() {
@@ -174,48 +158,48 @@ impl Protocol {
             Self::Http2(reader) => reader.next(bytes, &mut open.by_stream),
             Self::Tls => tls_record(bytes),
             Self::Resp => resp::next(bytes),
-            Self::Other => Err(Unread::Invalid),
+            Self::Other => Err(ParseError::Invalid),
         }
     }
 }
 
 /// RFC 8446, section 5.1. TLS 1.3 sends the encrypted end of its handshake as data.
-fn tls_record(bytes: &[u8]) -> Result<Piece, Unread> {
-    let [kind, major, minor, high, low] = *bytes.first_chunk().ok_or(Unread::Incomplete)?;
+fn tls_record(bytes: &[u8]) -> Result<Piece, ParseError> {
+    let [kind, major, minor, high, low] = *bytes.first_chunk().ok_or(ParseError::Incomplete)?;
     let label = match (kind, major, minor) {
         (20 | 22, 3, ..=3) => "TLS handshake",
         (21, 3, ..=3) => "TLS alert",
         (23, 3, ..=3) => "TLS data",
-        _ => return Err(Unread::Invalid),
+        _ => return Err(ParseError::Invalid),
     };
     Ok(Piece::new(5 + u64::from(u16::from_be_bytes([high, low])), label))
 }
 
 impl Piece {
     fn new(length: u64, label: impl Into<String>) -> Self {
-        Self { length, label: label.into(), about: About::Other }
+        Self { length, label: label.into(), scope: Scope::Other }
     }
 
     fn of_connection(length: u64, label: &str) -> Self {
-        Self { about: About::Connection, ..Self::new(length, label) }
+        Self { scope: Scope::Connection, ..Self::new(length, label) }
     }
 }
 
 /// `kv.Store/Put + reply to kv.Store/Get`
 fn label(pieces: &[Piece]) -> Option<String> {
-    let has_more = pieces.iter().any(|piece| piece.about != About::Connection);
+    let has_more = pieces.iter().any(|piece| piece.scope != Scope::Connection);
     let last_of_stream: BTreeMap<u32, &str> = pieces
         .iter()
         .filter_map(
-            |piece| if let About::Stream(id) = piece.about { Some((id, &*piece.label)) } else { None },
+            |piece| if let Scope::Stream(id) = piece.scope { Some((id, &*piece.label)) } else { None },
         )
         .collect();
     let mut parts: Vec<&str> = Vec::new();
     for piece in pieces {
-        let part = match piece.about {
-            About::Connection if has_more => continue,
-            About::Stream(id) => last_of_stream[&id],
-            About::Connection | About::Other => &piece.label,
+        let part = match piece.scope {
+            Scope::Connection if has_more => continue,
+            Scope::Stream(id) => last_of_stream[&id],
+            Scope::Connection | Scope::Other => &piece.label,
         };
         if !parts.contains(&part) {
             parts.push(part);
