@@ -1,0 +1,234 @@
+//! Checks the properties that all workloads share, and reports the violations that the workload finds.
+
+use crate::execution::{AVAILABLE, Execution};
+use crate::node::{Nodes, View};
+use crate::process::NodeError;
+use crate::recovery::RecoveryDriver;
+use misrule_history::specifications::Cell;
+use misrule_models::{Key, NodeId, stable_hash};
+use misrule_workloads::{Entry, ExecutionCounter, has_v1_rules};
+use misrule_world::histories::{Linearizable, Listener};
+use misrule_world::{
+    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Settings, Tally,
+    Violation, bits, cancel,
+};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::time::Duration;
+
+/// The lens: the kinds of messages in flight to a node, and the messages in flight between nodes and
+/// services.
+pub(crate) const LENS: &str = "waiting@impl";
+
+/// The properties of running nodes, for every workload.
+pub(crate) const PROPERTIES: [(&str, &str); 5] = [
+    ("node-runs", "A node never ends by itself."),
+    ("node-settles", "A node reads its input, and is done with it after some time."),
+    ("node-speaks-the-protocol", "A node writes nothing but messages to standard output."),
+    ("requests-are-answered", "Without faults, a node answers every request."),
+    AVAILABLE,
+];
+
+/// Clients send no request while more messages than this are in flight. A recovery delivers these messages
+/// and all that they trigger, which would take far longer than the execution itself.
+const BACKLOG_MAX: usize = 64;
+
+pub(crate) struct WorkloadChecker {
+    execution: Rc<RefCell<Execution>>,
+    entry: &'static Entry,
+    listener: Listener<Cell>,
+    /// The position of [`LENS`] among the lenses of this run.
+    lens: Option<u8>,
+    driver: RefCell<Option<RecoveryDriver>>,
+    /// Whether clients hold back beyond [`BACKLOG_MAX`].
+    limits_backlog: bool,
+    /// Executions in which the workload's checker has given up, and those in which misrule has stopped watching a node.
+    undecided: ExecutionCounter,
+    unwatched: ExecutionCounter,
+}
+
+impl WorkloadChecker {
+    pub(crate) fn new(
+        execution: Rc<RefCell<Execution>>,
+        entry: &'static Entry,
+        settings: &Settings,
+        history: Option<Linearizable<Cell>>,
+        lens: Option<u8>,
+    ) -> Self {
+        Self {
+            limits_backlog: entry.converges.is_some() && !has_v1_rules(settings),
+            execution,
+            entry,
+            listener: Listener::new(history),
+            lens,
+            driver: RefCell::default(),
+            undecided: ExecutionCounter::default(),
+            unwatched: ExecutionCounter::default(),
+        }
+    }
+
+    /// Looks for a violation, updates the shared state, and reports coverage points.
+    fn check_step(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
+        if report.violation.is_none() {
+            report.violation = self.violation(seen);
+        }
+        let mut execution = self.execution.borrow_mut();
+        let paused = bits(seen.up).filter(|node| execution.has_v3_rules && !seen.links.is_open(*node, *node));
+        execution.paused = paused.map(|node| 1 << node).sum();
+        if execution.recovery.is_none() {
+            execution.oldest = oldest_in_flight(seen, execution.has_v3_rules);
+            execution.due = seen.views.iter().filter_map(|view| view.due).min();
+            execution.is_congested = self.limits_backlog
+                && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();
+        }
+        // An execution that the end of a campaign cuts short does not count.
+        self.undecided.note(execution.workload.is_undecided() && !cancel::requested());
+        self.unwatched.note(execution.is_unwatched && !cancel::requested());
+        if let Some(lens) = self.lens.filter(|_| seen.watch.keys) {
+            for to in bits(seen.touched) {
+                let waiting = (0..seen.views.len() as NodeId).flat_map(|from| seen.links.waiting(from, to));
+                let kinds: BTreeSet<u8> = waiting.map(|(_, kind)| kind).collect();
+                let code = stable_hash(&(kinds, seen.up & (1 << to) != 0));
+                report.keys.push(Key { lens, facet: 0, code });
+            }
+            // Sorted, so that it does not matter which node has which messages in flight to or from services.
+            let mut services: Vec<u16> = seen.views.iter().map(|view| view.services).collect();
+            services.sort_unstable();
+            report.keys.push(Key { lens, facet: 1, code: stable_hash(&services) });
+        }
+    }
+
+    fn violation(&self, seen: &Seen<'_, Nodes>) -> Option<Violation> {
+        let broken = self.execution.borrow_mut().violation.take();
+        if self.execution.borrow().is_unwatched {
+            return None;
+        }
+        let error = |(view, node): (&View, NodeId)| {
+            let NodeError::Violated { property, text } = view.error.as_ref()? else { return None };
+            Some(Violation::new(
+                "node",
+                *property,
+                format!("{} {text}", seen.system.directory.names.name(node)),
+            ))
+        };
+        broken.or_else(|| seen.views.iter().zip(0..).find_map(error)).or_else(|| self.unanswered(seen))
+    }
+
+    /// Reports a request that must be answered, but never will be because all nodes are idle.
+    fn unanswered(&self, seen: &Seen<'_, Nodes>) -> Option<Violation> {
+        let execution = self.execution.borrow();
+        let (checker, property) = match execution.first_fault_at {
+            None => ("node", "requests-are-answered"),
+            Some(_) if execution.is_total && !execution.has_crashed => ("workload", AVAILABLE.0),
+            Some(_) => return None,
+        };
+        let starting = seen
+            .views
+            .iter()
+            .zip(0..)
+            .find(|(view, _)| view.is_starting && execution.first_fault_at.is_none());
+        let open = execution.open.values().next();
+        if open.is_none() && starting.is_none()
+            || !seen.views.iter().all(View::is_idle)
+            || oldest_in_flight(seen, false).is_some()
+        {
+            return None;
+        }
+        if let Some((_, node)) = starting {
+            let name = seen.system.directory.names.name(node);
+            let text =
+                format!("{name} has not answered `init`: all nodes are idle, and no message is on its way");
+            return Some(Violation::new("node", "node-starts", text));
+        }
+        let hint = if seen.views.iter().all(|view| view.replied.is_empty()) {
+            " (does the program flush its standard output?)"
+        } else {
+            ""
+        };
+        let text = format!("{}: all nodes are idle, and no message is on its way{hint}", open?.unanswered());
+        Some(Violation::new(checker, property, text))
+    }
+}
+
+fn links(seen: &Seen<'_, Nodes>) -> impl Iterator<Item = (NodeId, NodeId)> {
+    let nodes = seen.views.len() as NodeId;
+    (0..nodes).flat_map(move |from| (0..nodes).map(move |to| (from, to)))
+}
+
+/// When the oldest message in flight was sent. With `must_arrive`, ignores messages on closed links or to
+/// crashed nodes, which need not hold time back.
+fn oldest_in_flight(seen: &Seen<'_, Nodes>, must_arrive: bool) -> Option<Duration> {
+    let can_arrive = |&(from, to): &(NodeId, NodeId)| seen.links.is_open(from, to) && seen.up >> to & 1 == 1;
+    let links = links(seen).filter(|link| !must_arrive || can_arrive(link));
+    let on_links = links.filter_map(|(from, to)| Some(seen.links.waiting(from, to).next()?.0.stamp.sent));
+    on_links.chain(bits(seen.up).filter_map(|node| seen.views[usize::from(node)].oldest)).min()
+}
+
+impl Checker<Nodes> for WorkloadChecker {
+    fn reset(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
+        self.listener.reset();
+        self.undecided.begin();
+        self.unwatched.begin();
+        self.check_step(seen, report);
+    }
+
+    fn after(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
+        let mut execution = self.execution.borrow_mut();
+        if seen.choice.kind().is_fault() {
+            execution.last_activity = execution.clock.now();
+            execution.first_fault_at = execution.first_fault_at.or(Some(execution.last_activity));
+        }
+        execution.has_crashed |= matches!(seen.choice, Choice::Crash { .. });
+        if let Choice::Recover { .. } = seen.choice {
+            execution.recovery = Some(Duration::ZERO);
+            execution.is_congested = false;
+            self.driver = RefCell::new(Some(RecoveryDriver::new(&execution, self.entry.converges)));
+        }
+        drop(execution);
+        self.check_step(seen, report);
+        self.listener.after(seen.choice, seen.clients, report);
+    }
+
+    fn recovers(&self) -> Option<&dyn Recovers<Nodes>> {
+        (self.entry.converges.is_some() || !self.execution.borrow().pace.load.is_zero()).then_some(self)
+    }
+
+    fn reads_input(&self) -> bool {
+        false
+    }
+
+    fn reads_io(&self) -> bool {
+        false
+    }
+
+    fn tally(&self) -> Tally {
+        let execution = self.execution.borrow();
+        let mut undecided = self.listener.undecided();
+        undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
+        let mut tally = Tally { undecided, repeats: execution.repeated.counts, ..Tally::default() };
+        execution.counts.add_to(self.entry, &mut tally);
+        tally
+    }
+}
+
+impl Recovers<Nodes> for WorkloadChecker {
+    fn policy(&self) -> Recovery {
+        // `RecoveryDriver` enforces its own limits.
+        Recovery { operation: self.entry.converges, steps_max: u32::MAX, sampled: 0, ..Recovery::default() }
+    }
+
+    fn progressed(&self, now: &Recovering<'_, Nodes>) -> bool {
+        let execution = self.execution.borrow();
+        bits(now.core).all(|node| execution.workload.missing_at(node).is_none())
+    }
+
+    fn waits_for(&self, _now: &Recovering<'_, Nodes>, node: NodeId) -> String {
+        self.execution.borrow().workload.missing_at(node).unwrap_or_else(|| "nothing".to_owned())
+    }
+
+    fn direct(&self, now: &Recovering<'_, Nodes>, enabled: &Enabled) -> Option<Direction> {
+        let mut driver = self.driver.borrow_mut();
+        Some(driver.as_mut()?.next(&mut self.execution.borrow_mut(), now, enabled))
+    }
+}

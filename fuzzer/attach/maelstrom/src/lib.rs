@@ -1,0 +1,102 @@
+//! Nodes in any language: each is a process that speaks JSON lines, as
+//! [Maelstrom](https://github.com/jepsen-io/maelstrom) defines them. A program written for Maelstrom runs
+//! unmodified.
+//!
+//! [`targets`] has a target for each of Maelstrom's workloads. Choices deliver messages between nodes,
+//! requests of clients, and what nodes and services say to each other. After each input misrule waits until
+//! all threads of the node sleep, so that one step is over before the next begins.
+//!
+//! This needs Linux. On other systems the targets exist, and opening one is an error.
+//!
+//! Where the system allows it, nodes run under a tracer, one thread at a time and on a simulated clock. They
+//! then repeat themselves. Otherwise they run in real time. The step `wait` lets time pass for a node.
+//!
+//! Internal to misrule; users reach it through `misrule-process`.
+
+mod checker;
+mod clock;
+mod execution;
+mod goals;
+mod guard;
+mod launcher;
+mod log;
+mod node;
+mod observation;
+mod pace;
+mod process;
+mod protocol;
+mod recovery;
+mod repeats;
+mod services;
+mod settings;
+
+cfg_select! {
+    all(target_os = "linux", not(misrule_portable)) => {
+        mod linux;
+        use linux as platform;
+    }
+    _ => {
+        mod portable;
+        use portable as platform;
+    }
+}
+
+use checker::{LENS, PROPERTIES, WorkloadChecker};
+use execution::Execution;
+use launcher::Launcher;
+use misrule_history::specifications::{Cell, Named};
+use misrule_workloads::{Entry, WORKLOADS, numbering};
+use misrule_world::histories::Linearizable;
+use misrule_world::{Control, Setup, SetupError, Target, target};
+use node::Nodes;
+use protocol::Directory;
+use std::cell::RefCell;
+use std::rc::Rc;
+
+/// A target for each workload.
+pub fn targets() -> Vec<Target> {
+    WORKLOADS.iter().map(target_of).collect()
+}
+
+fn target_of(entry: &'static Entry) -> Target {
+    let mut target = target(entry.name, move |setup| open(entry, setup))
+        .version("0.2.0")
+        .description(entry.guarantee)
+        // The search then traces every execution: a replay takes long, and may not fail again.
+        .processes()
+        .formerly("rules", "2")
+        // Maelstrom's network loses and repeats nothing by itself, and its nodes keep running.
+        .contract("reorder,no-crash,capacity=1000")
+        .lenses(&[LENS])
+        .properties(&PROPERTIES)
+        .properties(entry.properties)
+        // Starting processes takes as long as hundreds of steps.
+        .steps_max(1_000);
+    target.controls = vec![Control::Delivery, Control::Drop, Control::Duplicate, Control::Crash];
+    target.settings.extend(settings::common());
+    target.settings.extend((entry.settings)());
+    if entry.linearizable { target.specification(Named::KeyValue) } else { target }
+}
+
+fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, WorkloadChecker), SetupError> {
+    platform::check()?;
+    let number = |name| setup.settings.integer(name);
+    let directory = Directory { names: numbering(&setup.settings), nodes: number("nodes") as u8 };
+    let vocabulary = node::vocabulary(entry, directory, &setup.settings);
+    let history = entry.linearizable.then(|| Linearizable::new(&vocabulary, Cell::key_value()));
+    let lens = setup.lenses.iter().zip(0..).find(|(lens, _)| *lens == LENS).map(|(_, at)| at);
+    let execution = Rc::new(RefCell::new(Execution::new(entry, &setup.settings)));
+    let checker = WorkloadChecker::new(Rc::clone(&execution), entry, &setup.settings, history, lens);
+    let nodes = Nodes {
+        vocabulary,
+        launcher: Launcher::new(settings::program(setup.settings.word("node"))?, &setup.settings),
+        entry,
+        may_overtake: setup.contract.order == misrule_world::LinkOrder::Reorder,
+        settings: setup.settings.clone(),
+        directory,
+        execution,
+        goals: goals::Names::default(),
+        running: RefCell::default(),
+    };
+    Ok((nodes, checker))
+}

@@ -1,0 +1,90 @@
+//! The settings that all workloads have.
+
+use misrule_launch::Program;
+use misrule_world::{Setting, Settings, SetupError};
+
+pub(crate) const NODES_MAX: u32 = 32;
+
+pub(crate) fn common() -> Vec<Setting> {
+    vec![
+        Setting::text("node", "command that starts a node, e.g. \"python3 node.py\""),
+        Setting::integer("nodes", 1, NODES_MAX.into(), 3, "how many nodes"),
+        Setting::integer("clients", 1, 64, 3, "how many clients"),
+        Setting::words("overlap", vec!["on", "off"], "on", "with off, a node gets one request at a time"),
+        Setting::words("names", vec!["n1", "n0"], "n1", "name of the first node; Maelstrom's is n0"),
+        Setting::words(
+            "time",
+            vec!["simulated", "real"],
+            "simulated",
+            "the clock that nodes read and sleep on",
+        ),
+        Setting::integer(
+            "wait",
+            1,
+            60_000,
+            100,
+            "milliseconds that pass in one step while messages are in flight",
+        ),
+        Setting::integer(
+            "delay",
+            0,
+            600_000,
+            0,
+            "longest delay of a message in milliseconds; 0 for no limit",
+        ),
+        Setting::words("availability", vec!["any", "total"], "any", "with total, every request must succeed"),
+        Setting::integer("load", 0, 86_400, 0, "seconds of steady requests at the start of a recovery"),
+        Setting::integer("interval", 1, 3_600_000_000, 200_000, "mean microseconds between those requests"),
+        Setting::integer("latency", 0, 60_000, 0, "mean delay of a message in a recovery, in milliseconds"),
+        Setting::words(
+            "latency-dist",
+            vec!["constant", "uniform", "exponential"],
+            "constant",
+            "distribution of that delay",
+        ),
+        Setting::words(
+            "calls",
+            vec!["quiet", "log"],
+            "quiet",
+            "with log, a node's log lists its system calls",
+        ),
+        Setting::words(
+            "start",
+            vec!["copy", "fresh"],
+            "copy",
+            "with fresh, each execution starts the nodes' program again",
+        ),
+        Setting::integer("rules", 1, 3, 3, "1 and 2 give steps the meaning that they have in old schedules"),
+    ]
+}
+
+/// Parses the value of the setting `node`.
+pub(crate) fn program(command: &str) -> Result<Program, SetupError> {
+    if shlex::split(command).is_some_and(|words| words.is_empty()) {
+        let text = "which program is a node? Say so, e.g. --set node=\"python3 node.py\"";
+        return Err(SetupError(text.to_owned()));
+    }
+    Program::parse(command, &|_| false).map_err(|why| SetupError(format!("node={command}: {why}")))
+}
+
+/// Whether each client numbers its own requests, threads can race, and time passes in a partition.
+pub(crate) fn has_v3_rules(settings: &Settings) -> bool {
+    settings.integer("rules") >= 3
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_bad_command_is_reported_before_anything_runs() {
+        for (command, text) in [
+            ("", "which program is a node?"),
+            ("sh 'x", "a quote is not closed"),
+            ("no-such-program x", "there is no executable program `no-such-program`"),
+            ("sh -u nothing.py", "there is no file `nothing.py`"),
+            ("./Cargo.toml", "there is no executable program `./Cargo.toml`"),
+        ] {
+            let error = super::program(command).err().unwrap().to_string();
+            assert!(error.contains(text), "{error}");
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! As much of HTTP/1.1 (RFC 9112) as a client with one request at a time needs.
+
+use misrule_protocols::ParseError;
+use misrule_protocols::http1::Response;
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+/// A response with more headers is invalid.
+const HEADERS_MAX: usize = 128;
+
+/// The bytes for `METHOD PATH BODY`.
+pub(super) fn request(text: &str, headers: &BTreeMap<String, String>) -> Result<Vec<u8>, String> {
+    let (method, rest) = text.trim().split_once(' ').unwrap_or_default();
+    let (path, body) = rest.trim().split_once(char::is_whitespace).unwrap_or((rest.trim(), ""));
+    if !path.starts_with('/') || !method.bytes().all(|byte| byte.is_ascii_uppercase()) {
+        return Err("`send` must be a method, a path and perhaps a body, as in `GET /keys/{key}`".to_owned());
+    }
+    let body = body.trim();
+    let kind =
+        if body.starts_with(['{', '[']) { "application/json" } else { "application/x-www-form-urlencoded" };
+    let length = body.len().to_string();
+    let usual = [("host", "localhost"), ("content-type", kind), ("content-length", &length)];
+    let given = headers.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let all: BTreeMap<_, _> =
+        usual.into_iter().chain(given).map(|(name, value)| (name.to_lowercase(), value)).collect();
+    let mut head = format!("{method} {path} HTTP/1.1\r\n");
+    for (name, value) in all {
+        _ = write!(head, "{name}: {value}\r\n");
+    }
+    Ok(format!("{head}\r\n{body}").into_bytes())
+}
+
+/// The status, the body, and whether the connection takes another request.
+pub(super) fn response(bytes: &[u8], has_ended: bool) -> Result<(u16, Vec<u8>, bool), ParseError> {
+    let head = Response::parse(bytes, HEADERS_MAX)?;
+    if head.status < 200 {
+        return Err(ParseError::Invalid);
+    }
+    let body = head.framing()?.body(&bytes[head.length..], has_ended, HEADERS_MAX)?;
+    Ok((head.status, body, head.keeps_alive()))
+}

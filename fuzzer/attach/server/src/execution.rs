@@ -1,0 +1,163 @@
+//! The state that all nodes of one execution share.
+
+use crate::config::Config;
+use crate::probes::Probe;
+use misrule_kernel::Machine;
+use misrule_models::stable_hash;
+use misrule_protocols::Labels;
+use misrule_tracer::Inexact;
+use misrule_workloads::{Counts, Invocation, Workload};
+use misrule_world::{Call, NodeId, Violation, log, observe};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::hash::Hash;
+use std::sync::Weak;
+use std::time::Duration;
+
+/// Timers fire and packets arrive at whole multiples of this, so that a node runs once for all of them.
+pub(crate) const TICK: Duration = Duration::from_millis(1);
+
+/// How far the cluster has come in step 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stage {
+    /// Bit set of the nodes that have yet to log that they are ready.
+    Logging(u64),
+    /// n1 runs the setup, from this time on.
+    Setup(Duration),
+    /// This node makes the next of the probes, from this time on.
+    Probing(NodeId, Duration),
+    /// Bit set of the nodes that have yet to sync their disks, as Linux would have long before a fault.
+    Syncing(u64),
+    Ready,
+}
+
+/// Why a request is made.
+#[derive(Clone, Copy)]
+pub(crate) enum Purpose {
+    Workload(Call, Invocation),
+    Probe,
+    Status,
+}
+
+/// A request without a reply.
+pub(crate) struct Open {
+    pub(crate) purpose: Purpose,
+    pub(crate) node: NodeId,
+    /// The request's `type`.
+    pub(crate) kind: String,
+    pub(crate) until: Duration,
+}
+
+/// The state of a node that survives its restarts, or that other nodes need.
+#[derive(Clone, Default)]
+pub(crate) struct NodeRecord {
+    pub(crate) machine: Weak<Machine>,
+    pub(crate) due: Option<Duration>,
+    /// How many programs it has started in each role.
+    pub(crate) starts: [u32; 3],
+    /// The sum of its clock's jumps, in nanoseconds.
+    pub(crate) jumped: i64,
+    pub(crate) has_disk_failed: bool,
+    /// A count of the packets that the node has sent, which decays over time.
+    pub(crate) sent: u32,
+    /// The error of the node's last request.
+    pub(crate) error: Option<String>,
+}
+
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
+pub(crate) struct Execution {
+    pub(crate) now: Duration,
+    pub(crate) stage: Stage,
+    /// The probes that have yet to succeed.
+    pub(crate) probes: Vec<Probe>,
+    /// Until when the step lets time pass, and whether it ends early once no client waits.
+    pub(crate) wait: Option<(Duration, bool)>,
+    /// How many steps have let time pass.
+    pub(crate) waits: u32,
+    /// Whether the choice that runs is an inner one.
+    pub(crate) is_inner: bool,
+    pub(crate) series: Option<misrule_tracer::Series>,
+    pub(crate) records: Vec<NodeRecord>,
+    pub(crate) open: BTreeMap<u64, Open>,
+    pub(crate) last_id: u64,
+    /// The last request of each client.
+    pub(crate) last_requests: BTreeMap<u8, u64>,
+    /// Bit set of the nodes at which a request has failed in this round of a recovery.
+    pub(crate) failing: u64,
+    pub(crate) workload: Box<dyn Workload>,
+    pub(crate) violation: Option<Violation>,
+    /// Whether misrule has stopped watching a program, which makes the execution inconclusive.
+    pub(crate) is_unwatched: bool,
+    /// Whether a disk has outgrown the simulator. The world takes no choice after that.
+    pub(crate) is_full: bool,
+    /// Whether a read has returned a well-formed value. After that, a malformed one is the server's fault, not the client's.
+    pub(crate) has_read: bool,
+    pub(crate) has_had_fault: bool,
+    pub(crate) inexact: Option<Inexact>,
+    pub(crate) digest: u64,
+    pub(crate) labels: Labels,
+    /// The kinds of packets and of lines in this step, each with its facet of the lens.
+    pub(crate) shapes: BTreeSet<(u8, u64)>,
+    /// Statistics over all executions.
+    pub(crate) counts: Counts,
+}
+
+impl Execution {
+    pub(crate) fn new(config: &Config, mut counts: Counts) -> Self {
+        counts.reset();
+        let nodes = config.vocabulary.nodes;
+        Self {
+            now: Duration::ZERO,
+            stage: Stage::Logging(if config.ready.is_some() { (1 << nodes) - 1 } else { 0 }),
+            probes: Probe::all(config),
+            wait: None,
+            waits: 0,
+            is_inner: false,
+            series: None,
+            records: vec![NodeRecord::default(); nodes.into()],
+            open: BTreeMap::new(),
+            last_id: 0,
+            last_requests: BTreeMap::new(),
+            failing: 0,
+            workload: (config.entry.make)(&config.settings),
+            violation: None,
+            is_unwatched: false,
+            is_full: false,
+            // The probes read a register.
+            has_read: config.entry.linearizable,
+            has_had_fault: false,
+            inexact: None,
+            digest: 0,
+            labels: Labels::with_resp(),
+            shapes: BTreeSet::new(),
+            counts,
+        }
+    }
+
+    pub(crate) fn record(&mut self, node: NodeId) -> &mut NodeRecord {
+        &mut self.records[usize::from(node)]
+    }
+
+    pub(crate) fn is_over(&self) -> bool {
+        self.is_unwatched || self.is_full || self.violation.is_some()
+    }
+
+    /// Ends misrule's command with an error that is not a failure of the server, such as a wrong setting.
+    pub(crate) fn abort(&mut self, text: String) {
+        self.violation.get_or_insert_with(|| observe::unsupported(text));
+    }
+
+    /// Adds a value to the trace hash.
+    pub(crate) fn note(&mut self, value: impl Hash) {
+        self.digest = stable_hash(&(self.digest, self.now, value));
+    }
+
+    pub(crate) fn log(&self, node: NodeId, text: impl Display) {
+        log::line(format_args!(
+            "n{} {}.{:03} {text}",
+            node + 1,
+            self.now.as_secs(),
+            self.now.subsec_millis()
+        ));
+    }
+}

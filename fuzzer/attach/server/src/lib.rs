@@ -1,0 +1,65 @@
+//! The target `server`: unmodified binaries, on the sockets and files of a simulated kernel.
+//!
+//! A node is a machine with the server's processes, a client, and now and then an operator's command. A timer's step lets time
+//! pass for all nodes, and the [`System`](misrule_world::System) delivers their packets meanwhile as inner choices.
+//!
+//! Internal to misrule; users reach it through `misrule-process`.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
+
+mod calls;
+mod checker;
+mod client;
+mod config;
+mod execution;
+mod node;
+mod patterns;
+mod probes;
+mod recovery;
+mod running;
+mod start;
+mod system;
+mod template;
+
+use checker::{LENS, ServerChecker};
+use config::Config;
+use misrule_history::specifications::Named;
+use misrule_world::{Capabilities, Control, SetupError, Target, outside, target};
+use system::Servers;
+
+/// The target `server`.
+pub fn server() -> Target {
+    let mut target = target("server", |setup| {
+        let config = Config::read(setup)?;
+        if !outside(misrule_tracer::is_available).unwrap_or(true) {
+            return Err(SetupError(
+                "servers need `ptrace`, which this machine or a debugger forbids".to_owned(),
+            ));
+        }
+        let servers = Servers::new(config);
+        let checker = ServerChecker::new(&servers, setup);
+        Ok((servers, checker))
+    })
+    .version("0.1.0")
+    .description("An unmodified server keeps the promises of a workload.")
+    .with_capabilities(Capabilities {
+        inert_settings: &["ready", "requests", "may-exit", "goals", "never", "view", "events"],
+        has_cluster_timers: true,
+        has_configured_requests: true,
+        ..Capabilities::PROCESSES
+    })
+    // A power loss on ext4 keeps at least this.
+    .contract("tcp,ordered,names=journalled")
+    .specification(Named::KeyValue)
+    .lenses(&[LENS])
+    .properties(&[node::RUNS, patterns::CLEAN, recovery::WRITES_SURVIVE])
+    .steps_max(120);
+    for property in config::workloads().flat_map(|entry| entry.properties) {
+        if !target.properties.contains(property) {
+            target.properties.push(*property);
+        }
+    }
+    target.controls = vec![Control::Delivery, Control::Time, Control::Crash, Control::Disk, Control::Draws];
+    target.settings.extend(config::settings());
+    target
+}

@@ -1,0 +1,292 @@
+//! A running node: its kernel, and the programs on it.
+
+use crate::client::Connections;
+use crate::config::{Config, Programs};
+use crate::execution::{Execution, Stage, TICK};
+use crate::patterns::{shape, words};
+use crate::running::Running;
+use misrule_kernel::net::Packet;
+use misrule_kernel::{Disorder, Machine, State};
+use misrule_launch::{describe_exit, excerpt};
+use misrule_tracer::{Clock, Identity};
+use misrule_world::{Context, Effect, NodeId, Timing, Violation, log, machine, mix};
+use std::fmt;
+use std::process::ExitStatus;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(crate) const RUNS: (&str, &str) =
+    ("node-runs", "A server ends by itself only after an error of its disk, or as `may-exit` allows.");
+
+/// The facets of the lens for the kinds of lines, and of packets.
+const LINES: u8 = 1;
+pub(crate) const PACKETS: u8 = 2;
+/// After an allowed exit, a server is restarted after this long, as a service manager would do.
+const RESTART_AFTER: Duration = Duration::from_secs(1);
+/// After this many rounds, time passes even if the node's programs keep waking each other.
+const ROUNDS_MAX: u32 = 64;
+
+/// A packet on a link.
+#[derive(Clone)]
+pub(crate) struct Message {
+    pub(crate) packet: Packet,
+    /// When it arrives, if time passes and its link is open.
+    pub(crate) due: Duration,
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.packet.fmt(f)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Client,
+    Server,
+    /// The setup command, or an operator's command.
+    Command,
+}
+
+pub(crate) struct Node {
+    pub(crate) me: NodeId,
+    /// By role.
+    pub(crate) programs: [Option<Running>; 3],
+    pub(crate) machine: Arc<Machine>,
+    pub(crate) locks: misrule_syscalls::Locks,
+    pub(crate) clock: Clock,
+    pub(crate) connections: Connections,
+    pub(crate) fields: Vec<String>,
+    /// When the server is to start, and when its status is to be asked.
+    pub(crate) starts_at: Option<Duration>,
+    pub(crate) status_at: Option<Duration>,
+    /// Whether the server has logged a line that matches `may-exit`.
+    pub(crate) may_exit: bool,
+    /// The name of the last command.
+    pub(crate) operator: &'static str,
+    pub(crate) stalled_until: Duration,
+    /// The value of the draw `disorder`, and `Execution::waits` when it was drawn. It applies until that
+    /// count changes.
+    pub(crate) disorder: Option<(u32, u32)>,
+}
+
+/// One call of the world into a node.
+pub(crate) struct NodeStep<'a> {
+    pub(crate) node: &'a mut Node,
+    pub(crate) config: &'a Config,
+    pub(crate) execution: &'a mut Execution,
+    pub(crate) cx: &'a mut Context<Message>,
+}
+
+impl NodeStep<'_> {
+    pub(crate) fn program(&mut self, role: Role) -> &mut Option<Running> {
+        &mut self.node.programs[role as usize]
+    }
+
+    pub(crate) fn launch(&mut self, role: Role, programs: &Programs) {
+        let me = self.node.me;
+        let starts = &mut self.execution.record(me).starts[role as usize];
+        *starts += 1;
+        // A program's random bytes must not change when the minimizer removes the starts of other programs.
+        let number = (*starts * 3 + role as u32) * 16 + u32::from(me);
+        let lists_calls = self.config.settings.word("calls") == "log";
+        let identity = Identity {
+            seed: mix(self.cx.seed() ^ mix(number.into())),
+            number,
+            lists_calls,
+            ..Identity::default()
+        };
+        // Servers seed their timeouts with the time. Two that started at once would tie in every election.
+        if role == Role::Server {
+            self.execution.now += TICK * (3 + (identity.seed % 16) as u32);
+            self.begin();
+        }
+        let program = &programs[usize::from(me)];
+        match Running::start(program, &self.node.machine, &self.node.locks, &self.node.clock, identity) {
+            Ok(running) => self.program(role).insert(running).guest().outlives_disk = role == Role::Client,
+            Err(error) => machine::fails(format_args!("`{program}` cannot be started: {error}")),
+        }
+    }
+
+    pub(crate) fn kill(&mut self, role: Role) {
+        if let Some(running) = self.program(role).take() {
+            running.kill();
+        }
+        if role == Role::Server {
+            self.node.fields.fill(String::new());
+            self.node.may_exit = false;
+            self.node.connections.mark_server_ended();
+        }
+    }
+
+    /// A random value for the current millisecond, if the draw `disorder` applies to the node.
+    pub(crate) fn disorder(&self) -> Option<u64> {
+        let (draw, _) = self.node.disorder.filter(|(_, waits)| *waits == self.execution.waits)?;
+        Some(mix(u64::from(draw) << 48 ^ self.execution.now.as_millis() as u64))
+    }
+
+    /// Brings the node's clocks to the cluster's time.
+    pub(crate) fn begin(&mut self) {
+        let pattern = self.disorder().map_or(0, |drawn| Disorder::CALM + (drawn >> 40) as u32);
+        // No two nodes read the same nanosecond.
+        let lag =
+            mix(self.cx.seed() ^ self.execution.now.as_nanos() as u64 ^ u64::from(self.node.me)) % 50_000;
+        self.node.clock.advance_to(self.execution.now + Duration::from_nanos(lag));
+        self.node.machine.with(|state| {
+            state.begin(pattern);
+            if state.now() < self.execution.now {
+                state.catch_up();
+                state.set_now(self.execution.now);
+            }
+        });
+    }
+
+    /// Runs the node's programs until all are blocked.
+    pub(crate) fn settle(&mut self) {
+        if self.node.starts_at.take_if(|time| *time <= self.execution.now).is_some() {
+            self.launch(Role::Server, &self.config.server);
+        }
+        for _ in 0..ROUNDS_MAX {
+            self.prepare_cluster();
+            self.poll_requests();
+            let ran = [Role::Client, Role::Server, Role::Command].map(|role| self.run(role));
+            if !ran.contains(&true) || self.execution.is_over() {
+                break;
+            }
+        }
+        self.node.machine.with(State::write_back);
+        self.note_disk();
+        if let Some(trouble) = self.node.machine.with(State::take_trouble) {
+            machine::fails(trouble);
+        }
+        // Short sleeps advance the node's clock inside a step. The cluster's time follows, so that no node
+        // gets ahead.
+        self.execution.now =
+            self.execution.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
+    }
+
+    /// Whether the node's disk has failed, in this step or an earlier one.
+    fn has_disk_failed(&mut self) -> bool {
+        self.cx.disk().has_met_fault() || self.execution.record(self.node.me).has_disk_failed
+    }
+
+    /// Records disk failures and a full disk. Call this after the step's last disk operation, which is when
+    /// the world checks too.
+    fn note_disk(&mut self) {
+        self.execution.record(self.node.me).has_disk_failed = self.has_disk_failed();
+        self.execution.is_full |= self.cx.disk().is_full();
+        if self.execution.is_full
+            && self.execution.stage != Stage::Ready
+            && let Effect::Skipped(why) = Effect::DISK_FULL
+        {
+            self.execution.abort(format!("before the cluster was ready, {why}"));
+        }
+    }
+
+    /// Runs the program with this role if it can run, and returns whether it did.
+    fn run(&mut self, role: Role) -> bool {
+        let now = self.execution.now;
+        let me = self.node.me;
+        let order = self.disorder();
+        let has_stopped = self.execution.is_over() || role != Role::Client && self.cx.disk().has_crashed();
+        let Some(running) =
+            self.node.programs[role as usize].as_mut().filter(|it| !has_stopped && it.can_run(now))
+        else {
+            return false;
+        };
+        running.guest().stalled_until = self.node.stalled_until;
+        let written = match running.step(now, order) {
+            Err(error) if misrule_tracer::is_shortage(&error) => {
+                machine::fails(format_args!("a node cannot be watched: {error}"))
+            }
+            written => written.ok(),
+        };
+        if let Some(text) = self.node.machine.with(|state| state.refused().map(str::to_owned)) {
+            self.execution.abort(format!("on n{}, {text}{}", me + 1, running.last_lines()));
+        }
+        let has_crashed = self.cx.disk().has_crashed();
+        self.execution.is_unwatched |= !has_crashed && (written.is_none() || running.has_hit_limit());
+        self.execution.inexact = self.execution.inexact.max(running.last.inexact);
+        let end = running.status();
+        let written = written.unwrap_or_default();
+        for call in written.calls {
+            log::line(format_args!("{}{call}", Timing::CALL));
+        }
+        for line in written.log {
+            self.logged(role, &line);
+        }
+        for line in written.output {
+            if role == Role::Client { self.handle_client_line(&line) } else { self.logged(role, &line) }
+        }
+        if let Some(status) = end.filter(|_| !self.execution.is_over() && !has_crashed) {
+            self.ended(role, status);
+        }
+        true
+    }
+
+    fn logged(&mut self, role: Role, line: &str) {
+        let from = ["client: ", "", "command: "][role as usize];
+        self.execution.log(self.node.me, format_args!("{from}{line}"));
+        self.execution.shapes.insert((LINES, shape(line)));
+        self.node.may_exit |= role == Role::Server
+            && self.config.may_exit.as_ref().is_some_and(|pattern| pattern.is_match(line));
+        self.read(line);
+    }
+
+    /// Matches a line of a log or of a status against the patterns.
+    pub(crate) fn read(&mut self, line: &str) {
+        self.config.patterns.read(line, self.node.me, &mut self.node.fields);
+        if self.execution.violation.is_none() {
+            self.execution.violation = self.config.patterns.violation(line, self.node.me);
+        }
+        if let Stage::Logging(nodes) = &mut self.execution.stage
+            && self.config.ready.as_ref().is_some_and(|ready| ready.is_match(line))
+        {
+            *nodes &= !(1 << self.node.me);
+        }
+    }
+
+    fn ended(&mut self, role: Role, status: ExitStatus) {
+        let me = self.node.me;
+        let is_allowed = self.node.may_exit || self.has_disk_failed();
+        let (tail, log) =
+            self.program(role).as_ref().map(|it| (it.tail(), it.last_lines())).unwrap_or_default();
+        self.kill(role);
+        let how = format!("{}{log}", describe_exit(status));
+        match role {
+            Role::Command => self.command_ended(status.success(), &how),
+            Role::Client => self.execution.abort(format!("the client on n{} {how}", me + 1)),
+            Role::Server if is_allowed => {
+                self.execution.log(me, format_args!("the server {}", describe_exit(status)));
+                self.node.starts_at = Some(self.execution.now + RESTART_AFTER);
+            }
+            Role::Server if self.execution.stage != Stage::Ready => {
+                self.execution
+                    .abort(format!("before the cluster was ready, the server on n{} {how}", me + 1));
+            }
+            Role::Server => {
+                let how = format!("{}{}", describe_exit(status), excerpt(&tail));
+                let mut violation = Violation::new("node", RUNS.0, format!("n{} {how}", me + 1));
+                let reason = how.lines().next().and_then(|line| line.split_once(": ")).unwrap_or_default().1;
+                violation.detail = words(reason).join(" ");
+                self.execution.violation = Some(violation);
+            }
+        }
+    }
+
+    /// When the node has something to do by itself.
+    pub(crate) fn due(&self) -> Option<Duration> {
+        let now = self.execution.now;
+        let Node { programs, machine, starts_at, status_at, me, .. } = &*self.node;
+        let programs =
+            programs.iter().flatten().map(|it| if it.can_run(now) { Some(now) } else { it.last.due });
+        let kernel = machine.with(|state| if state.has_late() { Some(now) } else { state.deadline() });
+        let requests = self.execution.open.values().filter(|open| open.node == *me).map(|open| open.until);
+        let due = programs
+            .chain([kernel, *starts_at, *status_at, self.next_preparation()])
+            .flatten()
+            .chain(requests)
+            .min()?;
+        Some(Duration::from_millis(due.as_nanos().div_ceil(TICK.as_nanos()) as u64).max(now + TICK))
+    }
+}

@@ -1,0 +1,93 @@
+//! The requests of step 0. They expose a wrong template or client, which would otherwise look like a bug of
+//! the server.
+
+use crate::config::{Config, sample};
+use misrule_workloads::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED, Reply};
+use serde_json::{Value, json};
+
+/// A key that `lin-kv` does not use, and its value.
+const KEY: u8 = 2;
+const VALUE: u16 = 4_242;
+
+/// A request with an expected reply. It changes nothing that the workload will see.
+#[derive(Clone)]
+pub(crate) struct Probe {
+    pub(crate) operation: &'static str,
+    pub(crate) request: Value,
+    wanted: Expected,
+}
+
+#[derive(Clone, Copy)]
+enum Expected {
+    Served,
+    Written,
+    Absent,
+    Match,
+    Mismatch,
+}
+
+/// Whether the reply shows that the server works.
+pub(crate) fn is_served(reply: Reply) -> bool {
+    matches!(reply, Reply::Ok | Reply::Definite(KEY_DOES_NOT_EXIST | PRECONDITION_FAILED))
+}
+
+impl Probe {
+    fn put() -> Self {
+        let request = json!({ "type": "write", "key": KEY, "value": VALUE });
+        Self { operation: "put", request, wanted: Expected::Served }
+    }
+
+    /// The probe that must succeed before this one is retried. A `cas` may have taken effect despite an
+    /// error.
+    pub(crate) fn before_retry(&self) -> Option<Self> {
+        matches!(self.wanted, Expected::Match).then(Self::put)
+    }
+
+    pub(crate) fn all(config: &Config) -> Vec<Self> {
+        let probe = |operation, request, wanted| Self { operation, request, wanted };
+        let read = config.read_operation().unwrap_or(0);
+        let name = config.entry.operations[usize::from(read)].name;
+        if config.entry.name.starts_with("txn") {
+            return vec![probe(name, json!({ "type": "txn", "txn": [["r", 0, null]] }), Expected::Served)];
+        }
+        if !config.entry.linearizable {
+            return vec![probe(name, sample(config.entry, &config.settings, read), Expected::Served)];
+        }
+        let cas = |from| json!({ "type": "cas", "key": KEY, "from": from, "to": VALUE + 1 });
+        let mut all = vec![
+            Self::put(),
+            probe("get", json!({ "type": "read", "key": KEY }), Expected::Written),
+            probe("get", json!({ "type": "read", "key": 0 }), Expected::Absent),
+        ];
+        if config.vocabulary.operations.iter().any(|it| it.name == "cas" && it.weight > 0) {
+            all.push(probe("cas", cas(VALUE), Expected::Match));
+            all.push(probe("cas", cas(1), Expected::Mismatch));
+        }
+        all
+    }
+
+    /// Explains why a reply is not the expected one, if it is not. `text` is the server's raw reply.
+    pub(crate) fn mismatch(&self, reply: Reply, value: &Value, text: &str) -> Option<String> {
+        let is_served = is_served(reply);
+        match self.wanted {
+            Expected::Absent => (!is_served || !value.is_null()).then(|| {
+                format!(
+                    "`get` of a missing key gets {text}, which does not count as `absent` (code \
+                     {KEY_DOES_NOT_EXIST})"
+                )
+            }),
+            // An error leaves the outcome open, which is never wrong.
+            Expected::Mismatch => (reply == Reply::Ok)
+                .then(|| format!("`cas` from a wrong value succeeds, by the reply {text}")),
+            Expected::Match if !is_served => {
+                Some(format!("`cas` gets {text}; without one, set `cas = \"off\"`"))
+            }
+            _ if !is_served => Some(format!("`{}` gets {text}", self.operation)),
+            Expected::Written => (*value != VALUE)
+                .then(|| format!("`get` gives {value} after a `put` of {VALUE}, from the reply {text}")),
+            Expected::Match => (reply != Reply::Ok)
+                .then(|| format!("`cas` from the right value has not matched, by the reply {text}")),
+            Expected::Served => None,
+        }
+    }
+}

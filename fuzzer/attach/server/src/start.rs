@@ -1,0 +1,166 @@
+//! The start of a node, and step 0: the cluster runs without faults until it serves.
+
+use crate::client::Connections;
+use crate::config::{Client, Config, STATUS};
+use crate::execution::{Purpose, Stage};
+use crate::node::{Message, Node, NodeStep, Role};
+use crate::patterns::report_operator;
+use crate::probes::Probe;
+use crate::running::Running;
+use misrule_kernel::files::{Mode, Place, Shared};
+use misrule_kernel::{Errno, Hooks, Machine, Rules, Setup, State};
+use misrule_syscalls::{DATA, Locks};
+use misrule_tracer::Clock;
+use misrule_workloads::Reply;
+use misrule_world::{Context, machine, mix};
+use serde_json::Value;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The delay before retrying a failed probe, and a failed setup command.
+const RETRY: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(1));
+
+/// Hooks that do nothing: servers are child processes, so no thread of this process belongs to a node.
+struct NoRuntime;
+
+impl Hooks for NoRuntime {
+    fn polls(&self, _: Option<Duration>) {}
+
+    fn on_thread(&self, run: &mut dyn FnMut()) {
+        run();
+    }
+}
+
+fn install(state: &mut State, path: &str, content: &str) -> Result<(), Errno> {
+    let place = |end: usize| Place { at: None, path: &path.as_bytes()[..end] };
+    for (end, _) in path.match_indices('/') {
+        _ = state.make_directory(place(end));
+    }
+    let file = state.open(place(path.len()), Mode { writes: true, creates: true, ..Mode::default() })?;
+    state.write(file, content.as_bytes(), None)?;
+    state.close_file(file);
+    Ok(())
+}
+
+impl Node {
+    pub(crate) fn new(config: &Config, now: Duration, cx: &Context<Message>) -> Self {
+        let me = cx.me();
+        let seed = mix(cx.seed() ^ now.as_nanos() as u64 ^ u64::from(me)) as u32;
+        let shared = Arc::new(Shared::none());
+        let setup = Setup { me, nodes: cx.nodes(), rules: Rules::V3, disk: cx.disk(), shared, seed, now };
+        let machine = Machine::new(setup, Box::new(NoRuntime));
+        machine.with(State::serve_processes);
+        let has_status =
+            matches!(&config.client, Client::BuiltIn { templates, .. } if templates.contains_key(STATUS));
+        Self {
+            me,
+            programs: Default::default(),
+            machine,
+            clock: Clock::new(cx.seed())
+                .unwrap_or_else(|error| machine::fails(format_args!("a node has no clock: {error}"))),
+            connections: Connections::default(),
+            fields: vec![String::new(); config.patterns.view.len()],
+            starts_at: Some(now),
+            may_exit: false,
+            locks: Locks::default(),
+            operator: "",
+            status_at: has_status.then_some(now),
+            stalled_until: Duration::ZERO,
+            disorder: None,
+        }
+    }
+}
+
+impl NodeStep<'_> {
+    /// Fills the empty disk of a node.
+    pub(crate) fn install_files(&mut self) {
+        self.node.machine.with(|state| {
+            _ = state.make_directory(Place { at: None, path: DATA.as_bytes() });
+            for (path, contents) in &self.config.files {
+                if let Err(error) =
+                    install(state, &format!("{DATA}/{path}"), &contents[usize::from(self.node.me)])
+                {
+                    self.execution.abort(format!("setting `files.{path}`: {}", std::io::Error::from(error)));
+                }
+            }
+            _ = state.sync_all();
+        });
+    }
+
+    pub(crate) fn next_preparation(&self) -> Option<Duration> {
+        (self.execution.stage != Stage::Ready).then(|| self.execution.now + RETRY.0)
+    }
+
+    /// Does the node's part of the stage.
+    pub(crate) fn prepare_cluster(&mut self) {
+        let now = self.execution.now;
+        let me = self.node.me;
+        let config = self.config;
+        self.execution.stage = match (self.execution.stage, &config.setup) {
+            (Stage::Ready, ..) => return,
+            (Stage::Syncing(nodes), ..) => {
+                _ = self.node.machine.with(State::sync_all);
+                if nodes == 1 << me { Stage::Ready } else { Stage::Syncing(nodes & !(1 << me)) }
+            }
+            (stage, ..) if now > config.outage_max() => return self.abort_start(stage),
+            (Stage::Logging(0), Some(_)) => Stage::Setup(now),
+            (Stage::Logging(0), None) => Stage::Probing(0, now),
+            (Stage::Setup(time), Some(setup)) if me == 0 && time <= now => {
+                self.launch(Role::Command, setup);
+                Stage::Setup(Duration::MAX)
+            }
+            (Stage::Probing(node, time), _) if node == me && time <= now => {
+                self.execution.stage = Stage::Probing(me, Duration::MAX);
+                let Probe { operation, request, .. } = self.execution.probes[0].clone();
+                return self.send(Purpose::Probe, operation, request);
+            }
+            (stage, ..) => stage,
+        };
+    }
+
+    pub(crate) fn command_ended(&mut self, is_success: bool, how: &str) {
+        let now = self.execution.now;
+        if let Stage::Setup(_) = self.execution.stage {
+            self.execution.stage =
+                if is_success { Stage::Probing(0, now) } else { Stage::Setup(now + RETRY.1) };
+            self.execution.record(0).error = Some(how.to_owned());
+        } else if is_success {
+            report_operator(self.node.operator, true);
+        }
+    }
+
+    pub(crate) fn probed(&mut self, reply: Reply, value: &Value, text: &str) {
+        let me = self.node.me;
+        let probe = &self.execution.probes[0];
+        self.execution.stage = if let Some(mismatch) = probe.mismatch(reply, value, text) {
+            self.execution.probes.splice(..0, probe.before_retry());
+            self.execution.record(me).error = Some(mismatch);
+            Stage::Probing((me + 1) % self.cx.nodes(), self.execution.now + RETRY.0)
+        } else if self.execution.probes.len() > 1 {
+            self.execution.probes.remove(0);
+            Stage::Probing(me, self.execution.now)
+        } else {
+            Stage::Syncing((1 << self.cx.nodes()) - 1)
+        };
+    }
+
+    fn abort_start(&mut self, stage: Stage) {
+        let me = self.node.me;
+        let error = self.execution.record(me).error.clone();
+        let log = self.program(Role::Server).as_ref().map(Running::last_lines).unwrap_or_default();
+        let why = match stage {
+            Stage::Logging(nodes) if nodes == 0 || nodes >> me & 1 != 0 => {
+                format!("n{} has logged no line that matches `ready`{log}", me + 1)
+            }
+            Stage::Setup(_) if me == 0 => format!("`setup` {}", error.as_deref().unwrap_or("has not ended")),
+            Stage::Probing(..) if me == 0 => {
+                format!("no node serves; on n1, {}{log}", error.unwrap_or_default())
+            }
+            _ => return,
+        };
+        self.execution.abort(format!(
+            "the cluster is not ready after {} simulated seconds: {why}",
+            self.config.outage_max().as_secs()
+        ));
+    }
+}

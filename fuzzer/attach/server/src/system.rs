@@ -1,0 +1,339 @@
+//! Implements [`System`] for servers.
+
+use crate::config::{Config, OperatorAction};
+use crate::execution::{Execution, Stage, TICK};
+use crate::node::{Message, Node, NodeStep, PACKETS, Role};
+use crate::patterns::{datum, report_operator, shape};
+use misrule_kernel::State;
+use misrule_kernel::net::{Body, KINDS, Packet};
+use misrule_models::stable_hash;
+use misrule_tracer::{Inexact, Series};
+use misrule_workloads::Counts;
+use misrule_world::observe::Datum;
+use misrule_world::{
+    BootError, Choice, Cluster, Context, Enabled, Fields, Input, Messages, NodeId, System, Timing,
+    Vocabulary, bits, cancel, mix, outside,
+};
+use std::cell::RefCell;
+use std::fmt::Display;
+use std::mem::take;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(crate) struct Servers {
+    pub(crate) config: Rc<Config>,
+    pub(crate) execution: Rc<RefCell<Execution>>,
+    /// The world's numbers for the kinds of packets.
+    kinds: [u8; KINDS.len()],
+}
+
+/// The fields that the setting `view` has found.
+#[derive(Clone, Default)]
+pub(crate) struct View {
+    /// Each name begins with the node's name, since one step changes the views of all nodes.
+    names: Vec<String>,
+    pub(crate) values: Vec<String>,
+}
+
+impl Fields for View {
+    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        for (name, value) in self.names.iter().zip(&self.values) {
+            visit(name, if value.is_empty() { &"-" } else { value });
+        }
+    }
+}
+
+impl Servers {
+    pub(crate) fn new(config: Config) -> Self {
+        let execution = Rc::new(RefCell::new(Execution::new(&config, Counts::default())));
+        Self {
+            kinds: KINDS.map(|name| config.vocabulary.kind(name).unwrap_or_default()),
+            config: config.into(),
+            execution,
+        }
+    }
+}
+
+impl NodeStep<'_> {
+    fn take_draws(&mut self) {
+        if let Some(time) = self.cx.fixed_draw(Cluster::STALL) {
+            self.node.stalled_until = self.execution.now + Duration::from_millis(time.into());
+        }
+        if let Some(draw) = self.cx.fixed_draw(Cluster::DISORDER) {
+            self.node.disorder = Some((draw, self.execution.waits));
+        }
+    }
+
+    /// Calls a function on a node's kernel. `None` if the node is down.
+    fn with_kernel<R>(&self, node: NodeId, ask: impl FnOnce(&mut State) -> R) -> Option<R> {
+        Some(self.execution.records[usize::from(node)].machine.upgrade()?.with(ask))
+    }
+
+    fn operate(&mut self, action: &OperatorAction, argument: u32) {
+        let now = self.execution.now;
+        match action {
+            OperatorAction::Kill => {
+                self.kill(Role::Server);
+                self.node.starts_at = Some(now);
+                self.execution.has_had_fault = true;
+            }
+            OperatorAction::ShiftDate(sign) => {
+                let by = sign * i64::from(argument) * 1_000_000_000;
+                self.execution.record(self.node.me).jumped += by;
+                _ = self.node.clock.shift_date(by);
+            }
+            OperatorAction::Run(name, programs) => {
+                let patience = self.config.patience;
+                if self.program(Role::Command).as_ref().is_none_or(|last| last.started + patience < now) {
+                    self.kill(Role::Command);
+                    self.launch(Role::Command, programs);
+                    self.node.operator = name;
+                }
+            }
+        }
+    }
+
+    fn transmit(&mut self, to: NodeId, mut packet: Packet) {
+        let me = self.node.me;
+        let execution = &mut *self.execution;
+        match &packet.body {
+            Body::Connect => execution.labels.forget(packet.from, packet.to),
+            Body::Data(bytes) => packet.label = execution.labels.see(packet.from, packet.to, bytes),
+            _ => {}
+        }
+        let bytes = if let Body::Data(bytes) | Body::Datagram { bytes, .. } = &packet.body {
+            &bytes[..]
+        } else {
+            &[]
+        };
+        execution.note((me, to, packet.kind(), bytes));
+        let port = packet.from.port().min(packet.to.port());
+        let kind = (packet.kind(), port, packet.label.as_deref().map(shape), bytes.len().checked_ilog(4));
+        execution.shapes.insert((PACKETS, stable_hash(&kind)));
+        execution.record(me).sent += u32::from(!bytes.is_empty());
+        execution.counts.sent(true);
+        if self.config.logs_packets {
+            execution.log(me, format_args!("sends n{} {packet:?}", to + 1));
+        }
+        // Each link has its latency for the whole execution, so packets keep their order.
+        let latency = TICK * (1 + mix(self.cx.seed() ^ u64::from(me) << 8 ^ u64::from(to)) % 2) as u32;
+        self.cx.send(to, Message { packet, due: execution.now + latency });
+    }
+
+    /// Puts the node's outgoing packets on the links, and reports its timers to the world.
+    fn end(&mut self) {
+        let (sent, mut given_up) =
+            self.node.machine.with(|state| (state.sent().collect::<Vec<_>>(), state.take_given_up()));
+        // The peer of a connection that has timed out gets a reset only if it probes.
+        given_up
+            .retain(|(node, reset)| self.with_kernel(*node, |state| state.would_get(reset)) == Some(true));
+        for (to, packet) in sent.into_iter().chain(given_up) {
+            self.transmit(to, packet);
+        }
+        self.execution.record(self.node.me).due = self.due();
+        (0..Cluster::WAITS.len() as u8).for_each(|timer| self.cx.set_timer(timer));
+        let Execution { now, digest, inexact, ref records, .. } = *self.execution;
+        let busiest = (0..).zip(records).max_by_key(|(_, record)| record.sent).map_or(0, |(node, _)| node);
+        let cluster = Some(Cluster {
+            digest,
+            busiest,
+            read: self.config.read_operation(),
+            kill: self.config.entry.operations.len() as u8,
+        });
+        let inexact = inexact.map(Inexact::text);
+        self.cx.tell_timing(Timing { now: now.as_micros() as u64, inexact, cluster, ..Timing::default() });
+    }
+
+    fn handle_input(&mut self, input: Input<Message>) {
+        let is_inner = take(&mut self.execution.is_inner);
+        let me = self.node.me;
+        match input {
+            Input::Message { from, message } => {
+                self.with_kernel(from, |state| state.acknowledge(&message.packet));
+                self.node.machine.with(|state| state.arrive(from, message.packet));
+                if is_inner {
+                    // Run the node once, after all packets for this time have arrived.
+                    self.execution.record(me).due = Some(self.execution.now);
+                    return;
+                }
+            }
+            Input::Timer(_) if is_inner => {
+                let is_silent = |node| {
+                    self.cx.is_cut_off(node)
+                        || self.execution.records[usize::from(node)].machine.strong_count() == 0
+                };
+                self.node.machine.with(|state| state.lose_touch(is_silent));
+            }
+            Input::Timer(timer) => {
+                let (_, time) = Cluster::WAITS[usize::from(timer)];
+                self.execution.wait =
+                    Some((self.execution.now + Duration::from_millis(time), timer == Cluster::REPLIES));
+                self.execution.records.iter_mut().for_each(|record| record.sent >>= time / 500);
+                return self.cx.set_timer(timer);
+            }
+            Input::Request { operation, argument, call, .. } => {
+                match (usize::from(operation).checked_sub(self.config.entry.operations.len()), call) {
+                    (Some(action), _) => self.operate(&self.config.actions[action], argument),
+                    (None, Some(call)) => self.request(call, operation, argument),
+                    (None, None) => self.execution.abort("a request to a server needs `client=`".to_owned()),
+                }
+            }
+            Input::Local(_) => {}
+        }
+        self.settle();
+        self.end();
+    }
+}
+
+/// The packet that arrives next or the node that runs next, and when.
+fn next_event(
+    execution: &Execution,
+    enabled: &Enabled,
+    links: &Messages<'_, Message>,
+) -> Option<(Duration, Choice)> {
+    let open = enabled
+        .deliverable
+        .iter()
+        .enumerate()
+        .filter(|(_, count)| **count > 0)
+        .map(|(link, _)| enabled.ends(link));
+    let packets = open.filter_map(|(from, to)| {
+        let id = enabled.links.message(from, to, 0)?;
+        Some((links.get(id)?.due, Choice::Deliver(id)))
+    });
+    let timers = bits(enabled.awake()).filter_map(|node| {
+        Some((execution.records[usize::from(node)].due?, Choice::Timer { node, timer: 0 }))
+    });
+    packets.chain(timers).min_by_key(|(time, _)| *time)
+}
+
+fn inner_choice(
+    execution: &mut Execution,
+    enabled: &Enabled,
+    links: &Messages<'_, Message>,
+) -> Option<Choice> {
+    execution.is_unwatched |= cancel::requested();
+    if execution.is_over() {
+        return None;
+    }
+    execution.open.retain(|_, open| enabled.is_up(open.node));
+    let is_lost =
+        |client: &u8| execution.last_requests.get(client).is_none_or(|id| !execution.open.contains_key(id));
+    if let Some(client) = bits(enabled.clients_waiting).find(is_lost) {
+        return Some(Choice::Abandon { client });
+    }
+    let until = match execution.wait {
+        _ if execution.stage != Stage::Ready => Duration::MAX,
+        Some((_, true)) if enabled.clients_waiting == 0 => execution.now,
+        wait => wait?.0,
+    };
+    // Only a node's step can report the time to the world, so the wait ends with one.
+    let last = || {
+        bits(enabled.awake())
+            .next()
+            .filter(|_| execution.now < until)
+            .map(|node| (until, Choice::Timer { node, timer: 0 }))
+    };
+    let Some((time, choice)) =
+        next_event(execution, enabled, links).filter(|(time, _)| *time <= until).or_else(last)
+    else {
+        execution.now = execution.now.max(until);
+        execution.wait = None;
+        execution.waits += 1;
+        return None;
+    };
+    execution.now = execution.now.max(time);
+    execution.is_inner = true;
+    Some(choice)
+}
+
+impl System for Servers {
+    type Node = Node;
+    type Message = Message;
+    type View = View;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.config.vocabulary
+    }
+
+    fn boot(&self, cx: &mut Context<Message>) -> Result<Node, BootError> {
+        let config = &*self.config;
+        let execution = &mut *self.execution.borrow_mut();
+        let me = cx.me();
+        if me == 0 && !cx.restarts() {
+            *execution = Execution::new(config, take(&mut execution.counts));
+            config.patterns.declare();
+            for action in &config.actions {
+                if let OperatorAction::Run(name, _) = action {
+                    report_operator(name, false);
+                }
+            }
+        }
+        Ok(outside(|| {
+            let mut node = Node::new(config, execution.now, cx);
+            _ = node.clock.shift_date(execution.record(me).jumped);
+            execution.record(me).machine = Arc::downgrade(&node.machine);
+            let mut step = NodeStep { node: &mut node, config, execution, cx };
+            if step.cx.restarts() {
+                // Reset the connections on which peers still send to the node as it was before the crash.
+                for other in 0..step.cx.nodes() {
+                    for reset in step.with_kernel(other, |state| state.resets_from(me)).unwrap_or_default() {
+                        step.transmit(other, reset);
+                    }
+                }
+                step.begin();
+                step.settle();
+            } else {
+                step.install_files();
+            }
+            step.end();
+            node
+        }))
+    }
+
+    fn handle(&self, node: &mut Node, input: Input<Message>, cx: &mut Context<Message>) {
+        let mut step =
+            NodeStep { node, config: &self.config, execution: &mut self.execution.borrow_mut(), cx };
+        outside(|| {
+            // If the call unwinds, that ends the series.
+            let series = step.execution.series.take();
+            step.take_draws();
+            step.begin();
+            step.handle_input(input);
+            step.execution.series = series;
+        });
+    }
+
+    fn inner_choice(&self, enabled: &Enabled, links: &Messages<'_, Message>) -> Option<Choice> {
+        let execution = &mut *self.execution.borrow_mut();
+        let choice = inner_choice(execution, enabled, links);
+        execution.series = choice.map(|_| execution.series.take().unwrap_or_else(Series::begin));
+        choice
+    }
+
+    fn view(&self, node: &Node, out: &mut View) {
+        if out.names.is_empty() {
+            out.names
+                .extend(self.config.patterns.view.iter().map(|(name, _)| format!("n{}.{name}", node.me + 1)));
+        }
+        out.values.clone_from(&node.fields);
+    }
+
+    fn view_datum(&self, view: &View) -> Datum {
+        let names = self.config.patterns.view.iter().map(|(name, _)| name.clone());
+        Datum::record(
+            names.zip(
+                view.values.iter().map(|value| if value.is_empty() { Datum::None } else { datum(value) }),
+            ),
+        )
+    }
+
+    fn has_long_calls(&self) -> bool {
+        true
+    }
+
+    fn kind(&self, message: &Message) -> u8 {
+        self.kinds[usize::from(message.packet.kind())]
+    }
+}

@@ -1,0 +1,113 @@
+//! Templates with placeholders in braces. Other braces, as in JSON or in `${HOME}`, stay as they are.
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use misrule_syscalls::DATA;
+use misrule_world::NodeId;
+
+/// Looks up the value of a placeholder. Returns `None` for an unknown name.
+type Values<'a> = dyn Fn(&str, Option<&str>) -> Result<Option<String>, String> + 'a;
+
+/// Replaces each `{NAME}`, `{NAME|base64}` and `{NAME:TEXT}` by what `value` gives for the name and the text.
+pub(crate) fn fill(text: &str, value: &Values<'_>) -> Result<String, String> {
+    let mut filled = String::new();
+    let mut rest = text;
+    while let Some((before, after)) = rest.split_once('{') {
+        filled.push_str(before);
+        let (name, tail) =
+            after.split_at(after.find(|c: char| !c.is_ascii_lowercase()).unwrap_or(after.len()));
+        let plain = || {
+            value(name, None)?.ok_or_else(|| {
+                format!("nothing here is called {{{name}}}; write {{{{{name}}}}} for that text")
+            })
+        };
+        let (piece, next) = if let Some((word, next)) = escaped(after) {
+            (format!("{{{word}}}"), next)
+        } else if name.is_empty() || before.ends_with('$') {
+            ("{".to_owned(), after)
+        } else if let Some(next) = tail.strip_prefix('}') {
+            (plain()?, next)
+        } else if let Some(next) = tail.strip_prefix("|base64}") {
+            (BASE64_STANDARD.encode(plain()?), next)
+        } else if let Some(tail) = tail.strip_prefix(':').filter(|_| LISTS.contains(&name)) {
+            let (inner, next) = balanced(tail).ok_or_else(|| format!("`{{{name}:` is not closed"))?;
+            (value(name, Some(inner))?.ok_or_else(|| format!("`{{{name}:` cannot stand here"))?, next)
+        } else {
+            ("{".to_owned(), after)
+        };
+        filled.push_str(&piece);
+        rest = next;
+    }
+    Ok(filled + rest)
+}
+
+/// The names that repeat a text for several nodes.
+const LISTS: [&str; 2] = ["all", "peers"];
+
+/// The word of `{word}}`, and what follows.
+fn escaped(text: &str) -> Option<(&str, &str)> {
+    let text = text.strip_prefix('{')?;
+    let (word, rest) = text.split_at(text.find(|c: char| !c.is_ascii_lowercase())?);
+    Some((word, rest.strip_prefix("}}").filter(|_| !word.is_empty())?))
+}
+
+/// Splits the text at its first unmatched closing brace.
+fn balanced(text: &str) -> Option<(&str, &str)> {
+    let mut depth = 0;
+    let end = text.bytes().position(|byte| {
+        depth += i32::from(byte == b'{') - i32::from(byte == b'}');
+        depth < 0
+    })?;
+    Some((&text[..end], &text[end + 1..]))
+}
+
+pub(crate) fn of_node(name: &str, node: NodeId) -> Option<String> {
+    let number = node + 1;
+    Some(match name {
+        "name" => format!("n{number}"),
+        "number" => number.to_string(),
+        "address" => format!("10.0.0.{number}"),
+        "data" => DATA.to_owned(),
+        _ => return None,
+    })
+}
+
+/// Fills in the template of a command or a file for one node of the cluster.
+pub(crate) fn for_node(text: &str, node: NodeId, nodes: NodeId) -> Result<String, String> {
+    fill(text, &|name, inner| {
+        let Some(inner) = inner else { return Ok(of_node(name, node)) };
+        let meant = (0..nodes).filter(|other| name == "all" || *other != node);
+        let each = meant.map(|other| fill(inner, &|name, _| Ok(of_node(name, other))));
+        let separator = if inner.ends_with(char::is_whitespace) { "" } else { "," };
+        Ok(Some(each.collect::<Result<Vec<_>, _>>()?.join(separator)))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::for_node;
+    use misrule_world::Rng;
+
+    #[test]
+    fn names_are_filled_in_and_other_braces_stay() {
+        for (text, filled) in [
+            ("{name} {address}:1 {data}/{number|base64}", "n2 10.0.0.2:1 /node/Mg=="),
+            ("{all:{name}=1} {peers:-p {number} }.", "n1=1,n2=1,n3=1 -p 1 -p 3 ."),
+            (r#"{"a":{"b":{number}}} ${x} {} {port: 1} {{tag}}"#, r#"{"a":{"b":2}} ${x} {} {port: 1} {tag}"#),
+        ] {
+            assert_eq!(for_node(text, 1, 3).unwrap(), filled);
+        }
+        for wrong in ["{nmae}", "{all:{name}", "{all:{peers:x}}", "{all}"] {
+            assert!(for_node(wrong, 1, 3).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn a_text_without_names_is_unchanged() {
+        let mut rng = Rng::new(1);
+        for _ in 0..2_000 {
+            let text: String =
+                (0..12).map(|_| ['{', '}', '$', ':', 'é', 'X'][rng.below(6) as usize]).collect();
+            assert_eq!(for_node(&text, 0, 3).unwrap(), text);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! Counts requests and messages over all executions, for the summary of a campaign.
+
+mod stable;
+
+use crate::Entry;
+use misrule_tracer::Inexact;
+use misrule_world::{Requests, Tally, Traffic};
+use serde_json::Value;
+use stable::StableLatencies;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Statistics of requests, messages and simulated time, over all executions.
+#[derive(Debug, Default)]
+pub struct Counts {
+    /// By operation: how many requests were sent, and how many succeeded.
+    requests: BTreeMap<u8, (u64, u64)>,
+    messages: u64,
+    between_nodes: u64,
+    real_time: bool,
+    stable: StableLatencies,
+    /// Simulated time, and the part of it after a fault.
+    simulated: (Duration, Duration),
+    after_fault: u64,
+    /// Executions by the reason why they are inexact. One whose reason changes counts for both.
+    inexact: BTreeMap<Inexact, u64>,
+    /// The time and the reason for inexactness that are already counted for this execution.
+    counted: (Duration, Option<Inexact>),
+}
+
+impl Counts {
+    /// A new execution begins.
+    pub fn reset(&mut self) {
+        self.stable = StableLatencies::default();
+        self.counted = (Duration::ZERO, None);
+    }
+
+    /// A step has ended at this simulated time.
+    pub fn passed(&mut self, now: Duration, is_after_fault: bool, inexact: Option<Inexact>) {
+        let (before, counted) = std::mem::replace(&mut self.counted, (now, inexact));
+        self.simulated.0 += now.saturating_sub(before);
+        self.simulated.1 += now.saturating_sub(before) * u32::from(is_after_fault);
+        if let Some(why) = inexact.filter(|_| inexact > counted) {
+            *self.inexact.entry(why).or_default() += 1;
+        }
+    }
+
+    /// A client has sent a request.
+    pub fn requested(&mut self, operation: u8) {
+        self.requests.entry(operation).or_default().0 += 1;
+    }
+
+    /// A request got a reply that is no error.
+    pub fn succeeded(&mut self, operation: u8, is_after_fault: bool) {
+        self.requests.entry(operation).or_default().1 += 1;
+        self.after_fault += u64::from(is_after_fault);
+    }
+
+    /// A request of the steady load, sent at `sent`, got this reply at `now`.
+    pub fn timed(&mut self, request: &Value, reply: &Value, sent: Duration, now: Duration) {
+        self.stable.record(request, reply, sent, now);
+    }
+
+    /// Counts a message. As in Maelstrom, a service counts as a node.
+    pub fn sent(&mut self, between_nodes: bool) {
+        self.messages += 1;
+        self.between_nodes += u64::from(between_nodes);
+    }
+
+    /// Nodes run in real time, because simulated time is not available.
+    pub fn real_time(&mut self) {
+        self.real_time = true;
+    }
+
+    /// Adds the statistics to a tally. `entry` names the operations.
+    pub fn add_to(&self, entry: &Entry, tally: &mut Tally) {
+        let requests = self.requests.iter().filter_map(|(operation, &(asked, succeeded))| {
+            Some(Requests { name: entry.operations.get(usize::from(*operation))?.name, asked, succeeded })
+        });
+        let traffic = Traffic {
+            requests: requests.collect(),
+            messages: self.messages,
+            between_nodes: self.between_nodes,
+            real_time: self.real_time,
+            simulated: (self.simulated.0.as_millis() as u64, self.simulated.1.as_millis() as u64),
+            after_fault: self.after_fault,
+            inexact: self.inexact.iter().map(|(why, executions)| (why.text(), *executions)).collect(),
+            stable_after: self.stable.latencies(),
+        };
+        traffic.add_to(tally);
+    }
+}
+
+/// Counts the executions in which something has happened.
+#[derive(Default)]
+pub struct ExecutionCounter {
+    /// The number of such executions.
+    pub count: u64,
+    has_this_one: bool,
+}
+
+impl ExecutionCounter {
+    /// Begins a new execution.
+    pub fn begin(&mut self) {
+        self.has_this_one = false;
+    }
+
+    /// Counts the current execution, at most once, if the event has happened.
+    pub fn note(&mut self, has_happened: bool) {
+        self.count += u64::from(has_happened && !self.has_this_one);
+        self.has_this_one |= has_happened;
+    }
+}
