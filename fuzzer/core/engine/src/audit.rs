@@ -6,14 +6,14 @@ use crate::execution::{Execution, Unwatched};
 use crate::fingerprint::Fingerprint;
 use misrule_world::{Choice, Contract, FaultProfile, Report, Run, Schedule, Tail, Violation, Watch, mix};
 
-/// What each contract is audited with.
+/// The options of an audit. They are the same for each contract.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AuditOptions {
     /// Seed of all schedules.
     pub seed: u64,
     /// Executions under each contract.
     pub executions: u64,
-    /// Steps of each.
+    /// Steps per execution.
     pub steps: u32,
     /// How many faults are drawn.
     pub faults: FaultProfile,
@@ -32,14 +32,14 @@ pub struct AuditRow {
     pub choices: Vec<Choice>,
     /// For each contract, in how many executions it appeared.
     pub executions: Vec<u64>,
-    /// For each contract, the first of these, counted from 1; `None` where there is none.
+    /// For each contract, the first execution with this failure, counted from 1; `None` if there is none.
     pub first: Vec<Option<u64>>,
 }
 
 /// The result of an audit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Audit {
-    /// Executions under each contract that were done.
+    /// Completed executions per contract.
     pub executions: u64,
     /// For each contract, executed steps.
     pub steps: Vec<u64>,
@@ -53,7 +53,7 @@ pub struct Audit {
 /// its choices again, without those that they exclude; a crash keeps whatever the contract makes it keep. If
 /// such an execution gets past the violation that ended the drawn one, the rest is drawn.
 ///
-/// `go_on` is asked after each schedule. If it says no, the audit covers the schedules so far.
+/// `should_continue` is called after each schedule. If it returns false, the audit covers the schedules so far.
 pub fn audit(
     runs: &mut [Box<dyn Run>],
     options: AuditOptions,

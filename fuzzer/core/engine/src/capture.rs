@@ -1,5 +1,5 @@
-//! Keeps what an execution did while it runs. Nodes that are processes take long to replay and may never fail
-//! the same way again, so their failures are reported from the execution that failed.
+//! Records the trace of an execution while it runs. Nodes that are processes take long to replay and may
+//! never fail the same way again, so their failures are reported from the execution that failed.
 
 use crate::execution::{Recovered, RecoveryEnd, Watcher};
 use crate::replay::{Replay, Step, Trace};
@@ -7,14 +7,15 @@ use misrule_world::{Choice, Report, Run, Violation, Vocabulary};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// Beyond this many bytes of messages and logs, the oldest steps lose theirs.
+/// Beyond this many bytes, the messages and logs of the oldest steps are discarded.
 const BYTES_MAX: usize = 64 << 20;
 
 /// The steps of an execution that failed, with the nodes' logs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Capture {
     trace: Trace,
-    /// The names of its messages' kinds. The process that reads the capture may never have seen them.
+    /// The names of the message kinds in the trace. The process that reads the capture may never have seen
+    /// them.
     kinds: Vec<String>,
     #[serde(default)]
     is_exact: bool,
@@ -40,7 +41,7 @@ impl Capture {
         self.inexact.as_deref()
     }
 
-    /// Its steps. Also adds the names of their messages to `vocabulary`.
+    /// The captured steps. Also adds the names of their messages to `vocabulary`.
     pub fn trace(&self, vocabulary: &Vocabulary) -> &Trace {
         for name in &self.kinds {
             vocabulary.kind(name);
@@ -48,7 +49,8 @@ impl Capture {
         &self.trace
     }
 
-    /// What a replay of `choices` would show if it repeated the execution. It has no trace hash.
+    /// Presents the capture as a replay of `choices`, without executing anything. The result has no trace
+    /// hash.
     pub fn as_replay(&self, vocabulary: &Vocabulary, choices: &[Choice], violation: &Violation) -> Replay {
         let trace = self.trace(vocabulary).clone();
         let steps = trace.steps.iter().filter(|step| step.recovery).count() as u32;
@@ -71,7 +73,7 @@ impl Capture {
     }
 }
 
-/// Records the last execution that it has watched, if that was traced.
+/// Records the steps of the latest execution, if tracing is on.
 #[derive(Clone, Debug, Default)]
 pub struct Capturing {
     trace: Trace,

@@ -11,9 +11,9 @@ pub struct Difference {
     pub execution: u64,
     /// The step, 0 for the start.
     pub step: usize,
-    /// What the first execution showed there: the first line that differs.
+    /// The first line that differs, as the first execution has it.
     pub first: String,
-    /// What the second execution showed there.
+    /// The same line in the second execution.
     pub second: String,
     /// The choices of the first execution.
     pub choices: Vec<Choice>,
@@ -57,9 +57,9 @@ const WATCH: Watch = Watch { keys: true, model: true, conformance: true, trace: 
 /// The random schedules of a check. Equal values give equal executions, also in another process.
 #[derive(Clone, Copy, Debug)]
 pub struct Schedules {
-    /// What all of them are drawn from.
+    /// The seed from which all schedules are drawn.
     pub seed: u64,
-    /// The steps of each.
+    /// Steps per schedule.
     pub steps: u32,
     /// How often faults are drawn.
     pub faults: FaultProfile,
@@ -84,7 +84,7 @@ impl Schedules {
     /// As [`check`]. `goes_on` sees each execution before it is repeated, and can end the check there.
     ///
     /// # Errors
-    /// The first difference; what follows it was not run.
+    /// The first difference. The check stops there.
     pub fn check(
         &self,
         one: &mut dyn Run,
@@ -126,7 +126,7 @@ fn lines(run: &mut dyn Run, seed: u64, schedule: &Schedule) -> (Vec<Choice>, Vec
 /// comparison between processes.
 ///
 /// # Errors
-/// The first difference; what follows it was not run.
+/// The first difference. The check stops there.
 pub fn check(
     one: &mut dyn Run,
     other: &mut dyn Run,

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 /// Bounds of an exploration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CrashOptions {
-    /// The most sets of units to try at one crash point.
+    /// The most sets of surviving units (unsynced disk changes) to try at one crash point.
     pub sets_max: usize,
     /// How many crashes in a row: 1 is a crash of the workload, 2 also one in the middle of each recovery.
     pub crashes: u32,
@@ -32,15 +32,15 @@ impl Default for CrashOptions {
 pub struct CrashCounts {
     /// Crash points: between two disk operations of a call, and after each call.
     pub points: u64,
-    /// Sets of units that the contract permits, all points together.
+    /// Sets of surviving units that the contract permits, summed over all crash points.
     pub sets: u64,
-    /// States recovered from: sets of one point that leave the same image of the disk are one state.
+    /// States that a node restarted from. Sets of one crash point that leave the same disk image count once.
     pub states: u64,
-    /// Different images among them, by node.
+    /// Distinct pairs of node and disk image among those states.
     pub images: u64,
     /// States that broke a checker.
     pub failing: u64,
-    /// Executions; each crash point takes one, and each state.
+    /// Executions: one per crash point, and one per state.
     pub executions: u64,
     /// Whether every permitted state was recovered from.
     pub complete: bool,
@@ -71,7 +71,7 @@ pub struct CrashReport {
 /// Recovers from every state that the contract permits at every disk operation of a workload. After the
 /// restart it executes the rest of the workload, and skips the choices that cannot apply.
 ///
-/// `go_on` is asked after each crash point. If it says no, the report covers the points so far and is not
+/// `should_continue` is called after each crash point. If it returns false, the report covers the points so far and is not
 /// complete.
 ///
 /// # Errors
@@ -127,7 +127,7 @@ impl Explorer<'_> {
     /// Crashes the node of a call after each of its disk operations, and after the call. Leaves `before` as
     /// it was.
     fn call(&mut self, before: &mut Vec<Choice>, call: Choice, rest: &[Choice], crashes: u32) {
-        // All servers run in a timer's step.
+        // Among servers, a timer step runs every node, so any of them can crash in it.
         let is_wait = self.run.enabled().cluster().is_some() && matches!(call, Choice::Timer { .. });
         for node in (0..self.run.enabled().nodes).filter(|node| is_wait || call.caller() == Some(*node)) {
             self.call_of(node, before, call, rest, crashes);
@@ -157,7 +157,8 @@ impl Explorer<'_> {
                 self.states(before, node, start, &point, rest, crashes);
             }
             before.truncate(start);
-            // The disk is that of the point before, but somebody has been told of its writes.
+            // One more state: the disk is as at the previous crash point, but the node has already sent its
+            // output.
             if dies && has_sent_early && !self.stopped {
                 before.extend([Choice::CrashAt { node, at: at - 1, keep: Keep::SENT }, call]);
                 self.recovers(before, node, rest);

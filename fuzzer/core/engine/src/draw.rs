@@ -26,7 +26,7 @@ pub struct Drawer {
     profile: FaultProfile,
     /// The weights of this execution.
     faults: FaultWeights,
-    /// The factors that this execution has drawn from [`RATES`].
+    /// This execution's factors from [`RATES`].
     rates: [u32; RATES.len()],
     operations: Operations,
     pending: Pending,
@@ -42,7 +42,7 @@ pub struct Drawer {
 }
 
 impl Drawer {
-    /// A drawer for a fault profile.
+    /// A generator that draws faults by this profile.
     pub fn new(profile: FaultProfile) -> Self {
         Self {
             profile,
@@ -245,12 +245,12 @@ impl Drawer {
                 Some(Choice::Jump { node, ticks: if rng.chance(1, 2) { ticks } else { -ticks } })
             }
             ChoiceKind::Abandon => draw_clients::abandon(enabled, rng),
-            // The campaign decides about the end of an execution.
+            // The campaign decides which executions end in a recovery.
             ChoiceKind::Recover => None,
         }
     }
 
-    /// Delivers a waiting message. If that is on a slow link, the result is mostly `None`.
+    /// Delivers a waiting message. If the drawn message is on a slow link, the result is usually `None`.
     fn deliver(&self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         let id = message(enabled, rng)?;
         let slow = !self.slow.is_empty() && self.slow[enabled.link(id.from, id.to)];
@@ -272,7 +272,7 @@ fn is_enabled(enabled: &Enabled, choice: Choice) -> bool {
         Choice::Retry { node, client } => enabled.is_up(node) && enabled.is_waiting(client),
         Choice::Abandon { client } => enabled.is_waiting(client),
         Choice::Disk { outcome, .. } => enabled.may_strike(outcome),
-        // It takes effect in a later call, and may be drawn for a node that is about to restart.
+        // A crash point takes effect in a later call, and may be drawn for a node that is about to restart.
         Choice::CrashAt { .. } => return true,
         Choice::Recover { .. } => false,
         _ => draw_links::still_applies(enabled, choice),

@@ -1,4 +1,4 @@
-//! Draws what clients do: requests, retries and abandoned calls.
+//! Draws the choices of clients: requests, retries and abandoned calls.
 
 use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, Rng};
 
@@ -32,7 +32,7 @@ impl Operations {
         }));
     }
 
-    /// Whether clients ask at all.
+    /// Whether any operation has a weight.
     pub(crate) fn any(&self) -> bool {
         self.sums.last().is_some_and(|sum| *sum > 0)
     }

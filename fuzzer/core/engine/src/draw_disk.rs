@@ -1,4 +1,4 @@
-//! Draws what happens to disks: crashes with what they keep, crash points, and outcomes of operations.
+//! Draws disk faults: crashes and the unsynced data that survives them, crash points, and outcomes of operations.
 //!
 //! A target without files has a log. A crash keeps a prefix of it, and nothing else is drawn.
 
@@ -50,7 +50,7 @@ pub(crate) fn restart(node: NodeId, enabled: &Enabled, rng: &mut Rng, pending: &
     Choice::Restart { node }
 }
 
-/// An outcome that the contract allows, of an operation of any node that has files.
+/// A disk fault that the contract allows, at a random node that has files.
 pub(crate) fn outcome(enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     let node = rng.bit_of(enabled.files)?;
     let outcome = draw_outcome(enabled, rng)?;

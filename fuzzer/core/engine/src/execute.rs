@@ -10,8 +10,8 @@ use misrule_world::{Choice, Effect, Report, Rng, Run, Schedule, Watch};
 pub enum Misfit {
     /// Skip it and count it.
     Skip,
-    /// Execute [what it may still mean](misrule_world::Enabled::fitted), or skip it. For mutants and
-    /// minimizing only: a replay never takes another message than the one named.
+    /// Execute [the nearest enabled choice](misrule_world::Enabled::fitted), or skip it. Only mutants and the
+    /// minimizer use this: a replay never takes another message than the one named.
     Repair,
 }
 
@@ -26,7 +26,7 @@ pub trait Chooser {
 pub struct Mode {
     /// Seed of draws inside the target.
     pub seed: u64,
-    /// What to compute.
+    /// Which optional checkers, lenses and traces run.
     pub watch: Watch,
     /// What to do with choices that cannot apply.
     pub misfit: Misfit,
@@ -56,8 +56,8 @@ pub fn apart<R: Send>(run: &mut dyn Run, execution: impl FnOnce(&mut dyn Run) ->
     unsafe { misrule_interpose::lend(execution) }
 }
 
-/// Executes explicit choices, then what `chooser` gives, until it ends or a checker fails. A recovery that
-/// ends the choices comes after what `chooser` gives.
+/// Executes `choices` and then the choices of `chooser`, until there are no more or a checker fails. If
+/// `choices` ends in a recovery, that runs last, after the chooser's choices.
 pub fn execute(
     run: &mut dyn Run,
     mode: Mode,
@@ -137,7 +137,7 @@ pub fn resume(
     });
 }
 
-/// Runs the checks that a specification has put off, unless the execution has failed.
+/// Runs the specification's deferred checks, unless the execution has failed.
 fn conclude(run: &mut dyn Run, report: &mut Report, out: &mut Execution) {
     if out.violation.is_none() {
         run.conclude(report);

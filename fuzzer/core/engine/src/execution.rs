@@ -24,7 +24,7 @@ pub struct Execution {
     /// Whether the execution ended early, and undecided, because a disk outgrew the simulator or its driver
     /// cut it short.
     pub disk_full: bool,
-    /// What happened to disks inside its steps.
+    /// The disk events of all steps.
     pub disk_events: DiskEvents,
 }
 
@@ -56,11 +56,11 @@ impl Execution {
 pub enum RecoveryEnd {
     /// The core made progress, and then was quiet.
     Progressed,
-    /// It made none, or messages or disks grew beyond the bounds: the execution has failed.
+    /// The core made no progress, or messages or disks grew beyond their bounds: the execution has failed.
     Stalled,
     /// Another checker failed during the recovery.
     Failed,
-    /// It made none, and none was promised: the core is too small, or the target has no policy. A partition
+    /// The core made no progress, and none was promised: the core is too small, or the target has no policy. A partition
     /// that never heals proves nothing.
     Unknown,
     /// A limit ended the check, and the core may only need more time: neither a pass nor a failure.
@@ -68,7 +68,7 @@ pub enum RecoveryEnd {
 }
 
 impl RecoveryEnd {
-    /// The end in a word.
+    /// The word in reports.
     pub fn word(self) -> &'static str {
         match self {
             Self::Progressed => "progressed",
@@ -93,19 +93,20 @@ pub struct Recovered {
     pub end: RecoveryEnd,
 }
 
-/// Looks at an execution while it runs.
+/// Observes an execution while it runs.
 pub trait Watcher {
-    /// After the start (`step` 0) and after each executed step, counted from 1.
+    /// Called after the start (`step` 0) and after each executed step, counted from 1.
     fn saw(&mut self, step: u32, run: &dyn Run, report: &Report);
 
-    /// After each step of a recovery, including the one that begins it. The numbers continue those of
-    /// [`saw`](Self::saw).
+    /// Called after each step of a recovery, including the one that begins it. The numbers continue those of
+    /// [`on_step`](Self::on_step).
     fn saw_recovery(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
 
-    /// A recovery has made progress, and goes on to try every kind of request.
+    /// Called when a recovery has made progress, before it probes every kind of request.
     fn saw_progress(&mut self) {}
 
-    /// Before each step that only tests a stall. Those end a recovery, and are in no trace or budget.
+    /// Called before each step that only serves to confirm a stall. Such steps come last in a recovery,
+    /// appear in no trace, and count toward no budget.
     fn sees_untraced(&mut self, _run: &dyn Run) {}
 }
 

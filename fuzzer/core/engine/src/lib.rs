@@ -8,6 +8,9 @@
 //! - `execute` is the loop. `recover` ends an execution with a check of progress.
 //! - `replay`, `check`, `audit`, `crash_states` and `repair` execute schedules, each for one purpose.
 //! - `minimize` and `classify` turn a violation into a `failure`, and `explain` says why it happened.
+//!
+//! Three terms recur. The *contract* is the manual's fault model. A *recovery* is its liveness phase, and the
+//! *core* is the set of nodes that run in that phase.
 
 mod audit;
 mod capture;

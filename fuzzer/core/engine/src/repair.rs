@@ -17,7 +17,7 @@ const TAILS: [u32; 4] = [0, 8, 32, 128];
 
 /// An execution near the schedule.
 pub struct Candidate<'a> {
-    /// What happened.
+    /// The record of the execution.
     pub execution: &'a Execution,
     /// How many choices of the script it executed in some form.
     pub followed: usize,
@@ -25,15 +25,15 @@ pub struct Candidate<'a> {
     pub has_ended: bool,
 }
 
-/// What a candidate is worth.
+/// The caller's rating of a candidate.
 pub enum Worth {
-    /// It is a repair, or the search is to end.
+    /// Stop searching: the candidate is a repair, or the caller gives up.
     Enough,
-    /// It has this many of the things that a repair needs.
+    /// The candidate meets this many of the requirements for a repair.
     Part(usize),
 }
 
-/// What to repair.
+/// A schedule that has drifted, and how to execute its candidates.
 #[derive(Clone, Copy)]
 pub struct Drifted<'a> {
     /// The choices.
@@ -42,14 +42,14 @@ pub struct Drifted<'a> {
     pub recovery: Option<Choice>,
     /// The seed of the target's own draws.
     pub seed: u64,
-    /// What executions compute.
+    /// Which optional checkers, lenses and traces run.
     pub watch: Watch,
     /// Whether candidates may go on after the script.
     pub has_tails: bool,
 }
 
-/// Executes candidates until `judge` has enough. The first has no variations, and the next two have one
-/// variation for all choices. The same answers give the same candidates.
+/// Executes candidates until `evaluate` returns [`Fitness::Done`]. The first has no variations, and the next
+/// two apply one variation to all choices. The same ratings give the same candidates.
 pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMut(Candidate<'_>) -> Worth) {
     let Drifted { script, recovery, seed, watch, has_tails } = drifted;
     let length = script.choices().len();
@@ -101,7 +101,7 @@ pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMu
 /// The variations that the search climbs from.
 struct Best {
     variations: Vec<Variation>,
-    /// The candidate's [part](Worth::Part), and then how many choices it followed.
+    /// The candidate's [fitness](Fitness::Partial), and then how many choices it followed.
     score: (usize, usize),
     first_misfit: Option<usize>,
     /// Candidates since the last gain.
@@ -135,7 +135,7 @@ impl Best {
         let mut variations = self.variations.clone();
         for _ in 0..=rng.below(3) {
             let at = match self.first_misfit {
-                // The cause of a misfit is mostly at that choice or shortly before it.
+                // The cause of a mismatch is usually at that choice or shortly before it.
                 Some(at) if rng.chance(1, 2) => (at + 2).saturating_sub(rng.geometric(3) as usize),
                 _ => rng.below(variations.len() as u32) as usize,
             };

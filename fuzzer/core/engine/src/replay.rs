@@ -19,7 +19,7 @@ pub struct Step {
     pub sent: Vec<MessageId>,
     /// The step that sent the message that the choice is about.
     pub sent_at: Option<u32>,
-    /// What it did.
+    /// The step's effects, changed fields and log lines.
     pub told: TraceStep,
     /// Whether a recovery computed this step, so that the schedule has no line for it. False for the step
     /// that begins a recovery.
@@ -53,7 +53,7 @@ pub struct Trace {
     pub steps: Vec<Step>,
 }
 
-/// What a replay showed.
+/// The result of a replay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replay {
     /// The recorded steps; empty unless they were asked for.
@@ -107,7 +107,8 @@ struct Recording<'a> {
     /// A copy: `Run::about` also gathers all counts, which is too slow for each step.
     vocabulary: Vocabulary,
     hash: TraceHash,
-    /// The hash leaves out the steps after a recovery's progress, since stored hashes do.
+    /// False once a recovery has made progress. Stored hashes leave out the later steps, so new hashes must
+    /// too.
     is_hashed: bool,
     keep: bool,
     trace: Trace,

@@ -73,9 +73,9 @@ const TABLE: [(Source, &str, &[&str]); 16] = [
     (Source::SpecError, observe::ERROR, &[observe::EVALUATES]),
 ];
 
-/// What every target can fail, by checker. The properties of a model are not listed: they are what the model
-/// refuses (`model`), where it differs from the implementation (`conformance`), and its own
-/// (`model-property`).
+/// The built-in properties of every target, by checker. The three checkers of a model list none, because
+/// their properties depend on the model: refused actions (`model`), differences from the implementation
+/// (`conformance`), and the model's own properties (`model-property`).
 pub const PROPERTIES: [(&str, &[&str]); TABLE.len()] = {
     let mut properties: [(&str, &[&str]); TABLE.len()] = [("", &[]); TABLE.len()];
     let mut at = 0;

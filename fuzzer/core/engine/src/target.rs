@@ -1,4 +1,4 @@
-//! What the engine asks about a target.
+//! Helpers that inspect a target and override its settings.
 
 use misrule_world::{Run, SettingError, Settings, Target};
 

@@ -5,7 +5,7 @@ use misrule_world::{Contract, Settings, Setup, SetupError, Target};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// What an [`Axis`] changes.
+/// The part of a setup that an [`Axis`] changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subject {
     /// The setting with this name.
@@ -14,10 +14,10 @@ pub enum Subject {
     Contract,
 }
 
-/// One thing that varies.
+/// One setting, or one part of the contract, and the values that it can take.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Axis {
-    /// What it is.
+    /// The setting or contract that varies.
     pub subject: Subject,
     /// Its values. The first is the usual one, which the minimizer returns to.
     pub values: Vec<String>,
@@ -26,7 +26,7 @@ pub struct Axis {
 impl Axis {
     /// The name of the axes of the contract.
     pub const CONTRACT: &str = "contract";
-    /// Their value that overrides nothing.
+    /// The value of a contract axis that overrides nothing.
     pub const UNCHANGED: &str = "default";
     /// The most values of an axis.
     pub const VALUES_MAX: usize = 1 << Combination::BITS;
@@ -64,7 +64,7 @@ impl Combination {
         (self.0 >> (axis * Self::BITS)) as usize % Axis::VALUES_MAX
     }
 
-    /// The same with another value on one axis.
+    /// This combination with another value on one axis.
     #[must_use]
     pub fn with(self, axis: usize, value: usize) -> Self {
         debug_assert!(value < Axis::VALUES_MAX, "a value must not spill into the next axis");
@@ -72,15 +72,15 @@ impl Combination {
     }
 }
 
-/// All that a campaign varies. Without axes, the only combination is the campaign's own setup.
+/// The axes that a campaign varies. Without any, the only combination is the campaign's own setup.
 #[derive(Clone, Debug, Default)]
 pub struct Varied {
-    /// Those of the contract apply in this order.
+    /// The axes. Contract axes apply in this order.
     pub axes: Vec<Axis>,
 }
 
 impl Varied {
-    /// The most axes.
+    /// The maximum number of axes.
     pub const AXES_MAX: usize = u128::BITS as usize / Combination::BITS;
 
     /// Whether nothing varies.
@@ -114,10 +114,10 @@ impl Varied {
         })
     }
 
-    /// `contract` with the words of this combination over it.
+    /// `contract` with the overrides of this combination.
     ///
     /// # Errors
-    /// Words that do not go together.
+    /// The overrides contradict each other.
     pub fn contract(&self, mut contract: Contract, combination: Combination) -> Result<Contract, SetupError> {
         for (at, axis) in self.axes.iter().enumerate() {
             let words = &axis.values[combination.on(at)];
@@ -131,7 +131,7 @@ impl Varied {
     /// The combination that turns `base` into these settings and this contract, as far as the axes have their
     /// values. It has the usual value elsewhere.
     pub fn nearest(&self, base: &Setup, settings: &Settings, contract: Contract) -> Combination {
-        // The words of several axes may overlap, so only the whole contract tells.
+        // The overrides of several axes may overlap, so only whole contracts can be compared.
         let mut contracts = vec![Combination::default()];
         for (at, axis) in self.axes.iter().enumerate().filter(|(_, axis)| axis.subject == Subject::Contract) {
             let each = |known: Combination| (0..axis.values.len()).map(move |value| known.with(at, value));
@@ -159,10 +159,10 @@ impl Varied {
     }
 }
 
-/// What one execution has drawn.
+/// The combination that one execution has drawn, with its context.
 #[derive(Clone, Copy, Debug)]
 pub struct Drawn<'a> {
-    /// What its campaign varies.
+    /// The campaign's axes.
     pub varied: &'a Varied,
     /// The campaign's own setup.
     pub base: &'a Setup,
@@ -171,7 +171,7 @@ pub struct Drawn<'a> {
 }
 
 impl Drawn<'_> {
-    /// The settings in which it departs from the campaign's own setup, each with its usual value.
+    /// The settings that differ from the campaign's own setup, each with its usual value.
     pub fn usual(&self) -> Vec<(String, String)> {
         let names = self.varied.departing(self.combination).filter_map(|(axis, _)| match axis.subject {
             Subject::Setting(name) => Some(name),

@@ -1,4 +1,4 @@
-//! What a campaign is asked to do, who watches it, and how it ended.
+//! A campaign's options, its observer and its outcome.
 
 use crate::atomic::Atomic;
 use crate::found::Found;
@@ -33,13 +33,14 @@ pub enum CampaignError {
     Internal(String),
 }
 
-/// When the model's state is compared with the implementation's, and when a specification follows.
+/// When the model's state is compared with the implementation's, and when a specification checks an
+/// execution.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Conformance {
     /// In every execution.
     Always,
-    /// In half of the executions, and in every failing one. A specification follows
-    /// those with new coverage, and [a small share](crate::FOLLOWED_ONE_IN) of the others.
+    /// In half of the executions, and in every failing one. A specification checks the executions with new
+    /// coverage, and [a small share](crate::FOLLOWED_ONE_IN) of the others.
     #[default]
     Sampled,
     /// Never.
@@ -57,7 +58,7 @@ impl Conformance {
     }
 }
 
-/// What the search is to do.
+/// The options of a search.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The random seed.
@@ -66,7 +67,7 @@ pub struct Options {
     pub shards: u32,
     /// Name of the strategy.
     pub guidance: String,
-    /// The lenses that join the setup's when coverage stalls. With none, the granularity is fixed.
+    /// The lenses that are added when coverage stalls. With none, the granularity is fixed.
     pub refinements: Vec<String>,
     /// Which faults are drawn.
     pub faults: FaultProfile,
@@ -82,7 +83,7 @@ pub struct Options {
     pub until: Vec<String>,
     /// The goal to concentrate on.
     pub goal: Option<String>,
-    /// Whether reaching it ends the campaign.
+    /// Whether reaching the goal ends the campaign.
     pub stop_at_goal: bool,
     /// Longest execution, in steps.
     pub steps_max: u32,
@@ -137,13 +138,13 @@ impl Default for Options {
 pub struct Entry {
     /// Its name, for messages.
     pub name: String,
-    /// What its header sets.
+    /// The setup from its header.
     pub setup: Setup,
     /// The header's seed.
     pub seed: u64,
     /// Its choices.
     pub schedule: Schedule,
-    /// What its header expects.
+    /// The verdict that its header expects.
     pub expect: Expectation,
     /// The target to replay it with, if the entry's specification is not the campaign's.
     pub target: Option<Target>,
@@ -171,9 +172,9 @@ impl std::fmt::Debug for Entry {
 pub struct Campaign<'a> {
     /// The target.
     pub target: &'a Target,
-    /// What it is opened with.
+    /// The setup that the target is opened with.
     pub setup: &'a Setup,
-    /// What to do.
+    /// The options of the search.
     pub options: &'a Options,
     /// The regression corpus, replayed first.
     pub corpus: &'a [Entry],
@@ -185,14 +186,15 @@ impl Campaign<'_> {
         self.options.varied.setup(self.target, self.setup, combination)
     }
 
-    /// Opens their world.
+    /// Opens a world for this combination.
     pub(crate) fn open(&self, combination: Combination) -> Result<Box<dyn Run>, SetupError> {
         let setup = self.setup_of(combination)?;
         let run = open(self.target, &setup).or_else(|_| self.open_what_works(setup))?;
         Ok(if self.target.has_atomic_steps { Box::new(Atomic { run }) } else { run })
     }
 
-    /// Leaves out the refinements that the target refuses. The archive may have recipes with these settings.
+    /// Opens a world without the refinements that the target refuses. These settings must still open, because
+    /// the archive may have recipes that use them.
     fn open_what_works(&self, mut setup: Setup) -> Result<Box<dyn Run>, SetupError> {
         let first = setup.lenses.iter().position(|lens| self.options.refinements.contains(lens));
         let refinements = setup.lenses.split_off(first.unwrap_or(setup.lenses.len()));
@@ -207,8 +209,9 @@ impl Campaign<'_> {
         Ok(run)
     }
 
-    /// Whether failures count as they arrive, and not in task order. Tasks of processes take long, so only a campaign with a
-    /// budget waits for earlier ones: it must be the same with any number of workers.
+    /// Whether failures count as they arrive, instead of in task order. Tasks of a slow target take long, so
+    /// its campaign waits for earlier tasks only if it has a budget. Then the result must be the same with
+    /// any number of workers.
     pub fn counts_on_arrival(&self) -> bool {
         let budget = self.options.stop_after_executions.or(self.options.stop_after_steps);
         self.target.capabilities().is_slow && budget.is_none()
@@ -219,8 +222,8 @@ impl Campaign<'_> {
         self.corpus.iter().any(|entry| entry.records(fingerprint))
     }
 
-    /// Whether the regression corpus records this failure: its fingerprint, and the faults that it needs. Only a
-    /// minimal schedule tells those. For processes, each fingerprint is one failure.
+    /// Whether the regression corpus has an entry with this failure's fingerprint and kinds of faults. Faults
+    /// are compared only if the schedule is minimal and the target replays exactly.
     pub(crate) fn has_kept(&self, failure: &Failure) -> bool {
         let is_comparable = failure.minimal && self.target.capabilities().replays_exactly;
         let needs_the_same = |entry: &Entry| {
@@ -235,7 +238,7 @@ impl Campaign<'_> {
         found.violation.is_one_of(&found.fingerprint.to_string(), &self.options.until)
     }
 
-    /// Whether the search may go on after the failure, so that minimizing it takes time from that.
+    /// Whether the search may continue after this failure, and so competes with its minimization for time.
     pub fn goes_on_after(&self, found: &Found) -> bool {
         self.options.stop_after_failures != 1 || !self.ends_with(found)
     }
@@ -246,7 +249,7 @@ impl Campaign<'_> {
     }
 }
 
-/// How far a task is.
+/// The progress of a task.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Progress {
     /// Executions so far.

@@ -21,7 +21,7 @@ pub fn encode(value: &impl Serialize) -> Vec<u8> {
     bincode::serde::encode_to_vec(value, config()).unwrap_or_else(|error| panic!("cannot encode: {error}"))
 }
 
-/// The value that all of `bytes` stand for.
+/// Decodes a value. `None` if the bytes are damaged, or some are left over.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     take(bytes).and_then(|(value, rest)| rest.is_empty().then_some(value))
 }

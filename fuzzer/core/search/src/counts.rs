@@ -1,4 +1,4 @@
-//! What a world counts over all its executions.
+//! The counters that a world accumulates over its executions.
 
 use misrule_world::observe::SpecCounts;
 use misrule_world::{CallCounts, ChoiceKind, FaultCount, Run, Tally};
@@ -26,8 +26,8 @@ impl Counts {
         self.calls.add(other.calls);
     }
 
-    /// What a world has counted in a branch that went on from its origin without a restore. A specification cannot see such a
-    /// branch begin, so it is counted here.
+    /// The counts of a branch that continued from its origin without a restore. A specification cannot see
+    /// such a branch begin, so its execution is counted here.
     pub(crate) fn of_branch(run: &dyn Run, at_origin: &Self) -> Self {
         let now = Self::of(run);
         let of_spec = now.tally.of_spec().zip(at_origin.tally.of_spec()).map(|(now, then)| now.since(&then));
@@ -40,7 +40,7 @@ impl Counts {
         counts
     }
 
-    /// What the same world has counted since it had the `earlier` counts.
+    /// The difference from `earlier` counts of the same world.
     pub(crate) fn since(mut self, earlier: &Self) -> Self {
         for (now, then) in self.faults.iter_mut().zip(earlier.faults) {
             now.drawn -= then.drawn;

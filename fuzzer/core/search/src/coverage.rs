@@ -27,14 +27,14 @@ impl From<Point> for Key {
     }
 }
 
-/// How far a campaign was at some moment.
+/// A campaign's progress at one moment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sample {
     /// Executions so far.
     pub executions: u64,
     /// Executed steps so far.
     pub steps: u64,
-    /// Time since the campaign began, as the supervisor's clock tells it.
+    /// Time since the campaign began, on the supervisor's clock.
     pub elapsed: Duration,
     /// Cells of each facet that has any.
     pub cells: Vec<(FacetId, u64)>,
@@ -47,7 +47,7 @@ pub struct FacetKeys {
     pub cells: u64,
     /// The median number of executions that entered a cell.
     pub median: u64,
-    /// Executions that entered the cell that most have entered.
+    /// The largest number of executions that entered one cell.
     pub max: u64,
     /// At position `i`, how many cells were entered by `2^i` to `2^(i+1) - 1` executions. Position 0 counts
     /// those that only one execution has entered.
@@ -58,7 +58,7 @@ pub struct FacetKeys {
 /// campaign has only about a hundred.
 pub(crate) fn sample(samples: &mut Vec<Sample>, now: Sample, last: bool) {
     let before = samples.last().map_or(0, |sample| sample.executions);
-    // Stored results, which a resume reads, come without their time.
+    // A resumed campaign reads stored results without their times, so keep the time from going backward.
     let elapsed = samples.last().map_or(now.elapsed, |sample| sample.elapsed.max(now.elapsed));
     let is_due = last || now.executions >= before + before / 5;
     if now.executions > before && is_due {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// A failing execution, as it was found.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Found {
-    /// Names it: a hash of what failed and the choices.
+    /// Its identifier: a hash of the fingerprint and the choices.
     pub key: u64,
     /// What failed.
     pub violation: Violation,

@@ -1,6 +1,7 @@
-//! The granularity of a campaign that adapts it. When coverage stalls, a finer lens joins; a facet that floods leaves.
+//! Adapts the granularity during a campaign. When coverage stalls, a finer lens is added. A *saturated*
+//! facet, one with too many cells to guide the search, is removed.
 //!
-//! Both are decided between generations, from merged results. So they do not depend on workers.
+//! Both decisions are made between generations, from merged results, so they do not depend on the workers.
 
 use crate::archive::{Archive, CELLS_MAX};
 use crate::signal::{ALL_PREDICATES, CELL_ORDER, CLOSED, TWO_NODES};
@@ -12,14 +13,15 @@ use serde::{Deserialize, Serialize};
 /// Among the lenses that a user names, this word asks for the [refinements].
 pub const ADAPTIVE: &str = "adaptive";
 
-/// The target's lenses that may refine, from coarse to fine.
+/// The target's lenses that can serve as refinements, from coarse to fine.
 const VIEWS: [&str; 4] = ["delivery", "waiting", "pairs", "persistence"];
 
 /// Growth is measured over a third of the campaign, and over at least so many steps for each cell.
 const STEPS_PER_CELL: u64 = 500;
-/// Coverage has stalled if it grew by less than one cell in so many.
+/// Coverage has stalled if the number of cells grew by at most 1/N.
 const STALLED_ONE_IN: u64 = 20;
-/// A lens with so many cells floods, and loses its largest facet. It then still has room for the coarser ones.
+/// A lens with this many cells is saturated, and loses its largest facet. That leaves room for its coarser
+/// facets.
 const FLOOD: u64 = CELLS_MAX as u64 * 3 / 4;
 
 /// The position of the first lens of predicates.
@@ -28,11 +30,12 @@ pub(crate) fn predicates_among(lenses: &[String]) -> Option<u8> {
     lenses.iter().position(is_named).map(|at| at as u8)
 }
 
-/// The lenses that join these when coverage stalls, in order.
+/// The lenses to add to `lenses` when coverage stalls, in order.
 pub fn refinements(target: &Target, lenses: &[String]) -> Vec<String> {
     let has_predicates = predicates_among(lenses).is_some();
     let of_predicates = [ALL_PREDICATES, TWO_NODES].into_iter().filter(|_| has_predicates);
-    // A lens at the model would make it judge executions that it does not judge now.
+    // Use a lens on the model only if there is one already. Otherwise the model would start to check more
+    // executions.
     let views = VIEWS.iter().filter_map(|name| {
         let mut full =
             has_model_lens(lenses).then(|| at_model(name)).into_iter().chain([format!("{name}@impl")]);
@@ -46,18 +49,18 @@ pub fn refinements(target: &Target, lenses: &[String]) -> Vec<String> {
 /// A change of granularity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
-    /// The lens at this position has joined.
+    /// The lens at this position was added.
     Refined(u8),
-    /// This facet guides no more, and gets no more cells.
+    /// This facet no longer guides the search, and gets no more cells.
     Coarsened(FacetId),
 }
 
 /// How the granularity has changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Granularity {
-    /// Each after the campaign's steps until then.
+    /// Each change, with the campaign's step count at that time.
     pub changes: Vec<(u64, Change)>,
-    /// The lenses of which all facets have flooded.
+    /// The lenses whose facets are all saturated.
     closed: Vec<u8>,
     window: Window,
 }
@@ -65,15 +68,15 @@ pub struct Granularity {
 /// The stretch of the campaign over which growth is being measured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Window {
-    /// Generations until it begins. A lens that has joined runs only in the generation after next.
+    /// Generations until the window begins. An added lens first runs in the generation after next.
     waits: u8,
-    /// The steps before it, and the cells that guided then.
+    /// The campaign's steps when the window began. `cells` counts the guiding cells at that time.
     steps: u64,
     cells: u64,
 }
 
 impl Granularity {
-    /// How many refinements have joined.
+    /// How many refinements were added.
     pub(crate) fn refined(&self) -> usize {
         self.changes.iter().filter(|(_, change)| matches!(change, Change::Refined(_))).count()
     }
@@ -85,17 +88,18 @@ impl Granularity {
         })
     }
 
-    /// Whether the lens at this position has a facet that has not flooded.
+    /// Whether the lens at this position has a facet that is not saturated.
     pub fn guides(&self, lens: u8) -> bool {
         !self.closed.contains(&lens)
     }
 
-    /// A campaign's own lenses, and those of its refinements that have joined.
+    /// A campaign's own lenses, and the refinements that were added.
     pub(crate) fn lenses(&self, own: &[String], refinements: &[String]) -> Vec<String> {
         [own, &refinements[..self.refined()]].concat()
     }
 
-    /// The lenses to open worlds with. The campaign's own stay even if they flood: recipes may read them.
+    /// The lenses to open worlds with. The campaign's own lenses stay even if saturated, because recipes may
+    /// read them.
     pub(crate) fn open_lenses(&self, own: &[String], refinements: &[String]) -> Vec<String> {
         let mut lenses = self.lenses(own, refinements);
         for lens in self.closed.iter().map(|lens| usize::from(*lens)).filter(|lens| *lens >= own.len()) {
@@ -104,7 +108,7 @@ impl Granularity {
         lenses
     }
 
-    /// Looks at the archive after each generation. The campaign has run so many steps.
+    /// Refines or coarsens after a generation. `steps` is the campaign's total so far.
     pub(crate) fn adapt(&mut self, archive: &Archive, steps: u64) {
         if archive.lenses() == archive.own_lenses() {
             return;
@@ -122,7 +126,7 @@ impl Granularity {
         }
     }
 
-    /// Takes the facets out that flood. Returns the cells of the others.
+    /// Removes saturated facets. Returns the number of cells in the remaining ones.
     fn coarsen(&mut self, archive: &Archive, steps: u64) -> u64 {
         let mut guiding: Vec<_> =
             archive.facets().filter(|(it, _)| self.flooded().all(|facet| facet != *it)).collect();

@@ -1,4 +1,4 @@
-//! Jobs: what a worker does. It runs a task, or minimizes a failure.
+//! Jobs, the units of work of a worker: running a task, or minimizing a failure.
 
 use crate::campaign::{Campaign, CampaignError, Observer};
 use crate::codec::{impl_packed, packed};
@@ -11,7 +11,7 @@ use misrule_engine::{Attempts, Budget, Drawn, Failure, Opened};
 use misrule_world::mix;
 use serde::{Deserialize, Serialize};
 
-/// The most that a campaign spends on a failure of processes, if its search goes on.
+/// The budget for minimizing a failure of a slow target, if the search continues after that failure.
 const BUDGET_OF_PROCESSES: Budget = Budget { stop_after_steps: 300_000, stop_after_executions: 1_000 };
 
 /// Names a job.
@@ -23,7 +23,7 @@ pub enum Work {
     Minimize(u64),
 }
 
-/// What a worker is to do.
+/// A job, with the input that a worker needs for it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Job {
     /// Run a part of the campaign.

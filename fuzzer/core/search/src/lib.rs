@@ -16,9 +16,13 @@
 //! | sampler | draws the choices of an execution from a seed |
 //! | tuning | the parameters of a sampler, and the weights of operations |
 //! | action | one thing that a branch does to a node, such as a reboot or a request |
-//! | refinement | a lens that joins when coverage stalls |
+//! | refinement | a lens that is added when coverage stalls |
+//! | saturated | said of a facet that has too many cells to guide the search |
+//! | keyed | said of an execution for which lenses compute keys |
 //! | root | an execution from the start |
-//! | branch | an execution that leaves a kept schedule at some step |
+//! | branch | an execution that leaves a kept schedule at some step, its origin |
+//! | turn | the consecutive branches from one exemplar |
+//! | contract | the fault model |
 //! | combination | the values that a root draws for the settings that vary |
 //! | exemplar | a recipe, and the step at which it reaches a cell |
 //! | generation, shard | a round of tasks, and the number of a task within it |

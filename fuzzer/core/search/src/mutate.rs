@@ -5,7 +5,7 @@ use misrule_engine::draw_keep;
 use misrule_world::{Choice, ChoiceKind, Contract, FaultProfile, Keep, MessageId, NodeId, Rng, WriteOrder};
 use serde::{Deserialize, Serialize};
 
-/// What a mutator may know of the world and of the other schedules.
+/// The facts about the world and the corpus that a mutator can use.
 pub struct Material<'a> {
     /// How many nodes.
     pub nodes: NodeId,
@@ -33,7 +33,7 @@ impl Material<'_> {
     }
 }
 
-/// What a mutator cost and found in a campaign.
+/// The cost and the results of one mutator in a campaign.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MutatorYield {
     /// The mutator.
@@ -42,9 +42,9 @@ pub struct MutatorYield {
     pub executions: u64,
     /// Steps that they took.
     pub steps: u64,
-    /// New cells that they met.
+    /// New cells that they reached.
     pub new_cells: u64,
-    /// Those that failed.
+    /// Mutants that failed.
     pub failures: u64,
 }
 
@@ -61,7 +61,7 @@ impl MutatorYield {
         self.failures += u64::from(observed.execution.violation.is_some());
     }
 
-    /// Adds what another task counted of it.
+    /// Adds another task's counts for the same mutator.
     pub(crate) fn add(&mut self, other: &Self) {
         self.executions += other.executions;
         self.steps += other.steps;
@@ -82,7 +82,7 @@ pub const MUTATORS: [(&str, Mutate); 5] = [
     ("extend", extend),
 ];
 
-/// What `insert-fault` inserts; `Retry` stands for all that clients do when they wait.
+/// The kinds that `insert-fault` inserts. `Retry` also stands for abandoning a call.
 const INSERTED: [ChoiceKind; 6] = [
     ChoiceKind::Drop,
     ChoiceKind::Duplicate,

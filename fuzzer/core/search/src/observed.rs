@@ -1,4 +1,4 @@
-//! What one execution of a campaign showed.
+//! The observations of one execution: its choices, its verdict and its coverage.
 
 use crate::archive::{Archive, Exemplar};
 use crate::coverage::Point;
@@ -14,7 +14,7 @@ use std::cell::RefCell;
 /// The last execution of a campaign, in buffers that are reused.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Observed {
-    /// What happened.
+    /// The engine's record of the execution.
     pub(crate) execution: Execution,
     /// The seed of the target's own draws.
     pub(crate) draws: u64,
@@ -30,11 +30,11 @@ pub(crate) struct Observed {
     pub(crate) keys: Vec<Key>,
     /// The steps that made them.
     pub(crate) steps: Vec<KeyedStep>,
-    /// The cells that were new, each after the number of its step.
+    /// The new coverage points, each with the number of its step.
     pub(crate) new_points: Vec<(u32, Point)>,
     /// The cells that want it as an exemplar, by their position in the archive.
     pub(crate) exemplars: Vec<(u32, Exemplar)>,
-    /// Whether lenses looked at it.
+    /// Whether lenses computed its coverage.
     pub(crate) is_keyed: bool,
     /// Whether the search can return to it without a replay.
     pub(crate) has_snapshots: bool,
@@ -53,7 +53,8 @@ impl Observed {
         self.steps.clear();
     }
 
-    /// Forgets all keys. If `is_kept`, its last step gets one that all such ends share.
+    /// Discards all keys. If `is_kept`, the last step gets a single key, which is the same for all
+    /// executions.
     pub(crate) fn keep_only_end(&mut self, is_kept: bool) {
         let event = |choice: &Choice| Event { choice: *choice, node: choice.node(), writes: 0, shape: 0 };
         let number = self.execution.steps();
@@ -64,7 +65,7 @@ impl Observed {
         self.steps.extend(last);
     }
 
-    /// Whether two runs of one branch showed the search the same.
+    /// Whether two runs of one branch have the same choices, outcome and coverage.
     pub(crate) fn is_same_branch(&self, other: &Self) -> bool {
         let end = |it: &Execution| (it.resumed, it.skipped, it.fingerprint(), it.recovery, it.disk_full);
         end(&self.execution) == end(&other.execution)
@@ -84,7 +85,7 @@ pub(crate) struct KeyedStep {
     pub(crate) keys: u32,
 }
 
-/// A strategy that hears of each step's keys, and the archive that it may read.
+/// A strategy that receives each step's keys, and the archive that it may read.
 type Listener<'a> = (&'a RefCell<Box<dyn Strategy>>, &'a Archive);
 
 const RECENT: usize = 256;

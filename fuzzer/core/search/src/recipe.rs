@@ -24,7 +24,7 @@ pub(crate) struct Recipe {
     pub(crate) draws: Option<u64>,
     /// The settings that its root has drawn.
     pub(crate) combination: Combination,
-    /// What happens first, in order.
+    /// The mutations that apply at the origin, in order.
     pub(crate) mutations: Vec<Mutation>,
     /// The parameters of its sampler.
     pub(crate) tuning: Tuning,
@@ -42,7 +42,7 @@ impl Recipe {
         }
     }
 
-    /// These choices from the start.
+    /// A root that plays these choices.
     pub(crate) fn of(id: u64, choices: Vec<Choice>) -> Self {
         Self { mutations: vec![Mutation::Play(choices)], ..Self::root(id, Disks::default()) }
     }
@@ -71,7 +71,7 @@ impl Recipe {
 /// Where an execution begins.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Origin {
-    /// At the start, with what the sampler had learned about disks by then.
+    /// At the start, with the disk statistics that the sampler had when the recipe was made.
     Start(Disks),
     Branch(Point),
 }
@@ -89,17 +89,17 @@ pub(crate) struct Point {
     pub(crate) depth: u32,
 }
 
-/// What a mutator adds to a recipe.
+/// A change that a mutator adds to a recipe.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Mutation {
-    /// These choices, as far as they fit.
+    /// Plays these choices, as far as they apply.
     Play(Vec<Choice>),
     /// The campaign's seed at this position, fitted to this build. The execution ends with it. Positions must
     /// not change while the campaign lasts, so it stores its own copy of the seeds.
     Seed(u32),
     /// The sampler takes the recipe's tuning.
     Retune,
-    /// This step again, with a crash point or a disk fault inside it.
+    /// Repeats this step with a crash point or a disk fault inside it.
     Interrupt(Event),
     /// Actions that hit one node, one after the other.
     Act(Trigger, Vec<Planned>),

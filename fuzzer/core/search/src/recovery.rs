@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 pub enum RecoveryWhen {
     /// Never.
     Never,
-    /// While recoveries have taken less than their [share](Recovery::sampled) of steps, usually one for 16
-    /// others. So a long execution pays for several.
+    /// Whenever recoveries have used less than their [share](Recovery::sampled) of steps, usually one step
+    /// per 16 ordinary ones. So one long execution allows several recoveries.
     #[default]
     Sampled,
     /// After each execution that has not failed.
@@ -28,24 +28,24 @@ impl RecoveryWhen {
     }
 }
 
-/// What a campaign counts of recoveries.
+/// The counts of a campaign's recoveries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecoverySummary {
-    /// Executions that ended in one.
+    /// Executions that ended in a recovery.
     pub executions: u64,
-    /// Their steps. They do not count among the campaign's steps.
+    /// Steps of recoveries. They do not count among the campaign's steps.
     pub steps: u64,
-    /// Those that made progress.
+    /// Recoveries that made progress.
     pub progressed: u64,
-    /// Those in which the core did not do what is promised.
+    /// Recoveries in which the core did not behave as the policy promises.
     pub stalled: u64,
-    /// Those that a limit ended although the core may only have needed more time.
+    /// Recoveries that reached a limit, although the core may only have needed more time.
     #[serde(default)]
     pub inconclusive: u64,
 }
 
 impl RecoverySummary {
-    /// Adds what another task counted.
+    /// Adds another task's counts.
     pub(crate) fn add(&mut self, other: Self) {
         self.executions += other.executions;
         self.steps += other.steps;
@@ -65,10 +65,10 @@ impl RecoverySummary {
     }
 }
 
-/// Tells the generator of recoveries from others with the same seed.
+/// Separates this RNG from others with the same seed.
 const SALT: u64 = 16;
 
-/// Draws recoveries. It has its own generator, so that recoveries do not change what the search draws.
+/// Draws recoveries. It has its own RNG, so that recoveries do not change the search's draws.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Recoveries {
     when: RecoveryWhen,

@@ -23,7 +23,8 @@ use std::ops::ControlFlow;
 /// After this many executions without a step, the empty schedule is taken to be the only one.
 const EMPTY_EXECUTIONS_MAX: u64 = 1_000;
 
-/// The strategy of a task. The share of guidance in a mixture grows with the generation that it is made for.
+/// The strategy of a task. In `mixed`, the share of guided search grows with the generation, so this adjusts
+/// the generation to the target.
 fn strategy(
     entry: &StrategyEntry,
     campaign: &Campaign<'_>,
@@ -36,10 +37,11 @@ fn strategy(
         // With seeds there is something to return to at once.
         generation + u32::from(is_costly || !options.seeds.is_empty())
     } else {
-        // A branch replays its whole parent, so guidance keeps its first share.
+        // Without snapshots a branch replays its whole parent, so guided search stays at its smallest nonzero
+        // share.
         2
     };
-    // Only executions from the start try other settings, so guidance must see them.
+    // Only roots try other settings, so if settings vary, lenses must compute coverage for them.
     entry.make(options.faults, options.steps_max, generation, is_costly || !options.varied.is_empty())
 }
 
@@ -59,8 +61,8 @@ fn unless_error(violation: &Violation) -> Result<(), CampaignError> {
     error_of(violation).map_or(Ok(()), |text| Err(CampaignError::Mapping(text.to_owned())))
 }
 
-/// What an entry's header expects, in words, unless the replay met it. `shown` is the fingerprint of the
-/// replay's failure.
+/// Describes an entry's expectation, unless the replay met it. `shown` is the fingerprint of the replay's
+/// failure.
 fn unmet(expect: &Expectation, shown: Option<&str>) -> Option<String> {
     match expect {
         Expectation::None => None,
@@ -78,7 +80,7 @@ pub(crate) struct Running<'a> {
     fuzz: Loop<'a>,
     /// Picks the executions that a specification follows.
     sample: Option<Sample>,
-    /// That of the usual settings.
+    /// The vocabulary under the usual settings.
     vocabulary: Vocabulary,
     /// New failures so far that count toward the end of the task.
     counted: usize,
@@ -151,7 +153,8 @@ impl Running<'_> {
             let most = task.executions.map_or(usize::MAX, |executions| executions as usize);
             running.replay_seeds(seeds.take(most))?;
         } else {
-            // Tasks of processes take long, so one that finds a failure frees its worker to report it.
+            // Tasks of a slow target take long, so a task ends at its first failure and frees its worker to
+            // report it.
             let frees_worker = campaign.target.capabilities().is_slow && entry.division != Division::Whole;
             let failures = if frees_worker { 1 } else { task.stop_after_failures };
             running.fuzz(task.executions, task.steps, failures)?;

@@ -10,7 +10,7 @@ use std::ops::Range;
 
 /// A task replays seeds of about this many choices in all.
 const BATCH: usize = 200_000;
-/// The same if nodes are processes, whose steps are far slower.
+/// The same for a slow target.
 const BATCH_OF_PROCESSES: usize = 2_000;
 /// Starting an execution costs about as much as this many steps.
 const START_COST: usize = 50;
@@ -36,9 +36,9 @@ pub struct Find {
     pub combination: Combination,
     /// The choices, as executed.
     pub choices: Vec<Choice>,
-    /// The points, each after the number of the step that first reaches it, in the order of steps.
+    /// The points, each with the number of the step that first reaches it, in the order of steps.
     pub points: Vec<(u32, Point)>,
-    /// The kinds of its messages, if no vocabulary lists them: another process may not have met them.
+    /// The names of its message kinds, if the vocabulary is open. Another process may not have seen them.
     pub kinds: Vec<String>,
 }
 
@@ -82,7 +82,7 @@ fn has_failed_in_a_step(execution: &Execution) -> bool {
     execution.violation.is_some() && execution.recovery.is_none()
 }
 
-/// What became of the seeds of a campaign.
+/// The counts of a campaign's seed replays.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeedCounts {
     /// How many were executed.
@@ -123,7 +123,7 @@ pub(crate) fn batches(seeds: &[Seed], has_processes: bool) -> Vec<Range<usize>> 
 }
 
 impl Seed {
-    /// Executes it outside a campaign, on a world that was opened with `setup`. Returns all that it reaches
+    /// Executes the seed outside a campaign, on a world that was opened with `setup`. Returns its coverage
     /// before any failure, and the execution. `alive` is called after each step.
     pub fn measure(&self, run: &mut dyn Run, setup: &Setup, alive: &mut dyn FnMut()) -> (Find, Execution) {
         let model = misrule_models::has_model_lens(&setup.lenses);

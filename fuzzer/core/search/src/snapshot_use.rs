@@ -1,16 +1,16 @@
-//! Whether a campaign takes snapshots, and what it counts of them.
+//! Whether a campaign uses snapshots, and the statistics on them.
 
 use serde::{Deserialize, Serialize};
 
 /// Whether guided search returns to a state by a snapshot. This changes a campaign's speed, but not its results.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SnapshotUse {
-    /// Wherever they work. A sample of the branches is compared with replays.
+    /// Snapshots are used wherever they work. A sample of the branches is compared with replays.
     #[default]
     On,
     /// Each branch is replayed from the start.
     Off,
-    /// Each branch is run both ways, and the two are compared.
+    /// Each branch runs both from a snapshot and from the start, and the results are compared.
     Compared,
 }
 
@@ -25,20 +25,21 @@ impl SnapshotUse {
     }
 }
 
-/// What became of a campaign's snapshots. Unlike its other counts, these depend on the workers.
+/// A campaign's snapshot statistics. Unlike its other counts, these depend on the workers.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SnapshotCounts {
-    /// Branches that began from one.
+    /// Branches that began from a snapshot.
     pub branches: u64,
-    /// Those that were also replayed from the start.
+    /// How many of those branches were also replayed from the start.
     pub compared: u64,
-    /// Steps that were run to make snapshots, to compare with them, or for lack of them. No budget counts them.
+    /// Steps that were replayed to make a snapshot, to verify one, or because none was available. No budget
+    /// counts them.
     pub steps_replayed: u64,
-    /// The most bytes that one worker's images of memory took. 0 if the target copies its own state.
+    /// The peak size of one worker's memory images, in bytes. 0 if the target copies its own state.
     pub bytes_max: u64,
-    /// Why a worker has stopped taking them.
+    /// Why a worker has stopped taking snapshots.
     pub off: Option<String>,
-    /// Whether a branch has differed from its replay. Then all workers stop.
+    /// Whether a branch has differed from its replay. Then all workers stop using snapshots.
     pub has_differed: bool,
 }
 
@@ -52,7 +53,8 @@ impl SnapshotCounts {
         self.has_differed |= other.has_differed;
     }
 
-    /// `is_own` if the target has made the snapshot.
+    /// Records that a branch differed from its replay. `is_own` says whether the target itself made the
+    /// snapshot.
     pub(crate) fn note_difference(&mut self, is_own: bool) {
         let cause = if is_own {
             "its `fork`, `save` or `load` loses state"

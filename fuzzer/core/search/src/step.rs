@@ -1,4 +1,4 @@
-//! What the search remembers of a step, and when two steps count as alike.
+//! The search's summary of a step, and the hashes by which it compares steps.
 
 use misrule_world::{Choice, LastStep, NodeId, mix};
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ pub(crate) struct Event {
 }
 
 impl Event {
-    /// The start is no event.
+    /// The event of a step; `None` for the start.
     pub(crate) fn of(step: &LastStep) -> Option<Self> {
         let writes = u16::try_from(step.writes).unwrap_or(u16::MAX);
         Some(Self { choice: step.choice?, node: step.node, writes, shape: shape(step) })
@@ -30,7 +30,7 @@ pub(crate) fn shape(step: &LastStep) -> u32 {
     mix(sent ^ disk ^ input) as u32
 }
 
-/// Tells inputs apart by their message kind, timer, local step or operation, and not by node or client.
+/// Classifies an input by its message kind, timer, local step or operation, ignoring node and client.
 pub(crate) fn input_kind(choice: Choice) -> u16 {
     let name = match choice {
         Choice::Deliver(id) => id.kind,

@@ -1,4 +1,4 @@
-//! What a campaign counted.
+//! The statistics of a campaign.
 
 use crate::counts::{Counts, add_faults};
 use crate::coverage::{FacetKeys, Sample};
@@ -26,7 +26,7 @@ pub struct Reaching {
     pub choices: Vec<Choice>,
 }
 
-/// What a campaign counted, or one of its tasks.
+/// The statistics of a campaign, or of one task.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Summary {
     /// Executions.
@@ -35,48 +35,47 @@ pub struct Summary {
     pub steps: u64,
     /// Choices that could not apply.
     pub steps_skipped: u64,
-    /// Those of the steps that were spent on returning to cells, by a search that does not count on snapshots.
+    /// How many of `steps` were replays to return to a cell, in a search without snapshots.
     pub steps_returning: u64,
-    /// What became of the snapshots.
+    /// The snapshot statistics.
     pub snapshots: SnapshotCounts,
-    /// The setup's lenses, and the refinements that have joined them.
+    /// The setup's lenses, and the refinements that were added.
     pub lenses: Vec<String>,
-    /// When they joined, and which have flooded.
+    /// When refinements were added, and which facets are saturated.
     pub granularity: Granularity,
     /// Cells of each lens.
     pub cells: Vec<usize>,
     /// Keys of each lens that were not kept because it was full.
     pub keys_beyond: Vec<u64>,
-    /// Cells over time, at executions whose numbers grow by a fifth at least.
+    /// Coverage over time. The number of executions grows by at least a fifth between samples.
     pub samples: Vec<Sample>,
     /// For each facet, how many executions reached its cells.
     pub keys: BTreeMap<FacetId, FacetKeys>,
-    /// Executions that could reach cells: those that lenses looked at, including those of the regression
-    /// corpus.
+    /// Executions that ran with lenses, including replays of the regression corpus.
     pub executions_entering: u64,
     /// Schedules kept.
     pub kept: usize,
     /// Whether the strategy has run every schedule within its bounds, which ends the campaign.
     pub exhausted: bool,
-    /// What the checker counted.
+    /// The checker's counts.
     pub tally: Tally,
     /// The first execution that reached the campaign's goal.
     pub witness: Option<Reaching>,
-    /// What ran with each value of the settings that vary.
+    /// The counts for each value of the settings that vary.
     pub covered: Covered,
-    /// What became of the seeds.
+    /// The counts of seed replays.
     pub seeds: SeedCounts,
     /// How often each kind of choice was executed, and how often it had an effect.
     pub choices: [FaultCount; ChoiceKind::COUNT],
-    /// What happened to disks inside calls.
+    /// The disk events inside calls.
     pub disk_events: DiskEvents,
     /// Messages lost because a link was full.
     pub overflow: u64,
-    /// What clients did.
+    /// The counts of client calls.
     pub calls: CallCounts,
     /// How recoveries ended.
     pub recovery: RecoverySummary,
-    /// What each mutator cost and found.
+    /// The cost and the results of each mutator.
     pub mutators: Vec<MutatorYield>,
     /// Hash of all executions, the archive and the failures; it does not depend on the clock.
     pub corpus_digest: u64,

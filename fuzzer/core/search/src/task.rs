@@ -41,9 +41,9 @@ pub struct Task {
     pub(crate) granularity: Granularity,
     /// How often each failure was seen.
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
-    /// How many new failures end it; 0 for none.
+    /// How many new failures end the task; 0 for no limit.
     pub(crate) stop_after_failures: usize,
-    /// What a specification has cost so far.
+    /// The cost of the specification so far.
     pub(crate) ledger: Ledger,
     /// Whether a worker has seen a branch from a snapshot differ from its replay.
     pub(crate) has_differed: bool,

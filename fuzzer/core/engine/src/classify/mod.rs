@@ -1,4 +1,4 @@
-//! Decides whose fault a failure is, and gives the evidence.
+//! Decides whether the protocol, the implementation or the adapter causes a failure, and gives the evidence.
 
 mod spec;
 
@@ -11,18 +11,18 @@ use misrule_models::Outcome;
 use misrule_world::{Choice, Report, Run, Tally, Violation, Watch};
 use serde::{Deserialize, Serialize};
 
-/// Whose fault a failure is.
+/// The probable cause of a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Class {
     /// The protocol itself: its model breaks one of its own properties in the same steps.
     Protocol,
     /// The adapter is wrong: the run does not replay, or the checker itself failed.
     Adapter,
-    /// The implementation does what the protocol does not.
+    /// The implementation does something that the protocol does not allow.
     Implementation,
-    /// The implementation or the adapter: nothing tells them apart.
+    /// The implementation or the adapter; the evidence fits both.
     Unsure,
-    /// Only the model objects. The implementation is wrong, or the mapping misreports what it did.
+    /// Only the model reports a violation. The implementation is wrong, or the mapping misreports its steps.
     ImplementationOrMapping,
 }
 
@@ -39,7 +39,7 @@ impl Class {
     }
 }
 
-/// Remembers what the model made of the traced steps, such as a property that failed.
+/// Records the first model property that fails, and the model's counts over the traced steps.
 #[derive(Default)]
 struct PropertyWatch {
     broken: Option<&'static str>,

@@ -1,4 +1,4 @@
-//! What a specification adds to the blame.
+//! Uses a TLA+ specification as further evidence for the cause of a failure.
 
 use super::{Class, Drain, PropertyWatch, by_model};
 use crate::execute::{Misfit, Mode, execute};
@@ -8,7 +8,7 @@ use crate::watch::{PLAIN, SPEC};
 use misrule_world::observe::{SpecCounts, error_of};
 use misrule_world::{Choice, Report, Run, Violation};
 
-/// Executes the choices with the specification, and returns what it counted meanwhile.
+/// Executes the choices with the specification. Returns the execution and the specification's counts for it.
 fn follow(run: &mut dyn Run, seed: u64, choices: &[Choice]) -> (Execution, SpecCounts) {
     let before = run.about().tally.of_spec().unwrap_or_default();
     let mut watch = PropertyWatch::default();
@@ -18,7 +18,7 @@ fn follow(run: &mut dyn Run, seed: u64, choices: &[Choice]) -> (Execution, SpecC
     (execution, watch.tally(run).of_spec().unwrap_or_default().since(&before))
 }
 
-/// Refines the verdict on nodes that are processes. It stays if replays differ, or their time runs out.
+/// Refines `verdict` for nodes that are processes. Returns it unchanged if the replays differ or time out.
 pub(super) fn of_processes(
     run: &mut dyn Run,
     seed: u64,
@@ -64,7 +64,7 @@ pub(super) fn of_objection(
     let mut drain = Drain::after(&first);
     let mode = Mode { seed, watch: PLAIN, misfit: Misfit::Skip };
     execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut Report::default(), &mut second);
-    // The execution was cut short, so only the source of the violation is left to go by.
+    // The execution was cut short, so the source of the violation is the only evidence.
     if second.disk_full {
         return super::of_processes(violation);
     }
@@ -72,7 +72,7 @@ pub(super) fn of_objection(
     by_model("specification", second.violation.as_ref(), later)
 }
 
-/// Adds what the specification says of a failure that another checker reports.
+/// Adds the specification's verdict to the evidence for a failure that another checker reports.
 pub(super) fn second_opinion(
     run: &mut dyn Run,
     seed: u64,
@@ -96,7 +96,7 @@ pub(super) fn second_opinion(
         "the specification has no objection".to_owned()
     };
     match class {
-        // Two independent checkers object, which a mistake in the adapter would hardly cause.
+        // Two independent checkers fail, which a mistake in the adapter would hardly cause.
         Class::Unsure if counts.refused > 0 && source != Some(Source::SpecInvariant) => {
             (Class::Implementation, opinion)
         }

@@ -1,9 +1,9 @@
-//! Draws what happens to links: cuts, clogs, swizzles, and which links are slow.
+//! Draws link faults: cuts, clogs, swizzles and slow links.
 
 use crate::draw_clients::peer;
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultKind, FaultWeights, Link, NodeId, Rng};
 
-/// The choices that macros have yet to make.
+/// The remaining choices of the [macros](crate::ChoiceGenerator) that have begun.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pending {
     /// The last entry comes next. Its number says how many other choices go before it.
@@ -22,7 +22,7 @@ impl Pending {
         self.stack.push((0, choice));
     }
 
-    /// The next choice, if its turn has come. Skips those that other choices have disabled meanwhile.
+    /// The next choice, if it is due. Skips choices that are no longer enabled.
     pub(crate) fn next(&mut self, enabled: &Enabled) -> Option<Choice> {
         while let Some((wait, choice)) = self.stack.last_mut() {
             if *wait > 0 {
@@ -119,7 +119,7 @@ fn restore(
         undo(from, to)
     };
     let mut faulty = enabled.links.all().iter().enumerate().filter(|(_, link)| is_faulty(link));
-    // Undoing one fault at a time would seldom give a whole network again.
+    // Undoing one fault at a time would seldom restore the whole network.
     if rng.chance(1, 2) {
         return faulty.nth(rng.below(count) as usize).map(|(at, _)| undo(at));
     }

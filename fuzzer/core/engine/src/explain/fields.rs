@@ -1,4 +1,4 @@
-//! Which fields a violation is about: those that its text names, at the nodes that it names.
+//! Finds the fields that a violation is about, by matching its text against the names of fields and nodes.
 
 use super::FieldOf;
 use crate::replay::{Step, Trace};
@@ -18,13 +18,13 @@ pub(super) fn is_digest(field: &str) -> bool {
     field.ends_with("hash") || field.ends_with("digest")
 }
 
-/// Whether a field tells what a node is doing rather than what it knows.
+/// Whether a field holds a node's role or phase, rather than its data.
 pub(super) fn is_role(field: &str) -> bool {
     let innermost = field.rsplit('.').next().unwrap_or(field);
     ["role", "state", "phase", "status"].contains(&innermost)
 }
 
-/// The fields that tell what nodes are doing.
+/// The fields that hold the roles of nodes.
 pub(super) fn roles(trace: &Trace) -> BTreeSet<FieldOf> {
     let roles = |step: &Step| {
         let node = step.told.node?;
@@ -61,7 +61,8 @@ pub(super) fn named(trace: &Trace, violation: &Violation, numbering: Numbering) 
     found
 }
 
-/// Whether the text gives the field's value, as in `kv.n=3`. This finds names that are too short to be told from words.
+/// Whether the text gives the field's value, as in `kv.n=3`. This finds names that are too short to match as
+/// words.
 fn is_quoted(text: &str, field: &str) -> bool {
     let quote = format!("{}=", field.to_lowercase());
     text.match_indices(&quote).any(|(at, _)| text[..at].ends_with([' ', '(']))

@@ -3,17 +3,17 @@
 use crate::replay::{Step, Trace};
 use misrule_world::{Choice, MessageId};
 
-/// A message that was taken after a newer one of its link, of the same kind if there is one. Steps are
-/// positions in the trace.
+/// A message that was delivered after a newer one on its link. The newer one is of the same kind if possible.
+/// Steps are positions in the trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Late {
     /// The step that sent it.
     pub sent: usize,
-    /// The step that took it.
+    /// The step that delivered it.
     pub taken: usize,
     /// The step that sent the newer message.
     pub newer_sent: usize,
-    /// The step that took the newer message.
+    /// The step that delivered the newer message.
     pub newer_taken: usize,
     /// The parts in which the two differ: name, value in the late one, value in the newer one.
     pub differs: Vec<[String; 3]>,
@@ -45,7 +45,7 @@ fn delivered(step: &Step) -> Option<(MessageId, usize)> {
     Some((id, step.sent_at? as usize))
 }
 
-/// The named parts of two values, as `Debug` prints them, that differ.
+/// The fields in which the `Debug` texts of two values differ.
 fn difference(old: &str, new: &str) -> Vec<[String; 3]> {
     let old = parts(old);
     let new = parts(new);

@@ -21,20 +21,20 @@ use misrule_world::{NodeId, Run};
 /// A field of a node's view.
 pub type FieldOf = (NodeId, String);
 
-/// What explains a failure. Steps are positions in its trace; 0 is the start.
+/// The facts that explain a failure. Steps are positions in its trace; 0 is the start.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Explanation {
     /// The steps that matter most, in order. The violating one is the last.
     pub steps: Vec<usize>,
-    /// The fields to look at: those that the violation names, and what each node is doing.
+    /// The fields that the violation names, and the role of each node.
     pub fields: Vec<FieldOf>,
     /// For a panic, the requests that led to it.
     pub requests: Vec<usize>,
-    /// A message that was taken after a newer one.
+    /// A message that was delivered after a newer one.
     pub late: Option<Late>,
     /// The nearest schedule that does not fail.
     pub passing: Option<Passing>,
-    /// The faults of its schedule, and the links whose disorder it needs, a phrase each.
+    /// One phrase for each kind of fault that the failure needs, including links that reorder.
     pub needs: Vec<String>,
 }
 
@@ -50,7 +50,7 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let trace = &replay.trace;
     let Some(last) = trace.steps.len().checked_sub(1) else { return Explanation::default() };
     if run.enabled().cluster().is_some() {
-        // Each wait joins all nodes, so the causes of a step are all that came before.
+        // Among servers, each wait runs all nodes, so a step depends on all earlier steps.
         let steps = (1..=last).filter(|at| !trace.steps[*at].recovery || *at == last).collect();
         return Explanation { steps, needs: needs::needs(run, seed, replay), ..Explanation::default() };
     }

@@ -39,7 +39,7 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
             places.entry("a node that stays away").or_default().insert(numbering.name(node));
         }
     }
-    // Reordering is no choice of its own, so only a replay in order can show that the failure needs it.
+    // Reordering is not a choice of its own, so only an in-order replay can show that the failure needs it.
     if run.enabled().contract.order == LinkOrder::Reorder {
         let mut links: Vec<Link> = replay.choices.iter().filter_map(Choice::message).map(link).collect();
         sort_by_number(&mut links, |(from, to)| u64::from(*from) << 8 | u64::from(*to));
@@ -57,8 +57,8 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     places.into_iter().map(told).collect()
 }
 
-/// The fullest watch that shows the failure of a replay. One checker may hide another, so that need not be
-/// [`FULL`].
+/// The watch with the most checkers that still reproduces the failure. One checker may hide another, so it
+/// need not be [`FULL`].
 fn showing(run: &mut dyn Run, seed: u64, replay: &Replay) -> Watch {
     let mut execution = Execution::default();
     for &watch in watches(run).iter().rev() {
@@ -100,7 +100,7 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
     let mut execution = Execution::default();
     let mode = Mode { seed, watch, misfit: Misfit::Skip };
     execute_explicit(run, mode, &choices, &mut execution);
-    // An execution that was cut short shows no need.
+    // An execution that was cut short does not prove that reordering is needed.
     if execution.disk_full {
         return true;
     }
@@ -109,7 +109,7 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
     execution.violation.as_ref().map(property) == replay.violation.as_ref().map(property)
 }
 
-/// What a draw of a process lets race, and at which node.
+/// The phrase and the node of a fault that processes express as a draw or a request.
 fn race(choice: Choice, cluster: Option<&Cluster>) -> Option<(&'static str, NodeId)> {
     match choice {
         Choice::Draw { node, name: Cluster::STALL, .. } if cluster.is_some() => Some(("a slow sync", node)),

@@ -25,7 +25,7 @@ pub enum Change {
         /// The step in front of which it has moved.
         before: usize,
     },
-    /// A crash loses nothing of what the disk had not synced.
+    /// A crash keeps all unsynced data.
     KeepsAll {
         /// The crash.
         step: usize,
@@ -46,7 +46,7 @@ impl Change {
         changed
     }
 
-    /// The steps of the failing schedule that it is about.
+    /// The steps of the failing schedule that the change involves.
     pub(super) fn steps(self) -> Vec<usize> {
         match self {
             Self::Earlier { step, before } => vec![step, before],
@@ -66,9 +66,9 @@ impl Change {
 /// A schedule that passes, replayed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Passing {
-    /// What is different.
+    /// How it differs from the failing schedule.
     pub change: Change,
-    /// What it does.
+    /// Its steps.
     pub trace: Trace,
 }
 
@@ -81,7 +81,7 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Whether a schedule passes in which all choices still apply.
+    /// Whether the changed schedule passes without skipping a choice.
     fn passes(&mut self, change: Change) -> bool {
         if self.left == 0 {
             return false;
@@ -99,7 +99,7 @@ impl Search<'_> {
 /// Finds the nearest schedule that passes. It tries in this order, each from the failure backward: a late
 /// message arrives in time, a crash loses nothing, a node swaps two steps.
 ///
-/// It never deletes a step. The schedule is minimal, so it is no news that it passes without one.
+/// It never deletes a step. The schedule is minimal, so any deletion is already known to make it pass.
 pub(super) fn nearest(
     run: &mut dyn Run,
     seed: u64,

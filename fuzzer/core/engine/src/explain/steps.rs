@@ -77,8 +77,8 @@ pub(super) fn of_failure(
     found.into_iter().collect()
 }
 
-/// For a stall of processes: what clients asked and heard before the final reads, and what nodes did at services meanwhile. A
-/// lost update looks like a stall, and only these steps show it.
+/// For a stall of processes: the requests and answers before the final reads, and the nodes' exchanges with
+/// services in that time. A lost update looks like a stall, and only these steps reveal it.
 pub(super) fn of_operations(trace: &Trace) -> Vec<usize> {
     let reads = |step: &Step| step.recovery && matches!(step.choice, Some(Choice::Request { .. }));
     let before = trace.steps.iter().take_while(|step| !reads(step)).enumerate();
@@ -90,7 +90,7 @@ pub(super) fn of_operations(trace: &Trace) -> Vec<usize> {
     if all.len() > OPERATIONS_MAX { Vec::new() } else { all }
 }
 
-/// For processes: the draws and inputs that made threads race, and the steps that let a held one go on.
+/// For processes: the draws and inputs that made threads race, and the steps that resumed a held thread.
 pub(super) fn of_races(trace: &Trace) -> Vec<usize> {
     let races = |(at, step): (usize, &Step)| match step.choice {
         Some(Choice::Draw { node, name: Timing::HOLD | Timing::ORDER, .. }) => {
@@ -124,7 +124,7 @@ fn changes_role(step: &Step) -> bool {
     step.told.changes.iter().any(|change| is_role(&change.field))
 }
 
-/// The step that sent what this one took; none where that was the start.
+/// The step that sent this step's message; `None` if the message was sent at the start.
 fn sender(step: &Step) -> Option<usize> {
     step.sent_at.map(|at| at as usize).filter(|at| *at > 0)
 }

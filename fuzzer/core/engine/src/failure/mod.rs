@@ -26,7 +26,7 @@ pub struct Failure {
     pub violation: Violation,
     /// Its fingerprint.
     pub fingerprint: Fingerprint,
-    /// Whose fault it is.
+    /// Its probable cause.
     pub class: Class,
     /// Why that class, in one sentence.
     pub evidence: String,
@@ -38,10 +38,10 @@ pub struct Failure {
     pub shrunk: Vec<Shrunk>,
     /// The contract of the minimized choices, if minimizing has changed it.
     pub contract: Option<String>,
-    /// What its execution drew, in a campaign that varies settings.
+    /// The values that its execution drew, in a campaign that varies settings.
     pub combination: Combination,
-    /// Those of the drawn values without which the minimizer could not show it, such as `nodes=5`. `None` if it
-    /// has not tried them all.
+    /// The drawn values without which the minimizer could not reproduce the failure, such as `nodes=5`.
+    /// `None` if the minimizer has not tried them all.
     pub settings_needed: Option<Vec<String>>,
     /// Whether the failure needs every one of the minimized choices.
     pub minimal: bool,
@@ -67,16 +67,17 @@ pub struct Failure {
 pub struct Opened<'a> {
     /// The target.
     pub target: &'a Target,
-    /// What the run was opened with.
+    /// The setup that the run was opened with.
     pub setup: &'a Setup,
     /// The run.
     pub run: &'a mut dyn Run,
-    /// How a campaign came to that setup, if it varies settings.
+    /// The drawn values behind that setup, if the campaign varies settings.
     pub drawn: Option<Drawn<'a>>,
 }
 
 impl Failure {
-    /// The kinds of faults in its schedule. Once that is minimal, it does not fail without them.
+    /// The kinds of faults in the minimized schedule. If the schedule is minimal, the failure needs all of
+    /// them.
     pub fn needs(&self) -> Vec<ChoiceKind> {
         Self::faults_in(&self.minimized)
     }

@@ -16,7 +16,7 @@ use script::{List, Name, name};
 
 /// The most steps that the rules insert before one choice.
 const INSERTED_MAX: u32 = 24;
-/// A script ends after this many skipped choices in a row: the execution has gone another way.
+/// A script ends after this many skipped choices in a row, because the execution has diverged from it.
 const MISSES_MAX: u32 = 200;
 
 /// An exception to the rules for one choice. The search for a repair tries these.
@@ -32,8 +32,8 @@ pub(crate) enum Variation {
     Until(u64),
     /// Takes a random message or name that the choice may stand for.
     Other(u64),
-    /// If the choice does not apply, treats its name as gone. A vocabulary with open kinds cannot tell that
-    /// by itself.
+    /// If the choice does not apply, treats its name as renamed. A vocabulary with open kinds cannot detect
+    /// that a name is gone.
     Rename,
     /// Inserts all steps that may be new, even if the choice applies.
     Drain,
@@ -61,13 +61,13 @@ pub struct Fitter {
     given: Option<(usize, u32)>,
     /// How many choices of the script were executed.
     followed: usize,
-    /// The position after the last of them.
+    /// The position after the last executed choice.
     reached: usize,
     /// The first choice that was not executed as it is.
     first_misfit: Option<usize>,
-    /// Names that are gone, and what they stand for.
+    /// Names that this build lacks, each with its replacement.
     renamed: Vec<(Name, u8)>,
-    /// For a link and a kind, what to add to the script's counts.
+    /// For a link and a message kind, the offset to add to the script's message counts.
     shifts: Vec<((NodeId, NodeId, u8), i64)>,
     /// Nodes whose last step was a timer that sent nothing, each with that timer.
     ticking: Vec<(NodeId, u8)>,
@@ -79,7 +79,7 @@ impl Fitter {
         self.next_with(script, &[], enabled)
     }
 
-    /// The same, with a variation for each choice.
+    /// Like [`next`](Self::next), with a variation for each choice.
     pub(crate) fn next_with(
         &mut self,
         script: &Script,
@@ -113,7 +113,7 @@ impl Fitter {
         None
     }
 
-    /// Takes note of the last step.
+    /// Updates the progress after the world's last step.
     pub(crate) fn look(&mut self, enabled: &Enabled) {
         let last = enabled.last();
         if let Some((at, before)) = self.given.take() {
@@ -206,7 +206,7 @@ impl Fitter {
         self.renamed.iter().find(|(name, _)| *name == old).map(|(_, new)| *new)
     }
 
-    /// Whether a name may be new in this build, and stands for no other yet.
+    /// Whether a name may be new in this build, and does not yet replace an old one.
     fn is_free(&self, script: &Script, name: Name) -> bool {
         script.is_unused(name) && !self.renamed.iter().any(|(old, new)| (old.0, *new) == name)
     }
@@ -263,7 +263,7 @@ impl Fitter {
         };
         all.retain(|choice| {
             name(*choice).is_some_and(|new| {
-                // A gone name may become any free name of its list. Otherwise only the count may differ.
+                // A missing name may become any free name of its list. Otherwise only the count may differ.
                 if is_gone { new.0 == old.0 && self.is_free(script, new) } else { Some(new) == name(meant) }
             })
         });

@@ -93,7 +93,7 @@ impl Script {
         &self.choices
     }
 
-    /// Leaves out the choices that `keeps` refuses.
+    /// Removes the choices for which `keeps` returns false.
     pub fn retain(&mut self, keeps: impl FnMut(&Choice) -> bool) {
         self.choices.retain(keeps);
     }

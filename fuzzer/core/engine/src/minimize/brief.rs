@@ -1,4 +1,4 @@
-//! Minimizes in few executions, for targets where each one starts processes.
+//! Minimization passes that need few executions, for targets where each execution starts processes.
 
 use super::Search;
 use super::item::Item;
@@ -6,8 +6,8 @@ use misrule_world::Choice;
 use std::collections::BTreeSet;
 
 impl Search<'_> {
-    /// Tries the largest cuts first, since time may end it after a few. Returns whether no single choice can
-    /// go.
+    /// Tries the largest deletions first, since the time limit may allow only a few. Returns whether the
+    /// failure needs every remaining choice.
     pub(super) fn reduce_processes(&mut self) -> bool {
         self.widen_core();
         if self.run.enabled().cluster().is_some() {
@@ -58,7 +58,7 @@ impl Search<'_> {
         }
     }
 
-    /// Deletes until no single choice can go.
+    /// Deletes choices until the failure needs every remaining one.
     fn delete_each(&mut self) {
         let mut before = usize::MAX;
         while self.current.len() < before {
@@ -67,8 +67,8 @@ impl Search<'_> {
         }
     }
 
-    /// Tries to delete each selected choice, kind by kind. Where one can go its neighbours often can, so each
-    /// success doubles the chunk.
+    /// Tries to delete each selected choice, kind by kind. If one is unnecessary, its neighbors often are
+    /// too, so each success doubles the chunk.
     fn delete_alike(&mut self, is_selected: fn(&Item) -> bool) {
         let class = |item: &Item| (item.choice.kind(), item.is_idle);
         let classes: BTreeSet<_> = self.current.iter().filter(|item| is_selected(item)).map(class).collect();
@@ -94,7 +94,8 @@ impl Search<'_> {
         }
     }
 
-    /// Servers run for most of a second per candidate. So this first deletes what takes their time, and then what takes steps.
+    /// Deletes halves and quarters of the schedule, and then the requests of each operation. A candidate of
+    /// servers runs for most of a second, so saving time comes before saving steps.
     fn delete_episodes(&mut self) {
         for parts in [2, 4] {
             self.sweep(
@@ -109,7 +110,7 @@ impl Search<'_> {
         }
     }
 
-    /// Keeps only the last 1, 4, 16 or more choices: many failures need little of what came before.
+    /// Keeps only the last 1, 4, 16 or more choices: many failures need few of the earlier ones.
     fn keep_end(&mut self) {
         let mut kept = 1;
         while kept * 2 < self.current.len() && !self.exhausted() {
@@ -119,7 +120,8 @@ impl Search<'_> {
         }
     }
 
-    /// Deletes large chunks but for their faults, which shape all later steps. Also deletes requests alone, which keeps the timing.
+    /// Deletes large chunks but keeps their faults, which affect all later steps. Also deletes requests
+    /// alone, which preserves the timing.
     fn delete_between_faults(&mut self) {
         let is_no_fault = |choice: Choice| !choice.kind().row().role.is_of_fault();
         let is_request = |choice| matches!(choice, Choice::Request { .. });
@@ -133,8 +135,8 @@ impl Search<'_> {
         }
     }
 
-    /// Only deletes, in chunks that halve: each candidate may cost a process. Returns whether no single
-    /// choice can go.
+    /// Deletes ever smaller chunks and simplifies nothing, because each candidate may need a new process.
+    /// Returns whether the failure needs every remaining choice.
     pub(super) fn reduce_briefly(&mut self) -> bool {
         self.drop_kinds();
         let mut chunk = self.current.len().div_ceil(2).max(1);

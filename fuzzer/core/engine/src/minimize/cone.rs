@@ -1,4 +1,4 @@
-//! The causal past of a failing step. Steps outside it can probably go.
+//! The causal past of a failing step, also called its cone. Steps outside it can probably be deleted.
 
 use super::item::Item;
 use misrule_world::{Choice, Core, NO_CLIENT, NodeId, On};
@@ -37,8 +37,8 @@ pub(super) fn cone(items: &[Item], also: Option<NodeId>) -> BTreeSet<usize> {
     kept
 }
 
-/// Faults of links stay, because they have no place in the causal order. What clients do stays too: one
-/// client's answer may be wrong only because of what another one saw.
+/// Link faults are always kept, because they have no place in the causal order. So are the choices of
+/// clients: one client's answer may be wrong only in light of another client's.
 fn always_stays(item: &Item) -> bool {
     match (item.choice, item.choice.kind().row().on) {
         (Choice::Request { client, .. }, _) => client != NO_CLIENT,

@@ -21,7 +21,7 @@ fn is_external(choice: Choice) -> bool {
 }
 
 impl Search<'_> {
-    /// Keeps what a candidate executes, if that fails the same way in fewer steps.
+    /// Accepts the executed steps of a candidate if it fails the same way in fewer steps.
     pub(super) fn attempt_shorter(&mut self, candidate: Vec<Item>) -> bool {
         if self.is_pinned {
             return self.attempt(&without_loose_pins(candidate), fewer_steps);
@@ -29,8 +29,8 @@ impl Search<'_> {
         self.attempt(&candidate, |candidate, current| candidate.len() < current.len())
     }
 
-    /// Deletes and simplifies until nothing helps. Coarse first: while the schedule is long, candidates are
-    /// expensive, and large chunks may still go.
+    /// Deletes and simplifies until nothing helps. It starts with large chunks, because candidates are
+    /// expensive while the schedule is long.
     pub(super) fn reduce(&mut self) {
         let mut grain = GRAIN;
         loop {
@@ -44,7 +44,7 @@ impl Search<'_> {
             if self.exhausted() || (smallest == 1 && self.choices() == before) {
                 return;
             }
-            // Chunks of this size are used up once a round removes less than a tenth.
+            // Switch to smaller chunks once a round removes less than a tenth.
             let gained_little = self.current.len() * 10 > before.len() * 9;
             if smallest > 1 && gained_little {
                 grain *= GRAIN;
@@ -56,13 +56,15 @@ impl Search<'_> {
     pub(super) fn reduce_once(&mut self, smallest: usize) {
         self.keep_cone();
         self.drop_kinds();
-        // One external choice takes all the messages that it caused with it, so those go first.
+        // Deleting an external choice also removes all messages that it caused, so external choices come
+        // first.
         self.delete(is_external, smallest);
         self.keep_cone();
         self.delete(|_| true, smallest);
     }
 
-    /// Lets all nodes come back in a recovery. A stall in spite of that says more than a short schedule does.
+    /// Tries a recovery with all nodes. A stall of the whole cluster is more informative than a short
+    /// schedule.
     pub(super) fn widen_core(&mut self) {
         let mut candidate = self.current.clone();
         if let Some(Item { choice: Choice::Recover { core }, .. }) = candidate.last_mut() {
@@ -104,8 +106,8 @@ impl Search<'_> {
         }
     }
 
-    /// Deletes within each group of like choices: the timers of one node, the deliveries of one link. Targets
-    /// count ticks, and what happens every fifth tick needs five deleted at once to stay in step.
+    /// Deletes within each group of similar choices, such as the timers of one node or the deliveries of one
+    /// link. If a target acts on every fifth tick, only deleting five ticks at once keeps it in phase.
     fn delete_groups(&mut self, smallest: usize) {
         let group = |choice: &Choice| (choice.kind(), choice.about());
         let groups: BTreeSet<_> = self.current.iter().map(|item| group(&item.choice)).collect();
@@ -180,8 +182,8 @@ impl Search<'_> {
         }
         let mut at = 0;
         while at < self.current.len() && !self.exhausted() {
-            // The position stays while some form helps. That ends, because each form is simpler than the
-            // last.
+            // Stay at this position while a simpler form works. That terminates, because each form is simpler
+            // than the last.
             if !self.simplify_at(at) {
                 at += 1;
             }
@@ -193,7 +195,7 @@ impl Search<'_> {
         simpler(&self.current, at, &self.run.enabled().operations).into_iter().any(|choice| {
             let mut candidate = self.current.clone();
             candidate[at].choice = choice;
-            // With its sender, the item would find the same message again.
+            // Forget the sender, or the item would resolve to the same message again.
             if choice.message().is_some_and(|id| id.count() == FIRST) {
                 candidate[at].sent_at = None;
             }

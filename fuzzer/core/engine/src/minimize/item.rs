@@ -3,7 +3,7 @@
 use misrule_world::{Choice, Role};
 use std::collections::BTreeMap;
 
-/// One choice of a schedule, with what is known from the execution that it comes from.
+/// One choice of a schedule, with facts from the execution that it comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Item {
     pub(super) choice: Choice,
@@ -11,11 +11,11 @@ pub(super) struct Item {
     pub(super) step: u32,
     /// For a message, the step of that execution that sent it; 0 is the start.
     pub(super) sent_at: Option<u32>,
-    /// The choice of that step; for a local step, the choice that had enabled it.
+    /// For a message, the choice that sent it; for a local step, the choice that enabled it.
     pub(super) cause: Option<Choice>,
     /// Whether it is a timer that sent nothing in that execution.
     pub(super) is_idle: bool,
-    /// When it began there, in milliseconds of the system's own clock.
+    /// When the step began in that execution, in milliseconds of the system's own clock.
     pub(super) time: u32,
 }
 
@@ -35,7 +35,7 @@ pub(super) fn choices_of(items: &[Item]) -> Vec<Choice> {
     items.iter().map(|item| item.choice).collect()
 }
 
-/// For each message with a known sender, that step's number among the items; the largest if it is gone.
+/// For each message with a known sender, the sender's number among the items; `u64::MAX` if it was deleted.
 pub(super) fn senders(items: &[Item]) -> Vec<Option<u64>> {
     let steps = std::iter::once(0).chain(items.iter().map(|item| item.step));
     let numbers: BTreeMap<u32, u64> = steps.zip(0..).collect();

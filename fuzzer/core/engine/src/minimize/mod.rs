@@ -60,7 +60,7 @@ impl Default for Budget {
     }
 }
 
-/// How far a minimization is, after each execution.
+/// The progress of a minimization, reported after each execution.
 pub struct Attempts<'a> {
     /// Executions so far.
     pub executions: u64,
@@ -92,7 +92,7 @@ pub struct Minimized {
     pub executions: u64,
     /// Whether the failure needs every choice. False if the budget ran out first, or the search was stopped.
     pub minimal: bool,
-    /// How they failed and what they did, where nodes are processes.
+    /// The violation and the trace of these choices, if nodes are processes.
     pub captured: Option<(Violation, Capture)>,
 }
 
@@ -112,8 +112,8 @@ pub fn minimize(
     Search::new(run, executor, choices, budget, goes_on).minimize()
 }
 
-/// Executes choices and repairs those that do not fit. Returns what was executed, if that fails in the wanted
-/// way.
+/// Executes choices and repairs those that do not apply. Returns the executed choices if they reproduce the
+/// failure.
 pub type Attempt<'a> = dyn FnMut(&[Choice]) -> Option<Vec<Choice>> + 'a;
 
 /// Like [`minimize`], for a failure that cannot be executed here because it ends the process. `run` only
@@ -136,7 +136,7 @@ pub(crate) struct Wanted {
     pub(crate) fingerprint: Fingerprint,
 }
 
-/// What executes candidates.
+/// Where candidates run.
 enum Executor<'a> {
     /// The search's own world.
     Here(Wanted),
@@ -151,7 +151,7 @@ struct Search<'a> {
     goes_on: &'a mut GoesOn<'a>,
     stopped: bool,
     steps: u64,
-    /// The steps of the search that this one runs [beside](Self::beside).
+    /// The steps of the outer search, if this one is [nested](Self::nested).
     steps_before: u64,
     executions: u64,
     /// The schedule that candidates are made from. It may be longer than the best one.
@@ -307,7 +307,7 @@ impl<'a> Search<'a> {
             Executor::Here(wanted) => {
                 self.violation = apart(self.run, |run| self.items.execute(run, *wanted, candidate, pick));
                 let is_same = self.violation.as_ref().map(Fingerprint::of) == Some(wanted.fingerprint);
-                // No shorter schedule is worth the exact replay.
+                // Reject a candidate that loses exact replay, however short it is.
                 is_same && (!self.is_exact() || self.run.enabled().is_exact())
             }
             Executor::Elsewhere(attempt) => {
@@ -329,7 +329,7 @@ impl<'a> Search<'a> {
         self.stopped |= !(self.goes_on)(&attempts);
     }
 
-    /// Whether each candidate starts processes, and may not do the same twice.
+    /// Whether each candidate starts processes, which may not be deterministic.
     fn is_slow(&self) -> bool {
         match self.executor {
             // Only processes are traced.
@@ -338,23 +338,25 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Whether those processes do the same twice after all.
+    /// Whether the processes ran under the tracer's full control, and so replay exactly.
     fn is_exact(&self) -> bool {
         self.captured.as_ref().is_some_and(|(_, capture)| capture.is_exact())
     }
 
-    /// Executes a candidate with each repair that makes a difference. Keeps what was executed if that fails
-    /// the same way and `better` says so.
+    /// Executes a candidate with each repair that could change its outcome. Accepts the executed steps if
+    /// they fail the same way and `better` prefers them to the current schedule.
     fn attempt(&mut self, items: &[Item], better: fn(&[Item], &[Item]) -> bool) -> bool {
         let is_slow = self.is_slow();
-        // Exact processes try no candidate twice, not even to show that the schedule is minimal.
+        // If processes replay exactly, no candidate runs twice, not even to prove that the schedule is
+        // minimal.
         let key = stable_hash(&(choices_of(items), self.is_pinned, is_slow.then(|| item::senders(items))));
         if (!is_slow || self.is_exact()) && self.tried.contains(&key) {
             return false;
         }
         // A candidate that grows beyond the current schedule cannot be better, so it may end there.
         let limit = if is_slow { usize::MAX } else { self.current.len() };
-        // Slow targets get one try. On a clock of their own, any deletion moves later messages to other steps.
+        // Slow targets get only one repair. If nodes have their own clock, any deletion moves later messages
+        // to other steps, so that repair is `Similar`.
         let mut repair =
             Some(if self.run.enabled().timing().is_some() { Repair::Similar } else { Repair::InFront });
         let mut has_failed = false;

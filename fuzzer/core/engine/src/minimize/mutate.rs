@@ -33,7 +33,7 @@ enum Change {
     SwapNodes,
     /// One node takes over the role of another in a span.
     MergeNodes,
-    /// The same in a block.
+    /// Like `MergeNodes`, but in a block.
     OtherNode,
     /// Copies a block, with two nodes swapped.
     Repeat,
@@ -239,7 +239,7 @@ pub(super) struct Picker {
     drawer: Drawer,
     /// The kinds of faults that it may pick, as a bit set.
     faults: u32,
-    /// In how many of 4 picks it prefers deliveries and local steps. The first pick of a mutant draws it.
+    /// Out of 4 picks, how many prefer deliveries and local steps. It is drawn at a mutant's first pick.
     calm: Option<u32>,
     /// The largest fresh value of the mutant.
     fresh: u32,
@@ -283,7 +283,8 @@ impl Picker {
         None
     }
 
-    /// The choice with a value that no later request has: checkers rely on that. None if no value is left.
+    /// Gives a request a value that no other request of the mutant has, because checkers rely on unique
+    /// values. `None` if no value is left.
     fn with_fresh_value(&mut self, mut choice: Choice, enabled: &Enabled) -> Option<Choice> {
         let is_fresh = fresh_value(choice, enabled).is_some();
         if is_fresh && let Choice::Request { operation, argument, .. } = &mut choice {

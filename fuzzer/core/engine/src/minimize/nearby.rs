@@ -15,7 +15,8 @@ use std::collections::BTreeMap;
 /// A schedule of more choices than this is cut coarsely first.
 const LONG: usize = 100;
 
-/// In a schedule of more choices than this, even rare draws may keep chunks from going.
+/// In a schedule of more choices than this, even rare draws can make all deletions of chunks fail, so draws
+/// are pinned.
 const VERY_LONG: usize = 500;
 
 /// The first chunks are at least 1/`GRAIN` of a long schedule.
@@ -33,8 +34,8 @@ const ROOM: usize = 50;
 const PATIENCE: u64 = 3;
 const PATIENCE_MAX: u64 = 500_000;
 
-/// A schedule that was hard to shorten is far from the shortest. So the search also waits for this part of
-/// all steps so far, but for no more than `EARNED_MAX` times its usual patience.
+/// A schedule that was hard to shorten is probably far from the shortest. So the patience grows to all steps
+/// so far divided by this, up to `PATIENCE_GROWTH_MAX` times its usual value.
 const EARNED_SHARE: u64 = 4;
 const EARNED_MAX: u64 = 16;
 
@@ -45,14 +46,14 @@ const SLOWER: u64 = 8;
 const TRIES: u64 = 128;
 
 impl Search<'_> {
-    /// A generator and a picker. The seed depends only on the failure, so equal inputs minimize alike.
+    /// An RNG and a picker. The seed depends only on the failure, so equal inputs give equal results.
     fn chance(&self) -> (Rng, Picker) {
         let seed = if let Executor::Here(wanted) = self.executor { wanted.fingerprint.0 } else { 0 };
         (Rng::new(seed), Picker::new(self.faults))
     }
 
-    /// Cuts large parts out of a long schedule. Where deleting chunks hardly helps, excerpts get as many
-    /// steps as it took: they are short, so many more of them can be tried.
+    /// Removes large parts of a long schedule. If deleting chunks hardly helps, the same number of steps is
+    /// spent on excerpts, which are short enough to try many.
     pub(super) fn reduce_coarsely(&mut self) {
         let (mut rng, mut picker) = self.chance();
         let mut grain = GRAIN;
@@ -113,7 +114,7 @@ impl Search<'_> {
                 self.consider(&mut rng);
             }
             debug_assert!(self.best.len() <= shortest, "the best schedule only gets simpler");
-            // Only a shorter schedule renews the patience, and that can happen only so often.
+            // Only a shorter schedule resets the patience. That happens finitely often, so the loop ends.
             if self.best.len() < shortest {
                 gained = self.steps;
             }
@@ -132,7 +133,7 @@ impl Search<'_> {
             let changes = if is_early { 0 } else { rng.below(3) };
             let mutant =
                 if !is_early && items.len() > LONG && !rng.chance(LONG as u32 / 2, items.len() as u32) {
-                    // Whole schedules would take all the steps.
+                    // Mutants of the whole long schedule would use up the budget.
                     self.leap(items, &mut rng)
                 } else if !is_early && changes == 0 && !items.is_empty() {
                     Mutant::excerpt(items, length, self.run.enabled(), &mut rng)
@@ -176,7 +177,7 @@ impl Search<'_> {
         if length != before.len() || (is_new && rng.chance(1, 2)) {
             self.reduce_quickly(before.len());
         }
-        // The longer mutant has had its chance.
+        // The mutant is still longer after reducing, so discard it.
         if self.current.len() > before.len() {
             self.current = before;
         }

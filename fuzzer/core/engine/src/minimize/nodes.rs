@@ -1,4 +1,4 @@
-//! Gives the nodes of a schedule other numbers.
+//! Renumbers the nodes of a schedule.
 
 use super::item::Item;
 use misrule_history::sort::sort_by_number;
@@ -18,7 +18,8 @@ pub(super) fn busiest(items: &[Item], nodes: NodeId, count: NodeId) -> Vec<Optio
     (0..nodes).map(|node| kept.binary_search(&node).ok().map(|at| at as NodeId)).collect()
 }
 
-/// The item with other numbers, unless it names a node that is dropped. `enabled` is that of the old numbers.
+/// The item with its nodes renumbered; `None` if it names a dropped node. `enabled` belongs to the world with
+/// the old numbers.
 pub(super) fn renumbered(item: &Item, numbers: &Numbers, enabled: &Enabled) -> Option<Item> {
     let cause = item.cause.and_then(|choice| renumber(choice, numbers, enabled));
     Some(Item { choice: renumber(item.choice, numbers, enabled)?, cause, ..*item })

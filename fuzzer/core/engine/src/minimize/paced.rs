@@ -1,8 +1,8 @@
 //! Minimizes the requests and faults of a system with [a clock of its own](misrule_world::Timing).
 //!
-//! There a message that waits holds time back. A deleted request shifts later messages, the schedule leaves one
-//! waiting, and no timeout fires again. So these candidates have only what comes from outside, each at its time.
-//! In between, the protocol runs by itself.
+//! In such a system, time cannot advance while a message waits. Deleting a request shifts later messages, so
+//! the schedule leaves one undelivered, and no timeout fires again. A *paced* candidate therefore lists only
+//! the external choices, each with its time. Between them, the protocol runs undisturbed.
 
 use super::Search;
 use super::candidate::{Candidate, Repair};
@@ -10,7 +10,7 @@ use super::item::Item;
 use misrule_models::stable_hash;
 use misrule_world::Choice;
 
-/// Shorter schedules are minimized quickly as they are.
+/// Shorter schedules skip this pass, because the other passes are fast enough for them.
 const STEPS_MIN: usize = 40;
 /// The pass ends after this many candidates in a row that gain nothing. The failure may need a race.
 const MISSES_MAX: u32 = 40;
@@ -19,7 +19,7 @@ fn is_fault(item: &Item) -> bool {
     item.choice.kind().row().role.is_of_fault()
 }
 
-/// What comes from outside, in groups that go together: the cuts of one partition are one.
+/// The external choices, in groups that are deleted together, such as all cuts of one partition.
 fn outline(items: &[Item]) -> Vec<Vec<Item>> {
     let is_outside = |item: &&Item| match item.choice {
         Choice::Timer { .. } | Choice::Local { .. } | Choice::Draw { .. } => false,
@@ -31,8 +31,8 @@ fn outline(items: &[Item]) -> Vec<Vec<Item>> {
 }
 
 impl Search<'_> {
-    /// Deletes chunks of the outline: first with the time that they took, then only their requests.
-    /// `keeps_start` leaves all steps before a chunk as they are, and with them the random timeouts that they drew.
+    /// Deletes chunks of external choices: first together with the time that they took, then only their
+    /// requests. `keeps_start` preserves all steps before a chunk, and so the random timeouts that they drew.
     pub(super) fn reduce_paced(&mut self, keeps_start: bool) {
         let mut chunk = outline(&self.current).len();
         let mut misses = 0;
@@ -41,7 +41,7 @@ impl Search<'_> {
             let mut from = 0;
             loop {
                 let groups = outline(&self.current);
-                // The pass pays only where most steps are the protocol's.
+                // The pass helps only if most steps are deliveries, timers and other internal choices.
                 if self.current.len() < STEPS_MIN.max(2 * groups.len()) || misses > MISSES_MAX {
                     return;
                 }

@@ -3,13 +3,13 @@
 use super::item::Item;
 use misrule_world::{Choice, Enabled, NodeId, Standstill, bits};
 
-/// Picks the steps of a protocol that nobody disturbs.
+/// Picks the steps of a protocol that runs without faults or requests.
 #[derive(Default)]
 pub(super) struct Pacer {
-    /// The node that has last acted by itself. If it does so again, its own timer saves a step.
+    /// The node that last acted without an input. If it acts again, having fired its own timer saves a step.
     talker: NodeId,
     standstill: Standstill,
-    /// The time of the next item, and how many more steps came before it.
+    /// The time of the next item. `steps` is how many of the gap's original steps are left.
     until: u32,
     steps: u32,
 }
@@ -21,10 +21,12 @@ impl Pacer {
         self.steps = next.map_or(0, |next| next.step - last.map_or(0, |last| last.step) - 1);
     }
 
-    /// `None` once the time has come, and nothing is in flight or the gap has had its steps.
+    /// The next step of the gap. `None` once the next item is due, and either nothing is in flight or the
+    /// gap's steps are used up.
     pub(super) fn next(&mut self, enabled: &Enabled) -> Option<Choice> {
         let timing = enabled.timing()?;
-        // Inputs take microseconds, which must not cost a whole timer.
+        // Allow a millisecond of slack: inputs take microseconds, and so small a difference must not add a
+        // timer step.
         let is_due = milliseconds(enabled).saturating_add(1) >= self.until;
         if is_due && self.steps == 0 {
             return None;

@@ -11,7 +11,7 @@ use super::{Executor, Search};
 use crate::replay::{Step, replay};
 use misrule_world::{Choice, ChoiceKind, Schedule, Vocabulary};
 
-/// This many first steps tell whether most steps draw.
+/// How many steps at the start of a schedule are sampled to see whether most steps draw.
 const PROBE_STEPS: usize = 64;
 
 impl Search<'_> {

@@ -1,4 +1,4 @@
-//! Finds the steps that a choice of a changed schedule lacks.
+//! Finds the missing steps that would enable a choice of a changed schedule.
 
 use super::item::Item;
 use crate::fit::deliverable;
@@ -26,7 +26,7 @@ impl Effort {
     }
 }
 
-/// Whether a choice, or one like it, lacks nothing that other steps could supply.
+/// Whether a choice, or a similar one, needs no inserted steps.
 pub(super) fn is_ready(enabled: &Enabled, choice: Choice) -> bool {
     let can_run = |node| enabled.is_up(node) || choice == Choice::Restart { node };
     if !choice.caller().is_none_or(can_run) {

@@ -8,7 +8,7 @@ use crate::draw_clients::draw_argument;
 use misrule_world::{Choice, Direction, Rng};
 
 impl Driver<'_> {
-    /// Does what the checker says until it ends the recovery.
+    /// Executes the checker's directions until one ends the recovery.
     pub(super) fn follow(&mut self, first: Direction) -> Over {
         // The seed is fixed because the schedule records nothing of a recovery.
         let mut rng = Rng::new(0);

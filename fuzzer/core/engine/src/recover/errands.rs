@@ -1,18 +1,18 @@
 //! The last part of a recovery: every kind of request must finish, not only the one that showed progress.
 //!
-//! An errand is one request, repeated until it is done. Errands run one at a time, so
-//! that none can be blamed for another.
+//! A *probe* is one request, repeated until it finishes. Probes run one at a time, so that none is blamed for
+//! the effect of another.
 
 use super::requests::argument;
 use super::{Driver, Over, PROGRESS};
 use misrule_world::{Argument, Choice, Core, Duty, Enabled, NO_CLIENT, NodeId, Violation, bits};
 
-/// Rounds that a short attempt waits: enough to pass a request to a leader, replicate it, and tell the result.
+/// Rounds that a short attempt waits: enough to pass a request to a leader, replicate it, and return the result.
 const PATIENCE: u32 = 8;
-/// An operator looks at this many arguments of an operation.
+/// At most this many arguments of an operator's operation are considered.
 const ARGUMENTS_MAX: u32 = 64;
 
-/// What became of a call.
+/// The outcome of a call.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reply {
     Result,
@@ -28,7 +28,7 @@ pub(super) struct Awaited {
 }
 
 impl Awaited {
-    /// After each step.
+    /// Records the outcome if the last step ended the call.
     pub(super) fn note(&mut self, enabled: &Enabled) {
         if self.reply.is_none() && enabled.clients_waiting >> self.client & 1 == 0 {
             let last = enabled.last();
@@ -48,7 +48,7 @@ impl Driver<'_> {
         self.watcher.saw_progress();
         self.policy.steps_max = self.policy.steps_max.saturating_add(self.steps);
         match self.each_errand(usual) {
-            // That is how the step limit ends a recovery that has made progress.
+            // `Progressed` here means that the step limit ended the probes early.
             Err(Over::Progressed) => Err(Over::Inconclusive),
             result => result,
         }
@@ -83,15 +83,16 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// The rounds that each attempt of an errand waits. Most are short, to catch a leader that keeps changing. Some
-    /// are ever longer, and one gets all the time of the policy, for a request that is merely slow. The short ones
-    /// follow it again: a backlog may have outlasted them, and that one call may be lost.
+    /// How many rounds each attempt of a probe waits. Most attempts are short, to catch a leader that keeps
+    /// changing. Some get longer and longer, and one gets the policy's whole time, for a request that is
+    /// merely slow. Then the short attempts repeat, because a backlog may have outlasted them and the long
+    /// call may have been lost.
     fn waits(&self) -> impl Iterator<Item = u32> + use<> {
         let short = (0..31_u32).map(|attempt| PATIENCE << attempt.trailing_ones());
         short.clone().chain([self.policy.rounds_max]).chain(short)
     }
 
-    /// Asks a node for an operation. Returns false if it need not answer, and another node has.
+    /// Probes one node with an operation. Returns false if the node did not answer and is not required to.
     fn visit(&mut self, node: NodeId, operation: u8, usual: u8) -> Result<bool, Over> {
         let began = self.rounds;
         for rounds in self.waits() {
@@ -127,7 +128,7 @@ impl Driver<'_> {
         Ok(reply == Reply::Result)
     }
 
-    /// Takes a call that `first` has not answered to all nodes in turn, until one answers.
+    /// Sends a call that `first` has not answered to all nodes in turn, until one answers.
     fn insist(&mut self, first: NodeId, operation: u8) -> Result<(), Over> {
         let mut node = first;
         let began = self.rounds;
@@ -146,7 +147,8 @@ impl Driver<'_> {
         Err(self.unfinished(operation, "no node answers", began))
     }
 
-    /// Asks a node, and waits for so many rounds. If the last call is still open, this repeats or replaces it.
+    /// Sends a request to a node, and waits up to `rounds` rounds. A call that is still open is retried or
+    /// replaced.
     fn call(&mut self, node: NodeId, operation: u8, rounds: u32) -> Result<Reply, Over> {
         let open =
             self.awaited.take().filter(|awaited| awaited.reply.is_none()).map(|awaited| awaited.client);
@@ -167,11 +169,11 @@ impl Driver<'_> {
         self.awaited = Some(Awaited { client, reply: None });
         let steps = self.steps;
         self.step(choice)?;
-        // The world has no request left to give, for example no fresh value.
+        // The world skipped the request, for example because no fresh value is left.
         if self.steps == steps {
             return Err(Over::Inconclusive);
         }
-        // A call that is lost at once still lets its time pass, or the next attempt would meet the same state.
+        // Wait even if the call is lost at once, or the next attempt would find the same state.
         for _ in 0..rounds {
             if self.reply(operation, node)? != Reply::Lost {
                 break;
@@ -185,7 +187,7 @@ impl Driver<'_> {
         self.run.duty(operation, node).map_err(Over::Failed)
     }
 
-    /// What has become of the last call, which went to `node`.
+    /// The outcome of the last call, which went to `node`.
     fn reply(&mut self, operation: u8, node: NodeId) -> Result<Reply, Over> {
         let has_erred = self.duty(operation, node)? == Duty::Erred;
         let Some(awaited) = &mut self.awaited else { return Ok(Reply::Lost) };
@@ -193,7 +195,7 @@ impl Driver<'_> {
         Ok(awaited.reply.unwrap_or(Reply::Lost))
     }
 
-    /// Asks the nodes in turn for a request of an operator that the system owes.
+    /// Sends an operator's request to the nodes in turn, until the system has carried it out.
     fn operate(&mut self, operation: u8, argument: u32) -> Result<(), Over> {
         let names_peer = self.run.enabled().operations[usize::from(operation)].1 == Argument::Peer;
         let began = self.rounds;
@@ -213,14 +215,14 @@ impl Driver<'_> {
         Err(self.unfinished(operation, &format!("with argument {argument}, no node carries out"), began))
     }
 
-    /// The first argument with which the system owes the operation.
+    /// The first argument for which the checker requires the system to carry out the operation.
     fn owed(&self, operation: u8) -> Result<Option<u32>, Over> {
         let enabled = self.run.enabled();
         let arguments = match enabled.operations[usize::from(operation)].1 {
             Argument::Below(bound) => 0..bound.min(ARGUMENTS_MAX),
             Argument::Peer => 0..enabled.nodes.into(),
             Argument::None => 0..1,
-            // The request is repeated, and such an argument must not be.
+            // A probe repeats its request, but these arguments must not repeat.
             Argument::Fresh | Argument::Keyed { .. } => 0..0,
         };
         for argument in arguments {
@@ -231,7 +233,7 @@ impl Driver<'_> {
         Ok(None)
     }
 
-    /// The next node of the core, in a circle.
+    /// The next node of the core, wrapping around.
     fn after(&self, node: NodeId) -> NodeId {
         let core = Core(self.core);
         core.nodes().find(|other| *other > node).or_else(|| core.nodes().next()).unwrap_or(node)

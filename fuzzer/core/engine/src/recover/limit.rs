@@ -1,12 +1,12 @@
-//! Tells a slow core from a stalled one when a progress check reaches a limit.
+//! Distinguishes a slow core from a stalled one when a progress check reaches a limit.
 //!
 //! Rounds are simulated time, and the policy promises progress within them. Steps only bound the cost of the
-//! check: a busy core can use them up early. So the check runs *overtime* after its step limit. Overtime is
-//! in no trace and no count, and it can only withdraw the stall that was noted at the limit.
+//! check, and a busy core can use them up early. So a *grace period* follows the step limit. Its steps are
+//! neither traced nor counted, and it can only withdraw the stall that was recorded at the limit.
 
 use misrule_world::{Core, Recovery, Run, Violation};
 
-/// Overtime ends at this multiple of the policy's limits.
+/// The grace period ends at this multiple of the policy's limits.
 const OVERTIME: u32 = 8;
 
 /// Follows the checker's measure of the work that is left.
@@ -40,13 +40,13 @@ impl Trend {
 
 /// The state of a check at its step limit.
 pub(super) struct Overtime {
-    /// The failure to report unless overtime withdraws it.
+    /// The failure to report unless the grace period withdraws it.
     pub(super) stall: Violation,
     pub(super) rounds: u32,
     /// What each node of the core waited for.
     waits: Vec<String>,
-    /// Bit set of the nodes that have had a local step left after every round since. They are working off a
-    /// queue, such as entries to apply, and the driver lets them take one step per round.
+    /// Bit set of the nodes that had a local step left after every round of the grace period. They are
+    /// working off a queue, such as entries to apply, and the driver lets them take one step per round.
     busy: u32,
 }
 
@@ -65,16 +65,17 @@ impl Overtime {
         policy.steps_max.saturating_mul(OVERTIME)
     }
 
-    /// Without a measure, only more time can show that a core is merely slow.
+    /// The round limit. If the checker does not measure the remaining work, only more rounds can show that a
+    /// core is merely slow.
     pub(super) fn rounds_max(policy: &Recovery, trend: &Trend) -> u32 {
         policy.rounds_max.saturating_mul(if trend.is_measured() { 1 } else { OVERTIME })
     }
 
-    /// Whether a core that has made no progress in overtime either, after `rounds` in all, may still get
-    /// there.
+    /// Whether the core may still make progress, although it has made none in `rounds` rounds, grace period
+    /// included.
     pub(super) fn advances(&self, run: &dyn Run, policy: &Recovery, trend: &Trend, rounds: u32) -> bool {
         let has_time = rounds < policy.rounds_max;
-        // A measure that stands still shows a livelock, unless a node has work that the measure may not see.
+        // Constant remaining work indicates a livelock, unless a node has work that the measure may miss.
         let may_be_work = !trend.is_measured() || self.busy != 0;
         trend.falls(rounds) || (has_time && may_be_work && run.waits() != self.waits)
     }

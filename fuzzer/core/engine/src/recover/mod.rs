@@ -69,8 +69,8 @@ pub fn recover(
         report,
     };
     let mut over = driver.drive();
-    // A specification may still object to steps whose checks it has put off. No trace would show those of a
-    // retrial.
+    // The specification's deferred checks may still fail. Skip them after a recheck, whose steps no trace
+    // would show.
     if !matches!(over, Over::Failed(_) | Over::Stalled(_)) && !driver.is_retrial() {
         driver.run.conclude(driver.report);
         over = driver.report.violation.take().map_or(over, Over::Failed);
@@ -79,7 +79,7 @@ pub fn recover(
     let (end, violation) = match over {
         Over::Progressed => (RecoveryEnd::Progressed, None),
         Over::Failed(violation) => (RecoveryEnd::Failed, Some(violation)),
-        // Only a core that was promised progress can stall, or leave the question open.
+        // Only a core that was promised progress can be stalled or inconclusive.
         Over::Inconclusive | Over::DiskFull if promised => (RecoveryEnd::Inconclusive, None),
         Over::Inconclusive | Over::DiskFull => (RecoveryEnd::Unknown, None),
         Over::Stalled(_) if !promised => (RecoveryEnd::Unknown, None),
@@ -126,7 +126,7 @@ struct Driver<'a> {
     first: u32,
     rounds: u32,
     steps: u32,
-    /// The turns to ask that clients have had.
+    /// How many times clients have had a turn to send a request.
     requests: u32,
     /// For each client, how often it has asked.
     asked: Vec<u32>,
@@ -157,22 +157,22 @@ impl Driver<'_> {
         let Some(overtime) = self.overtime.take() else {
             let result = result.map_err(|over| self.retry(over, Self::progress_again));
             let result = match result.and_then(|()| self.quiet()) {
-                // The step limit may cut the quiet rounds short. Errands have steps of their own.
+                // The step limit may cut the quiet rounds short. Probes have their own step budget.
                 Ok(()) | Err(Over::Progressed) => self.errands(),
                 over => over,
             };
             return result.err().unwrap_or(Over::Progressed);
         };
         debug_assert!(self.promised && self.steps >= self.policy.steps_max, "overtime begins at the limit");
-        // Overtime can only withdraw the stall. Progress in it is no pass, because no watcher has seen those
-        // steps.
+        // The grace period can only withdraw the stall. Progress in it does not count as a pass, because no
+        // watcher has seen those steps.
         let advances = matches!(result, Ok(()) | Err(Over::DiskFull))
             || overtime.advances(&*self.run, &self.policy, &self.trend, self.rounds);
         // The counts must match the trace, which ends at the limit.
         self.rounds = overtime.rounds;
         self.steps = self.policy.steps_max;
         let over = if advances { Over::Inconclusive } else { Over::Stalled(overtime.stall) };
-        // A node that has panicked is half way through a step.
+        // A node that has panicked is halfway through a step, so it cannot be rechecked.
         if matches!(result, Err(Over::Failed(_))) { over } else { self.retry(over, Self::progress_again) }
     }
 
@@ -211,7 +211,7 @@ impl Driver<'_> {
             return Err(Over::Progressed);
         }
         if self.overtime.is_none() {
-            // Overtime only serves to test a stall, and neither case would be reported as one.
+            // The grace period only serves to confirm a stall, and neither case would be reported as one.
             if !self.promised || self.trend.falls(self.rounds) {
                 return Err(Over::Inconclusive);
             }
@@ -220,7 +220,7 @@ impl Driver<'_> {
         if self.steps < Overtime::steps_max(&self.policy) { Ok(()) } else { Err(Over::Inconclusive) }
     }
 
-    /// Clients have stopped: messages and disks must not keep growing.
+    /// Runs rounds without requests, and checks that messages and disks do not keep growing.
     fn quiet(&mut self) -> Result<(), Over> {
         let before = self.standing()?.disk_bytes;
         for _ in 0..self.policy.quiet_rounds {
@@ -247,8 +247,8 @@ impl Driver<'_> {
         self.run.take_armed();
         self.tell(self.first)?;
         self.timers.set_all(&self.policy, self.core, self.rounds);
-        // A node that has halted, for example after a disk error, needs an operator to restart it. That
-        // keeps all that the contract lets a crash keep.
+        // A node that has halted, for example after a disk error, needs an operator to restart it. The
+        // restart keeps as much unsynced data as the contract allows.
         let stopped = self.standing()?.stopped;
         for node in Core(stopped).nodes() {
             self.step(Choice::Crash { node, keep: Keep::ALL })?;

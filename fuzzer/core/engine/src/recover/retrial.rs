@@ -1,15 +1,16 @@
-//! A stall gets a second trial if growing timeouts may have caused it.
+//! Rechecks a stall that the recovery's own growing timeouts may have caused.
 //!
-//! In a long recovery, work that waits for a timer gets ever slower. A heartbeat also outgrows the election
-//! timeout that it puts off, so that a sound leader is deposed again and again. So the core gets its time
-//! once more, with the policy's own timeouts. Stored traces depend on the growth, which is why it stays. Like
-//! overtime, a retrial is in no trace and no count of steps, and can only withdraw the stall.
+//! In a long recovery, work that waits for a timer gets slower and slower. The heartbeat interval also
+//! outgrows the election timeout, so a sound leader is deposed again and again. A *recheck* therefore runs
+//! the check once more with the policy's original timeouts. The growth itself must stay, because stored
+//! traces depend on it. Like the grace period, a recheck is neither traced nor counted, and can only withdraw
+//! the stall.
 
 use super::limit::{Overtime, Trend};
 use super::{Driver, Over, PROGRESS, with_time_to_catch_up};
 
 impl Driver<'_> {
-    /// Nothing else stops timeouts from growing.
+    /// Whether a recheck has begun. Nothing else stops timeouts from growing.
     pub(super) fn is_retrial(&self) -> bool {
         !self.timers.grows
     }
@@ -22,19 +23,21 @@ impl Driver<'_> {
         errand(self).map_err(|over| self.retry(over, |driver| errand(driver).map(drop)))
     }
 
-    /// Returns `over`, unless it is a lack of progress and a specification objects or `attempt` casts doubt on it.
+    /// If `over` is a stall under grown timeouts, runs `attempt` with the original ones. The result is
+    /// inconclusive if `attempt` succeeds, a failure if a deferred check of the specification fails, and
+    /// otherwise `over`.
     pub(super) fn retry(&mut self, over: Over, attempt: impl FnOnce(&mut Self) -> Result<(), Over>) -> Over {
         let is_stall = matches!(&over, Over::Stalled(violation) if violation.checker == PROGRESS);
         if !is_stall || !self.promised || !self.timers.have_grown() || self.run.keeps_pace() {
             return over;
         }
         let Some(policy) = self.run.recovery() else { return over };
-        // The checks that a specification has put off must not be lost with a stall that is withdrawn.
+        // Run the specification's deferred checks now, or they would be lost if the stall is withdrawn.
         self.run.conclude(self.report);
         if let Some(violation) = self.report.violation.take() {
             return Over::Failed(violation);
         }
-        // The requests of the first trial have lengthened the logs too.
+        // The requests of the first attempt have lengthened the logs too.
         self.policy = with_time_to_catch_up(policy, self.run.enabled().totals.requests);
         self.policy.steps_max = Overtime::steps_max(&self.policy).saturating_add(self.steps);
         self.timers.grows = false;
@@ -46,7 +49,8 @@ impl Driver<'_> {
         if matches!(result, Ok(()) | Err(Over::DiskFull)) { Over::Inconclusive } else { over }
     }
 
-    /// Succeeds also if the core still advances when a limit is reached.
+    /// Repeats the progress check. It also succeeds if the remaining work is still shrinking when a limit is
+    /// reached.
     pub(super) fn progress_again(&mut self) -> Result<(), Over> {
         let mut trend = Trend::default();
         let mut rounds = 0;

@@ -3,12 +3,12 @@
 
 use misrule_world::{Core, NodeId, Recovery, TIMERS_MAX, mix};
 
-/// By node and timer.
+/// The state of all timers, indexed by [`slot`].
 pub(super) struct Timers {
-    /// The first round in which each may fire.
+    /// The first round in which each timer may fire.
     due: Vec<u32>,
     fired: Vec<u32>,
-    /// If not, each timer that is set has the policy's timeout.
+    /// Whether timeouts grow as timers keep firing. If not, each timer has the policy's timeout.
     pub(super) grows: bool,
 }
 

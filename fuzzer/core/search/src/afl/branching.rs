@@ -8,7 +8,7 @@ use crate::sampler::{one_of, small};
 use crate::strategy::Part;
 use misrule_world::{Rng, mix};
 
-/// In the order in which they apply.
+/// The mutators with their names, in the order in which they apply.
 pub(super) const BRANCHING: [(&str, Branching); 5] =
     [("rewind", rewind), ("extend", extend), ("retune", retune), ("interrupt", interrupt), ("act", act)];
 
@@ -45,7 +45,7 @@ fn draw_place(cx: &Context<'_>) -> (Place, u32) {
     }
     // All branches of a turn draw the same place, so they share one snapshot.
     let mut rng = Rng::new(cx.turn.seed);
-    // A size grows only if the execution goes on as it was.
+    // A size, such as the number of answered requests, grows only if the execution continues undisturbed.
     if Some(cx.turn.facet) == cx.settings.growth && rng.chance(1, 2) {
         return (Place::Onward, 0);
     }
@@ -79,7 +79,7 @@ fn retune(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     retunes
 }
 
-/// Puts a fault inside the cell's step, if that writes.
+/// Puts a fault inside the cell's step, if that step writes to disk.
 fn interrupt(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let event = cx.turn.exemplar.event;
     let writes = u32::from(event.writes);

@@ -1,4 +1,4 @@
-//! What a mutation may read.
+//! The state that mutators can read.
 
 use super::input::Candidate;
 use super::turn::Turn;
@@ -14,7 +14,7 @@ use misrule_world::Rng;
 /// Changes an input, and says whether it did.
 pub(super) type Branching = fn(&mut Candidate, &mut Context<'_>) -> bool;
 
-/// What a mutation may know.
+/// The archive, the current turn, the settings and an RNG, for one mutation.
 pub(super) struct Context<'a> {
     state: &'a State,
     pub(super) archive: &'a Archive,

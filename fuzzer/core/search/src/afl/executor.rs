@@ -25,13 +25,13 @@ use std::cell::RefCell;
 
 pub(crate) struct WorldExecutor<'a> {
     pub(crate) worlds: Worlds,
-    /// The counts that `worlds` lack: of those that have made room for others, and of branches that ran elsewhere.
+    /// The counts that `worlds` lacks: from evicted worlds, and from branches that ran in other worlds.
     pub(crate) closed: Counts,
     /// Within an execution, both the chooser and the watcher call it.
     pub(crate) strategy: RefCell<Box<dyn Strategy>>,
     pub(crate) settings: Settings,
     pub(crate) observers: Observers,
-    /// What executions from the start have learned about disks.
+    /// The disk statistics that earlier roots have collected.
     pub(crate) disks: Disks,
     /// The mutators that made the last input.
     pub(crate) mutators: u16,
@@ -73,7 +73,7 @@ impl<'a> WorldExecutor<'a> {
         Ok(self.worlds.current())
     }
 
-    /// Whether the model follows the usual values, but not these.
+    /// Whether the model supports the usual settings, but not this combination.
     pub(crate) fn loses_model(&self, combination: Combination) -> bool {
         let Campaign { target, setup, .. } = self.campaign;
         target.is_modelled(&setup.settings)
@@ -106,7 +106,8 @@ impl<'a> WorldExecutor<'a> {
         Ok(())
     }
 
-    /// Runs a root, or a branch whose way to its origin counts as a part of it.
+    /// Runs a root, or a branch without snapshots. The replay up to the branch's origin counts as part of the
+    /// execution.
     fn execute_from_start(&mut self, input: &Candidate, until: u32, mode: Mode, archive: &Archive) {
         let Self { worlds, strategy, settings, campaign, recoveries, report, .. } = self;
         let depth = input.recipe.depth();
@@ -125,7 +126,7 @@ impl<'a> WorldExecutor<'a> {
             execute(run, mode, &[], Some(chooser), &mut recorder, report, execution);
             recoveries.conclude(run, recorder.capturing, report, execution);
         });
-        // The next root starts with what this one has learned.
+        // The next root inherits this root's disk statistics.
         if input.picker == Picker::Recipe
             && depth == 0
             && let Some(disks) = route.driver.disks()
@@ -135,7 +136,7 @@ impl<'a> WorldExecutor<'a> {
     }
 }
 
-/// A recipe's script, and then what the strategy picks.
+/// Plays a recipe's script, and then lets the strategy pick.
 struct Drawn<'a, 'r> {
     route: &'a mut Route<'r>,
     strategy: &'a RefCell<Box<dyn Strategy>>,
@@ -170,7 +171,7 @@ impl<EM, Z> Executor<EM, Candidate, State, Z> for WorldExecutor<'_> {
     ) -> Result<ExitKind, Error> {
         *state.executions_mut() += 1;
         self.mutators = input.mutators;
-        // Whoever has put the combination into a recipe has opened it before.
+        // A combination is opened before it goes into a recipe, so a refusal here is an internal error.
         let refused = |error: SetupError| Error::illegal_state(error.0);
         self.enter(input.recipe.combination).map_err(refused)?;
         self.execute(input, state.metadata()?, state.metadata()?).map_err(refused)?;

@@ -82,7 +82,7 @@ impl Seen {
         seen.is_power_of_two()
     }
 
-    /// Whether its next occurrence will be.
+    /// Whether the failure's next occurrence will be minimized.
     pub(super) fn is_next_minimized(&self, fingerprint: Fingerprint) -> bool {
         self.0.get(&fingerprint).is_none_or(|seen| (seen + 1).is_power_of_two())
     }

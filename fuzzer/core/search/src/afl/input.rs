@@ -12,9 +12,9 @@ pub(crate) struct Candidate {
     pub(crate) steps: u32,
     /// Who draws the choices after the recipe's script.
     pub(crate) picker: Picker,
-    /// Whether lenses look at the execution.
+    /// Whether lenses compute coverage for the execution.
     pub(crate) is_keyed: bool,
-    /// Where `rewind` has put it, relative to the step that reached the cell.
+    /// Where the branch starts, relative to the step that reached the cell.
     pub(crate) place: Place,
     /// Bit set of the mutators that made it.
     pub(crate) mutators: u16,
@@ -34,7 +34,7 @@ pub(crate) enum Picker {
     /// The sampler, seeded by the recipe.
     #[default]
     Recipe,
-    /// The same, but it is kept as a list of choices, for mutators that edit those.
+    /// Like `Recipe`, but the execution is kept as a list of choices, for mutators that edit such lists.
     Listed,
     /// The campaign's strategy. Such an execution cannot be drawn again, so it is kept as a list of choices.
     Strategy,
@@ -49,6 +49,6 @@ pub(crate) enum Place {
     JustBefore,
     /// Some steps earlier, so that the step may come again in another situation.
     Earlier,
-    /// After it, to go on undisturbed.
+    /// Just after the step, and without actions or new parameters.
     Onward,
 }

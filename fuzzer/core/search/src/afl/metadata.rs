@@ -3,7 +3,7 @@
 //! LibAFL requires `serde` of all metadata, and compiles about thirty functions for each type nested in it.
 //! misrule never saves LibAFL's state, so that would only slow the build.
 
-/// The error of anyone who tries.
+/// The error for any attempt to serialize or deserialize such metadata.
 pub(super) const UNSAVED: &str = "misrule does not save LibAFL's state";
 
 /// Registers a type that has no `serde` of its own.

@@ -68,9 +68,9 @@ type Engine = StdFuzzer<CellScheduler, CellFeedback, BytesInputConverter, NopInp
 type Stage<'a> =
     StdMutationalStage<WorldExecutor<'a>, NopEventManager, Candidate, Candidate, Stack, State, Engine>;
 
-/// What a task starts from.
+/// The initial state of a task's fuzzer.
 pub(crate) struct Start<'a> {
-    /// Its current world has the usual settings.
+    /// The open worlds. The current one has the usual settings.
     pub(crate) worlds: Worlds,
     pub(crate) strategy: Box<dyn Strategy>,
     pub(crate) settings: Settings,
@@ -78,7 +78,7 @@ pub(crate) struct Start<'a> {
     /// How often each failure was seen.
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     pub(crate) focus: Option<Focus>,
-    /// The facets that guide no more.
+    /// The facets that have too many cells to guide the search.
     pub(crate) flooded: Vec<FacetId>,
     pub(crate) snapshots: &'a mut Snapshots,
     pub(crate) campaign: &'a Campaign<'a>,
@@ -170,7 +170,8 @@ impl<'a> Loop<'a> {
         })
     }
 
-    /// Runs what the strategy plans. Returns whether that is a solution: a failure that is worth minimizing.
+    /// Runs the execution that the strategy plans. Returns whether it is a solution in LibAFL's sense: a
+    /// failure that is worth minimizing.
     pub(crate) fn once(&mut self) -> Result<bool, CampaignError> {
         let Self { state, manager, fuzzer, executor, stages, rng, combiner, .. } = self;
         let solutions = state.solutions().count();
@@ -257,7 +258,7 @@ impl<'a> Loop<'a> {
         Ok(state.solutions().count() > solutions)
     }
 
-    /// What the last execution showed.
+    /// The observations of the last execution.
     pub(crate) fn observed(&self) -> &Observed {
         &self.executor.observers.0.observed
     }
@@ -289,7 +290,7 @@ impl<'a> Loop<'a> {
 
     /// Adds the counts of all worlds to the task's.
     pub(crate) fn close(&self, summary: &mut Summary) {
-        // A world names its counts in their order, so the worlds come first.
+        // The open worlds come first, because they determine the order of the named counts.
         self.executor.worlds.all().for_each(|run| summary.close(&Counts::of(run)));
         summary.close(&self.executor.closed);
     }
@@ -299,7 +300,7 @@ impl<'a> Loop<'a> {
         times_counted(&self.executor.closed.tally, goal) > 0 || times_reached(self.run(), goal) > 0
     }
 
-    /// What each mutator has found.
+    /// The statistics of each mutator.
     pub(crate) fn yields(&self) -> Vec<MutatorYield> {
         self.yields.clone()
     }

@@ -24,7 +24,7 @@ enum Change {
     Edit(Mutate),
 }
 
-/// One mutator. It marks the inputs that it changes, so that their finds count for it.
+/// One mutator. It marks the inputs that it changes, so that it gets credit for their coverage and failures.
 struct Marking {
     name: Cow<'static, str>,
     /// Its bit in [`Candidate::mutators`].
@@ -102,7 +102,7 @@ impl Stack {
         Self { kind: settings.mutants, mutators: mutators.map(marking).collect() }
     }
 
-    /// In the order of their bits in [`Candidate::mutators`].
+    /// The mutators' names, in the order of their bits in [`Candidate::mutators`].
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         self.mutators.iter().map(|mutator| &*mutator.name)
     }
@@ -118,7 +118,7 @@ impl Mutator<Candidate, State> for Stack {
     /// Always changes the input, so that each stage runs one execution.
     fn mutate(&mut self, state: &mut State, input: &mut Candidate) -> Result<MutationResult, Error> {
         if self.kind == Some(Mutants::Branches) {
-            // Each decides by itself whether it applies.
+            // Each mutator decides by itself whether it applies.
             for mutator in &mut self.mutators {
                 mutator.mutate(state, input)?;
             }

@@ -1,4 +1,4 @@
-//! The observer: carries what the executor saw, and counts its keys in the archive.
+//! LibAFL's observer: holds the observations of the last execution, and records its keys in the archive.
 
 use super::input::Candidate;
 use crate::archive::{Archive, Exemplar, Met};

@@ -18,7 +18,7 @@ use misrule_world::{FacetId, Key, Rng, mix};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 
-/// Branches from sizes take at most one part in so many of the cost of all branches.
+/// Branches from the growth facet get at most 1/N of the cost of all branches.
 const SIZES_ONE_IN: u64 = 10;
 
 /// Says which cells a campaign concentrates on.
@@ -31,9 +31,9 @@ pub(super) struct CellScheduler {
     focus: Option<Focus>,
     /// The facets that get a turn only if no other can.
     flooded: Vec<FacetId>,
-    /// Where the corpus has each recipe.
+    /// The corpus entry of each recipe, by the recipe's id.
     entries: FxHashMap<u64, CorpusId>,
-    /// What branches from the cells of each facet have cost in this task.
+    /// For each facet, the cost of its branches in this task.
     spent: BTreeMap<FacetId, u64>,
     /// A buffer for the running sums of weights.
     sums: Vec<f64>,
@@ -74,8 +74,8 @@ impl CellScheduler {
         self.spent.range((lens, 0)..=(lens, u8::MAX)).map(|(_, spent)| spent).sum()
     }
 
-    /// What a facet has cost, divided by its share within its lens. The first two facets have a share of 1,
-    /// the next two 1/2, and so on. The facet of sizes has 1/3.
+    /// A facet's cost, divided by its share within its lens. The first two facets have a share of 1, the next
+    /// two 1/2, and so on. The growth facet has 1/3.
     fn weighted_cost(&self, facet: FacetId) -> u64 {
         let factor = if Some(facet) == self.settings.growth { 3 } else { 1 + u64::from(facet.1 / 2) };
         self.spent.get(&facet).map_or(0, |spent| spent * factor)
@@ -91,7 +91,7 @@ impl CellScheduler {
             total += if ignores_rarity && weight > 0.0 { 1.0 } else { weight };
             total
         }));
-        // The generator draws only integers.
+        // The RNG draws only integers.
         let drawn = total * f64::from(self.rng.below(1 << 30)) / f64::from(1 << 30);
         let at = self.sums.partition_point(|sum| *sum <= drawn);
         cells.get(at).copied()
@@ -108,7 +108,7 @@ impl CellScheduler {
         self.draw(&cells, archive)
     }
 
-    /// Draws from the facet that is furthest behind, and has anything to return to.
+    /// Draws a cell from the facet that is furthest behind its share, among those that have an exemplar.
     fn draw_any(&mut self, archive: &Archive) -> Option<u32> {
         let facets = self.facets_by_turn(archive);
         facets.into_iter().find_map(|facet| self.draw(archive.cells_of(facet), archive))
@@ -124,7 +124,8 @@ impl CellScheduler {
     }
 }
 
-/// Whether the facet of sizes has had its part of the whole campaign. One of its branches can outlast a task.
+/// Whether the growth facet has exceeded its share. This is measured over the whole campaign, because one of
+/// its branches can outlast a task.
 fn has_had_its_part(sizes: FacetId, archive: &Archive) -> bool {
     let spent: u64 = archive.cells_of(sizes).iter().map(|cell| archive.cells()[*cell as usize].spent()).sum();
     spent * SIZES_ONE_IN > archive.cells().iter().map(Cell::spent).sum()

@@ -26,8 +26,8 @@ pub(crate) struct Settings {
     conformance: Conformance,
     /// Whether a specification follows every execution.
     is_followed: bool,
-    /// Whether executions are traced. All of a process target are, because a replay takes long and may not
-    /// fail again.
+    /// Whether executions are traced. They are if the target does not replay exactly, because a failure may
+    /// not reproduce.
     is_traced: bool,
     pub(crate) recovery: RecoveryWhen,
     /// Longest execution, in steps.
@@ -35,18 +35,19 @@ pub(crate) struct Settings {
     pub(crate) has_lenses: bool,
     /// Whether lenses need the model.
     model_guides: bool,
-    /// Whether the search counts on snapshots. If a worker has none, it replays for free, so results stay the same.
+    /// Whether the search plans as if it had snapshots. A worker without them replays instead and does not
+    /// count those steps, so results stay the same.
     pub(crate) has_snapshots: bool,
-    /// The facet whose cells are sizes.
+    /// The facet that measures how far an execution has grown.
     pub(crate) growth: Option<FacetId>,
-    /// The position of the lens of predicates, if it says which node an action hits.
+    /// The position of the `predicates` lens, if actions are aimed by predicates.
     pub(crate) predicates: Option<u8>,
     pub(crate) mutants: Option<Mutants>,
     pub(crate) without: Option<Part>,
 }
 
 impl Settings {
-    /// What a campaign's options say, with the seed of one of its tasks.
+    /// The settings for a task of `campaign` that has this seed.
     pub(crate) fn of(
         campaign: &Campaign<'_>,
         strategy: &StrategyEntry,
@@ -77,8 +78,9 @@ impl Settings {
         }
     }
 
-    /// The seed of the task's execution from the start with this number, if nodes are processes. No choice can change their random
-    /// bytes, so seeds must differ. But several in a row share one, since only those can start from copies of the same nodes.
+    /// The seed of the target's own draws for the task's `number`-th root, if nodes are processes. No choice
+    /// can change a process's random bytes, so the seed must vary. But consecutive roots share a seed,
+    /// because only then can they start from copies of the same nodes.
     pub(crate) fn draws(&self, number: u64) -> Option<u64> {
         self.is_traced.then(|| mix(self.seed ^ mix(number / EXECUTIONS_PER_SEED)))
     }

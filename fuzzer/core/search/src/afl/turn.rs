@@ -33,14 +33,14 @@ impl Turn {
         Self { cell, facet, exemplar, holding, seed, cost: 0 }
     }
 
-    /// Counts a branch that has cost so many steps.
+    /// Adds the cost of a branch, in steps.
     pub(super) fn charge(&mut self, cost: u32) {
         debug_assert!(!self.is_over(), "the scheduler starts another turn before the next branch");
         self.cost = self.cost.saturating_add(cost);
     }
 
     pub(super) fn is_over(&self) -> bool {
-        // Its branches share one snapshot, and must pay for the replay that makes it.
+        // Deeper exemplars get longer turns, to amortize the replay that makes their snapshot.
         self.cost >= (Exemplar::TURN_STEPS + 2 * self.exemplar.point.depth.min(STEPS_MAX)).min(STEPS_MAX)
     }
 }

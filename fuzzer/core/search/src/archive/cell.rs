@@ -18,7 +18,7 @@ pub(crate) struct Exemplar {
 }
 
 impl Exemplar {
-    /// Its branches take at least this many steps once it is picked.
+    /// The minimum length of an exemplar's turn, in steps.
     pub(crate) const TURN_STEPS: u32 = 800;
 }
 
@@ -36,7 +36,7 @@ pub struct Cell {
     /// The roots of the executions that reached it, hashed to one bit each.
     pub(super) roots: u128,
     pub(super) exemplars: Vec<Exemplar>,
-    /// How many it may have.
+    /// The maximum number of exemplars.
     #[serde(skip)]
     pub(super) slots: u8,
     /// The last execution that reached it, so that each counts once.
@@ -68,13 +68,13 @@ impl Cell {
     /// Its chance to be picked, up to a factor: 1/visits².
     #[expect(clippy::cast_precision_loss, reason = "a weight needs no more than 52 bits")]
     pub(crate) fn weight(&self) -> f64 {
-        /// Branches from the cell count as one visit for every so many steps.
+        /// Branches from the cell count as one visit per this many steps.
         const STEPS: u64 = 100;
         if self.exemplars.is_empty() {
             return 0.0;
         }
-        // Rarity counts executions from the start, not branches: those keep reaching the cell that they
-        // started from, however rare it is.
+        // Rarity counts roots, not branches. Branches keep reaching the cell that they started from, however
+        // rare it is.
         let roots = f64::from(self.roots.count_ones());
         // A cell also loses weight with use, so that other cells get their turn.
         let usage = 4 + self.spent / STEPS + self.runs / 32;
@@ -92,14 +92,15 @@ impl Cell {
         self.exemplars.iter().position(|exemplar| exemplar.root == root)
     }
 
-    /// Whether a schedule is worth keeping for it. Each kept schedule travels with every task, and the search
-    /// seldom returns to a common cell. So that takes a new exemplar only once it has used all of its own.
+    /// Whether a schedule is worth keeping as an exemplar. Each kept schedule is sent with every task, and
+    /// the search seldom returns to a common cell. So a common cell takes a new exemplar only after it has
+    /// used all its current ones.
     pub(super) fn wants(&self, root: u32, price: u32) -> bool {
-        /// A cell is common if more executions from the start have reached it.
+        /// A cell is common if more roots than this have reached it.
         const RARE_ROOTS_MAX: u32 = 16;
         let has_need = self.roots.count_ones() <= RARE_ROOTS_MAX
             || self.exemplars.iter().all(|it| it.spent >= Exemplar::TURN_STEPS);
-        // A slightly cheaper exemplar does not pay for the exchange.
+        // A replacement must cost less than half as much; a smaller gain is not worth it.
         has_need && self.slot(root, price.saturating_mul(2)).is_some()
     }
 
@@ -121,7 +122,8 @@ impl Cell {
         match self.exemplars.get_mut(slot) {
             Some(old) => {
                 if old.root == exemplar.root {
-                    // It inherits half of the cost, so that other roots get their turn.
+                    // The new exemplar inherits half of the old one's cost, so that other roots get their
+                    // turn.
                     exemplar.spent = exemplar.spent.max(old.spent / 2);
                 }
                 *old = exemplar;

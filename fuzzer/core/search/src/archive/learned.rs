@@ -6,7 +6,7 @@ use crate::recipe::Recipe;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::sync::Arc;
 
-/// What executions have added to an archive, or all that an archive holds.
+/// The additions to an archive. The delta from an empty archive holds a whole archive.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Learned {
     /// Cells that changed: how much their counts grew, and their new or used exemplars.
@@ -20,7 +20,8 @@ pub(crate) struct Learned {
 
 impl_packed!(Learned);
 
-// As bytes, since an archive is also metadata of LibAFL, which would compile its own code for each nested type.
+// An archive serializes as plain bytes. It is also LibAFL metadata, and LibAFL would otherwise compile its
+// own code for each nested type.
 impl Serialize for Archive {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         packed::serialize(&self.learned_since(&Self::new(self.lenses())), to)
@@ -42,7 +43,7 @@ impl From<Learned> for Archive {
 }
 
 impl Archive {
-    /// What this archive has gained since it was a copy of `before`.
+    /// The additions to this archive since it was a copy of `before`.
     pub(crate) fn learned_since(&self, before: &Self) -> Learned {
         let unknown = Cell::default();
         let mut cells = Vec::new();
@@ -72,8 +73,7 @@ impl Archive {
         }
     }
 
-    /// Adds what was learned elsewhere, and drops the recipes that no exemplar needs. Returns how many cells
-    /// are new.
+    /// Merges a delta, and drops the recipes that no exemplar needs. Returns how many cells are new.
     pub(crate) fn learn(&mut self, learned: &Learned) -> u64 {
         self.run += learned.runs;
         for (sum, more) in self.beyond.iter_mut().zip(&learned.beyond) {

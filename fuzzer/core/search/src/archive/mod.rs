@@ -20,11 +20,11 @@ pub(crate) const CELLS_MAX: usize = 10_000;
 /// Exemplars of a cell. It keeps several, because executions that reach it differ in all that its lens
 /// ignores.
 const EXEMPLARS: u8 = 4;
-/// Cells after this many have one exemplar, and so have those of refinements. Every task receives the archive, so
-/// it must stay small.
+/// Only the first this many cells keep several exemplars. Later cells, and all cells of refinements, keep
+/// one. Every task receives the archive, so it must stay small.
 const CELLS_WITH_MANY: usize = 3_000;
 
-/// What the archive knew of a key that an execution reported.
+/// How new a reported key is to the archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Met {
     /// A cell that no execution had reached.
@@ -33,7 +33,7 @@ pub enum Met {
     Known(u32),
     /// A cell that this execution has reached before.
     Again,
-    /// A key beyond the limit of its lens.
+    /// A new key that was not kept, because its lens is full.
     Beyond,
 }
 
@@ -47,7 +47,7 @@ pub struct Archive {
     facets: BTreeMap<FacetId, Vec<u32>>,
     /// For each lens, how many cells it has.
     counts: Vec<usize>,
-    /// How many of the lenses are no refinements.
+    /// How many lenses belong to the setup. The others are refinements.
     own: usize,
     /// For each lens, how many keys were not kept because it was full.
     beyond: Vec<u64>,
@@ -63,7 +63,7 @@ impl Archive {
         Self { counts: vec![0; lenses], beyond: vec![0; lenses], own: lenses, ..Self::default() }
     }
 
-    /// The same, for so many refinements too.
+    /// An empty archive for the same lenses, plus this many refinements.
     pub(crate) fn with_room_for(self, refinements: usize) -> Self {
         Self { own: self.own, ..Self::new(self.own + refinements) }
     }
@@ -175,7 +175,7 @@ impl Archive {
         let mut recipes = Vec::new();
         for exemplar in cells.iter().flat_map(|cell| &cell.exemplars) {
             let mut next = Some(exemplar.point);
-            // A recipe that was seen has brought its ancestors already.
+            // If a recipe was seen, its ancestors are in the list already.
             while let Some(point) = next
                 && seen.insert(point.recipe)
                 && let Some(recipe) = self.recipes.get(&point.recipe)
@@ -197,7 +197,7 @@ impl Archive {
         self.counts.len()
     }
 
-    /// How many of them are no refinements.
+    /// How many lenses belong to the setup. The others are refinements.
     pub(crate) fn own_lenses(&self) -> usize {
         self.own
     }
@@ -217,7 +217,7 @@ impl Archive {
         self.facets.get(&facet).map_or(&[], Vec::as_slice)
     }
 
-    /// How many executions lenses have looked at.
+    /// How many executions have reported their coverage.
     pub fn runs(&self) -> u64 {
         self.run
     }

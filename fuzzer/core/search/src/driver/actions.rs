@@ -1,4 +1,4 @@
-//! What a branch does to a node in a rare state.
+//! The actions that a branch applies to a node in a rare state.
 //!
 //! The kinds of actions come from the enabled choices, so none knows a protocol or a bug. Each kind counts once,
 //! however rarely the sampler draws it: a snapshot that waits among forty heartbeats is one of two kinds.
@@ -12,7 +12,7 @@ use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Run, bits};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Action {
-    /// The node loses power, unless it is down, and restarts. Then the sampler does this.
+    /// The node loses power, unless it is down, and restarts. Then the sampler is steered as given.
     Reboot(Steer),
     Steer(Steer),
     Choose(Choice),
@@ -119,7 +119,7 @@ impl Driver {
         kinds.map(|alike| alike[self.rng.below(alike.len() as u32) as usize]).collect()
     }
 
-    /// If all clients wait, one gives up first.
+    /// Adds a request to the script. If all clients are waiting, one abandons its call first.
     fn request(&mut self, node: NodeId, operation: u8, enabled: &Enabled) {
         let rng = &mut self.rng;
         let free = enabled.asks(operation, |free| rng.below(free));
@@ -153,7 +153,7 @@ impl Driver {
             }
             script.push_back(Choice::Restart { node });
         }
-        // As the actor, the node passes on to the others what the fault left on its disk.
+        // If the node becomes the actor, it spreads the state that the fault left on its disk.
         let then = if rng.chance(1, 3) { Steer::Promote } else { Steer::Deliver };
         self.steer(node, then, enabled);
     }
@@ -169,7 +169,7 @@ fn triggered(trigger: Trigger, run: &dyn Run) -> Option<NodeId> {
             let mut nodes = last.node.into_iter().chain(0..run.enabled().nodes);
             nodes.find(|node| tracker.holding(*node).is_some_and(|it| it.includes(wanted)))
         }
-        // A user's own checker may make the lens without offering its tracker.
+        // A user's own checker may provide the lens without exposing its tracker.
         (Trigger::Holds(_), None) => last.node,
     }
 }

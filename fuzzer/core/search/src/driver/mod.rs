@@ -13,7 +13,8 @@ use std::collections::VecDeque;
 /// An execution ends after this many drawn choices in a row that could not apply.
 const MISSES_MAX: u32 = 1_000;
 
-/// Makes the choices of one recipe after the other: first what its mutations ask for, then what the sampler draws.
+/// Produces the choices of successive recipes. A recipe's mutations come first, and then the sampler takes
+/// over.
 #[derive(Clone)]
 pub(crate) struct Driver {
     /// `None` until the first recipe begins.
@@ -21,9 +22,9 @@ pub(crate) struct Driver {
     drawer: Drawer,
     rng: Rng,
     script: VecDeque<Choice>,
-    /// The seed that it follows, and how far it is.
+    /// The position of the stored seed that is being replayed, and the progress in it.
     seed: Option<(u32, Fitter)>,
-    /// The actions that are still to come, and what they wait for.
+    /// The remaining actions. They wait for `trigger`.
     planned: VecDeque<Planned>,
     trigger: Trigger,
     /// The number of the last step that it has seen.
@@ -37,7 +38,7 @@ impl Driver {
         Self {
             sampler: None,
             drawer: Drawer::new(faults),
-            // Each recipe seeds its own.
+            // A placeholder: each recipe seeds the RNG again.
             rng: Rng::new(0),
             script: VecDeque::new(),
             seed: None,
@@ -48,7 +49,7 @@ impl Driver {
         }
     }
 
-    /// What the sampler has learned about disks.
+    /// The sampler's disk statistics.
     pub(crate) fn disks(&self) -> Option<&Disks> {
         self.sampler.as_ref()?.disks()
     }
@@ -121,7 +122,7 @@ impl Driver {
     }
 }
 
-/// Corrects an argument so that it keeps its kind's promise. A request from another schedule may repeat a
+/// Corrects an argument so that it is valid for its kind. A request from another schedule may repeat a
 /// value that this execution has used, and a checker that relies on fresh values would report that as a
 /// failure.
 fn promised(argument: u32, kind: Argument, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> u32 {

@@ -1,7 +1,7 @@
-//! Marks: the states of a specification at steps of executions that it has followed.
+//! Checkpoints of a specification's state, taken while it follows executions.
 //!
-//! A branch repeats its ancestors up to its origin. The second world runs those steps again, but the specification starts at
-//! the last mark among them. So the target needs no snapshots.
+//! A branch repeats its ancestors up to its origin. The second world runs those steps again, but the
+//! specification resumes from the last checkpoint among them. So the target needs no snapshots.
 
 use misrule_engine::Combination;
 use misrule_models::stable_hash;
@@ -10,12 +10,13 @@ use rustc_hash::FxHashMap;
 use std::any::Any;
 use std::rc::Rc;
 
-/// Steps from one mark to the next.
+/// Steps between two checkpoints.
 pub(super) const SPACING: usize = 16;
-/// How many marks a generation has. Neighbors share most of their values.
+/// Checkpoints per generation of the cache. Neighboring checkpoints share most of their values.
 const GENERATION: usize = 2_048;
 
-/// By a hash of all that led to the step. One that a whole generation has not used is dropped.
+/// A two-generation cache of checkpoints, keyed by a hash of the settings, the seed and the choices so far. A
+/// checkpoint that goes unused for a whole generation is dropped.
 #[derive(Default)]
 pub(super) struct Marks {
     young: FxHashMap<u64, Rc<dyn Any>>,
@@ -30,7 +31,8 @@ impl Marks {
         self.young.insert(key, mark);
     }
 
-    /// For an execution with these settings, seed and choices, whose ancestors have taken the first `origin` steps.
+    /// The checkpoints for an execution with these settings, seed and choices. It shares its first `origin`
+    /// steps with its ancestors.
     pub(super) fn along(
         &mut self,
         start: (Combination, u64),
@@ -46,7 +48,7 @@ impl Marks {
     }
 }
 
-/// The marks of one execution.
+/// Reads and writes the checkpoints of one execution.
 pub(super) struct Trail<'a> {
     marks: &'a mut Marks,
     /// Key `n` is that of step `(n + 1) * SPACING`.
@@ -57,7 +59,8 @@ pub(super) struct Trail<'a> {
 }
 
 impl Trail<'_> {
-    /// Call this before the execution. It takes the last mark that is not after the origin.
+    /// Resumes the specification from the last checkpoint at or before the origin. Call it before the
+    /// execution.
     pub(super) fn resume(&mut self, run: &mut dyn Run) {
         for (place, key) in self.keys[..self.origin / SPACING].iter().enumerate().rev() {
             let Some(mark) = self.marks.young.get(key).or_else(|| self.marks.old.get(key)).cloned() else {
@@ -70,10 +73,10 @@ impl Trail<'_> {
         }
     }
 
-    /// Call this after a step that the specification has allowed.
+    /// Saves a checkpoint. Call it after a step that the specification has allowed.
     pub(super) fn mark(&mut self, number: usize, run: &dyn Run) {
         assert!(number.is_multiple_of(SPACING), "marks are evenly spaced");
-        // A target that does not repeat itself may have skipped a choice.
+        // A target that is not deterministic may have skipped a choice.
         if number > self.resumed
             && run.enabled().last().number as usize == number
             && let Some(mark) = run.save_observer()

@@ -1,12 +1,12 @@
-//! Which executions a specification follows.
+//! Decides which executions a TLA+ specification follows, that is, checks step by step.
 //!
 //! A followed step costs as much as twenty to a thousand plain ones. So the search runs without the
-//! specification, and a second world runs executions again: each one that reaches new coverage, and a sample of the
-//! others. Steps of the search earn credit for that sample. All of this is counted, never timed, so a task stays a
-//! pure function.
+//! specification, and a second world runs executions again: each one that reaches new coverage, and a sample
+//! of the others. Steps of the search earn credit for that sample. Costs are counted, never timed, so a task
+//! stays a pure function.
 //!
-//! On the way to a branch's origin, the specification resumes from a [mark](marks). What it does before the origin is not
-//! counted, so it makes no difference which marks a worker has.
+//! For a branch, the specification resumes from a [checkpoint](checkpoints). Its work before the branch's
+//! origin is not counted, so results do not depend on which checkpoints a worker has.
 
 mod marks;
 
@@ -33,22 +33,22 @@ pub const WORK_PER_STEP: u64 = 3;
 const STEPS_AFTER_NEW: usize = 256;
 
 /// Following an execution of the sample stops after this much work, or after a quarter of all that the campaign has earned
-/// if that is more. Without a bound, the supervisor would take the worker for hung.
+/// if that is more. Without a bound, the supervisor would assume that the worker hangs.
 const WORK_ALWAYS_ALLOWED: u64 = 100_000;
 
-/// Tells the generator of this sample from others with the same seed.
+/// Separates this RNG from others with the same seed.
 const SALT: u64 = 31;
 
-/// Where a campaign's specification follows.
+/// Which executions a campaign's specification follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Following {
-    /// Nowhere, or there is none.
+    /// No execution, or there is no specification.
     Never,
-    /// In the executions that make keys, since a lens needs it.
+    /// The executions that compute coverage, because a lens reads the specification.
     Keyed,
-    /// In a [`Sample`].
+    /// The executions that a [`SpecSampler`] picks.
     Sampled,
-    /// In every execution.
+    /// Every execution.
     Always,
 }
 
@@ -65,14 +65,14 @@ impl Following {
     }
 }
 
-/// What following has cost in a campaign, as far as a task knows.
+/// The cost of the specification in a campaign, as far as a task knows.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Ledger {
     /// Steps of the search.
     searched: u64,
     /// Steps that the specification followed.
     followed: u64,
-    /// The work that those took.
+    /// The specification's work for those steps.
     work: u64,
 }
 
@@ -91,13 +91,13 @@ impl Ledger {
         self.work += counts.work;
     }
 
-    /// The work that the search has paid for.
+    /// The work budget that the search's steps have earned.
     fn earned(self) -> u64 {
         self.searched * WORK_PER_STEP
     }
 
-    /// Steps of the search that pay for one followed step. It rises further while the campaign is in debt,
-    /// after new coverage or a long execution.
+    /// How many steps of the search pay for one followed step. The price rises while the specification is
+    /// over its budget, as after new coverage or a long execution.
     fn price(self) -> u64 {
         let fair = self.work / self.followed.max(1) / WORK_PER_STEP;
         let debt = self.work.div_ceil(self.earned().max(WORK_ALWAYS_ALLOWED));
@@ -105,13 +105,14 @@ impl Ledger {
     }
 }
 
-/// Steps of the search that have not paid for anything yet.
+/// Steps of the search that have not yet been spent on following.
 #[derive(Default)]
 struct Credit(u64);
 
 impl Credit {
-    /// Pays the price. A credit that is too small buys with a chance of `credit / price`, and is used up
-    /// either way. So short tasks follow their share of long executions too, and no more.
+    /// Spends credit, and returns whether the execution is followed. If the credit is below the price, the
+    /// chance is `credit / price`, and the credit is used up either way. So short tasks follow their share of
+    /// long executions too, and no more.
     fn buys(&mut self, price: u64, rng: &mut Rng) -> bool {
         let buys = rng.next() % price.max(1) < self.0;
         self.0 = self.0.saturating_sub(price);
@@ -123,12 +124,13 @@ fn counts(run: &dyn Run) -> SpecCounts {
     run.about().tally.of_spec().unwrap_or_default()
 }
 
-/// Gives choices until the world's specification has done so much work after the origin. Leaves marks on its way.
+/// Replays choices until the specification has done `work_max` work after the origin, and saves checkpoints
+/// meanwhile.
 struct Rationed<'a> {
     choices: &'a [Choice],
     given: usize,
     origin: usize,
-    /// What the specification had counted before the execution, and when that got to the origin.
+    /// The specification's counts before the execution. `at_origin` has them at the origin.
     before: SpecCounts,
     at_origin: Option<SpecCounts>,
     work_max: u64,
@@ -150,7 +152,8 @@ impl Chooser for Rationed<'_> {
             self.at_origin = Some(counts(run));
         }
         if self.given.is_multiple_of(SPACING) {
-            // No mark may hide that it has given up.
+            // Check first: a later execution that resumed from this checkpoint would miss that the
+            // specification has given up.
             if self.is_over(run) {
                 return None;
             }
@@ -162,7 +165,8 @@ impl Chooser for Rationed<'_> {
     }
 }
 
-/// What a worker keeps from task to task, because loading a specification takes longer than a short task.
+/// The worlds and checkpoints that a worker keeps between tasks, because loading a specification takes longer
+/// than a short task.
 #[derive(Default)]
 pub(crate) struct Followed {
     worlds: Worlds,
@@ -179,7 +183,7 @@ struct Extent {
 /// Picks executions of one task, and follows them.
 pub(crate) struct Sample {
     followed: Followed,
-    /// What the specification has counted in this task.
+    /// The specification's counts in this task.
     tally: Tally,
     ledger: Ledger,
     rng: Rng,
@@ -200,11 +204,11 @@ impl Sample {
             tally: Tally::default(),
             ledger,
             rng: Rng::new(mix(seed ^ SALT)),
-            // Even the shortest campaign must meet the specification once.
+            // Even the shortest campaign checks one execution against the specification.
             is_due: ledger.followed == 0,
             credit: Credit::default(),
         };
-        // A task that follows nothing still names the actions.
+        // Add zero counts, so that a task that follows nothing still lists the specification's actions.
         sample.enter(campaign, Combination::default())?;
         let earlier = counts(sample.followed.worlds.current());
         sample.tally.add_spec(&earlier.since(&earlier));
@@ -213,7 +217,7 @@ impl Sample {
 
     fn enter(&mut self, campaign: &Campaign<'_>, combination: Combination) -> Result<(), SetupError> {
         let open = || campaign.target.open(&Setup { lenses: Vec::new(), ..campaign.setup_of(combination)? });
-        // A mark would keep the specification of a closed world in memory.
+        // A checkpoint would keep the specification of a closed world in memory.
         if self.followed.worlds.enter(combination, open)?.is_some() {
             self.followed.marks = Marks::default();
         }
@@ -248,7 +252,7 @@ impl Sample {
             // The observer bounds the work of an execution itself.
             return Some(Extent { steps: last as usize + STEPS_AFTER_NEW, work: u64::MAX });
         }
-        // There may be no mark on the way to its origin.
+        // The price covers all steps from the start, because there may be no checkpoint before the origin.
         let steps_from_start = u64::from(execution.resumed) + steps;
         let price = steps_from_start.saturating_mul(self.ledger.price());
         let work = WORK_ALWAYS_ALLOWED.max(self.ledger.earned() / 4);
@@ -293,7 +297,8 @@ impl Sample {
         });
         let after = counts(worlds.current());
         let mut counted = after.since(rationed.at_origin.as_ref().unwrap_or(&after));
-        // No mark lies beyond a verdict, so one before the origin counts too.
+        // No checkpoint is saved after a verdict, so a verdict before the origin is always seen and can count
+        // too.
         let whole = after.since(&rationed.before);
         counted.executions = 1;
         counted.refused = whole.refused;
@@ -303,7 +308,7 @@ impl Sample {
         execution
     }
 
-    /// What was counted in this task, and what the next one can use.
+    /// Returns this task's counts, and the cache for the next task.
     pub(crate) fn close(self) -> (Tally, Followed) {
         (self.tally, self.followed)
     }

@@ -1,4 +1,5 @@
-//! Draws any choice that the fault model allows, however unlikely the structure of a sampler makes it.
+//! Draws any choice that the fault model allows, including those that a sampler's structure would hardly ever
+//! produce.
 
 use super::tuning::small;
 use super::workload::request;

@@ -2,14 +2,15 @@
 
 use misrule_world::{Choice, Enabled, MessageId, NodeId, Rng};
 
-/// The links as a round wants them. They stay so until a later round draws others.
+/// The desired state of the links. It lasts until a later round draws another.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Connections {
     /// For each link, whether it is broken.
     broken: Vec<bool>,
     /// Whether a broken link holds its messages back instead of losing them.
     hold: bool,
-    /// How far [`next`](Self::next) has come. It compares each link twice: its cut, then its clog.
+    /// How many comparisons [`next`](Self::next) has made. It compares each link twice: its cut, then its
+    /// clog.
     compared: usize,
 }
 
@@ -53,7 +54,8 @@ impl Connections {
         self.separate(group, enabled);
     }
 
-    /// Holds back all that a node of a system with its own clock gets and sends. Its link to itself stands for its timers.
+    /// Pauses a node that has its own clock, by holding back all messages to and from it. Its link to itself
+    /// stands for its timers.
     pub(super) fn pause(&mut self, node: NodeId, enabled: &Enabled) {
         self.hold = true;
         self.separate(1 << node, enabled);
@@ -83,11 +85,11 @@ impl Connections {
         &self.broken
     }
 
-    /// The next choice that makes a link match; `None` when all do.
+    /// The next choice that brings a link into its desired state; `None` when all links are in it.
     ///
     /// Holding messages back needs no choice: the round does not deliver them, and a clog would add steps
     /// that the minimizer must remove. But if the contract bounds delays, a waiting message stops all timers
-    /// unless its link is clogged. So it does in a system with its own clock.
+    /// unless its link is clogged. The same holds in a system with its own clock.
     pub(super) fn next(&mut self, held: Option<MessageId>, enabled: &Enabled) -> Option<Choice> {
         let clogs = self.hold && (enabled.contract.clock.delay.is_some() || enabled.timing().is_some());
         while let Some(broken) = self.broken.get(self.compared / 2) {

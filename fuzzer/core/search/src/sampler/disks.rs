@@ -12,7 +12,7 @@ use misrule_engine::{draw_keep, draw_outcome};
 use misrule_world::{Choice, DiskEvents, Enabled, Keep, NodeId, Rng};
 use serde::{Deserialize, Serialize};
 
-/// What the sampler has learned about disks.
+/// The sampler's statistics on the disk operations of each kind of call.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Disks {
     /// The [kinds of calls](input_kind) that have written, each with the disk operations of the last one that
@@ -25,17 +25,17 @@ pub(crate) struct Disks {
 }
 
 impl Disks {
-    /// A call runs next, without a fault.
+    /// Records that `call` runs next, without a fault.
     pub(crate) fn watch(&mut self, call: Choice, enabled: &Enabled) {
         self.running = Some((input_kind(call), enabled.totals.writes));
     }
 
-    /// An execution begins: the last call belongs to another one.
+    /// Starts an execution, and forgets the running call of the previous one.
     pub(crate) fn begin(&mut self) {
         self.running = None;
     }
 
-    /// Looks at what the last call did.
+    /// Records the disk operations of the last call.
     pub(crate) fn observe(&mut self, enabled: &Enabled) {
         if let Some((kind, before)) = self.running.take()
             && enabled.totals.writes > before
@@ -53,7 +53,7 @@ impl Disks {
         }
     }
 
-    /// The disk operations that a call probably has.
+    /// The expected number of disk operations in a call.
     pub(crate) fn operations(&self, call: Choice) -> u32 {
         let kind = input_kind(call);
         let known = self.operations.iter().find(|(known, _)| *known == kind);
@@ -111,8 +111,8 @@ pub(crate) fn draw_crash_point(node: NodeId, operations: u32, enabled: &Enabled,
     Choice::CrashAt { node, at: at as u16, keep }
 }
 
-/// Draws the operation that a disk fault hits, in a call with so many. The fault counts only the operations
-/// that can fail in its way, so small numbers are likelier to hit one.
+/// Draws which of a call's `operations` a disk fault hits. A fault counts only the operations that it can
+/// apply to, so small numbers are likelier to hit one.
 pub(crate) fn draw_failing_operation(operations: u32, rng: &mut Rng) -> u16 {
     let bound = 1 + rng.below(operations);
     1 + rng.below(bound) as u16

@@ -1,8 +1,9 @@
 //! Draws an execution of [servers](Cluster), episode by episode.
 //!
-//! Servers deliver their own packets while time passes, so what is left to choose is what a tester would do to a real cluster.
-//! An episode has one kind of fault, with requests before it, in it and after it. Unlike such a tester, it can strike between any
-//! two packets or disk operations.
+//! Servers deliver their own packets while time passes, so the sampler chooses only requests, waits and
+//! faults, like a tester of a real cluster. An episode has one kind of fault, with requests before, during
+//! and after it. Unlike such a tester, the sampler can inject a fault between any two packets or disk
+//! operations.
 
 use super::connections::Connections;
 use super::tuning::{Chance, one_of};
@@ -17,17 +18,19 @@ enum Fault {
     Delay,
     Pause,
     Kill,
-    /// One node loses power; or all do; or one does in the middle of its disk operations.
+    /// One node loses power. In an `Outage` all nodes do, and at a `CrashPoint` one does between two disk
+    /// operations.
     PowerLoss,
     Outage,
     CrashPoint,
     /// A node's syncs hang. It may lose power before they finish.
     Stall,
-    /// An operation fails, or pretends to work. Power may go before a later sync makes up for it.
+    /// A disk operation fails, or only pretends to work. The node may lose power before a later sync repairs
+    /// the damage.
     DiskError,
 }
 
-/// Each with the kind of choice whose weight in the profile scales its chance.
+/// The faults, each with the kind of choice whose weight in the profile scales its chance.
 const FAULTS: [(Fault, ChoiceKind); 10] = [
     (Fault::Partition, ChoiceKind::Cut),
     (Fault::Partition, ChoiceKind::Cut),
@@ -41,13 +44,13 @@ const FAULTS: [(Fault, ChoiceKind); 10] = [
     (Fault::DiskError, ChoiceKind::Disk),
 ];
 
-/// A part of an episode. It becomes a choice when its turn comes, or nothing.
+/// A planned part of an episode. When it is due, it becomes a choice if it still applies.
 #[derive(Clone, Copy, Debug)]
 enum Act {
-    /// Any request, at this node or any.
+    /// A client request, at this node or a random one.
     Ask(Option<NodeId>),
     Read,
-    /// What an operator does, at this node.
+    /// An operator's request at this node.
     Operate(NodeId),
     Wait(u8),
     Deliver,
@@ -69,16 +72,17 @@ const S_3: Act = Act::Wait(5);
 pub(super) struct Episodes {
     /// Bit set of the [`FAULTS`] of this execution. Some bugs need one kind several times, and no other.
     faults: u64,
-    /// An episode leaves its fault in place for the next.
+    /// The chance that an episode leaves its fault in place for the next one.
     lingers: Chance,
     left: u32,
     acts: VecDeque<Act>,
     connections: Connections,
-    /// The node that a branch wants struck next.
+    /// The node that a branch has chosen for the next fault.
     victim: Option<NodeId>,
 }
 
-/// A request for one of these operations. Other samplers leave some out of an execution, which servers are too slow for.
+/// A request for one of the selected operations. Other samplers disable some operations per execution, but
+/// servers run too few executions for that.
 fn request(node: NodeId, is_meant: impl Fn(u8) -> bool, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     workload::request(node, |operation| is_meant(operation).into(), enabled, rng)
 }
@@ -117,13 +121,13 @@ impl Episodes {
         }
     }
 
-    /// Lets requests get a part of their way.
+    /// Plans a few deliveries or short waits, so that requests are still in progress afterward.
     fn interrupt(&mut self, rng: &mut Rng) {
         let act = one_of([Act::Deliver, MS_1, MS_1, MS_10, MS_100], rng);
         self.acts.extend((0..rng.below(4)).map(|_| act));
     }
 
-    /// From a tenth of a second, which no timeout notices, to nine.
+    /// Plans a wait of 0.1 seconds, which triggers no timeout, up to 9 seconds.
     fn pass_time(&mut self, rng: &mut Rng) {
         let (wait, times) =
             one_of([(MS_100, 1), (S_1, 1), (S_1, 2), (S_3, 1), (S_3, 1), (S_3, 2), (S_3, 3)], rng);
@@ -137,7 +141,7 @@ impl Episodes {
         let strike = fault.map(|fault| Act::Strike(fault, node));
         self.ask(None, rng);
         self.acts.push_back(REPLIES);
-        // These wait for the disk operations that follow.
+        // These faults hit later disk operations, so they are injected before the requests.
         let is_trap = matches!(fault, Some(Fault::CrashPoint | Fault::Stall | Fault::DiskError));
         self.acts.extend(strike.filter(|_| is_trap));
         self.acts.extend(rng.chance(1, 6).then_some(Act::Disorder(node)));
@@ -247,7 +251,7 @@ impl Episodes {
                 client: NO_CLIENT,
                 argument: 0,
             }),
-            // Linux writes nothing back for half a minute, so this is what mostly happens.
+            // Linux delays writeback for half a minute, so losing all unsynced data is the common case.
             Fault::PowerLoss | Fault::Outage if rng.chance(1, 2) => {
                 Some(Choice::Crash { node, keep: Keep::NONE })
             }
@@ -286,7 +290,7 @@ impl Sampler for Episodes {
         self.faults = (0..FAULTS.len()).map(|at| u64::from(has_all | read(&[0, 1], &[])) << at).sum();
     }
 
-    /// Begins a new episode, which strikes this node.
+    /// Begins a new episode, whose fault hits this node.
     fn steer(&mut self, node: NodeId, steer: Steer, _: &Drawer, _: &Enabled, _: &mut Rng) {
         if steer != Steer::Deliver {
             self.acts.clear();

@@ -31,16 +31,16 @@ pub(crate) trait Sampler {
     /// The next choice, or `None` at the end of the execution.
     fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice>;
 
-    /// A branch begins. The sampler goes on until the branch's length ends the execution.
+    /// Called when a branch begins. The sampler then continues until the branch's length ends the execution.
     fn prolong(&mut self);
 
-    /// Takes other parameters. Partitions, late messages and what clients know stay as they are.
+    /// Switches to other parameters. Partitions, late messages and the state of clients stay as they are.
     fn retune(&mut self, tuning: &Tuning, enabled: &Enabled, rng: &mut Rng);
 
-    /// Does to a node what a branch asks for, as far as this sampler can.
+    /// Applies a branch's action to a node, as far as this sampler supports it.
     fn steer(&mut self, node: NodeId, steer: Steer, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng);
 
-    /// What the next execution should know about the calls that write.
+    /// The disk statistics to pass on to the next execution.
     fn disks(&self) -> Option<&Disks> {
         None
     }
@@ -55,10 +55,10 @@ impl Clone for Box<dyn Sampler> {
     }
 }
 
-/// What a branch can ask a sampler to do to a node. Each takes more than one choice.
+/// An action that a branch delegates to the sampler, because it takes more than one choice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Steer {
-    /// The branch has made choices of its own. The messages that those cause are delivered next.
+    /// Delivers the messages that the branch's own choices have caused.
     Deliver,
     /// One of the node's timers fires until the node reacts.
     Fire,

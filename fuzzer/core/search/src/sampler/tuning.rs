@@ -9,8 +9,8 @@ const USUAL: u8 = 240;
 /// The factor of an operation that keeps the weight which the target gave it.
 const NEUTRAL: u8 = 4;
 
-/// No fixed rates suit all bugs. So each execution from the start draws its own, and LibAFL mutates those
-/// that reached rare states.
+/// The parameters of a sampler. No fixed rates suit all bugs, so each root draws its own tuning, and LibAFL
+/// mutates the tunings that reached rare states.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Tuning {
     /// A byte for each parameter, in the order in which the sampler reads them.
@@ -76,7 +76,7 @@ impl Chance {
         self.0 > 0 && rng.chance(self.0, Self::WHOLE)
     }
 
-    /// Whether a fault happens that has this chance in the default profile. Another profile scales the chance
+    /// Draws whether a fault happens. `self` is its chance in the default profile; other profiles scale that
     /// by the fault's weight.
     #[inline]
     pub(super) fn strikes(self, fault: ChoiceKind, drawer: &Drawer, rng: &mut Rng) -> bool {

@@ -63,7 +63,7 @@ pub(super) fn read_of_last_write(
     if let Choice::Request { operation, argument, .. } = &mut read
         && let (_, Argument::Keyed { keys, .. }) = enabled.operations[usize::from(*operation)]
     {
-        // Fresh values only grow.
+        // Fresh values only grow, so the key with the largest value was written last.
         let key = (0..keys).max_by_key(|key| enabled.recent[usize::from(*key)])?;
         *argument = Keyed { key, from: 0, value: 0 }.argument();
     }

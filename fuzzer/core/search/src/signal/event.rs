@@ -1,4 +1,4 @@
-//! Events: what a step was, as a small number.
+//! Encodes a step as a small number, its event.
 
 use misrule_world::{Choice, NodeId, Report};
 

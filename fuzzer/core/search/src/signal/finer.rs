@@ -1,14 +1,15 @@
-//! Signals that combine what other lenses report: their order, all predicates of a node, and those of two nodes.
+//! Signals that refine other lenses: the order of their points, all predicates of a node, and the predicates
+//! of two nodes.
 
 use super::{Emit, Signal};
 use crate::step::shape;
 use misrule_models::predicates::Holding;
 use misrule_world::{Enabled, NodeId, Report, Run, mix};
 
-/// Only so many of the lenses before it get an order.
+/// `cell-order` covers at most this many of the preceding lenses.
 const ORDERED_MAX: usize = 4;
 
-/// `cell-order`: a node's coverage point after its previous one. Each lens before this one is a facet.
+/// `cell-order`: pairs of consecutive coverage points at one node. It has one facet for each preceding lens.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Order {
     /// For each node and lens, the code of its last point of facet 0.
@@ -39,7 +40,7 @@ impl Signal for Order {
     }
 }
 
-/// The node that ran, and what holds of it.
+/// The node that ran, and its true predicates.
 fn stepped(run: &dyn Run) -> Option<(NodeId, Holding)> {
     let node = run.enabled().last().node?;
     Some((node, run.tracker()?.holding(node)?))
@@ -49,7 +50,8 @@ fn code(holding: Holding) -> u64 {
     mix(mix(holding.role.into()) ^ holding.predicates)
 }
 
-/// `all-predicates`: all predicates of the node that ran. A second facet has each with the shape of the step.
+/// `all-predicates`: all predicates of the node that ran. A second facet pairs each predicate with the shape
+/// of the step.
 #[derive(Clone, Debug)]
 pub(super) struct AllPredicates;
 
@@ -73,7 +75,7 @@ impl Signal for AllPredicates {
 /// `two-nodes`: a predicate that has become true of the node that ran, and one of another node.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TwoNodes {
-    /// What held of each node after its last step.
+    /// The true predicates of each node after its last step.
     before: Vec<Holding>,
 }
 

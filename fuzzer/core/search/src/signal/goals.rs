@@ -26,7 +26,7 @@ fn code(id: u64) -> u64 {
     mix(id) & CODE
 }
 
-/// Whether the signal can report anything: the code has goals, the nodes are processes, or one of these
+/// Whether the signal can report anything: the code has goals, the nodes announce goals, or one of these
 /// lenses runs the model.
 pub fn has_goals(target: &Target, lenses: &[String]) -> bool {
     target.capabilities().announces_goals
@@ -48,7 +48,7 @@ pub fn times_reached(run: &dyn Run, name: &str) -> u64 {
     times_counted(&run.about().tally, name)
 }
 
-/// The same, from the counts.
+/// Like [`times_reached`], from a tally.
 pub(crate) fn times_counted(tally: &Tally, name: &str) -> u64 {
     tally.sometimes.iter().filter(|(known, _)| *known == name).map(|(_, count)| count).sum()
 }
@@ -64,8 +64,8 @@ struct Reached {
 
 #[derive(Clone, Debug)]
 pub(super) struct Goals {
-    /// Whether a lens runs the model. Without one, its goals would depend on which executions happen to run
-    /// it.
+    /// Whether a lens runs the model. If none does, the model's goals are ignored, because only some
+    /// executions run the model.
     reads_model: bool,
     step: u32,
     /// Oldest first.
@@ -87,7 +87,7 @@ impl Goals {
     }
 
     fn reach(&mut self, now: Reached, key: &mut impl FnMut(u8, u64)) {
-        // A condition that is checked at every step counts only at the first.
+        // A goal that holds in consecutive steps counts only in the first.
         let mut latest = self.history.iter().rev().take_while(|before| before.step + 1 >= now.step);
         let still_holds = latest.any(|before| before.code == now.code);
         if !still_holds {

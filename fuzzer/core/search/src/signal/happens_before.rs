@@ -2,7 +2,7 @@
 //!
 //! After Mallory (Meng, Pirlea, Roychoudhury, Sergey 2023, "Greybox Fuzzing of Distributed Systems", section
 //! 4), which abstracts the timeline of an execution to its happens-before relation between kinds of events.
-//! Here a key is what an event directly follows from (Lamport 1978, section "The partial ordering"): the
+//! Here a key is an event with its direct causes (Lamport 1978, section "The partial ordering"): the
 //! event before it at its node, the event that sent its message, and the event before that one. Nodes are not
 //! named, as in `DistFuzz` (Zou et al. 2025).
 
@@ -45,7 +45,7 @@ impl HappensBefore {
             Some(node) => std::mem::replace(&mut self.last[usize::from(node)], code),
             None => 0,
         };
-        // A copy has the sender of its message.
+        // A duplicate inherits the stamp of the original message.
         let copied = matches!(report.choice, Choice::Duplicate(_));
         self.steps.push(if copied { sender } else { Stamp { event: code, before } });
         let causes = [before, sender.event, sender.before];

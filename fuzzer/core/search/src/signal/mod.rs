@@ -49,18 +49,18 @@ pub const SHAPE: &str = "shape";
 pub const CELL_ORDER: &str = "cell-order";
 pub(crate) const ALL_PREDICATES: &str = "all-predicates";
 pub(crate) const TWO_NODES: &str = "two-nodes";
-/// Stands in for a lens that is closed, so that the others keep their positions.
+/// A placeholder for a disabled lens, so that the other lenses keep their positions.
 pub(crate) const CLOSED: &str = "none";
 
-/// Makes keys of what a step did.
+/// Computes keys from the effects of a step.
 trait Signal {
-    /// A new execution; the report is that of the start.
+    /// Called at the start of an execution, with the report of the start.
     fn start(&mut self, enabled: &Enabled, report: &Report);
 
-    /// After each executed step.
+    /// Called after each executed step.
     fn step(&mut self, run: &dyn Run, report: &mut Report, emit: Emit);
 
-    /// A copy of what it remembers of the execution.
+    /// A copy of the signal's state, for a snapshot.
     fn copy(&self) -> Box<dyn Signal>;
 }
 
@@ -131,7 +131,7 @@ struct Signalled {
     /// For each lens of the target, its position among all.
     positions: Vec<u8>,
     signals: Signals,
-    /// Whether keys are asked for. In a recovery there are none.
+    /// Whether to compute keys. A recovery has none.
     on: bool,
 }
 
@@ -146,7 +146,7 @@ fn copies(signals: &Signals) -> Signals {
 }
 
 impl Signalled {
-    /// The target has numbered its lenses as if there were no others.
+    /// Translates the target's own lens numbers into positions among all lenses and signals.
     fn renumber(&self, report: &mut Report) {
         for key in &mut report.keys {
             key.lens = self.positions.get(usize::from(key.lens)).copied().unwrap_or(u8::MAX);

@@ -11,10 +11,10 @@ use misrule_models::stable_hash;
 use misrule_world::{Choice, Enabled, Keep, KeepShape, Report, Run, Vocabulary, bits, mix};
 use std::rc::Rc;
 
-/// The facet of sizes: how many requests were answered.
+/// The growth facet: how many requests were answered.
 pub(super) const GROWTH: u8 = 1;
 
-/// What a crash did to unsynced data.
+/// How much unsynced data a crash lost.
 #[derive(Clone, Copy, Debug, Default)]
 enum Loss {
     #[default]

@@ -1,4 +1,4 @@
-//! Runs a branch once its world is at the origin, and gets a world there by a replay.
+//! Replays the steps up to a branch's origin, and runs the branch from there.
 
 use crate::archive::Archive;
 use crate::campaign::Campaign;
@@ -26,13 +26,13 @@ pub(crate) struct Branch<'a> {
 }
 
 impl<'a> Branch<'a> {
-    /// A route from its origin to its end, for a driver that is there.
+    /// The route from the branch's origin to its end. `driver` must be at the origin.
     pub(super) fn route(&self, driver: Driver) -> Route<'a> {
         let legs = vec![Leg { recipe: self.recipe, until: self.until, has_begun: false }];
         Route { driver, legs, seeds: &self.campaign.options.seeds }
     }
 
-    /// Runs it from the start. Returns what the world counted after the origin.
+    /// Runs the branch from the start. Returns the world's counts after the origin.
     pub(super) fn replay(
         &self,
         worlds: &mut Worlds,
@@ -48,7 +48,7 @@ impl<'a> Branch<'a> {
         Ok(apart(worlds.current_mut(), |run| {
             observed.before = Path::default();
             if !travel(run, Start::Reset(self.mode), &mut route, &mut report, &mut observed.execution) {
-                // Only a target that is not deterministic gets here, or a replay that was called off.
+                // The target is not deterministic, or the replay was canceled.
                 observed.forget_keys();
                 return Counts::default();
             }
@@ -60,11 +60,11 @@ impl<'a> Branch<'a> {
     }
 }
 
-/// Where a world begins to travel.
+/// Where the replay of a route begins.
 #[derive(Clone, Copy)]
 pub(super) enum Start {
     Reset(Mode),
-    /// Where it is.
+    /// At the world's current state.
     Here,
 }
 
@@ -85,7 +85,7 @@ pub(super) fn travel(
     execution.violation.is_none() && !execution.disk_full && Some(run.enabled().last().number) == end
 }
 
-/// Runs a branch from its origin, where the world is. The caller holds the world [`apart`].
+/// Runs a branch in a world that is at its origin. Call it inside [`apart`].
 pub(super) fn go_on(
     run: &mut dyn Run,
     route: &mut Route<'_>,
@@ -99,7 +99,7 @@ pub(super) fn go_on(
     recoveries.conclude(run, &mut Beating, report, execution);
 }
 
-/// Shows that the process of the images is alive, if this is it.
+/// Sends a heartbeat at each step, if it runs in the process that holds the memory images.
 struct Beating;
 
 impl Watcher for Beating {

@@ -22,7 +22,7 @@ const STOP: u32 = 150;
 pub(super) enum Miss {
     /// The replay did not arrive at its origin.
     Lost,
-    /// The target cannot be copied in this way.
+    /// The target does not support this kind of snapshot.
     Unsupported,
     Trouble(Trouble),
 }
@@ -60,7 +60,7 @@ pub(super) struct Saved<S> {
 }
 
 pub(super) struct Cache<S> {
-    /// By recipe and depth, each with the time of its last use.
+    /// The snapshots by recipe and depth, each with the time of its last use.
     held: BTreeMap<(u64, u32), (Saved<S>, u64)>,
     /// The keys of `held`, by the time of their last use.
     by_use: BTreeMap<u64, (u64, u32)>,
@@ -75,7 +75,7 @@ impl<S> Default for Cache<S> {
 }
 
 impl<S: Clone> Cache<S> {
-    /// The state at a branch's origin: held, or made from the nearest one that is.
+    /// The snapshot at a branch's origin. If it is not cached, it is made from the nearest cached one.
     pub(super) fn origin(
         &mut self,
         branch: &Branch<'_>,
@@ -135,7 +135,7 @@ impl<S: Clone> Cache<S> {
     }
 
     fn hold(&mut self, key: (u64, u32), saved: Saved<S>, maker: &mut impl Maker<State = S>) {
-        // A maker learns its size late, so only a few go at a time.
+        // A backend reports its size with a delay, so evict only a few snapshots at a time.
         let surplus = if maker.is_full() { 2 } else { usize::from(self.held.len() == HELD_MAX) };
         for (_, oldest) in std::iter::from_fn(|| self.by_use.pop_first()).take(surplus) {
             self.held.remove(&oldest).into_iter().for_each(|(saved, _)| maker.forget(saved.state));

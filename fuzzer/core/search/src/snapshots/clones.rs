@@ -19,7 +19,7 @@ pub(super) struct Clones {
 }
 
 impl Clones {
-    /// Runs a branch in the task's world, which counts it. Snapshots are made in `worlds`.
+    /// Runs a branch in the task's world, so its counts accumulate there. Snapshots are made in `worlds`.
     pub(super) fn run(
         &mut self,
         branch: &Branch<'_>,

@@ -13,7 +13,7 @@ use misrule_world::{Choice, cancel};
 use serde::de::DeserializeOwned;
 use std::borrow::Cow;
 
-/// Images of worlds that were just opened, held at once.
+/// The maximum number of cached images of freshly opened worlds.
 const OPENED_MAX: usize = 16;
 
 pub(super) struct Images {
@@ -24,9 +24,9 @@ pub(super) struct Images {
 struct Client {
     process: Process,
     bytes_max: u64,
-    /// The last name that an image got.
+    /// The ID of the newest image.
     named: u64,
-    /// The one that was used last is at the end.
+    /// Images of freshly opened worlds, the most recently used last.
     opened: Vec<(Combination, Image)>,
 }
 
@@ -79,7 +79,7 @@ impl Client {
         decode(self.process.call(call, &encode(request), &cancel::requested)?).ok_or(Trouble::Crashed)
     }
 
-    /// Makes a request that leaves an image, unless its answer is `None`.
+    /// Sends a request, and keeps an image of the resulting state unless the answer is `None`.
     fn keep<T: DeserializeOwned>(
         &mut self,
         from: Image,
@@ -123,7 +123,8 @@ impl Maker for Imager<'_> {
         let request = Request::Travel { reset: from.is_none().then_some((mode.seed, mode.watch)), legs };
         let image =
             from.map_or_else(|| self.client.opened(recipe.combination, &campaign.setup.lenses), Ok)?;
-        // As in a replay, what opening has left in thread-locals does not reach the execution.
+        // An execution starts on a new thread, as in a replay, so it does not see thread-locals that were set
+        // while opening the world.
         self.client.keep(image, from.is_none(), &request)
     }
 

@@ -1,4 +1,4 @@
-//! How a worker returns to the origin of a branch. No result depends on the way that it takes.
+//! How a worker returns to the origin of a branch. No result depends on the mechanism.
 //!
 //! It starts with the target's own copies (`clones`). If the target has none, it takes `images` of the memory
 //! of another process. If those fail too, it replays each branch from the start. Snapshots are only a cache:
@@ -25,9 +25,10 @@ use misrule_engine::Fingerprint;
 use misrule_interpose::snapshots::Trouble;
 use misrule_world::{Run, SetupError, cancel};
 
-/// The sample of branches that are replayed takes one step for so many that all branches take.
+/// Replays that verify snapshots get one step per this many steps of branches.
 const COMPARED_ONE_IN: u64 = 64;
-/// A new process often mends a trouble: it lacks a lock that was held, or has a static that was set since.
+/// How often the image process is restarted. A restart often helps: the new process does not inherit a lock
+/// that was held, or it sees a static that was initialized since.
 const RESTARTS_MAX: u32 = 3;
 
 enum Way {
@@ -37,24 +38,26 @@ enum Way {
     Replays,
 }
 
-/// A cache of states that the search returns to. It outlives a worker's tasks. Use one for one campaign only.
+/// A cache of states that the search returns to. It outlives a worker's tasks, but must not be shared between
+/// campaigns.
 pub struct Snapshots {
     way: Way,
     /// The lenses of its worlds.
     lenses: Vec<String>,
     /// Replays run in worlds of their own, so that a task's counts do not depend on them.
     worlds: Worlds,
-    /// The worlds in which a specification follows a sample, between two tasks.
+    /// Holds the specification's worlds between two tasks.
     pub(crate) followed: Followed,
     /// The replay of the last branch that was compared.
     replay: Observed,
-    /// Steps of branches that have not paid for a comparison yet.
+    /// The budget for comparisons, in steps. Branches add to it, and a branch is compared unless it is
+    /// negative.
     credit: i64,
-    /// Processes that were lost to anything but a failure of the target.
+    /// How many image processes were lost for reasons other than a failure of the target.
     restarts: u32,
     /// Beyond this many bytes, the least recently used images are dropped.
     bytes_max: u64,
-    /// Since the last task.
+    /// The counts since the last task ended.
     counts: SnapshotCounts,
 }
 
@@ -74,7 +77,7 @@ impl Default for Snapshots {
     }
 }
 
-/// What a branch works on, besides the snapshots.
+/// The parts of a task that a branch uses.
 pub(crate) struct Bench<'a> {
     /// The task's world for the branch's settings.
     pub(crate) world: &'a mut dyn Run,
@@ -90,7 +93,7 @@ impl Snapshots {
         self.way = Way::Replays;
     }
 
-    /// Call this before a task. It drops all that was made with other lenses.
+    /// Prepares for a task. Drops all snapshots and worlds if the lenses have changed.
     pub(crate) fn prepare(&mut self, lenses: &[String], is_off: bool) {
         if is_off {
             self.turn_off();
@@ -107,12 +110,12 @@ impl Snapshots {
         }
     }
 
-    /// What has happened since the last call.
+    /// The counts since the last call.
     pub(crate) fn take_counts(&mut self) -> SnapshotCounts {
         std::mem::take(&mut self.counts)
     }
 
-    /// Runs a branch. Returns its counts, as far as the task's world lacks them.
+    /// Runs a branch. Returns the counts that the task's world has not recorded itself.
     pub(crate) fn run(&mut self, branch: &Branch<'_>, bench: &mut Bench<'_>) -> Result<Counts, SetupError> {
         let recoveries = bench.recoveries.clone();
         let counts = match self.run_from_snapshot(branch, bench) {
@@ -139,7 +142,7 @@ impl Snapshots {
         std::mem::swap(bench.observed, &mut self.replay);
         self.counts.compared += 1;
         self.counts.steps_replayed += u64::from(branch.origin.depth + bench.observed.execution.steps());
-        // A replay that was called off ends early.
+        // A canceled replay ends early, so its difference means nothing.
         if is_same || cancel::requested() {
             return Ok(counts);
         }
@@ -147,7 +150,7 @@ impl Snapshots {
         Ok(replayed)
     }
 
-    /// A snapshot has not done what a replay does.
+    /// Turns snapshots off, because a branch has differed from its replay.
     fn give_up(&mut self) {
         self.counts.note_difference(matches!(self.way, Way::Clones(_)));
         self.turn_off();
@@ -181,7 +184,8 @@ impl Snapshots {
             || execution.fingerprint().is_some_and(bench.is_reported)
     }
 
-    /// Call this after the replay. If the target itself crashes or hangs, that does not return.
+    /// Handles the loss of the image process. Call it after replaying the branch: if the target itself
+    /// crashes or hangs, that replay does not return.
     fn lose_process(&mut self, trouble: &Trouble) {
         self.way = Way::Images(None);
         if *trouble == Trouble::Memory {

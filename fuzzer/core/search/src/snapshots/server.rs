@@ -1,4 +1,5 @@
-//! What runs in the process of the `images`. All its state is in each image, so it has no code to save any.
+//! The code that runs in the process that holds the `images`. Each image contains all its state, so it needs
+//! no code to save any.
 
 use super::branch::{Start, go_on, travel};
 use crate::campaign::Campaign;
@@ -13,7 +14,7 @@ use misrule_world::{Choice, Key, Report, Run, Setup, Watch};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
-/// A [`Leg`] that owns its recipe once it has arrived.
+/// A serializable [`Leg`]. The sender borrows the recipe, and the receiver owns it.
 type SentLeg<'a> = (Cow<'a, Recipe>, u32, bool);
 
 #[derive(Serialize, Deserialize)]
@@ -21,14 +22,14 @@ type SentLeg<'a> = (Cow<'a, Recipe>, u32, bool);
 pub(super) enum Request<'a> {
     /// Opens a world with these lenses. The answer is `None` if the target refuses.
     Open(Combination, Cow<'a, [String]>),
-    /// Runs legs, after a reset with this seed and watch if there are any. The answer has their choices, or is
-    /// `None` if they did not arrive.
+    /// Replays legs, after resetting the world if `reset` has a seed and a watch. The answer is the executed
+    /// choices, or `None` if the replay did not reach the end.
     Travel { reset: Option<(u64, Watch)>, legs: Vec<SentLeg<'a>> },
     /// Runs a branch from here. The answer is [`Ran`].
     Branch { recipe: Cow<'a, Recipe>, until: u32, recoveries: Recoveries },
 }
 
-/// What a branch showed.
+/// The observations of a branch.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Ran {
     pub(super) execution: Execution,
@@ -43,7 +44,7 @@ pub(super) struct Server<'a> {
     run: Option<Box<dyn Run>>,
     /// `None` until the first leg, and during a request.
     driver: Option<Driver>,
-    /// What the world had counted at the end of the last leg.
+    /// The world's counts at the end of the last leg.
     counts: Counts,
     report: Report,
 }

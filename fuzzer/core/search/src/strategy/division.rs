@@ -1,10 +1,11 @@
 //! How long the tasks of a strategy are.
 
-/// How a campaign is divided into tasks. They are short at first, because most bugs fall soon, and grow to
-/// seconds.
+/// How a campaign is divided into tasks. Tasks are short at first, because most bugs are found early, and
+/// grow to seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Division {
-    /// One task: the strategy keeps all that it learns to itself, or goes through its schedules in one order.
+    /// One task, for a strategy that cannot share its learned state, or that enumerates schedules in a fixed
+    /// order.
     Whole,
     /// For strategies that learn nothing.
     Long,
@@ -30,8 +31,8 @@ impl Division {
         }
     }
 
-    /// The most executions and steps of a task. Processes get short tasks: they are far slower, and a task
-    /// that is stopped must run again.
+    /// The most executions and steps of a task. A slow target gets short tasks, because a task that is
+    /// stopped must run again.
     pub(crate) fn longest(self, has_processes: bool) -> (u64, u64) {
         if has_processes && self != Self::Whole { (100, 20_000) } else { (u64::MAX, u64::MAX) }
     }

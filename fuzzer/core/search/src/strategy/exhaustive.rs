@@ -19,7 +19,7 @@ const STEPS: u32 = 60;
 /// Requests in a schedule: without a bound there would be nothing but requests.
 const REQUESTS: u32 = 2;
 
-/// What was chosen at a step, and among how many.
+/// One level of the depth-first search: the option chosen at a step, and the number of options.
 #[derive(Clone, Copy, Debug)]
 struct Level {
     chosen: u16,

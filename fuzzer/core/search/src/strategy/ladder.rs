@@ -1,4 +1,4 @@
-//! The ladder of execution lengths, and equal shares of steps for its rungs.
+//! The lengths of random executions. Each length gets an equal share of the steps.
 
 /// Shares steps equally among alternatives, its arms. The arm that has used the fewest comes next.
 #[derive(Clone, Debug)]
@@ -11,7 +11,7 @@ impl EqualShares {
         Self { used: vec![0; arms] }
     }
 
-    /// The arm that has used the fewest; the first of several.
+    /// The arm that has used the fewest steps. A tie goes to the first.
     pub(super) fn next(&self) -> usize {
         let fewest = self.used.iter().enumerate().min_by_key(|(_, used)| **used);
         fewest.map_or(0, |(arm, _)| arm)
@@ -27,7 +27,7 @@ impl EqualShares {
 /// all.
 const LENGTHS: [u32; 7] = [30, 100, 300, 1_000, 3_000, 10_000, 30_000];
 
-/// The lengths of the ladder that are no longer than `steps_max`; at least one.
+/// The [`LENGTHS`] up to `steps_max`, or `steps_max` itself if all are longer.
 pub(super) fn lengths(steps_max: u32) -> Vec<u32> {
     let mut lengths: Vec<u32> = LENGTHS.iter().copied().filter(|length| *length <= steps_max).collect();
     if lengths.is_empty() {

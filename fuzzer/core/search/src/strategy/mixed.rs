@@ -18,8 +18,8 @@ const ROOT_STEPS: u32 = 1_000;
 /// Until this many executions have run, every state looks rare.
 const ROOTS_MIN: u64 = 4;
 
-/// What a step costs without lenses, with them, and in a mutant, which also pays for the replay that makes its
-/// snapshot. These are measured ratios. A clock would make the results depend on the machine.
+/// The relative cost of a step without lenses, with lenses, and in a mutant, which includes the replay that
+/// makes its snapshot. These ratios were measured once; a clock would make the results depend on the machine.
 const PLAIN_COST: u64 = 10;
 const KEYED_COST: u64 = 12;
 const MUTANT_COST: u64 = 14;
@@ -27,7 +27,7 @@ const MUTANT_COST: u64 = 14;
 /// Shares of the cost, in 64ths.
 #[derive(Clone, Copy)]
 struct Shares {
-    /// Executions of the sampler that lenses look at. They supply the schedules to mutate.
+    /// Executions of the sampler with lenses on. They supply the schedules to mutate.
     roots: u64,
     mutants: u64,
     rounds: u64,
@@ -111,7 +111,8 @@ impl Mixed {
 impl Strategy for Mixed {
     fn plan(&mut self, archive: &Archive, rng: &mut Rng) -> Plan {
         if self.now.is_none() && archive.has_recipes() {
-            // As if a root had run a while ago. If each short task began with one, roots would exceed their share.
+            // Start roots with a random cost. If each short task began with a root, roots would exceed their
+            // share.
             self.members[0].spent = u64::from(rng.below(ROOT_STEPS)) * KEYED_COST;
         }
         for member in &mut self.members {

@@ -23,38 +23,38 @@ use std::ops::ControlFlow;
 
 /// Decides what runs next.
 pub trait Strategy {
-    /// Before an execution: who makes it, and how long it is.
+    /// Plans the next execution: its source and its length.
     fn plan(&mut self, archive: &Archive, rng: &mut Rng) -> Plan;
 
-    /// Inside an execution that it draws: the next choice, or `None` when nothing can happen.
+    /// The next choice of an execution that the strategy draws itself, or `None` when nothing can happen.
     fn pick(&mut self, run: &dyn Run, rng: &mut Rng) -> Option<Choice>;
 
-    /// After each step of such an execution that made keys.
+    /// Called after each step of such an execution, if the step has keys.
     fn saw(&mut self, _keys: &[Key], _archive: &Archive) {}
 
-    /// After the execution. `Break` says that nothing is left to run.
+    /// Called after the execution. `Break` means that nothing is left to run.
     fn learn(&mut self, plan: &Plan, run: &Execution) -> ControlFlow<()>;
 }
 
-/// What to execute.
+/// The plan for one execution.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Who makes the execution.
+    /// Where the choices come from.
     pub source: Source,
     /// How many steps to draw from the start. Mutants ignore it.
     pub tail: u32,
     /// Which of its alternatives the strategy chose, such as a length. Only the strategy reads it.
     pub arm: usize,
-    /// Whether lenses look at the execution. Without them it is faster, but finds no coverage.
+    /// Whether lenses run. Without them the execution is faster, but finds no coverage.
     pub keys: bool,
 }
 
-/// Who makes an execution.
+/// Where the choices of an execution come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
     /// The strategy picks each choice.
     Strategy,
-    /// The sampler of branches draws it from a seed, so that they can resume that anywhere in it.
+    /// A sampler draws them from a recipe's seed, so that branches can resume the sampler at any step.
     Root,
     /// LibAFL schedules a kept schedule and mutates it.
     Mutant,
@@ -67,7 +67,7 @@ impl Plan {
     }
 }
 
-/// A part of `frontier` that a variant leaves out, to measure what it is worth.
+/// A part of `frontier` that a variant leaves out, for ablation experiments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
     /// Preferring rare cells.
@@ -95,7 +95,7 @@ struct Context {
     faults: FaultProfile,
     steps_max: u32,
     generation: u32,
-    /// Whether lenses look at every execution of `rounds` in a mixture.
+    /// Whether lenses run in every execution of `rounds` within `mixed`.
     watches_all: bool,
     without: Option<Part>,
 }
@@ -110,7 +110,7 @@ pub(crate) fn is_allowed(choice: Choice, enabled: &Enabled) -> bool {
     }
 }
 
-/// What an execution has cost, in steps; at least 1. Replays that make a snapshot are not counted, because
+/// The cost of an execution, in steps; at least 1. Replays that make a snapshot are not counted, because
 /// they depend on the worker's cache.
 pub(crate) fn steps_cost(run: &Execution) -> u32 {
     // An estimate: restoring a snapshot takes longer the deeper it is.

@@ -21,7 +21,7 @@ const DEPTH_MAX: u32 = 8;
 pub(super) struct Pct {
     random: Random,
     priorities: Priorities,
-    /// The picks at which a priority has yet to fall. A stack: the earliest is the last.
+    /// A stack of the remaining change points, the earliest on top. At each, a priority is lowered.
     changes: Vec<u32>,
     picks: u32,
     /// How many steps are planned; 0 once priorities are drawn.

@@ -43,7 +43,8 @@ impl Priorities {
         self.all[place] = priority;
     }
 
-    /// Redraws what races with a step of the node: the messages for it, and its timers.
+    /// Redraws the priorities of the events that race with a step of the node: its incoming links and its
+    /// timers.
     pub(super) fn redraw(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
         let node = usize::from(node);
         for from in 0..self.nodes {

@@ -1,4 +1,5 @@
-//! `random`: enabled choices by weight, and a ladder of lengths. Everything else is measured against it.
+//! `random`: draws enabled choices by weight, in executions of several lengths. It is the baseline for all
+//! other strategies.
 
 use super::ladder::{EqualShares, lengths};
 use super::{Plan, Strategy};
@@ -36,7 +37,7 @@ impl Random {
         self.drawer.of_kind(kind, enabled, rng)
     }
 
-    /// At the first pick of an execution.
+    /// Draws the execution's weights, if this is its first pick.
     fn begin(&mut self, enabled: &Enabled, rng: &mut Rng) {
         if std::mem::take(&mut self.fresh) {
             self.drawer.reset(enabled, rng);

@@ -9,10 +9,10 @@ use super::rounds::Rounds;
 use super::{Context, Division, Part, Strategy};
 use misrule_world::FaultProfile;
 
-/// What a strategy learns from if the user names no lens.
+/// The lenses that guide a strategy if the user names none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Listens {
-    /// Nothing: keys would change nothing.
+    /// No lens: the strategy ignores coverage.
     Nothing,
     /// Shapes, predicates and goals, as far as the target has them.
     Defaults,
@@ -36,7 +36,7 @@ pub struct StrategyEntry {
     pub name: &'static str,
     /// One sentence.
     pub about: &'static str,
-    /// What it learns from.
+    /// Its lenses if the user names none.
     pub listens: Listens,
     pub(crate) division: Division,
     pub(crate) mutants: Option<Mutants>,
@@ -50,7 +50,8 @@ impl StrategyEntry {
         STRATEGIES.iter().chain(&VARIANTS).find(|strategy| strategy.name == name)
     }
 
-    /// Whether executions may differ in their settings. The others carry choices or states from one to the next.
+    /// Whether the strategy supports varied settings. It does not if it carries choices or states from one
+    /// execution to the next.
     pub fn can_vary(&self) -> bool {
         self.division != Division::Whole && self.mutants != Some(Mutants::Edits)
     }
@@ -187,7 +188,7 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
     },
 ];
 
-/// Variants of `frontier`, to measure what each part is worth.
+/// Variants of `frontier`, for ablation experiments.
 pub const VARIANTS: [StrategyEntry; 10] = [
     frontier("directed", "another name for `frontier`", None),
     frontier("frontier-without-picking", "returns to any cell, not to rare ones", Some(Part::Picking)),

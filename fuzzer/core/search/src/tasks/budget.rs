@@ -75,7 +75,7 @@ impl Tasks<'_> {
         if self.limit().is_none() {
             return (!self.is_whole()).then_some(length);
         }
-        // The first shards get full tasks, and the last ones what is left.
+        // The first shards get full tasks, and the last ones get the remainder.
         let planned = self.planned.get(&generation).copied().unwrap_or(u64::MAX);
         let taken = length.saturating_mul(shard.into());
         Some(planned.saturating_sub(taken).min(length))

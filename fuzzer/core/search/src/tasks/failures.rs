@@ -1,7 +1,7 @@
 //! Which failing executions are minimized, and which are reported as failures.
 //!
 //! Two bugs may fail with one fingerprint. So a fingerprint is minimized again now and then, and counts as
-//! another failure if its minimal schedule needs other faults. That holds for those of the regression corpus too.
+//! another failure if its minimal schedule needs other faults. This also applies to fingerprints that the regression corpus records.
 
 use super::Tasks;
 use super::fold::Fold;
@@ -49,7 +49,8 @@ impl Tasks<'_> {
     /// fingerprint always is.
     fn is_worth_minimizing<'f>(&self, found: &Found, before: impl Iterator<Item = &'f Found>) -> bool {
         let mut alike = before.filter(|known| known.fingerprint == found.fingerprint);
-        // Another one pays only if it can be compared with minimal schedules, and starts no processes.
+        // A repeat is worth minimizing only if the target replays exactly, and the earlier ones have minimal
+        // schedules to compare with.
         alike.all(|known| {
             let is_minimal = self.minimized.get(&known.key).is_some_and(|failure| failure.minimal);
             self.campaign.target.capabilities().replays_exactly && is_minimal
@@ -63,9 +64,9 @@ impl Tasks<'_> {
             && self.is_worth_minimizing(found, self.found().take(at))
     }
 
-    /// Counts the new failures in the front that have the fingerprint of a kept one. Returns false while one of
-    /// them has to be minimized. No result may merge until then, or the campaign's end would depend on how fast
-    /// that goes.
+    /// Counts the merged failures that are new although the regression corpus has their fingerprint. Returns
+    /// false while one of them still has to be minimized. No result may merge until then, or the campaign's
+    /// end would depend on the speed of minimizing.
     pub(super) fn count_lookalikes(&mut self) -> bool {
         while let Some(found) = self.front.found.get(self.front.compared) {
             let at = self.front.compared;

@@ -25,7 +25,7 @@ pub(super) struct Fold {
     pub(super) counted: usize,
     /// How many of `found` have been compared with the regression corpus.
     pub(super) compared: usize,
-    /// The execution that met the last new cell.
+    /// The execution that reached the last new cell.
     pub(super) last_new: u64,
 }
 
@@ -63,8 +63,8 @@ impl Fold {
         }
         for found in &result.found {
             let kept = self.found.iter().filter(|known| known.fingerprint == found.fingerprint).count();
-            // Several tasks may each have taken it for new. Keep as many as a single task would: one for each
-            // doubling of its count.
+            // Several tasks may each have reported this failure as new. Keep as many as a single task would:
+            // one for each doubling of its count.
             if kept as u32 > self.seen[&found.fingerprint].ilog2() {
                 continue;
             }
@@ -83,7 +83,7 @@ impl Fold {
         sample(samples, Sample { executions, steps, elapsed, cells }, last);
     }
 
-    /// Whether the campaign has done what it was asked for.
+    /// Whether one of the campaign's stop conditions holds.
     pub(super) fn is_over(&self, campaign: &Campaign<'_>) -> bool {
         let options = campaign.options;
         let reached = |limit: Option<u64>, value| limit.is_some_and(|limit| value >= limit);

@@ -33,7 +33,7 @@ pub struct Tasks<'a> {
     front: Fold,
     /// The first task whose result is missing.
     next: Place,
-    /// What `front` was at the end of each generation that tasks still start from.
+    /// A copy of `merged` from the end of each generation that tasks still start from.
     folds: BTreeMap<u32, Fold>,
     /// The executions or steps that all tasks of a generation share, if the campaign has a limit.
     planned: BTreeMap<u32, u64>,
@@ -42,7 +42,7 @@ pub struct Tasks<'a> {
     /// Results that wait for their turn to merge, or that the next task of their shard starts from.
     results: BTreeMap<Place, Arc<TaskResult>>,
     running: BTreeSet<Work>,
-    /// By [key](field@Found::key).
+    /// The minimized failures, by [key](field@Found::key).
     minimized: BTreeMap<u64, Failure>,
     /// Failures that are not in `front` yet, to be minimized meanwhile.
     early: Vec<Found>,
@@ -64,7 +64,7 @@ pub struct Checkpoint {
     generation: u32,
     #[serde(with = "packed")]
     fold: Fold,
-    /// The budget of the next generation. It came from an earlier fold, which the checkpoint lacks.
+    /// The budget of the next generation. It was computed from an earlier state, which the checkpoint lacks.
     planned: u64,
 }
 
@@ -116,8 +116,8 @@ impl<'a> Tasks<'a> {
         tasks
     }
 
-    /// The state to resume from if this process ends. It lacks the results of later generations. There is
-    /// none close to the campaign's limit.
+    /// The state to resume from if this process ends. It lacks the results of later generations. `None` when
+    /// the campaign is close to its limit.
     pub fn checkpoint(&self) -> Option<Checkpoint> {
         let (generation, fold) = self.folds.first_key_value()?;
         // The campaign may be resumed with another limit.
@@ -176,7 +176,7 @@ impl<'a> Tasks<'a> {
         None
     }
 
-    /// Merges results into the front until one is missing. Returns the last generation that this finished.
+    /// Merges results in task order until one is missing. Returns the last generation that this finished.
     fn advance(&mut self) -> Option<u32> {
         let mut finished = None;
         while self.count_lookalikes() && !self.is_over() {
@@ -200,7 +200,8 @@ impl<'a> Tasks<'a> {
         finished
     }
 
-    /// Saves the front for the tasks that start from it, and drops what no task needs any more.
+    /// Saves the merged state for the tasks that start from it, and drops the data that no task needs
+    /// anymore.
     fn finish_generation(&mut self) {
         let generation = self.next.generation;
         let is_complete = self.places(generation).all(|place| self.results.contains_key(&place));
@@ -225,7 +226,7 @@ impl<'a> Tasks<'a> {
         Outcome { summary: fold.summary(&self.campaign, self.elapsed), failures, interrupted }
     }
 
-    /// All results that count if the campaign ends here, and the finds of those beyond the front.
+    /// All results that count if the campaign ends here, and the finds of those that were not merged yet.
     fn with_rest(&self) -> (Fold, Vec<Find>) {
         let mut fold = self.front.clone();
         let mut finds = Vec::new();
@@ -235,7 +236,7 @@ impl<'a> Tasks<'a> {
         (fold, finds)
     }
 
-    /// The results beyond the front that count if the campaign ends here.
+    /// The unmerged results that count if the campaign ends here.
     fn rest(&self) -> BTreeMap<&Place, &Arc<TaskResult>> {
         // Which tasks ran past a campaign's regular end depends on the workers, so they must not count.
         if self.is_over() {
@@ -255,7 +256,7 @@ impl<'a> Tasks<'a> {
         finds
     }
 
-    /// How far the campaign is: executions, steps and cells of all tasks up to the first that is missing.
+    /// The executions, steps and cells of all merged tasks.
     pub fn progress(&self) -> (u64, u64, usize) {
         let Fold { summary, archive, .. } = &self.front;
         (summary.executions, summary.steps, archive.cells().len())
@@ -277,7 +278,7 @@ impl<'a> Tasks<'a> {
         self.next
     }
 
-    /// Whether the tasks up to the first that is missing have found a failure that counts for the campaign's end.
+    /// Whether the merged tasks have found a failure that counts toward the campaign's end.
     pub fn has_failed(&self) -> bool {
         self.front.counted > 0
     }

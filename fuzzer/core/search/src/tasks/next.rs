@@ -34,7 +34,7 @@ impl Tasks<'_> {
 
     fn next_task(&mut self) -> Option<Place> {
         while !self.is_over() && !self.is_ended {
-            // Any later generation starts from this one, which is not finished.
+            // Only this generation and the next can run. Later ones need this one's results.
             let generation = self.next.generation;
             let mut places = self.places(generation).chain(self.places(generation + 1));
             let place = places.find(|place| self.is_open(*place) && self.has_inputs(*place))?;
@@ -44,8 +44,8 @@ impl Tasks<'_> {
             if self.budget(place) != Some(0) {
                 return Some(place);
             }
-            // The tasks before it may use up the campaign's budget. If they do not, the next generation gets
-            // the rest.
+            // Skip a task without a budget: earlier tasks may use up the campaign's. If they do not, the next
+            // generation gets the rest.
             self.results.insert(place, Arc::default());
             self.advance();
         }
@@ -104,8 +104,8 @@ impl Tasks<'_> {
 
     fn task(&self, place: Place) -> Task {
         let Place { generation, shard } = place;
-        // Not `front`: how far that is depends on the workers. Generations 1 and 2 both start from generation
-        // 0.
+        // Do not start from `merged`, whose progress depends on the workers. Generations 1 and 2 both start
+        // from generation 0.
         let fold = if generation > 0 { self.folds.get(&generation.saturating_sub(2)) } else { None };
         let previous = if generation > 1 {
             self.results.get(&Place { generation: generation - 1, shard })

@@ -5,14 +5,14 @@ use misrule_engine::{Axis, Combination, Varied};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What ran with one value of an axis.
+/// The counts for one value of an axis.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct ValueCounts {
     /// Executions.
     pub executions: u64,
     /// Their steps.
     pub steps: u64,
-    /// Those that ended in a recovery.
+    /// Executions that ended in a recovery.
     pub recoveries: u64,
 }
 
@@ -62,7 +62,7 @@ impl Covered {
         }
     }
 
-    /// What ran with a value of an axis.
+    /// The counts for a value of an axis.
     pub fn of(&self, axis: usize, value: usize) -> ValueCounts {
         self.values.get(&(axis, value)).map(|value| value.counts).unwrap_or_default()
     }

@@ -4,13 +4,13 @@ use crate::archive::Archive;
 use misrule_engine::{Combination, Varied};
 use misrule_world::{NodeId, Rng, mix};
 
-/// Tells this generator from others with the same seed.
+/// Separates this RNG from others with the same seed.
 const SALT: u64 = 44;
 
-/// The rarest of this many cells lends its combination.
+/// A rare cell is picked as the rarest of this many random cells.
 const RIVALS: usize = 16;
 
-/// Has its own generator, so that a campaign that varies nothing draws what it always would.
+/// Draws combinations. It has its own RNG, so that it does not change the search's other draws.
 pub(crate) struct Combiner<'a> {
     varied: &'a Varied,
     rng: Rng,
@@ -24,8 +24,8 @@ impl<'a> Combiner<'a> {
         Self { varied, rng: Rng::new(mix(seed ^ SALT)), nodes, generation }
     }
 
-    /// An eighth stay near the usual values, which the target's author has tuned. A quarter stay near a
-    /// combination that reached a rare cell. The others draw every value anew.
+    /// Draws a combination. An eighth of the draws stay near the usual values, which the target's author has
+    /// tuned. A quarter stay near a combination that reached a rare cell. The others draw every value anew.
     pub(crate) fn draw(&mut self, archive: &Archive) -> Combination {
         let near = match self.rng.below(8) {
             0 => Some(Combination::default()),
@@ -48,8 +48,8 @@ impl<'a> Combiner<'a> {
         Some(archive.recipe(rarest.cheapest()?.point.recipe)?.combination)
     }
 
-    /// Whether to skip a combination that the model cannot follow. Otherwise, each switch that it lacks would halve
-    /// its share of the executions.
+    /// Draws whether to skip a combination that the model cannot follow. Without this, each switch that the
+    /// model does not support would halve the share of executions that it checks.
     pub(crate) fn wants_model(&mut self) -> bool {
         self.rng.chance(2, 3)
     }

@@ -31,7 +31,7 @@ pub(super) enum Repair {
     Retime,
 }
 
-/// What to execute.
+/// A schedule to try, and how to repair it.
 pub(super) struct Candidate<'a> {
     pub(super) items: &'a [Item],
     pub(super) repair: Repair,
@@ -48,7 +48,8 @@ pub(super) struct Candidate<'a> {
 
 impl<'a> Candidate<'a> {
     pub(super) fn of(items: &'a [Item], repair: Repair, limit: usize) -> Self {
-        // `Pull` has had its try by then, and the timers that it repeats would move the timeouts.
+        // `Retime` runs after `InsertMissing` has failed, and repeating timers for missing steps would move
+        // the timeouts.
         let efforts = if repair == Repair::Retime { Effort::NEVER } else { Effort::ALWAYS_REPEAT };
         Self { items, repair, limit, efforts, gaps: &[], is_paced: false }
     }
@@ -57,7 +58,7 @@ impl<'a> Candidate<'a> {
 /// Picks a choice for a gap.
 pub(super) type Pick<'a> = dyn FnMut(&Enabled) -> Option<Choice> + 'a;
 
-/// Executes items and keeps what was executed.
+/// Executes items and records the steps that applied.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about the last execution")]
 #[derive(Default)]
 pub(super) struct ItemRun {
@@ -72,7 +73,7 @@ pub(super) struct ItemRun {
     locals: Vec<(u32, Option<Choice>)>,
     /// Whether the execution has ended undecided.
     is_cut: bool,
-    /// Whether [`Repair::Similar`] could change the last execution. If not, the search saves that try.
+    /// Whether [`Repair::Similar`] could change the last execution. If not, the search skips that repair.
     wants_similar: bool,
     /// The same for [`Repair::Pull`].
     wants_pull: bool,
@@ -80,13 +81,13 @@ pub(super) struct ItemRun {
     wants_retime: bool,
     /// The steps of the recovery that ended the last execution.
     pub(super) recovering: u32,
-    /// What was executed.
+    /// The steps of the last execution.
     pub(super) executed: Vec<Item>,
-    /// Its steps, if they are traced.
+    /// The trace of the last execution, if tracing is on.
     pub(super) capturing: Capturing,
 }
 
-/// The place of a step that was not executed.
+/// The entry in [`ItemRun::steps`] for a step that was not executed.
 const NEVER: u32 = u32::MAX;
 
 /// A repair adds at most this many steps for one choice.
@@ -201,7 +202,7 @@ impl ItemRun {
         }
     }
 
-    /// Executes an item, and what its repair adds.
+    /// Executes an item, and the steps that its repair adds.
     fn follow(&mut self, run: &mut dyn Run, item: &Item, repair: Repair) {
         if repair == Repair::Retime && item.is_idle {
             return;
@@ -239,7 +240,7 @@ impl ItemRun {
         }
     }
 
-    /// Takes the steps that an item lacks.
+    /// Executes the missing steps that an item depends on.
     fn pull(&mut self, run: &mut dyn Run, item: &Item) {
         if is_ready(run.enabled(), item.choice) {
             return;
@@ -253,7 +254,7 @@ impl ItemRun {
         }
     }
 
-    /// Like [`take`](Self::take). A timer that is not due may first be given its time.
+    /// Like [`take`](Self::take), but if a timer is not due yet, the repair may first let time pass.
     fn take_in_time(&mut self, run: &mut dyn Run, choice: Choice, repair: Repair) -> bool {
         for _ in 0..PULLS_MAX {
             if self.take(run, choice) {
@@ -282,7 +283,7 @@ impl ItemRun {
         timers.min_by_key(fired).or_else(|| first_delivery(enabled))
     }
 
-    /// The violation of the last step, or of a check that was put off.
+    /// The violation of the last step, or of a deferred check.
     fn conclude(&mut self, run: &mut dyn Run) -> Option<Violation> {
         if !self.is_over() {
             run.conclude(&mut self.report);
@@ -306,10 +307,10 @@ impl ItemRun {
         execution.violation.take().filter(|_| self.report.effect != Effect::DISK_FULL)
     }
 
-    /// The choice to execute for an item, and whether the item comes again after it. It does if the choice
-    /// only takes a message in front of the wanted one.
+    /// The choice to execute for an item, and whether to try the item again afterward. Another try is needed
+    /// if the choice only removes a message in front of the wanted one.
     fn resolve(&mut self, item: &Item, repair: Repair, enabled: &Enabled) -> Option<(Choice, bool)> {
-        // Without a known sender, the item can only go by the name in its choice.
+        // Without a known sender, only the message ID in the choice identifies the message.
         let Some((id, sent_at)) = item.choice.message().zip(item.sent_at) else {
             return Some((enabled.fitted(item.choice), false));
         };
@@ -317,8 +318,8 @@ impl ItemRun {
         let waiting =
             || enabled.links.waiting(id.from, id.to).enumerate().filter(|(_, (it, _))| it.kind == id.kind);
         let wanted = waiting().find(|(_, (_, step))| *step == sender);
-        // A pull may have repeated the sender, and then the message comes from another step than the recorded
-        // one.
+        // A repair may have repeated the sending step, so the message may come from another step than the
+        // recorded one.
         let wanted = wanted.or_else(|| waiting().next().filter(|_| repair >= Repair::Pull));
         let first = || enabled.links.message(id.from, id.to, 0);
         let is_fifo = enabled.contract.order == LinkOrder::Fifo;

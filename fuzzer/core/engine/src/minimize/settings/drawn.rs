@@ -6,8 +6,8 @@ use crate::varied::{Drawn, Subject};
 use misrule_world::{Choice, Vocabulary, whole_core};
 
 impl Shrinker<'_, '_> {
-    /// Returns each axis to its usual value, if the failure still shows then. The result has the values that
-    /// had to stay. `None` if the search ended first.
+    /// Resets each axis to its usual value if the failure still reproduces then. Returns the values that had
+    /// to stay, or `None` if the budget ran out first.
     pub(super) fn undraw<'d>(&mut self, mut drawn: Drawn<'d>) -> Option<Drawn<'d>> {
         let trust = self.trust;
         // One value may be needed only because of another, so a change gives the others a second chance.
@@ -47,7 +47,7 @@ impl Shrinker<'_, '_> {
         self.core().is_none_or(fits).then_some(variant)
     }
 
-    /// The values that had to stay, as later changes have left them.
+    /// The drawn values that the failure needs, as `name=value`, after any further shrinking.
     pub(super) fn still_needed(&self, Drawn { varied, combination, .. }: Drawn<'_>) -> Vec<String> {
         let needed = varied.axes.iter().enumerate().filter(|(at, _)| combination.on(*at) > 0);
         let now = needed.filter_map(|(at, axis)| match axis.subject {

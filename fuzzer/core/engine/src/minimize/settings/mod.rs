@@ -50,14 +50,14 @@ struct Integer {
     value: u64,
 }
 
-/// What is known of the settings that a schedule moves to.
+/// The evidence that a correct system passes under the new settings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Trust {
     /// A correct system might fail under them.
     None,
     /// The target promises to survive them.
     Survived,
-    /// The campaign might as well have drawn them.
+    /// The campaign could have drawn them itself.
     Drawn,
 }
 
@@ -68,7 +68,7 @@ pub(crate) struct Variant {
     pub(crate) run: Box<dyn Run>,
 }
 
-/// What shrinking has made of a setup.
+/// The result of shrinking a setup.
 pub(crate) struct Smaller {
     pub(crate) variant: Variant,
     /// As in [`Failure`](crate::Failure::settings_needed).
@@ -113,17 +113,17 @@ pub(crate) fn minimize_with_settings(
 }
 
 struct Shrinker<'s, 'a> {
-    /// The search that has ended. It keeps the counts.
+    /// The search under the original settings. Its budget also covers the shrinking.
     search: &'s mut Search<'a>,
     target: &'s Target,
     setup: &'s Setup,
     wanted: Wanted,
     now: Variant,
-    /// The best schedule for `now`, and its replay.
+    /// The best schedule for `now`. `shown` is its replay.
     items: Vec<Item>,
     shown: Replay,
     class: Class,
-    /// What is known of the last change.
+    /// The trust in the last accepted change.
     trust: Trust,
 }
 
@@ -154,10 +154,11 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         (minimized, Some(Smaller { variant: now, settings_needed }))
     }
 
-    /// Each change lowers a number or resets a word, so this ends.
+    /// Shrinks settings until no change helps. Each change lowers a number or resets a word, so this
+    /// terminates.
     fn shrink(&mut self) {
         while self.drop_nodes() || self.approach_defaults() || self.lower_survived() {}
-        // Those searches were hasty, so the final settings get one with full patience.
+        // Those searches had reduced patience, so the final settings get one with full patience.
         if self.now.settings != self.setup.settings
             && let Some(same) = self.with(&[])
         {
@@ -189,15 +190,15 @@ impl<'s, 'a> Shrinker<'s, 'a> {
 
     /// Lowers a number that counts nodes, if one can go lower.
     fn drop_nodes(&mut self) -> bool {
-        // A smaller cluster tolerates fewer nodes that stay away, so it could stall without any bug.
+        // A smaller cluster tolerates fewer nodes that stay down, so it could stall without any bug.
         if self.core().is_some_and(|core| core != whole_core(self.nodes())) {
             return false;
         }
         let is_stall = self.core().is_some();
         for setting in &self.target.settings {
             let Some(Integer { min, default, value }) = self.integer(setting) else { continue };
-            // A correct system stalls too with fewer nodes than its quorum. So a stall only moves toward the
-            // default, and only if no other number departs from its own.
+            // A correct system also stalls with fewer nodes than its quorum. So for a stall, a number only
+            // moves toward its default, and only if all other numbers have theirs.
             let departs_too = |other: &Setting| {
                 other.name != setting.name && self.integer(other).is_some_and(|it| it.value != it.default)
             };
@@ -221,7 +222,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
 
     /// Resets the settings that change how nodes behave: all of them, or all but one, which may get smaller.
     fn approach_defaults(&mut self) -> bool {
-        // A timeout that is too short for the rest stalls a correct system.
+        // A timeout that is too short for the other settings stalls even a correct system.
         if self.core().is_some() {
             return false;
         }
@@ -245,7 +246,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             // The first number is the default, which `reset` has already.
             let lower =
                 self.integer(setting).into_iter().flat_map(|it| between(it.default, it.value).skip(1));
-            // Keeping the only departure as it is would change nothing.
+            // If only one setting differs from its default, keeping its value would change nothing.
             let same = (departures.len() > 1).then(|| self.now.settings.word(setting.name).to_owned());
             for value in lower.map(|lower| lower.to_string()).chain(same) {
                 let mut changes = reset.clone();
@@ -308,7 +309,8 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         let is_default = value == setting.default_value();
         match self.integer(setting) {
             Some(Integer { default, .. }) if value.parse().is_ok_and(|value: u64| value >= default) => true,
-            // Below the default, the nodes must notice the number. And it could cause a stall by itself.
+            // A value below the default counts only if it affects the nodes, and never for a stall, which the
+            // value itself could cause.
             Some(_) => differ(shown, &self.shown) && self.core().is_none(),
             None => is_default && (differ(shown, &self.shown) || self.walks_differ(variant)),
         }
@@ -324,7 +326,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         Some(Integer { min, default, value: self.now.settings.integer(setting.name) })
     }
 
-    /// Whether a setting has neither its default nor is off, and is free to change.
+    /// Whether a setting may be changed, and is neither at its default nor off.
     fn departs(&self, setting: &Setting) -> bool {
         let value = self.now.settings.word(setting.name);
         let is_word =
@@ -341,7 +343,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         differ(&show(self.search, &mut usual, self.wanted, &self.items), &self.shown)
     }
 
-    /// Whether nodes do something else in a random walk.
+    /// Whether the nodes of `variant` behave differently in a random walk.
     fn walks_differ(&mut self, variant: &mut Variant) -> bool {
         let tail = Tail { seed: self.wanted.seed, steps: PROBE_STEPS, faults: FaultProfile::None };
         let schedule = Schedule { choices: Vec::new(), tail: Some(tail) };
@@ -377,7 +379,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         shown.violation.as_ref().filter(|_| shown.fingerprint() == Some(self.wanted.fingerprint)).map(class)
     }
 
-    /// Whether the failure still needs each of its steps there. If not, it may be another bug.
+    /// Whether the failure still needs each of its steps under `variant`. If not, it may be another bug.
     fn stays_minimal(&mut self, variant: &mut Variant) -> bool {
         self.search.beside(&mut *variant.run, self.wanted, |other| {
             other.current.clone_from(&self.items);
@@ -420,7 +422,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         }
         let shown = show(self.search, &mut variant, self.wanted, &items);
         let Some(class) = self.class_of(&mut variant, &shown) else { return false };
-        // The model may follow only one of two drawn values. It then changes the class of the very same failure.
+        // The model may support only one of two drawn values, so the same failure can get another class.
         let is_same = class == self.class || trust == Trust::Drawn;
         if is_same {
             self.class = class;
@@ -451,7 +453,7 @@ fn show(search: &mut Search<'_>, variant: &mut Variant, wanted: Wanted, items: &
     shown
 }
 
-/// Whether nodes do something else in one of two replays. That a checker ends one earlier does not count.
+/// Whether the nodes behave differently in two replays. Steps after the end of the shorter one are ignored.
 fn differ(one: &Replay, other: &Replay) -> bool {
     let mut steps = one.trace.steps.iter().zip(&other.trace.steps);
     steps.any(|(one, other)| one.told.effects != other.told.effects || one.told.changes != other.told.changes)

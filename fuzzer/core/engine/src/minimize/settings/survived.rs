@@ -30,11 +30,11 @@ impl Shrinker<'_, '_> {
             .any(|change| self.lower(change, HASTE))
     }
 
-    /// Lowers numbers as far as possible, for a schedule that is not minimal yet. Only its end carries over,
-    /// and a low value reaches that soonest.
+    /// Lowers numbers as far as possible, for a schedule that is not minimal yet. Only the end of the
+    /// schedule carries over to new settings, and a low value reaches that end soonest.
     ///
-    /// Any further search saves a few steps, whatever the setting. So each try is short, and they go on until
-    /// one halves the schedule.
+    /// Any further search saves a few steps, whatever the setting. So each attempt is short, and attempts
+    /// continue until one halves the schedule.
     pub(super) fn lower_early(&mut self) -> bool {
         let whole = self.search.budget;
         for change in lower_values(self.target, &self.now.settings) {

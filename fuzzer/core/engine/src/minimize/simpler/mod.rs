@@ -28,7 +28,7 @@ fn cost(choice: Choice) -> (u8, [u32; 3]) {
         Choice::Disk { at, .. } => (0, [u32::from(at), 0, 0]),
         Choice::Draw { value, .. } => (0, [value, 0, 0]),
         Choice::Jump { ticks, .. } => (0, [ticks.unsigned_abs(), 0, 0]),
-        // A stall says more if more nodes came back.
+        // A stall is more informative if more nodes took part in the recovery.
         Choice::Recover { core } => (0, [core.count_zeros(), 0, 0]),
         _ => (0, [0; 3]),
     }
@@ -201,7 +201,7 @@ fn rank(known: &mut Vec<u8>, number: u8) -> u8 {
     at as u8
 }
 
-/// Simpler sets of what survives a crash: nothing, everything, half of what is listed, or one unit fewer.
+/// Simpler sets of units that survive a crash: none, all, half of the listed ones, or one fewer.
 fn simpler_keeps(keep: Keep) -> Vec<Keep> {
     let listed: fn(u32) -> Keep;
     let bits = match keep.shape() {

@@ -1,24 +1,26 @@
 //! When the clients of processes ask, and when they give up. Times are in microseconds.
 //!
-//! A request costs a step whether or not it can succeed. So clients back off while none does, and wait as long as answers take.
+//! A request costs a step whether or not it can succeed. So clients back off while requests fail, and adapt their timeout to the observed latency.
 
 use misrule_world::{CLIENTS_MAX, Choice, Enabled, NodeId, Timing, bits};
 
-/// Before the first answer, clients wait this long. No latency counts as longer.
+/// The timeout of clients before the first answer, and the cap on measured latencies.
 const PATIENCE: u64 = 1_000_000;
-/// The pause after a burst of requests without a success. It doubles with each further one, so many times.
+/// The pause after a burst of requests without a success, and how many times it doubles after further such
+/// bursts.
 const BACKOFF: (u64, u32) = (10_000, 9);
 
 #[derive(Clone, Debug)]
 pub(super) struct Backoff {
-    /// When each client has asked.
+    /// The time of each client's last request.
     asked: [u64; CLIENTS_MAX as usize],
-    /// Bit sets of the clients that waited before the last step, and of those that have asked in this phase.
+    /// Bit set of the clients that were waiting before the last step. `recent` has the clients that sent a
+    /// request in this phase.
     waiting: u64,
     recent: u64,
-    /// How long the last success has taken.
+    /// The latency of the last successful request.
     latency: Option<u64>,
-    /// Bursts since then, in this phase.
+    /// Bursts since the last success or the start of the phase.
     bursts: u32,
 }
 
@@ -49,7 +51,7 @@ impl Backoff {
         last.node
     }
 
-    /// Notes a burst. Returns the least pause before the next.
+    /// Counts a burst. Returns the minimum pause before the next one.
     pub(super) fn begin_burst(&mut self) -> u64 {
         self.bursts += 1;
         if self.is_failing() { BACKOFF.0 << (self.bursts - 2).min(BACKOFF.1) } else { 0 }
@@ -71,7 +73,7 @@ impl Backoff {
         bits(self.waiting & self.recent).any(|client| now < self.asked[usize::from(client)] + usual)
     }
 
-    /// The client that has waited longest, if that is too long.
+    /// The client that has waited longest, if it has timed out.
     pub(super) fn impatient(&self, timing: &Timing, enabled: &Enabled) -> Option<u8> {
         let patience = self.latency.map_or(PATIENCE, |latency| (2 * latency).max(timing.timeout / 4));
         let client = bits(self.waiting).min_by_key(|client| self.asked[usize::from(*client)])?;

@@ -1,8 +1,10 @@
 //! Draws an execution phase by phase, for a system with [a clock of its own](Timing).
 //!
-//! There a message that waits holds time back, so in rounds a partition hardly ever outlasts a timeout. A phase sets who can talk
-//! to whom, and lasts a multiple of the nodes' longest timeout. Most also last until a request succeeds, since the timeout that
-//! matters may not have shown yet. Messages arrive promptly, time passes when none is left, and clients ask on all sides.
+//! In such a system, time cannot advance while a message waits, so a partition of `rounds` hardly ever
+//! outlasts a timeout. A phase sets who can talk to whom, and lasts a multiple of the nodes' longest timeout.
+//! Most phases also last until a request succeeds, since the relevant timeout may not have been observed yet.
+//! Messages arrive promptly, time passes when none is left, and clients send requests to all sides of a
+//! partition.
 
 mod backoff;
 
@@ -14,10 +16,10 @@ use backoff::Backoff;
 use misrule_engine::Drawer;
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng, Standstill, Timing};
 
-/// No phase has more steps: some protocols never fall quiet.
+/// The step limit of a phase. Some protocols never stop sending.
 const PHASE_STEPS: u32 = 400;
 
-/// The parameters of one execution.
+/// The parameters of one execution. The comment on a [`Chance`] names the event that has this probability.
 #[derive(Clone, Copy, Debug)]
 struct Parameters {
     /// A phase only forces a failover, and ends with it. Some bugs need several in a row.
@@ -61,9 +63,10 @@ impl Parameters {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Phase {
-    /// No earlier than this, it has its last bursts of requests.
+    /// The earliest time for the phase's final bursts of requests.
     until: u64,
-    /// Nor before one of this bit set of nodes has served a request, unless it is empty.
+    /// Bit set of nodes. Unless it is empty, the final bursts also wait until one of these nodes has served a
+    /// request.
     servers: u64,
     /// Bit set of the nodes that no client asks before the last bursts.
     paused: u64,
@@ -89,10 +92,10 @@ pub(super) struct Phases {
     requests: u32,
     next_burst: u64,
     backoff: Backoff,
-    /// The node that has last sent something by itself, to a node that can hear it. Mostly that is the leader.
+    /// The node that last sent a deliverable message on a timer. It is usually the leader.
     talker: NodeId,
     standstill: Standstill,
-    /// The choices that come next, the last one first.
+    /// A stack of the choices that come next.
     script: Vec<Choice>,
     /// A node whose thread was just held.
     held: Option<NodeId>,
@@ -129,7 +132,7 @@ impl Phases {
             && last.sent != 0
             && enabled.waiting > 0
         {
-            // It may have taken over.
+            // This node may be a new leader, so clients try again at once.
             if self.talker != node && self.backoff.is_failing() {
                 self.next_burst = timing.now;
             }
@@ -142,7 +145,7 @@ impl Phases {
         }
     }
 
-    /// Returns its crash or restart, if it has one.
+    /// Starts a phase. Returns its crash or restart, if it has one.
     fn begin_phase(
         &mut self,
         timing: &Timing,
@@ -204,13 +207,13 @@ impl Phases {
             }
             _ => {
                 self.connections.break_any(enabled, rng);
-                // No node may be able to serve now.
+                // Possibly no node can serve now, so the phase usually does not wait for a success.
                 self.phase.servers *= u64::from(rng.chance(1, 4));
             }
         }
     }
 
-    /// `None` when the phase is over.
+    /// The next choice of the phase, or `None` when the phase is over.
     fn choose(
         &mut self,
         timing: &Timing,
@@ -270,7 +273,8 @@ impl Phases {
         }
     }
 
-    /// If all clients wait, one gives up or time must pass.
+    /// The next request of a burst. If all clients are waiting, one abandons its call, or the result is
+    /// `None` so that time can pass.
     fn request(
         &mut self,
         timing: &Timing,
@@ -331,7 +335,8 @@ impl Phases {
         if rng.chance(1, 2) { message.or(request) } else { request.or(message) }
     }
 
-    /// Returns the choice, or a draw for it. After that, the choice comes next.
+    /// Returns the choice, or a draw that makes it race or overtake. After a draw, the choice follows from
+    /// the script.
     fn varied(&mut self, choice: Choice, timing: &Timing, enabled: &Enabled, rng: &mut Rng) -> Choice {
         let draw = self.overtaking(choice, timing, rng).or_else(|| self.racing(choice, timing, enabled, rng));
         self.script.extend(draw.map(|_| choice));
@@ -416,7 +421,7 @@ impl Sampler for Phases {
         self.tuning = *tuning;
     }
 
-    /// Begins a new phase, whose faults mostly strike this node.
+    /// Begins a new phase, whose faults usually hit this node.
     fn steer(&mut self, node: NodeId, steer: Steer, _: &Drawer, _: &Enabled, _: &mut Rng) {
         if steer != Steer::Deliver {
             self.phase.steps = 0;

@@ -7,7 +7,7 @@ use super::Activity;
 use crate::sampler::tuning::Chance;
 use misrule_world::{Enabled, NodeId, Rng};
 
-/// What clients have learned in this execution.
+/// The clients' knowledge of the cluster in this execution.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clients {
     /// Bit set of the nodes that acted on their last request.
@@ -44,12 +44,13 @@ impl Clients {
         rng.bit_of(nodes)
     }
 
-    /// The next choice asks this node.
+    /// Records that the next choice is a request or a retry at this node.
     pub(super) fn note_asked(&mut self, node: NodeId, enabled: &Enabled) {
         self.asked = Some((node, Activity::of(enabled)));
     }
 
-    /// Looks at what the last choice did, if it was a request or a retry. Returns whether the node ignored it.
+    /// Records the effect of the last choice, if it was a request or a retry. Returns whether the node
+    /// ignored it.
     pub(super) fn observe(&mut self, enabled: &Enabled, rng: &mut Rng) -> bool {
         let Some((node, before)) = self.asked.take() else { return false };
         let has_acted = Activity::of(enabled) != before;

@@ -63,7 +63,7 @@ impl Messages {
             return Some(Choice::Deliver(due));
         }
         loop {
-            // `min` counts the late messages of a link, and `saturating_sub` the others.
+            // `saturating_sub` counts the messages of a link that are not late.
             let wants_late = parameters.deliver_late.hits(rng);
             let late = if wants_late { self.count_late(broken, enabled) } else { 0 };
             let takes_late = late > 0;
@@ -115,8 +115,8 @@ impl Messages {
         sum - held.map_or(0, u32::from)
     }
 
-    /// A local step. `prompt` counts those of all nodes but the slow one, which gets its turn only if there
-    /// are none.
+    /// A local step. `prompt` counts the local steps of all nodes but the slow one, which runs only if that
+    /// count is 0.
     fn local(&self, prompt: u32, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if prompt == 0 && rng.chance(1, 2) {
             return None;

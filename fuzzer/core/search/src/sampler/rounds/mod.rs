@@ -25,7 +25,7 @@ use steering::Stable;
 
 /// A round gives up on a timer that has fired this often without effect.
 const FIRES_MAX: u32 = 24;
-/// A stage delivers at most this many messages: some protocols never fall quiet.
+/// A stage delivers at most this many messages, because some protocols never stop sending.
 const DELIVERIES_MAX: u32 = 150;
 
 /// Changes when a node reacts to an input: it sends, answers, writes, or enables a local step.
@@ -70,7 +70,7 @@ pub(super) struct Rounds {
     connections: Connections,
     messages: Messages,
     clients: Clients,
-    /// Only if calls are long. The search of other systems was tuned with clients that give up at once.
+    /// Set only if calls are long. For other systems, the search was tuned with clients that give up at once.
     patience: Option<Patience>,
     disks: Disks,
     actor: NodeId,
@@ -111,7 +111,7 @@ impl Sampler for Rounds {
                 Some(choice) if drawer.faults().draws(choice.kind()) => {
                     return Some(self.interrupt(choice, drawer, enabled, rng));
                 }
-                // Not every stage looks at the profile.
+                // Skip a fault that the profile excludes. Not every stage checks that itself.
                 Some(_) => {}
                 None => self.next_stage(drawer, enabled, rng)?,
             }
@@ -171,7 +171,7 @@ impl Rounds {
         rounds
     }
 
-    /// Looks at what the last step did.
+    /// Updates the clients and the disk statistics after a step.
     fn observe(&mut self, enabled: &Enabled, rng: &mut Rng) {
         let was_ignored = self.clients.observe(enabled, rng);
         if was_ignored && matches!(self.stage, Stage::Request) && self.parameters.stop_asking.hits(rng) {
@@ -276,7 +276,7 @@ impl Rounds {
         system_answers || self.parameters.more_requests.hits(rng)
     }
 
-    /// Mostly picks another node, one whose timer may fire if there is any.
+    /// Usually picks another actor, preferring nodes with a timer that can fire.
     fn pick_actor(&mut self, enabled: &Enabled, rng: &mut Rng) {
         if self.stable.keeps_actor() || self.parameters.same_actor.hits(rng) {
             return;
@@ -354,7 +354,7 @@ impl Rounds {
         if same.is_some() || other.0 == 0 {
             return same.map(|timer| Choice::Timer { node: self.actor, timer });
         }
-        // With a clock, the actor's next timer waits for those of the others.
+        // With a clock, timers fire in order, so the actor may have to wait for the timers of other nodes.
         let waits = set == 0 && enabled.contract.clock.within.is_some();
         let node = if waits { rng.bit_of(armed(enabled))? } else { self.actor };
         let timer = rng.bit_of(enabled.timers[usize::from(node)].into())?;

@@ -2,7 +2,7 @@
 
 use crate::sampler::tuning::{Chance, Tuning};
 
-/// The parameters of one execution.
+/// The parameters of one execution. The comment on a [`Chance`] names the event that has this probability.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Parameters {
     /// How many rounds.
@@ -55,7 +55,7 @@ pub(super) struct Parameters {
     pub(super) ask_anywhere: Chance,
     /// A request that no node acts on ends the requests of its stage.
     pub(super) stop_asking: Chance,
-    /// A timer without an effect makes way for another. Without this, a round fires only one kind.
+    /// After a timer without an effect, another timer fires. Without this, a round fires only one kind.
     pub(super) other_timer: Chance,
     /// An [arbitrary](crate::sampler::arbitrary()) choice comes before the next one of the round.
     pub(super) arbitrary: Chance,
@@ -116,7 +116,7 @@ impl Parameters {
         }
     }
 
-    /// The same, but no fault is drawn, all links open, and each exchange is delivered whole.
+    /// These parameters without faults: all links are open, and each exchange is delivered in full.
     pub(super) fn without_faults(self) -> Self {
         let Self {
             same_actor,

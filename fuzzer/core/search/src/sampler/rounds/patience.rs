@@ -1,16 +1,16 @@
 //! How long clients wait, in a system whose [calls are long](Enabled::has_long_calls).
 //!
-//! Elsewhere a client gives up as soon as a round wants a request and all clients wait. A call over TCP has
-//! hardly begun by then. And under constant faults few calls end at all, so checkers never see what the
-//! faults did: if too many calls are lost, faults pause for some rounds.
+//! In other systems, a client gives up as soon as a round needs a request and all clients are waiting. A call
+//! over TCP has hardly begun by then. Also, few calls finish under constant faults, so checkers never see the
+//! effects of those faults. Faults therefore pause for some rounds if too many calls are abandoned.
 
 use super::parameters::Parameters;
 use crate::sampler::tuning::{Chance, one_of};
 use misrule_world::{CLIENTS_MAX, Choice, Enabled, NodeId, Rng, bits};
 
-/// What an abandoned call adds to the debt. A result takes 1 away.
+/// The penalty for an abandoned call. Each result subtracts 1.
 const LOSS: u32 = 2;
-/// Faults pause until the debt is gone, but at most for this many rounds: some systems never answer again.
+/// Faults pause until the penalty is 0, but at most for this many rounds: some systems never answer again.
 const PAUSE_MAX: u32 = 16;
 
 /// The open call of a client.
@@ -29,16 +29,16 @@ pub(super) struct Patience {
     rounds: u8,
     /// The deliveries after requests go on until nothing is left to deliver.
     finish: Chance,
-    /// If they brought an answer, more requests follow in the same round.
+    /// If those deliveries brought an answer, more requests follow in the same round.
     go_on: Chance,
     /// A request goes to a node that answers.
     faithful: Chance,
-    /// Faults pause at this debt.
+    /// Faults pause when the penalty reaches this value.
     debt_max: u32,
     /// Whether a client got a result since more requests were last considered.
     is_served: bool,
-    /// Bit set of the nodes that have answered a call, and lost or refused none since. That a node acts on a
-    /// request says nothing here: it may only pass on an error.
+    /// Bit set of the nodes that have answered a call, and lost or refused none since. Reacting to a request
+    /// is not enough here, because the node may only be returning an error.
     answering: u64,
     /// Grows with each abandoned call, and shrinks with each result.
     debt: u32,
@@ -63,12 +63,12 @@ impl Patience {
         }
     }
 
-    /// Draws other parameters. The calls and what clients know stay.
+    /// Draws new parameters, and keeps the open calls and the set of answering nodes.
     pub(super) fn redraw(&mut self, rng: &mut Rng) {
         *self = Self { calls: self.calls, answering: self.answering, ..Self::draw(rng) };
     }
 
-    /// Looks at what the last step did.
+    /// Updates the open calls and the penalty after a step.
     pub(super) fn observe(&mut self, enabled: &Enabled) {
         let last = enabled.last();
         match last.choice {
@@ -97,7 +97,7 @@ impl Patience {
         }
     }
 
-    /// A round begins: clients have waited one more, and a pause of faults may begin or end.
+    /// Starts a round: counts down the clients' timeouts, and may pause or resume faults.
     pub(super) fn begin_round(&mut self, parameters: &mut Parameters) {
         for call in &mut self.calls {
             call.rounds = call.rounds.saturating_sub(1);
@@ -125,7 +125,7 @@ impl Patience {
     /// Whether more requests follow because the system answers. That state takes many steps to reach.
     pub(super) fn goes_on(&mut self, rng: &mut Rng) -> bool {
         let was_served = std::mem::take(&mut self.is_served);
-        // Each result lowers the debt, so more requests end a pause sooner.
+        // Each result lowers the penalty, so more requests end a pause sooner.
         let repays_debt = self.pause.is_some() && self.debt > 0;
         was_served && (repays_debt || self.go_on.hits(rng))
     }

@@ -1,4 +1,4 @@
-//! What clients do in a round.
+//! The requests, retries and abandoned calls of a round.
 
 use super::Rounds;
 use crate::sampler::workload::tuned_request;
@@ -49,7 +49,7 @@ impl Rounds {
         if self.retries(enabled, rng) {
             return self.ask(ChoiceKind::Retry, enabled, rng);
         }
-        // As in `end_wait`, giving up is no request.
+        // As in `end_wait`, giving up does not count as a request.
         self.left += 1;
         self.clients.impatient(enabled, rng).map(|client| Choice::Abandon { client })
     }

@@ -28,10 +28,10 @@ impl Rounds {
         enabled: &Enabled,
         rng: &mut Rng,
     ) {
-        // The branch comes between the follow-up and the step that it belongs to.
+        // Drop the pending follow-up: the branch's action separates it from the step that it belongs to.
         self.follow_up = None;
         match steer {
-            // A partition that is half made would stay so.
+            // Leaving this stage now would leave the partition half made.
             Steer::Deliver | Steer::Fire if matches!(self.stage, Stage::Connect) => {}
             Steer::Deliver => self.enter(Stage::DeliverMore, 4 + few(rng)),
             Steer::Fire => {

@@ -13,7 +13,7 @@ use misrule_engine::Execution;
 use misrule_world::{Choice, Enabled, FaultProfile, Key, Rng, Run, bits, mix};
 use std::ops::ControlFlow;
 
-/// One, in the fixed point of values.
+/// 1.0 in the fixed-point format of Q-values.
 const ONE: u32 = 1 << 20;
 /// The learning rate, in parts of 100.
 const ALPHA: u32 = 20;
@@ -73,7 +73,7 @@ impl BonusMaxRl {
         (best, best_place)
     }
 
-    /// Learns what the last action was worth, now that the highest value of its next state is known.
+    /// Updates the last action's Q-value, given the highest value of the state that it led to.
     fn reward(&mut self, highest: u32) {
         let Some(last) = self.last.take() else { return };
         let visits = self.visits[self.state as usize & (VISITS - 1)].max(1);

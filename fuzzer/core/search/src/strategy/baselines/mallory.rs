@@ -24,7 +24,7 @@ const ALPHA: i64 = 10;
 const GAMMA: i64 = 60;
 /// Decisions in 100 that are random.
 const EPSILON: u32 = 20;
-/// The reward when nothing was new, in the fixed point of values: minus one.
+/// The reward when nothing was new: -1.0 in the fixed-point format of Q-values.
 const SEEN: i64 = -(1 << 20);
 /// While a message or disk fault is chosen, it hits one step in this many.
 const OFTEN: u32 = 8;

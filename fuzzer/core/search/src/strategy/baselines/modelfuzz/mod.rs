@@ -48,7 +48,7 @@ enum Entry {
     Mutant { parent: usize, seed: u64 },
 }
 
-/// What is left to do in a step.
+/// A pending action of the current step.
 #[derive(Clone, Copy, Debug)]
 enum Todo {
     Crash(NodeId),
@@ -61,7 +61,7 @@ enum Todo {
 
 /// Algorithm 1.
 pub(crate) struct ModelFuzz {
-    /// Draws what requests ask.
+    /// Draws requests.
     random: Random,
     as_published: bool,
     faults: FaultProfile,
@@ -130,7 +130,7 @@ impl ModelFuzz {
         self.step = 0;
     }
 
-    /// Lists what a step is to do, in the published order.
+    /// Queues the actions of the current step, in the published order.
     fn fill(&mut self, enabled: &Enabled) {
         let now = self.step;
         let at = |(step, node): &(u32, NodeId)| (*step == now).then_some(*node);

@@ -33,7 +33,7 @@ pub(super) struct Schedule {
     pub(super) crashes: Vec<(u32, NodeId)>,
     /// Step and node.
     pub(super) restarts: Vec<(u32, NodeId)>,
-    /// Step and the seed of what is asked.
+    /// The step and the seed of each request.
     pub(super) requests: Vec<(u32, u64)>,
     /// Seed of timeouts.
     pub(super) timeouts: u64,
@@ -104,8 +104,8 @@ impl Schedule {
         true
     }
 
-    /// Loses the steps of requests, as the published code records them: on a replay all come at the first
-    /// step.
+    /// Moves all requests to the first step. The published code does so on a replay, because it does not
+    /// record their steps.
     pub(super) fn forget_steps_of_requests(&mut self) {
         for (step, _) in &mut self.requests {
             *step = 0;
