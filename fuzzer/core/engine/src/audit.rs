@@ -1,7 +1,7 @@
 //! The persistence audit: the same operations and crash choices under several contracts, to see which
 //! failures a contract that promises too much would hide.
 
-use crate::execute::{Chooser, Misfit, Mode, TailChooser, execute};
+use crate::execute::{Chooser, IfDisabled, Mode, TailChooser, execute};
 use crate::execution::{Execution, Unwatched};
 use crate::fingerprint::Fingerprint;
 use misrule_world::{Choice, Contract, FaultProfile, Report, Run, Schedule, Tail, Violation, Watch, mix};
@@ -57,7 +57,7 @@ pub struct Audit {
 pub fn audit(
     runs: &mut [Box<dyn Run>],
     options: AuditOptions,
-    go_on: &mut dyn FnMut(&Audit) -> bool,
+    should_continue: &mut dyn FnMut(&Audit) -> bool,
 ) -> Audit {
     let mut audit = Audit { steps: vec![0; runs.len()], ..Audit::default() };
     let mut execution = Execution::default();
@@ -67,15 +67,15 @@ pub fn audit(
         for (at, run) in runs.iter_mut().enumerate().rev() {
             let choices = match &drawn {
                 None => Vec::new(),
-                Some(drawn) => fitting(drawn, &run.enabled().contract),
+                Some(drawn) => allowed_choices(drawn, &run.enabled().contract),
             };
             execute_one(&mut **run, options, number, &choices, &mut execution);
             audit.steps[at] += u64::from(execution.steps());
-            note(&mut audit, at, number, &mut execution);
+            record_violation(&mut audit, at, number, &mut execution);
             drawn.get_or_insert_with(|| std::mem::take(&mut execution.choices));
         }
         audit.executions = number;
-        if !go_on(&audit) {
+        if !should_continue(&audit) {
             break;
         }
     }
@@ -96,12 +96,12 @@ fn execute_one(
     let mut tail = TailChooser::of(&Schedule { choices: Vec::new(), tail: Some(tail) });
     let watch = Watch { model: true, ..Watch::default() };
     let chooser = tail.as_mut().map(|tail| tail as &mut dyn Chooser);
-    let mode = Mode { seed: options.seed, watch, misfit: Misfit::Repair };
+    let mode = Mode { seed: options.seed, watch, if_disabled: IfDisabled::Repair };
     execute(run, mode, choices, chooser, &mut Unwatched, &mut Report::default(), out);
 }
 
 /// Counts the violation of an execution, if there is one.
-fn note(audit: &mut Audit, contract: usize, number: u64, execution: &mut Execution) {
+fn record_violation(audit: &mut Audit, contract: usize, number: u64, execution: &mut Execution) {
     let Some(violation) = execution.violation.take() else { return };
     let fingerprint = Fingerprint::of(&violation);
     let contracts = audit.steps.len();
@@ -130,7 +130,7 @@ fn note(audit: &mut Audit, contract: usize, number: u64, execution: &mut Executi
 
 /// The choices that the contract allows. The world would skip the others, but then a stricter contract would
 /// get fewer steps. Removing them here lets the tail make up for them.
-fn fitting(choices: &[Choice], contract: &Contract) -> Vec<Choice> {
+fn allowed_choices(choices: &[Choice], contract: &Contract) -> Vec<Choice> {
     let allowed = |choice: &&Choice| match choice {
         Choice::Disk { outcome, .. } => contract.disk.allows(*outcome),
         _ => true,

@@ -75,7 +75,7 @@ impl Capture {
 
 /// Records the steps of the latest execution, if tracing is on.
 #[derive(Clone, Debug, Default)]
-pub struct Capturing {
+pub struct TraceRecorder {
     trace: Trace,
     /// The size of the messages and logs in `trace`.
     bytes: usize,
@@ -83,7 +83,7 @@ pub struct Capturing {
     stripped: usize,
 }
 
-impl Capturing {
+impl TraceRecorder {
     /// The execution so far; none if it is not traced.
     pub fn capture(&self, run: &dyn Run) -> Option<Capture> {
         (!self.trace.steps.is_empty()).then(|| Capture {
@@ -114,8 +114,8 @@ impl Capturing {
         {
             self.bytes -= text_bytes(oldest);
             let note = format!("(misrule keeps the last {} MiB of messages and logs)", BYTES_MAX >> 20);
-            oldest.told.log = Vec::from_iter((self.stripped == 0).then_some(note));
-            oldest.told.effects = Vec::new();
+            oldest.details.log = Vec::from_iter((self.stripped == 0).then_some(note));
+            oldest.details.effects = Vec::new();
             self.stripped += 1;
         }
         debug_assert!(self.stripped <= self.trace.steps.len());
@@ -124,33 +124,34 @@ impl Capturing {
 }
 
 fn text_bytes(step: &Step) -> usize {
-    step.told.log.iter().chain(&step.told.effects).map(String::len).sum()
+    step.details.log.iter().chain(&step.details.effects).map(String::len).sum()
 }
 
-impl Watcher for Capturing {
-    fn saw(&mut self, step: u32, _: &dyn Run, report: &Report) {
+impl Watcher for TraceRecorder {
+    fn on_step(&mut self, step: u32, _: &dyn Run, report: &Report) {
         self.record(step, report, false);
     }
 
-    fn saw_recovery(&mut self, step: u32, _: &dyn Run, report: &Report) {
+    fn on_recovery_step(&mut self, step: u32, _: &dyn Run, report: &Report) {
         self.record(step, report, true);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{BYTES_MAX, Capturing};
+    use super::{BYTES_MAX, TraceRecorder};
     use misrule_world::{Report, TraceStep};
 
     #[test]
     fn a_long_log_loses_its_start_with_a_notice() {
         let log = vec!["x".repeat(BYTES_MAX / 2)];
         let report = Report { trace: Some(TraceStep { log, ..TraceStep::default() }), ..Report::default() };
-        let mut capturing = Capturing::default();
-        (0..3).for_each(|number| capturing.record(number, &report, false));
-        let starts: Vec<&str> = capturing.trace.steps.iter().map(|step| &step.told.log[0][..8]).collect();
+        let mut trace_recorder = TraceRecorder::default();
+        (0..3).for_each(|number| trace_recorder.record(number, &report, false));
+        let starts: Vec<&str> =
+            trace_recorder.trace.steps.iter().map(|step| &step.details.log[0][..8]).collect();
         assert_eq!(starts, ["(misrule", "xxxxxxxx", "xxxxxxxx"]);
-        capturing.record(0, &report, false);
-        assert_eq!(capturing.trace.steps.len(), 1);
+        trace_recorder.record(0, &report, false);
+        assert_eq!(trace_recorder.trace.steps.len(), 1);
     }
 }

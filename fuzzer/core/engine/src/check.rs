@@ -44,11 +44,11 @@ impl Difference {
 /// The lines by which a step is compared: its choice, its effects and the fields that it changed.
 fn step_lines(step: &Step, vocabulary: &Vocabulary) -> Vec<String> {
     let choice = step.choice.map(|choice| choice_line(vocabulary, choice));
-    let changes = step.told.changes.iter().map(|change| {
+    let changes = step.details.changes.iter().map(|change| {
         let before = if change.before.is_empty() { "-" } else { &change.before };
         format!("{}: {before} -> {}", change.field, change.after)
     });
-    choice.into_iter().chain(step.told.effects.iter().cloned()).chain(changes).collect()
+    choice.into_iter().chain(step.details.effects.iter().cloned()).chain(changes).collect()
 }
 
 /// Everything is on, because any part of an adapter may be the one that is not deterministic.
@@ -81,7 +81,7 @@ impl Schedules {
         lines(run, self.seed, &self.schedule(execution))
     }
 
-    /// As [`check`]. `goes_on` sees each execution before it is repeated, and can end the check there.
+    /// As [`check`]. `should_continue` sees each execution before it is repeated, and can end the check there.
     ///
     /// # Errors
     /// The first difference. The check stops there.
@@ -90,13 +90,13 @@ impl Schedules {
         one: &mut dyn Run,
         other: &mut dyn Run,
         executions: u64,
-        goes_on: &mut dyn FnMut(&Replay) -> bool,
+        should_continue: &mut dyn FnMut(&Replay) -> bool,
     ) -> Result<u64, Box<Difference>> {
         let seed = self.seed;
         let mut digest = 0;
         for execution in 1..=executions {
             let first = replay(one, seed, &self.schedule(execution), WATCH, false, &mut |_, _| {});
-            if !goes_on(&first) {
+            if !should_continue(&first) {
                 break;
             }
             // The second world gets the executed choices. If it drew its own, one difference would change all

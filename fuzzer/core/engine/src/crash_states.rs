@@ -4,7 +4,7 @@
 //! The exploration is exhaustive within bounds instead of random, as ALICE (Pillai et al., OSDI 2014) and Ace
 //! (Mohan et al., OSDI 2018) are for file systems.
 
-use crate::execute::{Misfit, Mode, execute_explicit};
+use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
 use misrule_world::{Choice, DiskEvents, Keep, NodeId, Run, Violation, Watch};
@@ -81,10 +81,10 @@ pub fn crash_states(
     seed: u64,
     workload: &[Choice],
     options: CrashOptions,
-    go_on: &mut dyn FnMut(&CrashCounts) -> bool,
+    should_continue: &mut dyn FnMut(&CrashCounts) -> bool,
 ) -> Result<CrashReport, Box<Violation>> {
     // The model is left out: it may not know the crash points that are added here.
-    let mode = Mode { seed, watch: Watch::default(), misfit: Misfit::Repair };
+    let mode = Mode { seed, watch: Watch::default(), if_disabled: IfDisabled::Repair };
     let mut explorer = Explorer {
         run,
         mode,
@@ -92,7 +92,7 @@ pub fn crash_states(
         images: BTreeSet::new(),
         report: CrashReport::default(),
         execution: Execution::default(),
-        go_on,
+        should_continue,
         stopped: false,
     };
     explorer.report.counts.complete = true;
@@ -119,7 +119,7 @@ struct Explorer<'a> {
     images: BTreeSet<(NodeId, u64)>,
     report: CrashReport,
     execution: Execution,
-    go_on: &'a mut dyn FnMut(&CrashCounts) -> bool,
+    should_continue: &'a mut dyn FnMut(&CrashCounts) -> bool,
     stopped: bool,
 }
 
@@ -204,7 +204,7 @@ impl Explorer<'_> {
                 self.call(choices, Choice::Restart { node }, rest, crashes - 1);
             }
         }
-        self.stopped |= !(self.go_on)(&self.report.counts);
+        self.stopped |= !(self.should_continue)(&self.report.counts);
         self.report.counts.complete &= !self.stopped;
     }
 

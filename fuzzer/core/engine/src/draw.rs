@@ -15,14 +15,14 @@ const RATES: [(ChoiceKind, [u32; 4]); 3] = [
 ];
 
 /// A message on a slow link is drawn this many times less often.
-const SLOWER: u32 = 16;
+const SLOW_LINK_FACTOR: u32 = 16;
 
 /// Draws enabled choices.
 ///
 /// A *macro* is drawn as a whole and expands to plain choices, one per step, so that the minimizer can take
 /// it apart. An isolation expands to cuts. A swizzle expands to clogs, with other choices between them.
 #[derive(Clone, Debug)]
-pub struct Drawer {
+pub struct ChoiceGenerator {
     profile: FaultProfile,
     /// The weights of this execution.
     faults: FaultWeights,
@@ -41,7 +41,7 @@ pub struct Drawer {
     table: Vec<(u32, ChoiceKind)>,
 }
 
-impl Drawer {
+impl ChoiceGenerator {
     /// A generator that draws faults by this profile.
     pub fn new(profile: FaultProfile) -> Self {
         Self {
@@ -101,7 +101,7 @@ impl Drawer {
         }
         let total = self.table.last()?.0;
         // A kind may turn out to have nothing to offer, such as a cut where every link is cut already.
-        for _ in 0..DRAWS {
+        for _ in 0..DRAWS_MAX {
             let found = match self.drawn(rng.below(total)) {
                 // Most picks are deliveries, so they skip the call of `choice`.
                 ChoiceKind::Deliver if self.slow.is_empty() => message(enabled, rng).map(Choice::Deliver),
@@ -254,12 +254,12 @@ impl Drawer {
     fn deliver(&self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         let id = message(enabled, rng)?;
         let slow = !self.slow.is_empty() && self.slow[enabled.link(id.from, id.to)];
-        if slow && !rng.chance(1, SLOWER) { None } else { Some(Choice::Deliver(id)) }
+        if slow && !rng.chance(1, SLOW_LINK_FACTOR) { None } else { Some(Choice::Deliver(id)) }
     }
 }
 
 /// A pick draws at most this many kinds before it falls back to a delivery.
-const DRAWS: u32 = 64;
+const DRAWS_MAX: u32 = 64;
 
 /// Whether a drawn choice is enabled, and the contract allows its kind. Only assertions call it.
 fn is_enabled(enabled: &Enabled, choice: Choice) -> bool {

@@ -3,7 +3,7 @@
 use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, Rng};
 
 /// Of ten requests, this many go to the node that answered the client last. That node is probably the leader.
-const FAITHFUL: u32 = 9;
+const STICKY_IN_TEN: u32 = 9;
 
 /// The operations that clients ask for in an execution. Half of the executions use all of them. The others
 /// use about half, because a frequent operation can hide a bug by undoing the state that it needs.
@@ -55,8 +55,8 @@ pub(crate) fn request(
     let operation = operation as u8;
     let client = enabled.asks(operation, |free| rng.below(free))?;
     let served = enabled.served.get(usize::from(client)).copied().flatten();
-    let faithful = || served.filter(|node| enabled.is_up(*node) && rng.chance(FAITHFUL, 10));
-    let node = node.or_else(faithful).or_else(|| rng.bit_of(enabled.up))?;
+    let sticky = || served.filter(|node| enabled.is_up(*node) && rng.chance(STICKY_IN_TEN, 10));
+    let node = node.or_else(sticky).or_else(|| rng.bit_of(enabled.up))?;
     let argument = draw_argument(argument, node, enabled, rng);
     Some(Choice::Request { node, operation, argument, client })
 }
@@ -87,7 +87,8 @@ pub fn draw_argument(argument: Argument, node: NodeId, enabled: &Enabled, rng: &
         Argument::Keyed { keys, values } => {
             let key = rng.below(u32::from(keys)) as u8;
             let fresh = enabled.fresh.min(u32::from(Keyed::VALUE_MAX)) as u16;
-            let from = if values == KeyedValues::FromTo { compared(enabled, key, fresh, rng) } else { 0 };
+            let from =
+                if values == KeyedValues::FromTo { expected_value(enabled, key, fresh, rng) } else { 0 };
             let value = match values {
                 KeyedValues::None => 0,
                 KeyedValues::Fresh | KeyedValues::FromTo => fresh,
@@ -99,7 +100,7 @@ pub fn draw_argument(argument: Argument, node: NodeId, enabled: &Enabled, rng: &
 
 /// The value that a compare-and-set expects. Mostly it is the last one written to the key, so that the
 /// operation can succeed. Otherwise it is a recent one, which a stale node may still hold.
-fn compared(enabled: &Enabled, key: u8, fresh: u16, rng: &mut Rng) -> u16 {
+fn expected_value(enabled: &Enabled, key: u8, fresh: u16, rng: &mut Rng) -> u16 {
     const RECENT: u32 = 4;
     let last = enabled.recent.get(usize::from(key)).copied().unwrap_or(0);
     if rng.chance(3, 4) { last } else { fresh.saturating_sub(1 + rng.below(RECENT) as u16) }

@@ -54,7 +54,7 @@ pub(crate) fn restart(node: NodeId, enabled: &Enabled, rng: &mut Rng, pending: &
 pub(crate) fn outcome(enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     let node = rng.bit_of(enabled.files)?;
     let outcome = draw_outcome(enabled, rng)?;
-    let at = 1 + early(rng);
+    let at = 1 + small_position(rng);
     Some(Choice::Disk { node, outcome, at })
 }
 
@@ -97,14 +97,15 @@ fn all_but_last(rng: &mut Rng) -> Keep {
 /// A crash point of the node's next call. That call probably has as many disk operations as the last one.
 fn crash_point(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Choice {
     let changes = u32::from(enabled.changes[usize::from(node)]);
-    let at = if changes > 0 && rng.chance(3, 4) { rng.below(changes + 1) as u16 } else { early(rng) };
+    let at =
+        if changes > 0 && rng.chance(3, 4) { rng.below(changes + 1) as u16 } else { small_position(rng) };
     let units = UNITS_GUESSED << (2 * rng.below(4));
     let keep = if rng.chance(1, 3) { all_but_last(rng) } else { draw_keep(units, rng) };
     Choice::CrashAt { node, at, keep }
 }
 
 /// A number below 64, small ones more often.
-fn early(rng: &mut Rng) -> u16 {
+fn small_position(rng: &mut Rng) -> u16 {
     let bound = 1 << rng.below(7);
     rng.below(bound) as u16
 }

@@ -1,13 +1,13 @@
 //! The one loop that drives a world: campaigns, replay, minimizer and checks all come through here.
 
-use crate::draw::Drawer;
+use crate::draw::ChoiceGenerator;
 use crate::execution::{Execution, Unwatched, Watcher};
 use crate::recover::recover;
 use misrule_world::{Choice, Effect, Report, Rng, Run, Schedule, Watch};
 
 /// What to do with a choice that cannot apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Misfit {
+pub enum IfDisabled {
     /// Skip it and count it.
     Skip,
     /// Execute [the nearest enabled choice](misrule_world::Enabled::fitted), or skip it. Only mutants and the
@@ -29,12 +29,12 @@ pub struct Mode {
     /// Which optional checkers, lenses and traces run.
     pub watch: Watch,
     /// What to do with choices that cannot apply.
-    pub misfit: Misfit,
+    pub if_disabled: IfDisabled,
 }
 
 /// Runs a whole execution, or the rest of one from a snapshot, so that the target's thread-locals hold the
 /// same each time. Nodes that have used fixed entropy or time are dropped at the end. [`execute`] and
-/// [`resume`] call this themselves; a caller that steps the nodes afterwards wraps both parts in one call.
+/// [`resume`] call this themselves; a caller that steps the nodes afterward wraps both parts in one call.
 ///
 /// It starts a fresh thread only when needed, because a thread costs as much as a short execution.
 ///
@@ -73,7 +73,7 @@ pub fn execute(
             out.disk_full = true;
             return;
         }
-        note(run, watcher, report, out);
+        notify_watcher(run, watcher, report, out);
         // The world does not step a recovery, and the chooser's steps must come before it.
         let (choices, core) = match choices.split_last() {
             Some((Choice::Recover { core }, before)) => (before, Some(*core)),
@@ -83,9 +83,9 @@ pub fn execute(
             if out.violation.is_some() {
                 return;
             }
-            if step(run, mode.misfit, *choice, report) {
+            if step(run, mode.if_disabled, *choice, report) {
                 out.choices.push(report.choice);
-                note(run, watcher, report, out);
+                notify_watcher(run, watcher, report, out);
             } else if report.effect == Effect::DISK_FULL {
                 out.disk_full = true;
                 return;
@@ -158,7 +158,7 @@ fn choose(
         run.step(choice, report);
         if report.effect == Effect::Applied {
             out.choices.push(report.choice);
-            note(run, watcher, report, out);
+            notify_watcher(run, watcher, report, out);
         } else if report.effect == Effect::DISK_FULL {
             out.disk_full = true;
             break;
@@ -175,23 +175,23 @@ pub fn execute_explicit(run: &mut dyn Run, mode: Mode, choices: &[Choice], out: 
 }
 
 /// Shows a step to the watcher. The watcher sees the violation before it moves from the report to `out`.
-fn note(run: &mut dyn Run, watcher: &mut dyn Watcher, report: &mut Report, out: &mut Execution) {
+fn notify_watcher(run: &mut dyn Run, watcher: &mut dyn Watcher, report: &mut Report, out: &mut Execution) {
     out.disk_events.insert(run.enabled().last().disk_events);
-    watcher.saw(out.resumed + out.steps(), run, report);
+    watcher.on_step(out.resumed + out.steps(), run, report);
     if report.violation.is_some() {
         out.violation = report.violation.take();
     }
 }
 
 /// Executes an explicit choice. Returns whether it applied, or its repair did.
-fn step(run: &mut dyn Run, misfit: Misfit, choice: Choice, report: &mut Report) -> bool {
+fn step(run: &mut dyn Run, if_disabled: IfDisabled, choice: Choice, report: &mut Report) -> bool {
     run.step(choice, report);
     if report.effect == Effect::Applied {
         debug_assert_eq!(report.choice.message(), choice.message(), "the world took another message");
         return true;
     }
     // A replay never substitutes another message for the one that the schedule names.
-    if misfit == Misfit::Skip {
+    if if_disabled == IfDisabled::Skip {
         return false;
     }
     let fitted = run.enabled().fitted(choice);
@@ -204,7 +204,7 @@ fn step(run: &mut dyn Run, misfit: Misfit, choice: Choice, report: &mut Report) 
 
 /// Draws the random tail that a schedule may end in.
 pub struct TailChooser {
-    drawer: Drawer,
+    generator: ChoiceGenerator,
     rng: Rng,
     left: u32,
     started: bool,
@@ -214,7 +214,7 @@ impl TailChooser {
     /// The chooser of a schedule's tail, if it has one.
     pub fn of(schedule: &Schedule) -> Option<Self> {
         schedule.tail.map(|tail| Self {
-            drawer: Drawer::new(tail.faults),
+            generator: ChoiceGenerator::new(tail.faults),
             rng: Rng::new(tail.seed),
             left: tail.steps,
             started: false,
@@ -225,11 +225,11 @@ impl TailChooser {
 impl Chooser for TailChooser {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         self.left = self.left.checked_sub(1)?;
-        // The drawer needs the world's enabled choices, which `of` does not have.
+        // The choice generator needs the world's enabled choices, which `of` does not have.
         if !self.started {
             self.started = true;
-            self.drawer.reset(run.enabled(), &mut self.rng);
+            self.generator.reset(run.enabled(), &mut self.rng);
         }
-        self.drawer.pick(run.enabled(), &mut self.rng)
+        self.generator.pick(run.enabled(), &mut self.rng)
     }
 }

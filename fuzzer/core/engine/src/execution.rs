@@ -96,23 +96,23 @@ pub struct Recovered {
 /// Observes an execution while it runs.
 pub trait Watcher {
     /// Called after the start (`step` 0) and after each executed step, counted from 1.
-    fn saw(&mut self, step: u32, run: &dyn Run, report: &Report);
+    fn on_step(&mut self, step: u32, run: &dyn Run, report: &Report);
 
     /// Called after each step of a recovery, including the one that begins it. The numbers continue those of
     /// [`on_step`](Self::on_step).
-    fn saw_recovery(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
+    fn on_recovery_step(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
 
     /// Called when a recovery has made progress, before it probes every kind of request.
-    fn saw_progress(&mut self) {}
+    fn on_progress(&mut self) {}
 
     /// Called before each step that only serves to confirm a stall. Such steps come last in a recovery,
     /// appear in no trace, and count toward no budget.
-    fn sees_untraced(&mut self, _run: &dyn Run) {}
+    fn before_untraced_step(&mut self, _run: &dyn Run) {}
 }
 
 /// A watcher that ignores every step.
 pub struct Unwatched;
 
 impl Watcher for Unwatched {
-    fn saw(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
+    fn on_step(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
 }

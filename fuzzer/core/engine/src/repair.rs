@@ -3,8 +3,8 @@
 //! A candidate is the schedule as a [`Fitter`] follows it, with a few variations. The search is a hill climb:
 //! it keeps variations that score no worse, and starts afresh when it is stuck.
 
-use crate::draw::Drawer;
-use crate::execute::{Chooser, Misfit, Mode, execute};
+use crate::draw::ChoiceGenerator;
+use crate::execute::{Chooser, IfDisabled, Mode, execute};
 use crate::execution::{Execution, Unwatched};
 use crate::fit::{Fitter, Script, Variation};
 use misrule_world::{Choice, FaultProfile, Report, Rng, Run, Watch};
@@ -26,11 +26,11 @@ pub struct Candidate<'a> {
 }
 
 /// The caller's rating of a candidate.
-pub enum Worth {
+pub enum Fitness {
     /// Stop searching: the candidate is a repair, or the caller gives up.
-    Enough,
+    Done,
     /// The candidate meets this many of the requirements for a repair.
-    Part(usize),
+    Partial(usize),
 }
 
 /// A schedule that has drifted, and how to execute its candidates.
@@ -50,7 +50,11 @@ pub struct Drifted<'a> {
 
 /// Executes candidates until `evaluate` returns [`Fitness::Done`]. The first has no variations, and the next
 /// two apply one variation to all choices. The same ratings give the same candidates.
-pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMut(Candidate<'_>) -> Worth) {
+pub fn search_near(
+    run: &mut dyn Run,
+    drifted: Drifted<'_>,
+    evaluate: &mut dyn FnMut(Candidate<'_>) -> Fitness,
+) {
     let Drifted { script, recovery, seed, watch, has_tails } = drifted;
     let length = script.choices().len();
     let mut rng = Rng::new(seed);
@@ -63,16 +67,16 @@ pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMu
     let mut first = [Variation::Rename, Variation::Drain].into_iter();
     loop {
         debug_assert_eq!(variations.len(), length, "each choice has a variation");
-        let mut chooser = Varied {
+        let mut chooser = VariationChooser {
             script,
             variations: &variations,
             fitter: Fitter::default(),
-            drawer: Drawer::new(FaultProfile::None),
+            generator: ChoiceGenerator::new(FaultProfile::None),
             rng: Rng::new(rng.next()),
             tail,
             has_ended: false,
         };
-        let mode = Mode { seed, watch, misfit: Misfit::Skip };
+        let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
         execute(
             run,
             mode,
@@ -84,11 +88,11 @@ pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMu
         );
         let mut fitter = chooser.fitter;
         // After a violation the fitter was not called again, so it has not seen the last step.
-        fitter.look(run.enabled());
+        fitter.observe_last_step(run.enabled());
         let (followed, reached) = fitter.progress();
         let candidate = Candidate { execution: &execution, followed, has_ended: reached == length };
-        let Worth::Part(part) = judge(candidate) else { return };
-        best.offer(&variations, (part, followed), fitter.first_misfit());
+        let Fitness::Partial(part) = evaluate(candidate) else { return };
+        best.offer(&variations, (part, followed), fitter.first_mismatch());
         if let Some(variation) = first.next() {
             variations.fill(variation);
             continue;
@@ -103,17 +107,17 @@ struct Best {
     variations: Vec<Variation>,
     /// The candidate's [fitness](Fitness::Partial), and then how many choices it followed.
     score: (usize, usize),
-    first_misfit: Option<usize>,
+    first_mismatch: Option<usize>,
     /// Candidates since the last gain.
     stale: u32,
 }
 
 impl Best {
     fn new(length: usize) -> Self {
-        Self { variations: vec![Variation::None; length], score: (0, 0), first_misfit: None, stale: 0 }
+        Self { variations: vec![Variation::None; length], score: (0, 0), first_mismatch: None, stale: 0 }
     }
 
-    fn offer(&mut self, variations: &[Variation], score: (usize, usize), first_misfit: Option<usize>) {
+    fn offer(&mut self, variations: &[Variation], score: (usize, usize), first_mismatch: Option<usize>) {
         let count = |variations: &[Variation]| {
             variations.iter().filter(|variation| **variation != Variation::None).count()
         };
@@ -123,7 +127,7 @@ impl Best {
         if score > self.score || is_tie {
             self.variations = variations.to_vec();
             self.score = score;
-            self.first_misfit = first_misfit;
+            self.first_mismatch = first_mismatch;
         }
         if self.stale > PATIENCE {
             *self = Self::new(variations.len());
@@ -134,7 +138,7 @@ impl Best {
     fn varied(&self, rng: &mut Rng) -> Vec<Variation> {
         let mut variations = self.variations.clone();
         for _ in 0..=rng.below(3) {
-            let at = match self.first_misfit {
+            let at = match self.first_mismatch {
                 // The cause of a mismatch is usually at that choice or shortly before it.
                 Some(at) if rng.chance(1, 2) => (at + 2).saturating_sub(rng.geometric(3) as usize),
                 _ => rng.below(variations.len() as u32) as usize,
@@ -158,17 +162,17 @@ impl Best {
 }
 
 /// Follows a script, and then draws a tail.
-struct Varied<'a> {
+struct VariationChooser<'a> {
     script: &'a Script,
     variations: &'a [Variation],
     fitter: Fitter,
-    drawer: Drawer,
+    generator: ChoiceGenerator,
     rng: Rng,
     tail: u32,
     has_ended: bool,
 }
 
-impl Chooser for Varied<'_> {
+impl Chooser for VariationChooser<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         let enabled = run.enabled();
         if !self.has_ended {
@@ -176,9 +180,9 @@ impl Chooser for Varied<'_> {
                 return Some(choice);
             }
             self.has_ended = true;
-            self.drawer.reset(enabled, &mut self.rng);
+            self.generator.reset(enabled, &mut self.rng);
         }
         self.tail = self.tail.checked_sub(1)?;
-        self.drawer.pick(enabled, &mut self.rng)
+        self.generator.pick(enabled, &mut self.rng)
     }
 }

@@ -1,6 +1,6 @@
 //! Replay: executes a schedule with everything recorded.
 
-use crate::execute::{Chooser, Misfit, Mode, TailChooser, execute};
+use crate::execute::{Chooser, IfDisabled, Mode, TailChooser, execute};
 use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
 use crate::fingerprint::Fingerprint;
 use crate::target::{has_processes, has_specification};
@@ -20,7 +20,8 @@ pub struct Step {
     /// The step that sent the message that the choice is about.
     pub sent_at: Option<u32>,
     /// The step's effects, changed fields and log lines.
-    pub told: TraceStep,
+    #[serde(rename = "told")]
+    pub details: TraceStep,
     /// Whether a recovery computed this step, so that the schedule has no line for it. False for the step
     /// that begins a recovery.
     pub recovery: bool,
@@ -32,14 +33,14 @@ pub struct Step {
 impl Step {
     /// The step that a report describes; `None` if the execution is not traced.
     pub(crate) fn of(number: u32, report: &Report, recovery: bool) -> Option<Self> {
-        let told = report.trace.clone()?;
+        let details = report.trace.clone()?;
         let choice = (number > 0).then_some(report.choice);
         let recovery = recovery && !matches!(report.choice, Choice::Recover { .. });
         Some(Self {
             choice,
             sent: report.sent.clone(),
             sent_at: report.sent_at,
-            told,
+            details,
             recovery,
             has_written: false,
         })
@@ -120,7 +121,7 @@ impl Recording<'_> {
         let Some(mut recorded) = Step::of(step, report, recovery) else { return };
         recorded.has_written = run.enabled().last().writes > 0;
         if self.is_hashed {
-            self.hash.update(&self.vocabulary, report.choice, &recorded.told);
+            self.hash.update(&self.vocabulary, report.choice, &recorded.details);
         }
         (self.each)(step, &recorded);
         if self.keep {
@@ -130,15 +131,15 @@ impl Recording<'_> {
 }
 
 impl Watcher for Recording<'_> {
-    fn saw(&mut self, step: u32, run: &dyn Run, report: &Report) {
+    fn on_step(&mut self, step: u32, run: &dyn Run, report: &Report) {
         self.record(step, run, report, false);
     }
 
-    fn saw_recovery(&mut self, step: u32, run: &dyn Run, report: &Report) {
+    fn on_recovery_step(&mut self, step: u32, run: &dyn Run, report: &Report) {
         self.record(step, run, report, true);
     }
 
-    fn saw_progress(&mut self) {
+    fn on_progress(&mut self) {
         self.is_hashed = false;
     }
 }
@@ -171,7 +172,7 @@ pub fn replay(
     let watch = Watch { trace: true, ..watch };
     execute(
         run,
-        Mode { seed, watch, misfit: Misfit::Skip },
+        Mode { seed, watch, if_disabled: IfDisabled::Skip },
         &schedule.choices,
         tail.as_mut().map(|tail| tail as &mut dyn Chooser),
         &mut recording,

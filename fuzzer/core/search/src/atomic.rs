@@ -3,11 +3,11 @@
 use misrule_world::{Choice, Effect, Report, Run, Snapshot, Watch};
 
 /// Only the search runs in such a world, so a replay still does what its schedule says.
-pub(crate) struct Atomic {
+pub(crate) struct AtomicSteps {
     pub(crate) run: Box<dyn Run>,
 }
 
-impl Run for Atomic {
+impl Run for AtomicSteps {
     misrule_world::forward_run!(run);
 
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {

@@ -1,11 +1,11 @@
 //! A campaign's options, its observer and its outcome.
 
-use crate::atomic::Atomic;
+use crate::atomic::AtomicSteps;
 use crate::found::Found;
 use crate::observed::Observed;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Seed;
-use crate::signal::{CLOSED, open};
+use crate::signal::{DISABLED_LENS, open};
 use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
 use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Varied};
@@ -189,13 +189,13 @@ impl Campaign<'_> {
     /// Opens a world for this combination.
     pub(crate) fn open(&self, combination: Combination) -> Result<Box<dyn Run>, SetupError> {
         let setup = self.setup_of(combination)?;
-        let run = open(self.target, &setup).or_else(|_| self.open_what_works(setup))?;
-        Ok(if self.target.has_atomic_steps { Box::new(Atomic { run }) } else { run })
+        let run = open(self.target, &setup).or_else(|_| self.open_supported_lenses(setup))?;
+        Ok(if self.target.has_atomic_steps { Box::new(AtomicSteps { run }) } else { run })
     }
 
     /// Opens a world without the refinements that the target refuses. These settings must still open, because
     /// the archive may have recipes that use them.
-    fn open_what_works(&self, mut setup: Setup) -> Result<Box<dyn Run>, SetupError> {
+    fn open_supported_lenses(&self, mut setup: Setup) -> Result<Box<dyn Run>, SetupError> {
         let first = setup.lenses.iter().position(|lens| self.options.refinements.contains(lens));
         let refinements = setup.lenses.split_off(first.unwrap_or(setup.lenses.len()));
         let mut run = open(self.target, &setup)?;
@@ -203,7 +203,7 @@ impl Campaign<'_> {
             setup.lenses.push(lens);
             match open(self.target, &setup) {
                 Ok(finer) => run = finer,
-                Err(_) => CLOSED.clone_into(&mut setup.lenses[at]),
+                Err(_) => DISABLED_LENS.clone_into(&mut setup.lenses[at]),
             }
         }
         Ok(run)
@@ -239,7 +239,7 @@ impl Campaign<'_> {
     }
 
     /// Whether the search may continue after this failure, and so competes with its minimization for time.
-    pub fn goes_on_after(&self, found: &Found) -> bool {
+    pub fn continues_after(&self, found: &Found) -> bool {
         self.options.stop_after_failures != 1 || !self.ends_with(found)
     }
 

@@ -107,10 +107,10 @@ mod tests {
         for run in 0..8 {
             archive.start_run();
             for _ in 0..3 {
-                archive.meet(key(0, 0, 7), 0);
+                archive.record_key(key(0, 0, 7), 0);
             }
-            archive.meet(key(0, 1, run), 2);
-            archive.meet(key(1, 0, run / 4), 3);
+            archive.record_key(key(0, 1, run), 2);
+            archive.record_key(key(1, 0, run / 4), 3);
         }
         let keys = keys(&archive);
         assert_eq!((keys[&(0, 0)].cells, keys[&(0, 0)].max), (1, 8), "and not 24");

@@ -4,7 +4,7 @@
 //! Both decisions are made between generations, from merged results, so they do not depend on the workers.
 
 use crate::archive::{Archive, CELLS_MAX};
-use crate::signal::{ALL_PREDICATES, CELL_ORDER, CLOSED, TWO_NODES};
+use crate::signal::{ALL_PREDICATES, CELL_ORDER, DISABLED_LENS, TWO_NODES};
 use misrule_models::predicates::Granularity as Predicates;
 use misrule_models::{at_model, has_model_lens};
 use misrule_world::{FacetId, Target};
@@ -16,13 +16,13 @@ pub const ADAPTIVE: &str = "adaptive";
 /// The target's lenses that can serve as refinements, from coarse to fine.
 const VIEWS: [&str; 4] = ["delivery", "waiting", "pairs", "persistence"];
 
-/// Growth is measured over a third of the campaign, and over at least so many steps for each cell.
+/// Growth is measured over a third of the campaign, and over at least this many steps for each cell.
 const STEPS_PER_CELL: u64 = 500;
 /// Coverage has stalled if the number of cells grew by at most 1/N.
 const STALLED_ONE_IN: u64 = 20;
 /// A lens with this many cells is saturated, and loses its largest facet. That leaves room for its coarser
 /// facets.
-const FLOOD: u64 = CELLS_MAX as u64 * 3 / 4;
+const SATURATION_CELLS: u64 = CELLS_MAX as u64 * 3 / 4;
 
 /// The position of the first lens of predicates.
 pub(crate) fn predicates_among(lenses: &[String]) -> Option<u8> {
@@ -81,7 +81,7 @@ impl Granularity {
         self.changes.iter().filter(|(_, change)| matches!(change, Change::Refined(_))).count()
     }
 
-    pub(crate) fn flooded(&self) -> impl Iterator<Item = FacetId> {
+    pub(crate) fn saturated(&self) -> impl Iterator<Item = FacetId> {
         self.changes.iter().filter_map(|(_, change)| match change {
             Change::Coarsened(facet) => Some(*facet),
             Change::Refined(_) => None,
@@ -103,7 +103,7 @@ impl Granularity {
     pub(crate) fn open_lenses(&self, own: &[String], refinements: &[String]) -> Vec<String> {
         let mut lenses = self.lenses(own, refinements);
         for lens in self.closed.iter().map(|lens| usize::from(*lens)).filter(|lens| *lens >= own.len()) {
-            CLOSED.clone_into(&mut lenses[lens]);
+            DISABLED_LENS.clone_into(&mut lenses[lens]);
         }
         lenses
     }
@@ -129,13 +129,15 @@ impl Granularity {
     /// Removes saturated facets. Returns the number of cells in the remaining ones.
     fn coarsen(&mut self, archive: &Archive, steps: u64) -> u64 {
         let mut guiding: Vec<_> =
-            archive.facets().filter(|(it, _)| self.flooded().all(|facet| facet != *it)).collect();
+            archive.facets().filter(|(it, _)| self.saturated().all(|facet| facet != *it)).collect();
         for lens in 0..archive.lenses() {
             let is_full = lens >= archive.own_lenses() && archive.count(lens) >= CELLS_MAX;
             let own = guiding.iter().copied().filter(|(facet, _)| usize::from(facet.0) == lens);
-            let floods = is_full || own.clone().map(|(_, cells)| cells).sum::<u64>() >= FLOOD;
+            let is_saturated =
+                is_full || own.clone().map(|(_, cells)| cells).sum::<u64>() >= SATURATION_CELLS;
             // The last facet stays, because the search needs something to return to.
-            let largest = own.clone().max_by_key(|(_, cells)| *cells).filter(|_| floods && guiding.len() > 1);
+            let largest =
+                own.clone().max_by_key(|(_, cells)| *cells).filter(|_| is_saturated && guiding.len() > 1);
             let Some((facet, cells)) = largest else { continue };
             self.closed.extend((own.count() == 1).then_some(facet.0));
             guiding.retain(|(other, _)| *other != facet);
@@ -149,7 +151,7 @@ impl Granularity {
 #[cfg(test)]
 mod tests {
     use super::Change::{Coarsened, Refined};
-    use super::{Change, FLOOD, Granularity};
+    use super::{Change, Granularity, SATURATION_CELLS};
     use crate::archive::Archive;
     use misrule_world::Key;
 
@@ -161,7 +163,7 @@ mod tests {
         for thousands in (100..10_000).step_by(100) {
             for facet in (0..=granularity.refined() as u8).flat_map(|lens| [(lens, 0), (lens, 1)]) {
                 for code in archive.cells_of(facet).len() as u64..cells(thousands, facet) {
-                    archive.meet(Key { lens: facet.0, facet: facet.1, code }, 0);
+                    archive.record_key(Key { lens: facet.0, facet: facet.1, code }, 0);
                 }
             }
             granularity.adapt(&archive, thousands * 1_000);
@@ -185,20 +187,20 @@ mod tests {
     }
 
     #[test]
-    fn a_facet_that_floods_leaves_and_a_lens_with_its_last() {
-        let flooding = changes(|_, facet| match facet {
-            (1, 1) => FLOOD - 10,
-            (2, 0) => FLOOD,
+    fn a_saturated_facet_is_removed_and_a_lens_with_its_last_facet() {
+        let adapted = changes(|_, facet| match facet {
+            (1, 1) => SATURATION_CELLS - 10,
+            (2, 0) => SATURATION_CELLS,
             (2, 1) => 0,
             _ => 10,
         });
-        assert_eq!(without_steps(&flooding), [Refined(1), Coarsened((1, 1)), Refined(2), Coarsened((2, 0))]);
-        assert_eq!([0, 1, 2].map(|lens| flooding.guides(lens)), [true, true, false]);
+        assert_eq!(without_steps(&adapted), [Refined(1), Coarsened((1, 1)), Refined(2), Coarsened((2, 0))]);
+        assert_eq!([0, 1, 2].map(|lens| adapted.guides(lens)), [true, true, false]);
     }
 
     #[test]
-    fn the_only_facet_stays_although_it_floods() {
-        let flooding = changes(|_, facet| if facet == (0, 0) { FLOOD } else { 0 });
-        assert_eq!(flooding.flooded().count(), 0);
+    fn the_only_facet_stays_although_it_is_saturated() {
+        let adapted = changes(|_, facet| if facet == (0, 0) { SATURATION_CELLS } else { 0 });
+        assert_eq!(adapted.saturated().count(), 0);
     }
 }

@@ -3,7 +3,7 @@
 use crate::campaign::{Campaign, CampaignError, Observer};
 use crate::codec::{impl_packed, packed};
 use crate::found::Found;
-use crate::running::Running;
+use crate::running::TaskRunner;
 use crate::signal::open;
 use crate::snapshots::Snapshots;
 use crate::task::{Place, Task, TaskResult};
@@ -12,7 +12,7 @@ use misrule_world::mix;
 use serde::{Deserialize, Serialize};
 
 /// The budget for minimizing a failure of a slow target, if the search continues after that failure.
-const BUDGET_OF_PROCESSES: Budget = Budget { stop_after_steps: 300_000, stop_after_executions: 1_000 };
+const SLOW_TARGET_BUDGET: Budget = Budget { stop_after_steps: 300_000, stop_after_executions: 1_000 };
 
 /// Names a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -58,7 +58,7 @@ impl Job {
     ) -> Result<Done, CampaignError> {
         match self {
             Self::Task(task) => {
-                let result = Running::run(campaign, *task, snapshots, observer)?;
+                let result = TaskRunner::run(campaign, *task, snapshots, observer)?;
                 Ok(Done::Task(result.into()))
             }
             Self::Minimize(found) => {
@@ -74,7 +74,7 @@ fn minimize(
     found: Found,
     observer: &mut dyn Observer,
 ) -> Result<Failure, CampaignError> {
-    let is_capped = campaign.target.capabilities().is_slow && campaign.goes_on_after(&found);
+    let is_capped = campaign.target.capabilities().is_slow && campaign.continues_after(&found);
     let Found { violation, choices, captured, seed: own_seed, combination, .. } = found;
     let setup = campaign.setup_of(combination)?;
     let mut run = open(campaign.target, &setup)?;
@@ -84,9 +84,9 @@ fn minimize(
     let seed = own_seed.unwrap_or(mix(campaign.options.seed));
     let mut budget = campaign.options.minimize;
     if is_capped {
-        budget.stop_after_steps = budget.stop_after_steps.min(BUDGET_OF_PROCESSES.stop_after_steps);
+        budget.stop_after_steps = budget.stop_after_steps.min(SLOW_TARGET_BUDGET.stop_after_steps);
         budget.stop_after_executions =
-            budget.stop_after_executions.min(BUDGET_OF_PROCESSES.stop_after_executions);
+            budget.stop_after_executions.min(SLOW_TARGET_BUDGET.stop_after_executions);
     }
     let mut goes_on = |attempts: &Attempts<'_>| !observer.minimizing(attempts);
     let failure = Failure::examine_captured(opened, seed, violation, choices, captured, budget, &mut goes_on);

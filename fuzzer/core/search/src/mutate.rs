@@ -6,7 +6,7 @@ use misrule_world::{Choice, ChoiceKind, Contract, FaultProfile, Keep, MessageId,
 use serde::{Deserialize, Serialize};
 
 /// The facts about the world and the corpus that a mutator can use.
-pub struct Material<'a> {
+pub struct MutationContext<'a> {
     /// How many nodes.
     pub nodes: NodeId,
     /// How many clients there are.
@@ -21,7 +21,7 @@ pub struct Material<'a> {
     pub other: (&'a [Choice], &'a [u32]),
 }
 
-impl Material<'_> {
+impl MutationContext<'_> {
     /// Whether a mutator may insert choices of that kind.
     fn allows(&self, kind: ChoiceKind) -> bool {
         let possible = match kind {
@@ -71,7 +71,7 @@ impl MutatorYield {
 }
 
 /// A mutator: changes the choices and says whether it did.
-pub type Mutate = fn(&mut Vec<Choice>, &Material<'_>, &mut Rng) -> bool;
+pub type Mutate = fn(&mut Vec<Choice>, &MutationContext<'_>, &mut Rng) -> bool;
 
 /// All mutators with their names.
 pub const MUTATORS: [(&str, Mutate); 5] = [
@@ -96,9 +96,9 @@ const INSERTED: [ChoiceKind; 6] = [
 const REACH: u32 = 32;
 
 /// Follows the schedule to one of its cells, then continues as another schedule did from one of its own.
-fn splice_at_cell(choices: &mut Vec<Choice>, material: &Material<'_>, rng: &mut Rng) -> bool {
-    let (other, other_cells) = material.other;
-    let cut = any(material.cells, rng);
+fn splice_at_cell(choices: &mut Vec<Choice>, context: &MutationContext<'_>, rng: &mut Rng) -> bool {
+    let (other, other_cells) = context.other;
+    let cut = any(context.cells, rng);
     let from = any(other_cells, rng);
     let Some((cut, from)) = cut.zip(from) else { return false };
     let old_suffix = choices.split_off((cut as usize).min(choices.len()));
@@ -108,7 +108,7 @@ fn splice_at_cell(choices: &mut Vec<Choice>, material: &Material<'_>, rng: &mut 
 }
 
 /// Deletes a run of choices.
-fn delete_run(choices: &mut Vec<Choice>, _material: &Material<'_>, rng: &mut Rng) -> bool {
+fn delete_run(choices: &mut Vec<Choice>, _material: &MutationContext<'_>, rng: &mut Rng) -> bool {
     if choices.is_empty() {
         return false;
     }
@@ -120,7 +120,7 @@ fn delete_run(choices: &mut Vec<Choice>, _material: &Material<'_>, rng: &mut Rng
 
 /// Moves the delivery of a message to a later place.
 #[allow(clippy::ptr_arg, reason = "every mutator has the type `Mutate`")]
-fn deliver_later(choices: &mut Vec<Choice>, _material: &Material<'_>, rng: &mut Rng) -> bool {
+fn deliver_later(choices: &mut Vec<Choice>, _material: &MutationContext<'_>, rng: &mut Rng) -> bool {
     if choices.len() < 2 {
         return false;
     }
@@ -135,23 +135,23 @@ fn deliver_later(choices: &mut Vec<Choice>, _material: &Material<'_>, rng: &mut 
 }
 
 /// Inserts a fault, mostly followed by its repair; or lets a waiting client retry or give up.
-fn insert_fault(choices: &mut Vec<Choice>, material: &Material<'_>, rng: &mut Rng) -> bool {
-    let allowed = || INSERTED.into_iter().filter(|kind| material.allows(*kind));
+fn insert_fault(choices: &mut Vec<Choice>, context: &MutationContext<'_>, rng: &mut Rng) -> bool {
+    let allowed = || INSERTED.into_iter().filter(|kind| context.allows(*kind));
     let drawn = rng.below(allowed().count() as u32) as usize;
     let Some(kind) = allowed().nth(drawn) else { return false };
-    let nodes = u32::from(material.nodes);
+    let nodes = u32::from(context.nodes);
     let at = rng.below(choices.len() as u32 + 1) as usize;
     let node = rng.below(nodes) as NodeId;
-    let client = rng.below(u32::from(material.clients)) as u8;
+    let client = rng.below(u32::from(context.clients)) as u8;
     let from = node;
-    let to = (node + 1 + rng.below(nodes - 1) as NodeId) % material.nodes;
+    let to = (node + 1 + rng.below(nodes - 1) as NodeId) % context.nodes;
     let (fault, undo) = match kind {
         ChoiceKind::Drop => return replace_delivery(choices, at, Choice::Drop),
         ChoiceKind::Duplicate => return insert_duplicate(choices, at),
         ChoiceKind::Cut => (Choice::Cut { from, to }, Choice::Heal { from, to }),
         ChoiceKind::Clog => (Choice::Clog { from, to }, Choice::Unclog { from, to }),
         ChoiceKind::Crash => {
-            if change_crash(choices, at, material, rng) {
+            if change_crash(choices, at, context, rng) {
                 return true;
             }
             let keep = Keep::prefix(rng.below(4) as u16);
@@ -165,9 +165,9 @@ fn insert_fault(choices: &mut Vec<Choice>, material: &Material<'_>, rng: &mut Rn
             return true;
         }
     };
-    debug_assert!(material.allows(fault.kind()), "a mutator inserts only faults that the fault model allows");
+    debug_assert!(context.allows(fault.kind()), "a mutator inserts only faults that the fault model allows");
     choices.insert(at, fault);
-    if material.allows(undo.kind()) {
+    if context.allows(undo.kind()) {
         let later = at + 1 + rng.below(REACH) as usize;
         choices.insert(later.min(choices.len()), undo);
     }
@@ -176,9 +176,9 @@ fn insert_fault(choices: &mut Vec<Choice>, material: &Material<'_>, rng: &mut Rn
 
 /// Changes what the next crash keeps, or its crash point. Applies only if the contract lets a crash keep more
 /// than a prefix.
-fn change_crash(choices: &mut [Choice], from: usize, material: &Material<'_>, rng: &mut Rng) -> bool {
+fn change_crash(choices: &mut [Choice], from: usize, context: &MutationContext<'_>, rng: &mut Rng) -> bool {
     const UNITS: u32 = 12;
-    if material.contract.disk.order == WriteOrder::Total || rng.chance(1, 2) {
+    if context.contract.disk.order == WriteOrder::Total || rng.chance(1, 2) {
         return false;
     }
     for choice in &mut choices[from..] {
@@ -194,7 +194,7 @@ fn change_crash(choices: &mut [Choice], from: usize, material: &Material<'_>, rn
 }
 
 /// Changes nothing: the tail that follows every mutant makes the difference.
-fn extend(_choices: &mut Vec<Choice>, _material: &Material<'_>, _rng: &mut Rng) -> bool {
+fn extend(_choices: &mut Vec<Choice>, _material: &MutationContext<'_>, _rng: &mut Rng) -> bool {
     true
 }
 

@@ -5,7 +5,7 @@ use crate::coverage::Point;
 use crate::path::Path;
 use crate::step::Event;
 use crate::strategy::Strategy;
-use misrule_engine::{Capturing, Combination, Execution, Watcher};
+use misrule_engine::{Combination, Execution, TraceRecorder, Watcher};
 use misrule_interpose::snapshots::beat;
 use misrule_world::{Choice, Key, Report, Run, mix};
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,7 @@ pub(crate) struct Observed {
     /// Its values of the settings that vary.
     pub(crate) combination: Combination,
     /// Its trace, if nodes are processes.
-    pub(crate) capturing: Capturing,
+    pub(crate) trace: TraceRecorder,
     /// The choices before the snapshot that it began from.
     pub(crate) before: Path,
     /// Steps that it replayed to get to its origin.
@@ -99,7 +99,7 @@ pub(crate) struct Recorder<'a> {
     listener: Option<Listener<'a>>,
     /// A direct-mapped cache of the keys that it has recorded. Most steps repeat a key, and the archive counts only the first.
     recent: [Option<Key>; RECENT],
-    pub(crate) capturing: &'a mut Capturing,
+    pub(crate) trace: &'a mut TraceRecorder,
 }
 
 impl<'a> Recorder<'a> {
@@ -110,17 +110,17 @@ impl<'a> Recorder<'a> {
         listener: Option<Listener<'a>>,
     ) -> (Self, &'a mut Execution) {
         observed.forget_keys();
-        let Observed { execution, capturing, keys, steps, .. } = observed;
+        let Observed { execution, trace, keys, steps, .. } = observed;
         // A branch's ancestors have counted the steps up to its origin. A root also counts the start, step 0.
         let from = if depth > 0 { depth + 1 } else { 0 };
-        (Self { from, keys, steps, listener, recent: [None; RECENT], capturing }, execution)
+        (Self { from, keys, steps, listener, recent: [None; RECENT], trace }, execution)
     }
 }
 
 impl Watcher for Recorder<'_> {
-    fn saw(&mut self, number: u32, run: &dyn Run, report: &Report) {
+    fn on_step(&mut self, number: u32, run: &dyn Run, report: &Report) {
         beat();
-        self.capturing.record(number, report, false);
+        self.trace.record(number, report, false);
         if report.keys.is_empty() || number < self.from {
             return;
         }
@@ -135,7 +135,7 @@ impl Watcher for Recorder<'_> {
             self.steps.push(KeyedStep { number, event: Event::of(run.enabled().last()), keys });
         }
         if let Some((strategy, archive)) = self.listener {
-            strategy.borrow_mut().saw(&report.keys, archive);
+            strategy.borrow_mut().on_keys(&report.keys, archive);
         }
     }
 }

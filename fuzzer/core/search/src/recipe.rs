@@ -5,7 +5,7 @@
 //! state matters as much as the world's: the partition, the late messages, and the node that clients take for
 //! the leader.
 
-use crate::sampler::{Disks, Tuning};
+use crate::sampler::{DiskStats, Tuning};
 use crate::step::Event;
 use misrule_engine::Combination;
 use misrule_models::predicates::Holding;
@@ -32,7 +32,7 @@ pub(crate) struct Recipe {
 
 impl Recipe {
     /// An execution from the start.
-    pub(crate) fn root(id: u64, disks: Disks) -> Self {
+    pub(crate) fn root(id: u64, disks: DiskStats) -> Self {
         Self {
             id,
             origin: Origin::Start(disks),
@@ -44,7 +44,7 @@ impl Recipe {
 
     /// A root that plays these choices.
     pub(crate) fn of(id: u64, choices: Vec<Choice>) -> Self {
-        Self { mutations: vec![Mutation::Play(choices)], ..Self::root(id, Disks::default()) }
+        Self { mutations: vec![Mutation::Play(choices)], ..Self::root(id, DiskStats::default()) }
     }
 
     /// The step after which it leaves its parent.
@@ -72,13 +72,13 @@ impl Recipe {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Origin {
     /// At the start, with the disk statistics that the sampler had when the recipe was made.
-    Start(Disks),
+    Start(DiskStats),
     Branch(Point),
 }
 
 impl Default for Origin {
     fn default() -> Self {
-        Self::Start(Disks::default())
+        Self::Start(DiskStats::default())
     }
 }
 

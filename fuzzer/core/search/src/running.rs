@@ -1,18 +1,18 @@
 //! Runs one task: replays its entry of the regression corpus or its seeds, or searches until its budget is
 //! spent.
 
-use crate::afl::{Focus, Loop, Settings, Start};
+use crate::afl::{Focus, FuzzLoop, Settings, Start};
 use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
-use crate::following::{Followed, Following, Sample};
+use crate::following::{Following, SpecCache, SpecSampler};
 use crate::found::Found;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Find;
 use crate::signal::{GOALS, concerns_goal};
 use crate::snapshot_use::SnapshotUse;
 use crate::snapshots::Snapshots;
-use crate::strategy::{Division, Strategy, StrategyEntry};
-use crate::summary::{Reaching, Summary};
+use crate::strategy::{Strategy, StrategyEntry, TaskSizing};
+use crate::summary::{GoalWitness, Summary};
 use crate::task::{Place, Task, TaskResult};
 use crate::varying::Worlds;
 use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded};
@@ -74,12 +74,12 @@ fn unmet(expect: &Expectation, shown: Option<&str>) -> Option<String> {
 }
 
 /// A task while it runs.
-pub(crate) struct Running<'a> {
+pub(crate) struct TaskRunner<'a> {
     campaign: &'a Campaign<'a>,
     observer: &'a mut dyn Observer,
-    fuzz: Loop<'a>,
+    fuzz: FuzzLoop<'a>,
     /// Picks the executions that a specification follows.
-    sample: Option<Sample>,
+    spec_sampler: Option<SpecSampler>,
     /// The vocabulary under the usual settings.
     vocabulary: Vocabulary,
     /// New failures so far that count toward the end of the task.
@@ -88,22 +88,22 @@ pub(crate) struct Running<'a> {
     result: TaskResult,
 }
 
-impl Running<'_> {
+impl TaskRunner<'_> {
     pub(crate) fn run(
         campaign: &Campaign<'_>,
         task: Task,
         snapshots: &mut Snapshots,
         observer: &mut dyn Observer,
     ) -> Result<TaskResult, CampaignError> {
-        let Task { place: Place { generation, shard }, archive: before, seen, ledger, seeds, .. } = task;
+        let Task { place: Place { generation, shard }, archive: before, seen, spec_cost, seeds, .. } = task;
         let options = campaign.options;
         let seed = mix(options.seed ^ mix(u64::from(generation) << 32 | u64::from(shard)));
         let entry = StrategyEntry::named(&options.guidance)
             .ok_or_else(|| CampaignError::Strategy(options.guidance.clone()))?;
         let following = Following::of(campaign);
         let replays_entry = generation == 0 && seeds.is_empty();
-        let sample = if following == Following::Sampled && !replays_entry {
-            Some(Sample::new(campaign, std::mem::take(&mut snapshots.followed), seed, ledger)?)
+        let spec_sampler = if following == Following::Sampled && !replays_entry {
+            Some(SpecSampler::new(campaign, std::mem::take(&mut snapshots.spec_cache), seed, spec_cost)?)
         } else {
             None
         };
@@ -132,16 +132,16 @@ impl Running<'_> {
             archive: before.clone(),
             seen,
             focus: focus(campaign),
-            flooded: task.granularity.flooded().collect(),
+            saturated: task.granularity.saturated().collect(),
             snapshots,
             campaign: &searched,
             generation,
         };
-        let mut running = Running {
+        let mut running = TaskRunner {
             campaign,
             observer,
-            fuzz: Loop::new(start)?,
-            sample,
+            fuzz: FuzzLoop::new(start)?,
+            spec_sampler,
             vocabulary,
             counted: 0,
             progress: Progress::default(),
@@ -155,30 +155,31 @@ impl Running<'_> {
         } else {
             // Tasks of a slow target take long, so a task ends at its first failure and frees its worker to
             // report it.
-            let frees_worker = campaign.target.capabilities().is_slow && entry.division != Division::Whole;
+            let frees_worker =
+                campaign.target.capabilities().is_slow && entry.task_sizing != TaskSizing::Whole;
             let failures = if frees_worker { 1 } else { task.stop_after_failures };
             running.fuzz(task.executions, task.steps, failures)?;
         }
-        let (mut result, followed) = running.finish(&before)?;
+        let (mut result, spec_cache) = running.finish(&before)?;
         result.summary.snapshots = snapshots.take_counts();
-        if let Some(followed) = followed {
-            snapshots.followed = followed;
+        if let Some(spec_cache) = spec_cache {
+            snapshots.spec_cache = spec_cache;
         }
         Ok(result)
     }
 
     /// Returns the result, and the worlds of the specification for the next task. `before` is the archive that
     /// the task started from.
-    fn finish(self, before: &Archive) -> Result<(TaskResult, Option<Followed>), CampaignError> {
-        let Self { fuzz, sample, mut result, .. } = self;
+    fn finish(self, before: &Archive) -> Result<(TaskResult, Option<SpecCache>), CampaignError> {
+        let Self { fuzz, spec_sampler, mut result, .. } = self;
         fuzz.close(&mut result.summary);
         result.summary.mutators = fuzz.yields();
-        result.learned = fuzz.archive()?.learned_since(before);
+        result.delta = fuzz.archive()?.delta_since(before);
         drop(fuzz);
-        let Some(sample) = sample else { return Ok((result, None)) };
-        let (tally, followed) = sample.close();
+        let Some(spec_sampler) = spec_sampler else { return Ok((result, None)) };
+        let (tally, spec_cache) = spec_sampler.close();
         result.summary.tally.add(&tally);
-        Ok((result, Some(followed)))
+        Ok((result, Some(spec_cache)))
     }
 
     /// Replays an entry of the regression corpus, and feeds the archive with it.
@@ -311,7 +312,7 @@ impl Running<'_> {
             let fingerprint = Fingerprint::of(violation);
             let solution = is_solution.then(|| (violation.clone(), observed.choices()));
             let is_new = self.fuzz.seen(fingerprint) == 1;
-            let captured = if is_new { observed.capturing.capture(self.fuzz.run()) } else { None };
+            let captured = if is_new { observed.trace.capture(self.fuzz.run()) } else { None };
             self.count(fingerprint);
             if let Some((violation, choices)) = solution {
                 self.found(violation, choices, is_new, captured);
@@ -323,7 +324,7 @@ impl Running<'_> {
         }
         if self.result.summary.witness.is_none() && self.has_reached_goal() {
             let observed = self.fuzz.observed();
-            self.result.summary.witness = Some(Reaching {
+            self.result.summary.witness = Some(GoalWitness {
                 seed: observed.draws,
                 combination: observed.combination,
                 choices: observed.choices(),
@@ -344,9 +345,9 @@ impl Running<'_> {
 
     /// Lets the specification follow the last execution, if that is in its sample.
     fn follow(&mut self) -> Result<(), CampaignError> {
-        let Some(sample) = &mut self.sample else { return Ok(()) };
-        let objection = sample.follow(self.campaign, self.fuzz.observed())?;
-        let Some((violation, choices)) = objection else { return Ok(()) };
+        let Some(spec_sampler) = &mut self.spec_sampler else { return Ok(()) };
+        let failure = spec_sampler.follow(self.campaign, self.fuzz.observed())?;
+        let Some((violation, choices)) = failure else { return Ok(()) };
         unless_error(&violation)?;
         let fingerprint = Fingerprint::of(&violation);
         self.count(fingerprint);

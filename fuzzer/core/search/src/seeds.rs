@@ -2,7 +2,7 @@
 
 use crate::coverage::Point;
 use crate::observed::Observed;
-use misrule_engine::{Chooser, Combination, Execution, Fitter, Misfit, Mode, Script, Watcher, execute};
+use misrule_engine::{Chooser, Combination, Execution, Fitter, IfDisabled, Mode, Script, Watcher, execute};
 use misrule_world::{Choice, Key, Report, Run, Setup, Vocabulary, Watch};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use std::ops::Range;
 /// A task replays seeds of about this many choices in all.
 const BATCH: usize = 200_000;
 /// The same for a slow target.
-const BATCH_OF_PROCESSES: usize = 2_000;
+const SLOW_BATCH: usize = 2_000;
 /// Starting an execution costs about as much as this many steps.
 const START_COST: usize = 50;
 
@@ -104,8 +104,8 @@ impl SeedCounts {
 }
 
 /// Divides seeds among tasks.
-pub(crate) fn batches(seeds: &[Seed], has_processes: bool) -> Vec<Range<usize>> {
-    let cost_max = if has_processes { BATCH_OF_PROCESSES } else { BATCH };
+pub(crate) fn batches(seeds: &[Seed], is_slow: bool) -> Vec<Range<usize>> {
+    let cost_max = if is_slow { SLOW_BATCH } else { BATCH };
     let mut batches = Vec::new();
     let mut begin = 0;
     let mut cost = 0;
@@ -128,7 +128,7 @@ impl Seed {
     pub fn measure(&self, run: &mut dyn Run, setup: &Setup, alive: &mut dyn FnMut()) -> (Find, Execution) {
         let model = misrule_models::has_model_lens(&setup.lenses);
         let watch = Watch { keys: true, model, ..Watch::default() };
-        let mode = Mode { seed: self.draws, watch, misfit: Misfit::Skip };
+        let mode = Mode { seed: self.draws, watch, if_disabled: IfDisabled::Skip };
         let mut fitted = Fitted { script: &self.script, fitter: Fitter::default() };
         let mut reached = Reached { points: Vec::new(), seen: FxHashSet::default(), alive };
         let mut execution = Execution::default();
@@ -164,7 +164,7 @@ struct Reached<'a> {
 }
 
 impl Watcher for Reached<'_> {
-    fn saw(&mut self, step: u32, _: &dyn Run, report: &Report) {
+    fn on_step(&mut self, step: u32, _: &dyn Run, report: &Report) {
         (self.alive)();
         if report.violation.is_none() {
             let new = report.keys.iter().filter(|key| self.seen.insert(**key));

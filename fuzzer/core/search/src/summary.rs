@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 
 /// An execution that reached a goal.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Reaching {
+pub struct GoalWitness {
     /// The seed of the target's own draws.
     pub seed: u64,
     /// Its values of the settings that vary.
@@ -60,7 +60,7 @@ pub struct Summary {
     /// The checker's counts.
     pub tally: Tally,
     /// The first execution that reached the campaign's goal.
-    pub witness: Option<Reaching>,
+    pub witness: Option<GoalWitness>,
     /// The counts for each value of the settings that vary.
     pub covered: Covered,
     /// The counts of seed replays.

@@ -1,9 +1,9 @@
 //! A task and its result. The result is a pure function of the task and the campaign, whichever process runs
 //! it.
 
-use crate::archive::{Archive, Learned};
+use crate::archive::{Archive, ArchiveDelta};
 use crate::campaign::{Campaign, Progress};
-use crate::following::Ledger;
+use crate::following::SpecCost;
 use crate::found::Found;
 use crate::granularity::Granularity;
 use crate::seeds::Find;
@@ -44,7 +44,7 @@ pub struct Task {
     /// How many new failures end the task; 0 for no limit.
     pub(crate) stop_after_failures: usize,
     /// The cost of the specification so far.
-    pub(crate) ledger: Ledger,
+    pub(crate) spec_cost: SpecCost,
     /// Whether a worker has seen a branch from a snapshot differ from its replay.
     pub(crate) has_differed: bool,
 }
@@ -53,7 +53,7 @@ pub struct Task {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct TaskResult {
     pub(crate) summary: Summary,
-    pub(crate) learned: Learned,
+    pub(crate) delta: ArchiveDelta,
     /// Failing executions that may be worth minimizing.
     pub(crate) found: Vec<Found>,
     /// Executions that reached cells which the task did not know.

@@ -2,7 +2,7 @@
 
 mod spec;
 
-use crate::execute::{Chooser, Misfit, Mode, execute};
+use crate::execute::{Chooser, IfDisabled, Mode, execute};
 use crate::execution::{Execution, Unwatched, Watcher};
 use crate::source::Source;
 use crate::target::{has_processes, has_specification};
@@ -54,15 +54,15 @@ impl PropertyWatch {
 }
 
 impl Watcher for PropertyWatch {
-    fn saw(&mut self, _step: u32, _run: &dyn Run, report: &Report) {
+    fn on_step(&mut self, _step: u32, _run: &dyn Run, report: &Report) {
         self.broken = self.broken.or(report.model_property);
     }
 
-    fn saw_recovery(&mut self, step: u32, run: &dyn Run, report: &Report) {
-        self.saw(step, run, report);
+    fn on_recovery_step(&mut self, step: u32, run: &dyn Run, report: &Report) {
+        self.on_step(step, run, report);
     }
 
-    fn sees_untraced(&mut self, run: &dyn Run) {
+    fn before_untraced_step(&mut self, run: &dyn Run) {
         self.traced.get_or_insert_with(|| run.about().tally);
     }
 }
@@ -112,12 +112,12 @@ pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[
         return by_checkers(run, seed, FULL, violation, choices);
     }
     if matches!(source, Some(Source::SpecRefusal | Source::SpecInvariant)) {
-        return spec::of_objection(run, seed, violation, choices);
+        return spec::of_spec_violation(run, seed, violation, choices);
     }
     // A refusal of the specification must not cut the model short.
     let watch = if source == Some(Source::Conformance) { FULL } else { MODEL };
     let verdict = by_checkers(run, seed, watch, violation, choices);
-    spec::second_opinion(run, seed, choices, verdict)
+    spec::with_spec_verdict(run, seed, choices, verdict)
 }
 
 /// The class if nodes are processes. It needs no execution: processes have no adapter or model, and a replay
@@ -153,7 +153,7 @@ fn by_checkers(
     let mut first = Execution::default();
     let mut second = Execution::default();
     let mut report = Report::default();
-    let mode = Mode { seed, watch: watched, misfit: Misfit::Skip };
+    let mode = Mode { seed, watch: watched, if_disabled: IfDisabled::Skip };
     execute(run, mode, choices, None, &mut watch, &mut report, &mut first);
     let after = watch.tally(run);
     execute(run, mode, choices, None, &mut Unwatched, &mut report, &mut second);
@@ -164,14 +164,15 @@ fn by_checkers(
     let followed = after.steps_followed - before.steps_followed;
     let walked = after.steps_walked - before.steps_walked;
     if after.events.count(Outcome::Unmapped) > before.events.count(Outcome::Unmapped) {
-        let text = "the implementation takes a step that the mapping does not know: either it must not, or the mapping lacks it";
+        let text = "the implementation takes a step that the mapping does not know: either it must not, \
+                    or the mapping lacks it";
         return (Class::Unsure, text.to_owned());
     }
     // The protocol is to blame only if the model took every step. After a refusal it is in another state.
     if let Some(property) = watch.broken.filter(|_| followed == walked) {
         let text = format!(
-            "its model takes the same {walked} steps and breaks `{property}`; either the protocol is wrong, or it needs \
-             more than this contract promises"
+            "its model takes the same {walked} steps and breaks `{property}`; either the protocol is wrong, \
+             or it needs more than this contract promises"
         );
         return (Class::Protocol, text);
     }

@@ -1,7 +1,7 @@
 //! Uses a TLA+ specification as further evidence for the cause of a failure.
 
 use super::{Class, Drain, PropertyWatch, by_model};
-use crate::execute::{Misfit, Mode, execute};
+use crate::execute::{IfDisabled, Mode, execute};
 use crate::execution::{Execution, Unwatched};
 use crate::source::Source;
 use crate::watch::{PLAIN, SPEC};
@@ -13,7 +13,7 @@ fn follow(run: &mut dyn Run, seed: u64, choices: &[Choice]) -> (Execution, SpecC
     let before = run.about().tally.of_spec().unwrap_or_default();
     let mut watch = PropertyWatch::default();
     let mut execution = Execution::default();
-    let mode = Mode { seed, watch: SPEC, misfit: Misfit::Skip };
+    let mode = Mode { seed, watch: SPEC, if_disabled: IfDisabled::Skip };
     execute(run, mode, choices, None, &mut watch, &mut Report::default(), &mut execution);
     (execution, watch.tally(run).of_spec().unwrap_or_default().since(&before))
 }
@@ -27,15 +27,15 @@ pub(super) fn of_processes(
     verdict: (Class, String),
 ) -> (Class, String) {
     let (class, evidence) = match Source::of(violation) {
-        Some(Source::SpecRefusal | Source::SpecInvariant) => of_objection(run, seed, violation, choices),
-        _ => second_opinion(run, seed, choices, verdict.clone()),
+        Some(Source::SpecRefusal | Source::SpecInvariant) => of_spec_violation(run, seed, violation, choices),
+        _ => with_spec_verdict(run, seed, choices, verdict.clone()),
     };
     // Processes need not repeat themselves, so replays that differ are no evidence against an adapter.
     if class == Class::Adapter { verdict } else { (class, evidence) }
 }
 
 /// The class of a refusal or a broken invariant.
-pub(super) fn of_objection(
+pub(super) fn of_spec_violation(
     run: &mut dyn Run,
     seed: u64,
     violation: &Violation,
@@ -62,7 +62,7 @@ pub(super) fn of_objection(
     // The mapping may be wrong. So let the messages in flight arrive, and see whether another checker fails
     // too.
     let mut drain = Drain::after(&first);
-    let mode = Mode { seed, watch: PLAIN, misfit: Misfit::Skip };
+    let mode = Mode { seed, watch: PLAIN, if_disabled: IfDisabled::Skip };
     execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut Report::default(), &mut second);
     // The execution was cut short, so the source of the violation is the only evidence.
     if second.disk_full {
@@ -73,7 +73,7 @@ pub(super) fn of_objection(
 }
 
 /// Adds the specification's verdict to the evidence for a failure that another checker reports.
-pub(super) fn second_opinion(
+pub(super) fn with_spec_verdict(
     run: &mut dyn Run,
     seed: u64,
     choices: &[Choice],
@@ -88,7 +88,7 @@ pub(super) fn second_opinion(
     }
     let source = execution.violation.as_ref().and_then(Source::of);
     let has_error = execution.violation.as_ref().and_then(error_of).is_some();
-    let opinion = if counts.refused > 0 {
+    let spec_verdict = if counts.refused > 0 {
         format!("the specification objects too, at step {}", run.enabled().last().number)
     } else if has_error || !counts.out_of_bounds.is_empty() {
         "the specification cannot follow these steps".to_owned()
@@ -98,11 +98,11 @@ pub(super) fn second_opinion(
     match class {
         // Two independent checkers fail, which a mistake in the adapter would hardly cause.
         Class::Unsure if counts.refused > 0 && source != Some(Source::SpecInvariant) => {
-            (Class::Implementation, opinion)
+            (Class::Implementation, spec_verdict)
         }
         Class::Unsure if run.about().tally.steps_followed == 0 => {
-            (class, format!("implementation or adapter; {opinion}"))
+            (class, format!("implementation or adapter; {spec_verdict}"))
         }
-        _ => (class, format!("{evidence}; {opinion}")),
+        _ => (class, format!("{evidence}; {spec_verdict}")),
     }
 }

@@ -6,7 +6,7 @@ use misrule_world::{NodeId, Numbering, Violation};
 use std::collections::BTreeSet;
 
 /// Groups of word stems that protocols and their messages use for the same thing.
-const SAME: [&[&str]; 4] = [
+const SYNONYMS: [&[&str]; 4] = [
     &["log", "entr", "length"],
     &["commit", "decide"],
     &["lead", "role", "state", "elect"],
@@ -27,8 +27,8 @@ pub(super) fn is_role(field: &str) -> bool {
 /// The fields that hold the roles of nodes.
 pub(super) fn roles(trace: &Trace) -> BTreeSet<FieldOf> {
     let roles = |step: &Step| {
-        let node = step.told.node?;
-        let role = step.told.changes.iter().find(|change| is_role(&change.field))?;
+        let node = step.details.node?;
+        let role = step.details.changes.iter().find(|change| is_role(&change.field))?;
         Some((node, role.field.clone()))
     };
     trace.steps.iter().filter_map(roles).collect()
@@ -39,18 +39,18 @@ pub(super) fn named(trace: &Trace, violation: &Violation, numbering: Numbering) 
     let text = format!("{} {}", violation.property, violation.message).to_lowercase();
     let words: Vec<&str> =
         text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
-    let last = trace.steps.last().and_then(|step| step.told.node);
+    let last = trace.steps.last().and_then(|step| step.details.node);
     let node = |word: &&str| numbering.node(word.strip_prefix('n')?.parse().ok()?);
     let mut nodes: BTreeSet<NodeId> = words.iter().filter_map(node).collect();
     if nodes.is_empty() {
         nodes.extend(last);
     }
-    let is_named = |field: &str| is_quoted(&text, field) || words.iter().any(|word| means(word, field));
+    let is_named = |field: &str| is_quoted(&text, field) || words.iter().any(|word| names_field(word, field));
     let mut found: Vec<FieldOf> = Vec::new();
     // The start sets every field. One that no later step changed cannot explain the failure.
     for step in trace.steps.iter().skip(1) {
-        let Some(node) = step.told.node.filter(|node| nodes.contains(node)) else { continue };
-        for change in step.told.changes.iter().filter(|change| !is_digest(&change.field)) {
+        let Some(node) = step.details.node.filter(|node| nodes.contains(node)) else { continue };
+        for change in step.details.changes.iter().filter(|change| !is_digest(&change.field)) {
             let field = (node, change.field.clone());
             if !found.contains(&field) && is_named(&change.field) {
                 found.push(field);
@@ -69,19 +69,19 @@ fn is_quoted(text: &str, field: &str) -> bool {
 }
 
 /// Whether a word of a sentence names a field.
-fn means(word: &str, field: &str) -> bool {
+fn names_field(word: &str, field: &str) -> bool {
     // A shorter word, such as `is`, would match by accident.
     let is_same = |a: &str, b: &str| a.len() >= 3 && b.len() >= 3 && (a.starts_with(b) || b.starts_with(a));
     let belongs = |group: &&[&str]| {
         let has = |text: &str| group.iter().any(|stem| text.starts_with(stem));
         has(word) && has(field)
     };
-    is_same(word, field) || SAME.iter().any(belongs)
+    is_same(word, field) || SYNONYMS.iter().any(belongs)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{is_quoted, means};
+    use super::{is_quoted, names_field};
 
     #[test]
     fn values_name_fields() {
@@ -101,10 +101,10 @@ mod tests {
             ("term", "promise"),
             ("balance", "balance"),
         ] {
-            assert!(means(word, field), "{word} {field}");
+            assert!(names_field(word, field), "{word} {field}");
         }
         for (word, field) in [("is", "is_member"), ("never", "next"), ("one", "owed"), ("vote", "term")] {
-            assert!(!means(word, field), "{word} {field}");
+            assert!(!names_field(word, field), "{word} {field}");
         }
     }
 }

@@ -32,7 +32,7 @@ pub(super) fn overtaken(trace: &Trace, taken: usize) -> Option<Late> {
     };
     let alike = newer(Some(late.kind));
     let (newer_taken, newer_sent) = alike.or_else(|| newer(None))?;
-    let body = |at: usize| trace.steps[at].told.effects.iter().find_map(|line| line.strip_prefix("got "));
+    let body = |at: usize| trace.steps[at].details.effects.iter().find_map(|line| line.strip_prefix("got "));
     // Only messages of one kind have fields that can be compared.
     let bodies = body(taken).zip(body(newer_taken)).filter(|_| alike.is_some());
     let differs = bodies.map_or_else(Vec::new, |(old, new)| difference(old, new));

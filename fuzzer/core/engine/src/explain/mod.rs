@@ -55,7 +55,8 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
         return Explanation { steps, needs: needs::needs(run, seed, replay), ..Explanation::default() };
     }
     let fields = fields::named(trace, violation, run.vocabulary().numbering());
-    let of_violator = (0..=last).rev().filter(|at| trace.steps[*at].told.node == trace.steps[last].told.node);
+    let of_violator =
+        (0..=last).rev().filter(|at| trace.steps[*at].details.node == trace.steps[last].details.node);
     let late = of_violator.take(RECENT).find_map(|at| late::overtaken(trace, at));
     let passing = passing::nearest(run, seed, replay, late.as_ref());
     let mut steps = steps::of_failure(trace, &fields, late.as_ref(), violation);

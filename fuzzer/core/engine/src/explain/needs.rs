@@ -1,7 +1,7 @@
 //! What a failure needs: the faults of its schedule, and the links that must reorder messages. If the
 //! schedule is minimal, the failure needs every one of its faults.
 
-use crate::execute::{Misfit, Mode, execute_explicit};
+use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::replay::Replay;
 use crate::target::has_processes;
@@ -30,7 +30,7 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
         .choices
         .iter()
         .filter(|_| has_processes(run))
-        .filter_map(|choice| race(*choice, run.enabled().cluster()))
+        .filter_map(|choice| process_fault(*choice, run.enabled().cluster()))
     {
         places.entry(phrase).or_default().insert(numbering.name(node));
     }
@@ -44,25 +44,25 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
         let mut links: Vec<Link> = replay.choices.iter().filter_map(Choice::message).map(link).collect();
         sort_by_number(&mut links, |(from, to)| u64::from(*from) << 8 | u64::from(*to));
         links.dedup();
-        let watch = showing(run, seed, replay);
+        let watch = reproducing_watch(run, seed, replay);
         links.retain(|link| !fails_in_order(run, seed, watch, replay, *link));
         if !links.is_empty() {
             let arrows = links.into_iter().map(|link| arrow(link, numbering)).collect();
             places.insert("a link that reorders", arrows);
         }
     }
-    let told = |(phrase, places): (&str, BTreeSet<String>)| {
+    let describe = |(phrase, places): (&str, BTreeSet<String>)| {
         format!("{phrase} ({})", places.into_iter().collect::<Vec<_>>().join(", "))
     };
-    places.into_iter().map(told).collect()
+    places.into_iter().map(describe).collect()
 }
 
 /// The watch with the most checkers that still reproduces the failure. One checker may hide another, so it
 /// need not be [`FULL`].
-fn showing(run: &mut dyn Run, seed: u64, replay: &Replay) -> Watch {
+fn reproducing_watch(run: &mut dyn Run, seed: u64, replay: &Replay) -> Watch {
     let mut execution = Execution::default();
     for &watch in watches(run).iter().rev() {
-        let mode = Mode { seed, watch, misfit: Misfit::Skip };
+        let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
         execute_explicit(run, mode, &replay.choices, &mut execution);
         if execution.fingerprint() == replay.fingerprint() {
             return watch;
@@ -98,7 +98,7 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
         return true;
     }
     let mut execution = Execution::default();
-    let mode = Mode { seed, watch, misfit: Misfit::Skip };
+    let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
     execute_explicit(run, mode, &choices, &mut execution);
     // An execution that was cut short does not prove that reordering is needed.
     if execution.disk_full {
@@ -110,7 +110,7 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
 }
 
 /// The phrase and the node of a fault that processes express as a draw or a request.
-fn race(choice: Choice, cluster: Option<&Cluster>) -> Option<(&'static str, NodeId)> {
+fn process_fault(choice: Choice, cluster: Option<&Cluster>) -> Option<(&'static str, NodeId)> {
     match choice {
         Choice::Draw { node, name: Cluster::STALL, .. } if cluster.is_some() => Some(("a slow sync", node)),
         Choice::Request { node, operation, .. } if operation == cluster?.kill => Some(("a kill", node)),

@@ -1,7 +1,7 @@
 //! The nearest schedule that does not fail: two steps in another order, or a crash that loses nothing.
 
 use super::Late;
-use crate::execute::{Misfit, Mode, execute_explicit};
+use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::replay::{Replay, Trace, replay};
 use crate::target::has_processes;
@@ -87,7 +87,7 @@ impl Search<'_> {
             return false;
         }
         let choices = change.apply(self.choices);
-        let mode = Mode { seed: self.seed, watch: FULL, misfit: Misfit::Skip };
+        let mode = Mode { seed: self.seed, watch: FULL, if_disabled: IfDisabled::Skip };
         execute_explicit(self.run, mode, &choices, &mut self.execution);
         let recovery = self.execution.recovery.map_or(0, |recovery| recovery.steps);
         self.left = self.left.saturating_sub(self.execution.steps() + recovery + 1);

@@ -20,8 +20,8 @@ pub fn causes(trace: &Trace, at: usize) -> Vec<usize> {
     let Some(step) = trace.steps.get(at) else { return Vec::new() };
     let mut found = BTreeSet::from([at]);
     found.extend(sender(step));
-    found.extend(stored_for(trace, at).next());
-    if let Some(node) = step.told.node {
+    found.extend(writes_before_restart(trace, at).next());
+    if let Some(node) = step.details.node {
         found.extend(writers(trace, at, &changed(step, node)));
         found.extend(previous(trace, at, node).take(1));
     }
@@ -41,12 +41,12 @@ pub(super) fn of_failure(
     if matches!(Source::of(violation), Some(Source::Progress | Source::Rate)) {
         // The cause of a stall lies before the recovery, so show the faults and the changes of role there.
         let begins = |step: &Step| matches!(step.choice, Some(Choice::Recover { .. }));
-        let tells = |step: &Step| is_fault(step) || changes_role(step) || begins(step);
-        found.extend((1..last).filter(|at| !trace.steps[*at].recovery && tells(&trace.steps[*at])));
+        let is_relevant = |step: &Step| is_fault(step) || changes_role(step) || begins(step);
+        found.extend((1..last).filter(|at| !trace.steps[*at].recovery && is_relevant(&trace.steps[*at])));
         return found.into_iter().collect();
     }
     let mut written = writers(trace, last, fields);
-    if let Some(node) = trace.steps[last].told.node {
+    if let Some(node) = trace.steps[last].details.node {
         let names_own_field = fields.iter().any(|(of, _)| *of == node);
         if !names_own_field || written.is_empty() {
             written.extend(previous(trace, last, node).take(LAST));
@@ -54,7 +54,7 @@ pub(super) fn of_failure(
         // A node often acts on old data in a new role, so show its changes of role since it last wrote that
         // data.
         let known: Vec<FieldOf> = fields.iter().filter(|(_, field)| !is_role(field)).cloned().collect();
-        let of_node = |at: &usize| trace.steps[*at].told.node == Some(node);
+        let of_node = |at: &usize| trace.steps[*at].details.node == Some(node);
         let since = writers(trace, last, &known).into_iter().filter(of_node).max().unwrap_or(last);
         found.extend((since..last).filter(|at| of_node(at) && changes_role(&trace.steps[*at])));
     }
@@ -64,12 +64,12 @@ pub(super) fn of_failure(
     }
     found.extend((1..last).filter(|at| is_fault(&trace.steps[*at])));
     // A step that changes only the disk, such as a checkpoint, shows in no field before the next restart.
-    let is_silent = |at: &usize| trace.steps[*at].told.changes.is_empty();
-    found.extend((1..=last).filter_map(|at| stored_for(trace, at).find(is_silent)));
-    if Source::of(violation) == Some(Source::History) || !trace.steps[last].told.clients.is_empty() {
+    let is_silent = |at: &usize| trace.steps[*at].details.changes.is_empty();
+    found.extend((1..=last).filter_map(|at| writes_before_restart(trace, at).find(is_silent)));
+    if Source::of(violation) == Some(Source::History) || !trace.steps[last].details.clients.is_empty() {
         // Clients notice a bug late, so show all their calls, and the changes of leader in between.
-        let tells = |step: &Step| !step.told.clients.is_empty() || changes_role(step);
-        found.extend((1..last).filter(|at| tells(&trace.steps[*at])));
+        let is_relevant = |step: &Step| !step.details.clients.is_empty() || changes_role(step);
+        found.extend((1..last).filter(|at| is_relevant(&trace.steps[*at])));
     }
     // A delivery is hard to understand without the step that sent the message.
     let senders: Vec<usize> = found.iter().filter_map(|at| sender(&trace.steps[*at])).collect();
@@ -82,11 +82,11 @@ pub(super) fn of_failure(
 pub(super) fn of_operations(trace: &Trace) -> Vec<usize> {
     let reads = |step: &Step| step.recovery && matches!(step.choice, Some(Choice::Request { .. }));
     let before = trace.steps.iter().take_while(|step| !reads(step)).enumerate();
-    let tells = |step: &Step| {
+    let is_relevant = |step: &Step| {
         let is_local = matches!(step.choice, Some(Choice::Local { .. }));
-        !step.told.clients.is_empty() || is_local && !step.told.changes.is_empty()
+        !step.details.clients.is_empty() || is_local && !step.details.changes.is_empty()
     };
-    let all: Vec<usize> = before.filter(|(_, step)| tells(step)).map(|(at, _)| at).collect();
+    let all: Vec<usize> = before.filter(|(_, step)| is_relevant(step)).map(|(at, _)| at).collect();
     if all.len() > OPERATIONS_MAX { Vec::new() } else { all }
 }
 
@@ -121,7 +121,7 @@ fn next_call(trace: &Trace, at: usize, node: NodeId) -> Option<usize> {
 }
 
 fn changes_role(step: &Step) -> bool {
-    step.told.changes.iter().any(|change| is_role(&change.field))
+    step.details.changes.iter().any(|change| is_role(&change.field))
 }
 
 /// The step that sent this step's message; `None` if the message was sent at the start.
@@ -132,33 +132,33 @@ fn sender(step: &Step) -> Option<usize> {
 /// The earlier steps that changed something at the node, the latest first.
 fn previous(trace: &Trace, at: usize, node: NodeId) -> impl Iterator<Item = usize> {
     let changed = move |at: &usize| {
-        let told = &trace.steps[*at].told;
-        told.node == Some(node) && !told.changes.is_empty()
+        let details = &trace.steps[*at].details;
+        details.node == Some(node) && !details.changes.is_empty()
     };
     (1..at).rev().filter(changed)
 }
 
 /// If step `at` is a restart: the steps since the node's previous start in which it wrote to its disk, the latest first.
-fn stored_for(trace: &Trace, at: usize) -> impl Iterator<Item = usize> {
+fn writes_before_restart(trace: &Trace, at: usize) -> impl Iterator<Item = usize> {
     let restart = trace.steps[at].choice.filter(|choice| matches!(choice, Choice::Restart { .. }));
     let life =
         (1..at).rev().take_while(move |earlier| restart.is_some() && trace.steps[*earlier].choice != restart);
     life.filter(move |earlier| {
         let step = &trace.steps[*earlier];
-        step.has_written && step.told.node == trace.steps[at].told.node
+        step.has_written && step.details.node == trace.steps[at].details.node
     })
 }
 
 fn changed(step: &Step, node: NodeId) -> Vec<FieldOf> {
-    let changes = step.told.changes.iter().filter(|change| !is_digest(&change.field));
+    let changes = step.details.changes.iter().filter(|change| !is_digest(&change.field));
     changes.map(|change| (node, change.field.clone())).collect()
 }
 
 /// For each field the last step before `at` that changed it.
 fn writers(trace: &Trace, at: usize, fields: &[FieldOf]) -> BTreeSet<usize> {
     let writes = |at: usize, (node, field): &FieldOf| {
-        let told = &trace.steps[at].told;
-        told.node == Some(*node) && told.changes.iter().any(|change| change.field == *field)
+        let details = &trace.steps[at].details;
+        details.node == Some(*node) && details.changes.iter().any(|change| change.field == *field)
     };
     fields.iter().filter_map(|field| (1..at).rev().find(|at| writes(*at, field))).collect()
 }
@@ -175,7 +175,7 @@ mod tests {
             choice,
             sent: Vec::new(),
             sent_at: None,
-            told: TraceStep { node, ..TraceStep::default() },
+            details: TraceStep { node, ..TraceStep::default() },
             recovery: false,
             has_written,
         };

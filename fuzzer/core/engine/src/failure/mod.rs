@@ -6,11 +6,11 @@ pub use shrunk::Shrunk;
 
 use crate::capture::Capture;
 use crate::classify::{Class, classify, of_processes};
-use crate::execute::{Misfit, Mode, execute_explicit};
+use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
 use crate::minimize::{
-    Attempts, Budget, GoesOn, Minimized, Smaller, Wanted, minimize, minimize_with_settings,
+    Attempts, Budget, Minimized, ShouldContinue, ShrunkSetup, Wanted, minimize, minimize_with_settings,
 };
 use crate::target::has_processes;
 use crate::varied::{Combination, Drawn};
@@ -140,10 +140,15 @@ impl Failure {
         found: Vec<Choice>,
         captured: Option<Capture>,
         budget: Budget,
-        goes_on: &mut GoesOn<'_>,
+        should_continue: &mut ShouldContinue<'_>,
     ) -> Self {
         if captured.is_some() || has_processes(run) {
-            return Self::as_captured(violation, found, captured).shortened(run, seed, budget, goes_on);
+            return Self::as_captured(violation, found, captured).shortened(
+                run,
+                seed,
+                budget,
+                should_continue,
+            );
         }
         let fingerprint = Fingerprint::of(&violation);
         let mut smaller = None;
@@ -151,11 +156,11 @@ impl Failure {
         let minimized = watches(run).iter().find_map(|&watch| {
             let wanted = Wanted { seed, watch, fingerprint };
             let (minimized, variant) =
-                minimize_with_settings(run, (target, setup, drawn), wanted, &found, budget, goes_on)?;
+                minimize_with_settings(run, (target, setup, drawn), wanted, &found, budget, should_continue)?;
             smaller = variant;
             Some((minimized, watch))
         });
-        let Some(Smaller { mut variant, settings_needed }) = smaller else {
+        let Some(ShrunkSetup { mut variant, settings_needed }) = smaller else {
             return Self::classified(run, seed, violation, found, minimized);
         };
         Self {
@@ -169,7 +174,13 @@ impl Failure {
 
     /// Minimizes a [captured](Self::as_captured) failure. Returns it unchanged if it does not show again, or
     /// if `budget` is [`Budget::NONE`].
-    fn shortened(self, run: &mut dyn Run, seed: u64, budget: Budget, goes_on: &mut GoesOn<'_>) -> Self {
+    fn shortened(
+        self,
+        run: &mut dyn Run,
+        seed: u64,
+        budget: Budget,
+        should_continue: &mut ShouldContinue<'_>,
+    ) -> Self {
         let mut may_go_on = budget != Budget::NONE;
         // One checker may hide another, and the nodes may need a second try.
         let minimized = [FULL, PLAIN].into_iter().find_map(|watch| {
@@ -177,7 +188,7 @@ impl Failure {
                 return None;
             }
             let mut noted = |attempts: &Attempts<'_>| {
-                may_go_on = goes_on(attempts);
+                may_go_on = should_continue(attempts);
                 may_go_on
             };
             minimize(run, seed, watch, &self.found, self.fingerprint, budget, &mut noted)
@@ -208,14 +219,14 @@ impl Failure {
         violation: Violation,
         found: Vec<Choice>,
         budget: Budget,
-        goes_on: &mut GoesOn<'_>,
+        should_continue: &mut ShouldContinue<'_>,
     ) -> Self {
         if has_processes(run) {
-            return Self::as_captured(violation, found, None).shortened(run, seed, budget, goes_on);
+            return Self::as_captured(violation, found, None).shortened(run, seed, budget, should_continue);
         }
         let fingerprint = Fingerprint::of(&violation);
         let minimized = watches(run).iter().find_map(|&watch| {
-            let minimized = minimize(run, seed, watch, &found, fingerprint, budget, goes_on)?;
+            let minimized = minimize(run, seed, watch, &found, fingerprint, budget, should_continue)?;
             Some((minimized, watch))
         });
         Self::classified(run, seed, violation, found, minimized)
@@ -235,7 +246,7 @@ impl Failure {
         };
         // The message names nodes and values, so it must come from the minimized schedule.
         let mut execution = Execution::default();
-        let mode = Mode { seed, watch, misfit: Misfit::Skip };
+        let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
         execute_explicit(run, mode, &minimized.choices, &mut execution);
         let violation = execution.violation.unwrap_or(violation);
         let (class, evidence) = classify(run, seed, &violation, &minimized.choices);

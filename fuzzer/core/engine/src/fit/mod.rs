@@ -64,7 +64,7 @@ pub struct Fitter {
     /// The position after the last executed choice.
     reached: usize,
     /// The first choice that was not executed as it is.
-    first_misfit: Option<usize>,
+    first_mismatch: Option<usize>,
     /// Names that this build lacks, each with its replacement.
     renamed: Vec<(Name, u8)>,
     /// For a link and a message kind, the offset to add to the script's message counts.
@@ -86,14 +86,14 @@ impl Fitter {
         variations: &[Variation],
         enabled: &Enabled,
     ) -> Option<Choice> {
-        self.look(enabled);
+        self.observe_last_step(enabled);
         while self.at - self.reached < MISSES_MAX as usize {
             let at = self.at;
             let wanted = *script.choices().get(at)?;
             let variation = variations.get(at).copied().unwrap_or_default();
             let choice = match self.resolve(script, wanted, variation, enabled) {
                 Fit::Before(step) => {
-                    self.first_misfit.get_or_insert(at);
+                    self.first_mismatch.get_or_insert(at);
                     self.inserted += 1;
                     return Some(step);
                 }
@@ -101,7 +101,7 @@ impl Fitter {
                 Fit::Skip => None,
             };
             if choice != Some(wanted) {
-                self.first_misfit.get_or_insert(at);
+                self.first_mismatch.get_or_insert(at);
             }
             self.at = at + 1;
             self.inserted = 0;
@@ -114,13 +114,13 @@ impl Fitter {
     }
 
     /// Updates the progress after the world's last step.
-    pub(crate) fn look(&mut self, enabled: &Enabled) {
+    pub(crate) fn observe_last_step(&mut self, enabled: &Enabled) {
         let last = enabled.last();
         if let Some((at, before)) = self.given.take() {
             // The world numbers only the steps that apply, so an unchanged number means that it skipped the
             // choice.
             if before == last.number {
-                self.first_misfit.get_or_insert(at);
+                self.first_mismatch.get_or_insert(at);
             } else {
                 self.followed += 1;
                 self.reached = at + 1;
@@ -142,8 +142,8 @@ impl Fitter {
     }
 
     /// The position of the first choice that was not executed as it is.
-    pub(crate) fn first_misfit(&self) -> Option<usize> {
-        self.first_misfit
+    pub(crate) fn first_mismatch(&self) -> Option<usize> {
+        self.first_mismatch
     }
 
     /// Applies the variation, and then the rules of this module.
@@ -157,7 +157,7 @@ impl Fitter {
             let is_lacking = script.is_gone(name) || variation == Variation::Rename;
             is_lacking && self.new_name(name).is_none()
         });
-        // Each inserted step has its own generator, so one variation does not shift the draws of another.
+        // Each inserted step has its own RNG, so one variation does not shift the draws of another.
         let inserted = self.inserted;
         let random_step = |seed: u64| any_step(ends, enabled, &mut Rng::new(seed ^ u64::from(inserted)));
         let early = match variation {
@@ -171,7 +171,7 @@ impl Fitter {
             }
             Variation::Other(seed) => {
                 let mut rng = Rng::new(seed);
-                if let Some(choice) = self.other(script, wanted, is_gone, enabled, Some(&mut rng)) {
+                if let Some(choice) = self.substitute(script, wanted, is_gone, enabled, Some(&mut rng)) {
                     return Fit::Instead(choice);
                 }
                 None
@@ -184,13 +184,13 @@ impl Fitter {
         if let Some(choice) = self.exact(script, wanted, enabled) {
             return Fit::Instead(choice);
         }
-        if is_gone && let Some(choice) = self.other(script, wanted, is_gone, enabled, None) {
+        if is_gone && let Some(choice) = self.substitute(script, wanted, is_gone, enabled, None) {
             return Fit::Instead(choice);
         }
         let before = match variation {
             _ if inserted >= INSERTED_MAX => None,
             Variation::Until(seed) => random_step(seed),
-            _ => self.enabling(script, wanted, ends, enabled),
+            _ => self.enabling_step(script, wanted, ends, enabled),
         };
         if let Some(step) = before {
             return Fit::Before(step);
@@ -199,7 +199,7 @@ impl Fitter {
         if !matches!(wanted, Choice::Deliver(_)) {
             return Fit::Skip;
         }
-        self.other(script, wanted, is_gone, enabled, None).map_or(Fit::Skip, Fit::Instead)
+        self.substitute(script, wanted, is_gone, enabled, None).map_or(Fit::Skip, Fit::Instead)
     }
 
     fn new_name(&self, old: Name) -> Option<u8> {
@@ -247,7 +247,7 @@ impl Fitter {
 
     /// A substitute for the choice: the nearest one, or a random one if there is an `rng`. Later choices are
     /// translated in the same way.
-    fn other(
+    fn substitute(
         &mut self,
         script: &Script,
         wanted: Choice,
@@ -288,7 +288,7 @@ impl Fitter {
 
     /// A step after which the choice may apply. `ends` are the choice's nodes; the first of them must act
     /// first.
-    fn enabling(
+    fn enabling_step(
         &self,
         script: &Script,
         wanted: Choice,
@@ -355,13 +355,13 @@ fn any_step(near: [NodeId; 2], enabled: &Enabled, rng: &mut Rng) -> Option<Choic
     let messages = nodes().flat_map(|from| nodes().flat_map(move |to| deliverable(enabled, from, to)));
     let all: Vec<Choice> =
         messages.map(Choice::Deliver).chain(nodes().flat_map(|node| own_steps(enabled, node))).collect();
-    let is_liked = |choice: &&Choice| {
+    let is_preferred = |choice: &&Choice| {
         let sender = choice.message().map(|id| id.from);
         let touches_near = choice.node().into_iter().chain(sender).any(|node| near.contains(&node));
         let is_timer = matches!(choice, Choice::Timer { .. });
         (has_timers || !is_timer) && (!is_near || touches_near)
     };
-    let liked: Vec<Choice> = all.iter().filter(is_liked).copied().collect();
-    let among = if liked.is_empty() { all } else { liked };
+    let preferred: Vec<Choice> = all.iter().filter(is_preferred).copied().collect();
+    let among = if preferred.is_empty() { all } else { preferred };
     among.get(rng.below(among.len() as u32) as usize).copied()
 }

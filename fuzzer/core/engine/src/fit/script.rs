@@ -72,11 +72,15 @@ impl Script {
             requests(&mut choices, old).for_each(|operation| *operation = new as u8);
         }
         for choice in &mut choices {
-            if let Choice::Request { client, .. } | Choice::Retry { client, .. } | Choice::Abandon { client } =
-                choice
-                && *client != NO_CLIENT
-            {
-                *client = client.checked_rem(own.clients).unwrap_or(NO_CLIENT);
+            match choice {
+                Choice::Request { client, .. }
+                | Choice::Retry { client, .. }
+                | Choice::Abandon { client }
+                    if *client != NO_CLIENT =>
+                {
+                    *client = client.checked_rem(own.clients).unwrap_or(NO_CLIENT);
+                }
+                _ => {}
             }
         }
         let mut used = [[0; 4]; 3];

@@ -3,7 +3,7 @@
 use super::Search;
 use super::cone::cone;
 use super::item::Item;
-use super::pins::{fewer_steps, without_loose_pins};
+use super::pins::{fewer_steps, without_orphaned_pins};
 use super::simpler::{FIRST, is_simpler, on_one_key, renamed, simpler};
 use misrule_world::{Choice, ChoiceKind, NodeId, Role, whole_core};
 use std::collections::BTreeSet;
@@ -24,7 +24,7 @@ impl Search<'_> {
     /// Accepts the executed steps of a candidate if it fails the same way in fewer steps.
     pub(super) fn attempt_shorter(&mut self, candidate: Vec<Item>) -> bool {
         if self.is_pinned {
-            return self.attempt(&without_loose_pins(candidate), fewer_steps);
+            return self.attempt(&without_orphaned_pins(candidate), fewer_steps);
         }
         self.attempt(&candidate, |candidate, current| candidate.len() < current.len())
     }

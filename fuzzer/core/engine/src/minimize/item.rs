@@ -27,7 +27,7 @@ impl Item {
 }
 
 /// Items from plain choices, which are executed as they stand.
-pub(super) fn unnamed(choices: &[Choice]) -> Vec<Item> {
+pub(super) fn items_of(choices: &[Choice]) -> Vec<Item> {
     (1..).zip(choices).map(|(step, choice)| Item { step, ..Item::new(*choice) }).collect()
 }
 

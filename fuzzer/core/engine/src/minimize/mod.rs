@@ -10,11 +10,11 @@
 //! It terminates because the best schedule only gets simpler in a well-founded order ([`is_simpler`]), and
 //! the local search ends after a number of steps without a gain.
 
-mod brief;
 mod candidate;
 mod cone;
 mod delete;
 mod item;
+mod missing;
 mod mutate;
 mod nearby;
 mod nodes;
@@ -22,18 +22,18 @@ mod order;
 mod paced;
 mod pacer;
 mod pins;
-mod pull;
 mod settings;
 mod simpler;
+mod slow_targets;
 
-pub(crate) use settings::{Smaller, minimize_with_settings};
+pub(crate) use settings::{ShrunkSetup, minimize_with_settings};
 
 use crate::capture::Capture;
 use crate::execute::apart;
 use crate::fingerprint::Fingerprint;
 use crate::target::has_processes;
 use candidate::{Candidate, ItemRun, Pick, Repair};
-use item::{Item, choices_of, unnamed};
+use item::{Item, choices_of, items_of};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Run, Violation, Watch};
 use simpler::is_simpler;
@@ -81,7 +81,7 @@ impl Attempts<'_> {
 
 /// Called after each execution of a minimization; returns whether it may go on. Time limits belong here,
 /// because the engine has no clock.
-pub type GoesOn<'a> = dyn FnMut(&Attempts<'_>) -> bool + 'a;
+pub type ShouldContinue<'a> = dyn FnMut(&Attempts<'_>) -> bool + 'a;
 
 /// A minimized schedule.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -104,12 +104,12 @@ pub fn minimize(
     choices: &[Choice],
     fingerprint: Fingerprint,
     budget: Budget,
-    goes_on: &mut GoesOn<'_>,
+    should_continue: &mut ShouldContinue<'_>,
 ) -> Option<Minimized> {
     // Processes may never fail the same way again, so each candidate is traced while it runs.
     let watch = Watch { trace: has_processes(run), ..watch };
-    let executor = Executor::Here(Wanted { seed, watch, fingerprint });
-    Search::new(run, executor, choices, budget, goes_on).minimize()
+    let executor = Executor::InProcess(Wanted { seed, watch, fingerprint });
+    Search::new(run, executor, choices, budget, should_continue).minimize()
 }
 
 /// Executes choices and repairs those that do not apply. Returns the executed choices if they reproduce the
@@ -123,9 +123,9 @@ pub fn minimize_with(
     choices: &[Choice],
     attempt: &mut Attempt<'_>,
     budget: Budget,
-    goes_on: &mut GoesOn<'_>,
+    should_continue: &mut ShouldContinue<'_>,
 ) -> Option<Minimized> {
-    Search::new(run, Executor::Elsewhere(attempt), choices, budget, goes_on).minimize()
+    Search::new(run, Executor::External(attempt), choices, budget, should_continue).minimize()
 }
 
 /// The failure that candidates must show, and how they are executed.
@@ -139,16 +139,16 @@ pub(crate) struct Wanted {
 /// Where candidates run.
 enum Executor<'a> {
     /// The search's own world.
-    Here(Wanted),
+    InProcess(Wanted),
     /// The caller, in another process.
-    Elsewhere(&'a mut Attempt<'a>),
+    External(&'a mut Attempt<'a>),
 }
 
 struct Search<'a> {
     run: &'a mut dyn Run,
     executor: Executor<'a>,
     budget: Budget,
-    goes_on: &'a mut GoesOn<'a>,
+    should_continue: &'a mut ShouldContinue<'a>,
     stopped: bool,
     steps: u64,
     /// The steps of the outer search, if this one is [nested](Self::nested).
@@ -162,7 +162,7 @@ struct Search<'a> {
     /// could lead to another bug.
     faults: u32,
     /// The local search divides its patience by this.
-    haste: u64,
+    patience_divisor: u64,
     /// Whether the draws of `current` are [pinned](pins).
     is_pinned: bool,
     /// Hashes of the candidates that did not fail. The passes overlap, and would try many of them again.
@@ -180,21 +180,21 @@ impl<'a> Search<'a> {
         executor: Executor<'a>,
         choices: &[Choice],
         budget: Budget,
-        goes_on: &'a mut GoesOn<'a>,
+        should_continue: &'a mut ShouldContinue<'a>,
     ) -> Self {
         Self {
             run,
             executor,
             budget,
-            goes_on,
+            should_continue,
             stopped: false,
             steps: 0,
             steps_before: 0,
             executions: 0,
-            current: unnamed(choices),
-            best: unnamed(choices),
+            current: items_of(choices),
+            best: items_of(choices),
             faults: item::faults(choices.iter().copied()),
-            haste: 1,
+            patience_divisor: 1,
             is_pinned: false,
             tried: BTreeSet::new(),
             items: ItemRun::default(),
@@ -211,8 +211,8 @@ impl<'a> Search<'a> {
         }
         self.begin();
         let first = self.best.clone();
-        let minimal = if let Executor::Elsewhere(_) = self.executor {
-            self.reduce_briefly()
+        let minimal = if let Executor::External(_) = self.executor {
+            self.reduce_by_deletion()
         } else if self.captured.is_some() {
             self.reduce_processes()
         } else {
@@ -248,18 +248,18 @@ impl<'a> Search<'a> {
         self.delete_singly()
     }
 
-    /// Runs a second search on another run. Its executions count against this search's budget, and `goes_on`
+    /// Runs a second search on another run. Its executions count against this search's budget, and `should_continue`
     /// keeps seeing this search's best schedule.
-    fn beside<R>(&mut self, run: &mut dyn Run, wanted: Wanted, work: impl FnOnce(&mut Search<'_>) -> R) -> R {
-        let mut goes_on = |attempts: &Attempts<'_>| {
+    fn nested<R>(&mut self, run: &mut dyn Run, wanted: Wanted, work: impl FnOnce(&mut Search<'_>) -> R) -> R {
+        let mut should_continue = |attempts: &Attempts<'_>| {
             let executions = self.executions + attempts.executions;
-            (self.goes_on)(&Attempts { executions, best: &self.best })
+            (self.should_continue)(&Attempts { executions, best: &self.best })
         };
         let budget = Budget {
             stop_after_steps: self.budget.stop_after_steps.saturating_sub(self.steps),
             stop_after_executions: self.budget.stop_after_executions.saturating_sub(self.executions),
         };
-        let other = Search::new(run, Executor::Here(wanted), &[], budget, &mut goes_on);
+        let other = Search::new(run, Executor::InProcess(wanted), &[], budget, &mut should_continue);
         let mut other =
             Search { faults: self.faults, stopped: self.stopped, steps_before: self.steps, ..other };
         let result = work(&mut other);
@@ -281,7 +281,7 @@ impl<'a> Search<'a> {
         self.current.clone_from(&self.items.executed);
         // `cone` and `regrouped` use the number of a step as its position.
         debug_assert!((1..).zip(&self.current).all(|(step, item)| item.step == step));
-        self.captured = self.violation.take().zip(self.items.capturing.capture(self.run));
+        self.captured = self.violation.take().zip(self.items.trace_recorder.capture(self.run));
         if is_simpler(&self.current, &self.best) {
             self.best.clone_from(&self.current);
         }
@@ -304,15 +304,15 @@ impl<'a> Search<'a> {
     /// Whether a candidate fails in the wanted way. `pick` fills its gaps.
     fn fails_with(&mut self, candidate: &Candidate<'_>, pick: &mut Pick<'_>) -> bool {
         let fails = match &mut self.executor {
-            Executor::Here(wanted) => {
+            Executor::InProcess(wanted) => {
                 self.violation = apart(self.run, |run| self.items.execute(run, *wanted, candidate, pick));
                 let is_same = self.violation.as_ref().map(Fingerprint::of) == Some(wanted.fingerprint);
                 // Reject a candidate that loses exact replay, however short it is.
                 is_same && (!self.is_exact() || self.run.enabled().is_exact())
             }
-            Executor::Elsewhere(attempt) => {
+            Executor::External(attempt) => {
                 let executed = attempt(&choices_of(candidate.items));
-                self.items.executed = unnamed(executed.as_deref().unwrap_or_default());
+                self.items.executed = items_of(executed.as_deref().unwrap_or_default());
                 executed.is_some()
             }
         };
@@ -326,15 +326,15 @@ impl<'a> Search<'a> {
         // The start counts as a step, so that even empty executions use up the budget.
         self.steps += steps + 1;
         let attempts = Attempts { executions: self.executions, best: &self.best };
-        self.stopped |= !(self.goes_on)(&attempts);
+        self.stopped |= !(self.should_continue)(&attempts);
     }
 
     /// Whether each candidate starts processes, which may not be deterministic.
     fn is_slow(&self) -> bool {
         match self.executor {
             // Only processes are traced.
-            Executor::Here(wanted) => wanted.watch.trace,
-            Executor::Elsewhere(_) => true,
+            Executor::InProcess(wanted) => wanted.watch.trace,
+            Executor::External(_) => true,
         }
     }
 
@@ -370,7 +370,7 @@ impl<'a> Search<'a> {
             }
             repair = self.items.next_repair(now).filter(|_| !is_slow && !self.exhausted());
             // Steps that a repair adds have no pins.
-            repair = repair.filter(|next| *next < Repair::Pull || !self.is_pinned);
+            repair = repair.filter(|next| *next < Repair::InsertMissing || !self.is_pinned);
         }
         // A candidate that fails may still be better than a later schedule, or under another `better`.
         if !has_failed {

@@ -3,7 +3,7 @@
 use super::candidate::Repair;
 use super::item::{Item, faults};
 use super::nodes::renumbered;
-use crate::draw::Drawer;
+use crate::draw::ChoiceGenerator;
 use misrule_history::sort::sort_by_number;
 use misrule_world::{
     Argument, Choice, ChoiceKind, Enabled, FaultProfile, Keep, Keyed, KeyedValues, NodeId, Rng,
@@ -82,7 +82,7 @@ impl Mutant {
             0 => Repair::InFront,
             1 => Repair::Similar,
             2 | 3 if !enabled.draws.is_empty() => Repair::Retime,
-            _ => Repair::Pull,
+            _ => Repair::InsertMissing,
         };
         let mut mutant = Self { items: items.to_vec(), gaps: Vec::new(), repair, efforts: rng.next() };
         // A recovery must stay last, so no change may touch it.
@@ -236,11 +236,11 @@ fn span(at: usize, length: usize, rng: &mut Rng) -> Range<usize> {
 
 /// Picks the choices for the gaps of one mutant.
 pub(super) struct Picker {
-    drawer: Drawer,
+    generator: ChoiceGenerator,
     /// The kinds of faults that it may pick, as a bit set.
     faults: u32,
     /// Out of 4 picks, how many prefer deliveries and local steps. It is drawn at a mutant's first pick.
-    calm: Option<u32>,
+    delivery_bias: Option<u32>,
     /// The largest fresh value of the mutant.
     fresh: u32,
 }
@@ -251,28 +251,29 @@ const DRAWS: usize = 8;
 impl Picker {
     pub(super) fn new(faults: u32) -> Self {
         let profile = if faults == 0 { FaultProfile::None } else { FaultProfile::Default };
-        Self { drawer: Drawer::new(profile), faults, calm: None, fresh: 0 }
+        Self { generator: ChoiceGenerator::new(profile), faults, delivery_bias: None, fresh: 0 }
     }
 
     /// Call it before each mutant.
     pub(super) fn reset(&mut self, mutant: &Mutant, enabled: &Enabled) {
         let values = mutant.items.iter().filter_map(|item| fresh_value(item.choice, enabled));
         self.fresh = values.max().unwrap_or(0);
-        self.calm = None;
+        self.delivery_bias = None;
     }
 
     pub(super) fn pick(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        let calm = *self.calm.get_or_insert_with(|| {
-            self.drawer.reset(enabled, rng);
+        let delivery_bias = *self.delivery_bias.get_or_insert_with(|| {
+            self.generator.reset(enabled, rng);
             rng.below(5)
         });
         for _ in 0..DRAWS {
             let kind = if rng.chance(1, 2) { ChoiceKind::Local } else { ChoiceKind::Deliver };
-            let is_calm = rng.chance(calm, 4) && enabled.waiting + enabled.locals_enabled > 0;
-            let drawn = if is_calm {
-                self.drawer.of_kind(kind, enabled, rng)
+            let prefers_delivery =
+                rng.chance(delivery_bias, 4) && enabled.waiting + enabled.locals_enabled > 0;
+            let drawn = if prefers_delivery {
+                self.generator.of_kind(kind, enabled, rng)
             } else {
-                self.drawer.pick(enabled, rng)
+                self.generator.pick(enabled, rng)
             };
             // A kind of fault that the failure did not have could lead to another bug.
             let allowed = drawn.filter(|choice| faults([*choice]) & !self.faults == 0);

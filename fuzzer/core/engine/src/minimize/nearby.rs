@@ -27,7 +27,7 @@ const GRAIN: usize = 8;
 const SHORT: usize = 20;
 
 /// The shortest walk or excerpt. Each doubling is half as likely, so all lengths get the same share of steps.
-const ROOM: usize = 50;
+const EXCERPT_MIN: usize = 50;
 
 /// The search ends after this many steps without a gain, times the cube of the length: a change has about two
 /// positions, and each try runs the whole schedule.
@@ -36,26 +36,26 @@ const PATIENCE_MAX: u64 = 500_000;
 
 /// A schedule that was hard to shorten is probably far from the shortest. So the patience grows to all steps
 /// so far divided by this, up to `PATIENCE_GROWTH_MAX` times its usual value.
-const EARNED_SHARE: u64 = 4;
-const EARNED_MAX: u64 = 16;
+const PATIENCE_SHARE: u64 = 4;
+const PATIENCE_GROWTH_MAX: u64 = 16;
 
 /// If a step runs a whole service, the search divides its patience by this.
-const SLOWER: u64 = 8;
+const LONG_CALLS_DIVISOR: u64 = 8;
 
 /// At least this many mutants are tried to carry a schedule over to other settings.
 const TRIES: u64 = 128;
 
 impl Search<'_> {
     /// An RNG and a picker. The seed depends only on the failure, so equal inputs give equal results.
-    fn chance(&self) -> (Rng, Picker) {
-        let seed = if let Executor::Here(wanted) = self.executor { wanted.fingerprint.0 } else { 0 };
+    fn rng_and_picker(&self) -> (Rng, Picker) {
+        let seed = if let Executor::InProcess(wanted) = self.executor { wanted.fingerprint.0 } else { 0 };
         (Rng::new(seed), Picker::new(self.faults))
     }
 
     /// Removes large parts of a long schedule. If deleting chunks hardly helps, the same number of steps is
     /// spent on excerpts, which are short enough to try many.
     pub(super) fn reduce_coarsely(&mut self) {
-        let (mut rng, mut picker) = self.chance();
+        let (mut rng, mut picker) = self.rng_and_picker();
         let mut grain = GRAIN;
         while self.current.len() > LONG.max(2 * grain) && !self.exhausted() {
             let length = self.current.len();
@@ -71,7 +71,7 @@ impl Search<'_> {
                 self.reduce_pinned();
             }
             while self.steps < until && self.current.len() == reduced && !self.exhausted() {
-                let mutant = self.leap(&self.current, &mut rng);
+                let mutant = self.excerpt_or_walk(&self.current, &mut rng);
                 if self.mutant_fails(&mutant, reduced * 3 / 4, &mut picker, &mut rng) {
                     self.accept();
                 }
@@ -81,17 +81,17 @@ impl Search<'_> {
     }
 
     /// An excerpt of a schedule, or a walk from one of its first steps.
-    fn leap(&self, items: &[Item], rng: &mut Rng) -> Mutant {
-        let room = ROOM << rng.next().trailing_zeros().min(6);
+    fn excerpt_or_walk(&self, items: &[Item], rng: &mut Rng) -> Mutant {
+        let length = EXCERPT_MIN << rng.next().trailing_zeros().min(6);
         if rng.chance(1, 4) {
-            Mutant::walk(items, below(room.min(items.len()), rng), room)
+            Mutant::walk(items, below(length.min(items.len()), rng), length)
         } else {
-            Mutant::excerpt(items, room, self.run.enabled(), rng)
+            Mutant::excerpt(items, length, self.run.enabled(), rng)
         }
     }
 
     pub(super) fn search_nearby(&mut self) {
-        let (mut rng, mut picker) = self.chance();
+        let (mut rng, mut picker) = self.rng_and_picker();
         let mut gained = self.steps;
         while self.steps - gained < self.patience(self.best.len()) && !self.exhausted() {
             let shortest = self.best.len();
@@ -101,9 +101,12 @@ impl Search<'_> {
                     let items = regrouped(&self.current, self.run.enabled(), &mut rng);
                     self.fails(&Candidate::of(&items, Repair::InFront, length))
                 }
-                1 | 2 if length > SHORT => {
-                    self.mutant_fails(&self.leap(&self.current, &mut rng), usize::MAX, &mut picker, &mut rng)
-                }
+                1 | 2 if length > SHORT => self.mutant_fails(
+                    &self.excerpt_or_walk(&self.current, &mut rng),
+                    usize::MAX,
+                    &mut picker,
+                    &mut rng,
+                ),
                 _ => {
                     let mutant = Mutant::of(&self.current, 1 + rng.below(3), self.run.enabled(), &mut rng);
                     let limit = length + if rng.chance(1, 2) { length / 2 } else { 0 };
@@ -125,8 +128,8 @@ impl Search<'_> {
 
     /// Looks for the failure near `items`, which come from other settings, and begins the search there. Under
     /// those settings the schedule had `length` steps.
-    pub(super) fn seek(&mut self, items: &[Item], length: usize) -> bool {
-        let (mut rng, mut picker) = self.chance();
+    pub(super) fn reproduce_near(&mut self, items: &[Item], length: usize) -> bool {
+        let (mut rng, mut picker) = self.rng_and_picker();
         while !self.exhausted() && (self.executions < TRIES || self.steps < self.patience(length)) {
             // The first mutants differ only in their repair: often the schedule needs no change at all.
             let is_early = self.executions < TRIES / 16;
@@ -134,7 +137,7 @@ impl Search<'_> {
             let mutant =
                 if !is_early && items.len() > LONG && !rng.chance(LONG as u32 / 2, items.len() as u32) {
                     // Mutants of the whole long schedule would use up the budget.
-                    self.leap(items, &mut rng)
+                    self.excerpt_or_walk(items, &mut rng)
                 } else if !is_early && changes == 0 && !items.is_empty() {
                     Mutant::excerpt(items, length, self.run.enabled(), &mut rng)
                 } else {
@@ -151,9 +154,9 @@ impl Search<'_> {
     /// After how many steps without a gain the search near a schedule of this length ends.
     fn patience(&self, length: usize) -> u64 {
         let usual = (length as u64).saturating_pow(3).saturating_mul(PATIENCE).min(PATIENCE_MAX);
-        let earned = (self.steps_before + self.steps) / EARNED_SHARE;
-        let steps = earned.clamp(usual, EARNED_MAX * usual) / self.haste;
-        if self.run.enabled().has_long_calls() { steps / SLOWER } else { steps }
+        let scaled = (self.steps_before + self.steps) / PATIENCE_SHARE;
+        let steps = scaled.clamp(usual, PATIENCE_GROWTH_MAX * usual) / self.patience_divisor;
+        if self.run.enabled().has_long_calls() { steps / LONG_CALLS_DIVISOR } else { steps }
     }
 
     /// Whether a mutant fails within `limit` steps.

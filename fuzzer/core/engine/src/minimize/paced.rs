@@ -20,7 +20,7 @@ fn is_fault(item: &Item) -> bool {
 }
 
 /// The external choices, in groups that are deleted together, such as all cuts of one partition.
-fn outline(items: &[Item]) -> Vec<Vec<Item>> {
+fn external_groups(items: &[Item]) -> Vec<Vec<Item>> {
     let is_outside = |item: &&Item| match item.choice {
         Choice::Timer { .. } | Choice::Local { .. } | Choice::Draw { .. } => false,
         choice => choice.message().is_none(),
@@ -34,13 +34,13 @@ impl Search<'_> {
     /// Deletes chunks of external choices: first together with the time that they took, then only their
     /// requests. `keeps_start` preserves all steps before a chunk, and so the random timeouts that they drew.
     pub(super) fn reduce_paced(&mut self, keeps_start: bool) {
-        let mut chunk = outline(&self.current).len();
+        let mut chunk = external_groups(&self.current).len();
         let mut misses = 0;
         while chunk > 1 {
             chunk = chunk.div_ceil(2);
             let mut from = 0;
             loop {
-                let groups = outline(&self.current);
+                let groups = external_groups(&self.current);
                 // The pass helps only if most steps are deliveries, timers and other internal choices.
                 if self.current.len() < STEPS_MIN.max(2 * groups.len()) || misses > MISSES_MAX {
                     return;

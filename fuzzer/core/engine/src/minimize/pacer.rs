@@ -7,7 +7,7 @@ use misrule_world::{Choice, Enabled, NodeId, Standstill, bits};
 #[derive(Default)]
 pub(super) struct Pacer {
     /// The node that last acted without an input. If it acts again, having fired its own timer saves a step.
-    talker: NodeId,
+    last_active: NodeId,
     standstill: Standstill,
     /// The time of the next item. `steps` is how many of the gap's original steps are left.
     until: u32,
@@ -16,7 +16,7 @@ pub(super) struct Pacer {
 
 impl Pacer {
     /// Begins the gap between two items.
-    pub(super) fn aim(&mut self, last: Option<&Item>, next: Option<&Item>) {
+    pub(super) fn begin_gap(&mut self, last: Option<&Item>, next: Option<&Item>) {
         self.until = next.map_or(u32::MAX, |next| next.time);
         self.steps = next.map_or(0, |next| next.step - last.map_or(0, |last| last.step) - 1);
     }
@@ -36,8 +36,8 @@ impl Pacer {
             (enabled.timers[usize::from(node)] != 0).then_some(Choice::Timer { node, timer: 0 })
         };
         if timing.acted != 0 {
-            self.talker = timing.acted.trailing_zeros() as NodeId;
-            return timer(self.talker);
+            self.last_active = timing.acted.trailing_zeros() as NodeId;
+            return timer(self.last_active);
         }
         if let Some(delivery) = first_delivery(enabled) {
             return Some(delivery);
@@ -51,7 +51,7 @@ impl Pacer {
         if is_due || !self.standstill.may_try(timing.now) {
             return None;
         }
-        timer(self.talker).or_else(|| timer(timing.next?))
+        timer(self.last_active).or_else(|| timer(timing.next?))
     }
 }
 

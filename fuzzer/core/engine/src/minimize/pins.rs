@@ -43,7 +43,7 @@ impl Search<'_> {
 
     /// The choices with their pins; nothing if the search must end.
     fn pinned(&mut self, choices: &[Choice]) -> Vec<Item> {
-        let Executor::Here(wanted) = self.executor else { return Vec::new() };
+        let Executor::InProcess(wanted) = self.executor else { return Vec::new() };
         if self.exhausted() {
             return Vec::new();
         }
@@ -73,7 +73,7 @@ fn pins(step: &Step, vocabulary: &Vocabulary) -> impl Iterator<Item = Choice> {
             line.strip_prefix("draw ")?.strip_prefix(draw.name)?.strip_prefix(" = ")?.parse().ok()
         };
         let node = step.choice?.caller()?;
-        let value = step.told.effects.iter().find_map(value)?;
+        let value = step.details.effects.iter().find_map(value)?;
         Some(Choice::Draw { node, name, value })
     })
 }
@@ -89,7 +89,7 @@ pub(super) fn fewer_steps(candidate: &[Item], current: &[Item]) -> bool {
 }
 
 /// The items without the pins whose step is gone.
-pub(super) fn without_loose_pins(mut items: Vec<Item>) -> Vec<Item> {
+pub(super) fn without_orphaned_pins(mut items: Vec<Item>) -> Vec<Item> {
     // Walking backward, a pin stays if the item that followed it in its execution has stayed.
     let mut next: Option<Item> = None;
     items.reverse();

@@ -3,13 +3,13 @@
 //! A process target directs its own recovery, because rounds say nothing about nodes that keep time in
 //! seconds.
 
-use super::{Driver, Over};
+use super::{Driver, Stop};
 use crate::draw_clients::draw_argument;
 use misrule_world::{Choice, Direction, Rng};
 
 impl Driver<'_> {
     /// Executes the checker's directions until one ends the recovery.
-    pub(super) fn follow(&mut self, first: Direction) -> Over {
+    pub(super) fn follow(&mut self, first: Direction) -> Stop {
         // The seed is fixed because the schedule records nothing of a recovery.
         let mut rng = Rng::new(0);
         let mut direction = first;
@@ -19,34 +19,34 @@ impl Driver<'_> {
                 Direction::Request { node, operation, client } => {
                     let enabled = self.run.enabled();
                     let Some((_, kind)) = enabled.operations.get(usize::from(operation)) else {
-                        return Over::Inconclusive;
+                        return Stop::Inconclusive;
                     };
                     let argument = draw_argument(*kind, node, enabled, &mut rng);
                     Choice::Request { node, operation, argument, client }
                 }
-                Direction::Progressed => return Over::Progressed,
+                Direction::Progressed => return Stop::Progressed,
                 Direction::Stalled(time) => return self.stalled(&time),
-                Direction::Failed(violation) => return Over::Failed(violation),
-                _ => return Over::Inconclusive,
+                Direction::Failed(violation) => return Stop::Failed(violation),
+                _ => return Stop::Inconclusive,
             };
             let before = self.steps;
-            if let Err(over) = self.step(choice) {
-                return over;
+            if let Err(stop) = self.step(choice) {
+                return stop;
             }
             // After a choice without an effect the checker would ask for it again.
             let Some(next) = self.run.direct().filter(|_| self.steps > before) else {
-                return Over::Inconclusive;
+                return Stop::Inconclusive;
             };
             direction = next;
         }
     }
 
-    fn stalled(&self, time: &str) -> Over {
+    fn stalled(&self, time: &str) -> Stop {
         match self.standing() {
             // The simulator has lost messages that the core may have needed.
-            Ok(standing) if standing.overflow > 0 => Over::Inconclusive,
-            Ok(_) => Over::Stalled(self.stall_for(time)),
-            Err(over) => over,
+            Ok(standing) if standing.overflow > 0 => Stop::Inconclusive,
+            Ok(_) => Stop::Stalled(self.stall_for(time)),
+            Err(stop) => stop,
         }
     }
 }

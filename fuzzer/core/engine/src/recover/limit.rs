@@ -7,7 +7,7 @@
 use misrule_world::{Core, Recovery, Run, Violation};
 
 /// The grace period ends at this multiple of the policy's limits.
-const OVERTIME: u32 = 8;
+const GRACE_FACTOR: u32 = 8;
 
 /// Follows the checker's measure of the work that is left.
 #[derive(Default)]
@@ -18,7 +18,7 @@ pub(super) struct Trend {
 }
 
 impl Trend {
-    pub(super) fn note(&mut self, round: u32, remaining: Option<u64>) {
+    pub(super) fn record(&mut self, round: u32, remaining: Option<u64>) {
         let Some(remaining) = remaining else { return };
         debug_assert!(self.fell.is_none_or(|fell| fell < round), "rounds come in order");
         // Only a new minimum counts: work that rises and falls again may be a livelock.
@@ -39,7 +39,7 @@ impl Trend {
 }
 
 /// The state of a check at its step limit.
-pub(super) struct Overtime {
+pub(super) struct GracePeriod {
     /// The failure to report unless the grace period withdraws it.
     pub(super) stall: Violation,
     pub(super) rounds: u32,
@@ -50,7 +50,7 @@ pub(super) struct Overtime {
     busy: u32,
 }
 
-impl Overtime {
+impl GracePeriod {
     pub(super) fn begin(run: &dyn Run, core: u32, stall: Violation, rounds: u32) -> Self {
         Self { stall, rounds, waits: run.waits(), busy: core }
     }
@@ -62,13 +62,13 @@ impl Overtime {
     }
 
     pub(super) fn steps_max(policy: &Recovery) -> u32 {
-        policy.steps_max.saturating_mul(OVERTIME)
+        policy.steps_max.saturating_mul(GRACE_FACTOR)
     }
 
     /// The round limit. If the checker does not measure the remaining work, only more rounds can show that a
     /// core is merely slow.
     pub(super) fn rounds_max(policy: &Recovery, trend: &Trend) -> u32 {
-        policy.rounds_max.saturating_mul(if trend.is_measured() { 1 } else { OVERTIME })
+        policy.rounds_max.saturating_mul(if trend.is_measured() { 1 } else { GRACE_FACTOR })
     }
 
     /// Whether the core may still make progress, although it has made none in `rounds` rounds, grace period

@@ -4,18 +4,18 @@
 //! delete a recovery's deliveries would cause stalls of its own.
 
 mod directed;
-mod errands;
 mod limit;
+mod probes;
+mod recheck;
 mod requests;
-mod retrial;
 mod timers;
 
 use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
-use errands::Awaited;
-use limit::{Overtime, Trend};
+use limit::{GracePeriod, Trend};
 use misrule_world::{
     Choice, Core, Effect, Keep, Recovery, Report, Run, Standing, Violation, bits, whole_core,
 };
+use probes::PendingCall;
 use timers::Timers;
 
 /// Rounds until the messages that piled up during the faults must be gone.
@@ -62,28 +62,28 @@ pub fn recover(
         waiting: Vec::with_capacity(links),
         overflow: 0,
         trend: Trend::default(),
-        overtime: None,
-        awaited: None,
+        grace_period: None,
+        pending_call: None,
         run,
         watcher,
         report,
     };
-    let mut over = driver.drive();
+    let mut stop = driver.drive();
     // The specification's deferred checks may still fail. Skip them after a recheck, whose steps no trace
     // would show.
-    if !matches!(over, Over::Failed(_) | Over::Stalled(_)) && !driver.is_retrial() {
+    if !matches!(stop, Stop::Failed(_) | Stop::Stalled(_)) && !driver.is_recheck() {
         driver.run.conclude(driver.report);
-        over = driver.report.violation.take().map_or(over, Over::Failed);
+        stop = driver.report.violation.take().map_or(stop, Stop::Failed);
     }
-    out.disk_full |= matches!(over, Over::DiskFull);
-    let (end, violation) = match over {
-        Over::Progressed => (RecoveryEnd::Progressed, None),
-        Over::Failed(violation) => (RecoveryEnd::Failed, Some(violation)),
+    out.disk_full |= matches!(stop, Stop::DiskFull);
+    let (end, violation) = match stop {
+        Stop::Progressed => (RecoveryEnd::Progressed, None),
+        Stop::Failed(violation) => (RecoveryEnd::Failed, Some(violation)),
         // Only a core that was promised progress can be stalled or inconclusive.
-        Over::Inconclusive | Over::DiskFull if promised => (RecoveryEnd::Inconclusive, None),
-        Over::Inconclusive | Over::DiskFull => (RecoveryEnd::Unknown, None),
-        Over::Stalled(_) if !promised => (RecoveryEnd::Unknown, None),
-        Over::Stalled(violation) => (RecoveryEnd::Stalled, Some(violation)),
+        Stop::Inconclusive | Stop::DiskFull if promised => (RecoveryEnd::Inconclusive, None),
+        Stop::Inconclusive | Stop::DiskFull => (RecoveryEnd::Unknown, None),
+        Stop::Stalled(_) if !promised => (RecoveryEnd::Unknown, None),
+        Stop::Stalled(violation) => (RecoveryEnd::Stalled, Some(violation)),
     };
     debug_assert!(promised || !matches!(end, RecoveryEnd::Stalled | RecoveryEnd::Inconclusive));
     out.recovery = Some(Recovered { core, rounds: driver.rounds, steps: driver.steps, end });
@@ -104,7 +104,7 @@ fn with_time_to_catch_up(mut policy: Recovery, requests: u64) -> Recovery {
 }
 
 /// Why a recovery is over.
-enum Over {
+enum Stop {
     Progressed,
     /// A checker other than the recovery's own failed.
     Failed(Violation),
@@ -137,95 +137,102 @@ struct Driver<'a> {
     overflow: u64,
     trend: Trend,
     /// Set once the step limit is reached without progress.
-    overtime: Option<Overtime>,
-    /// The last call of an errand.
-    awaited: Option<Awaited>,
+    grace_period: Option<GracePeriod>,
+    /// The last call of a probe.
+    pending_call: Option<PendingCall>,
     run: &'a mut dyn Run,
     watcher: &'a mut dyn Watcher,
     report: &'a mut Report,
 }
 
 impl Driver<'_> {
-    fn drive(&mut self) -> Over {
-        if let Err(over) = self.begin() {
-            return over;
+    fn drive(&mut self) -> Stop {
+        if let Err(stop) = self.begin() {
+            return stop;
         }
         if let Some(first) = self.run.direct() {
             return self.follow(first);
         }
         let result = self.rounds_until_progress();
-        let Some(overtime) = self.overtime.take() else {
-            let result = result.map_err(|over| self.retry(over, Self::progress_again));
-            let result = match result.and_then(|()| self.quiet()) {
+        let Some(grace_period) = self.grace_period.take() else {
+            let result = result.map_err(|stop| self.recheck_stall(stop, Self::progress_again));
+            let result = match result.and_then(|()| self.check_quiescence()) {
                 // The step limit may cut the quiet rounds short. Probes have their own step budget.
-                Ok(()) | Err(Over::Progressed) => self.errands(),
-                over => over,
+                Ok(()) | Err(Stop::Progressed) => self.probe_operations(),
+                stop => stop,
             };
-            return result.err().unwrap_or(Over::Progressed);
+            return result.err().unwrap_or(Stop::Progressed);
         };
-        debug_assert!(self.promised && self.steps >= self.policy.steps_max, "overtime begins at the limit");
+        debug_assert!(
+            self.promised && self.steps >= self.policy.steps_max,
+            "the grace period begins at the limit"
+        );
         // The grace period can only withdraw the stall. Progress in it does not count as a pass, because no
         // watcher has seen those steps.
-        let advances = matches!(result, Ok(()) | Err(Over::DiskFull))
-            || overtime.advances(&*self.run, &self.policy, &self.trend, self.rounds);
+        let advances = matches!(result, Ok(()) | Err(Stop::DiskFull))
+            || grace_period.advances(&*self.run, &self.policy, &self.trend, self.rounds);
         // The counts must match the trace, which ends at the limit.
-        self.rounds = overtime.rounds;
+        self.rounds = grace_period.rounds;
         self.steps = self.policy.steps_max;
-        let over = if advances { Over::Inconclusive } else { Over::Stalled(overtime.stall) };
+        let stop = if advances { Stop::Inconclusive } else { Stop::Stalled(grace_period.stall) };
         // A node that has panicked is halfway through a step, so it cannot be rechecked.
-        if matches!(result, Err(Over::Failed(_))) { over } else { self.retry(over, Self::progress_again) }
+        if matches!(result, Err(Stop::Failed(_))) {
+            stop
+        } else {
+            self.recheck_stall(stop, Self::progress_again)
+        }
     }
 
-    fn rounds_until_progress(&mut self) -> Result<(), Over> {
+    fn rounds_until_progress(&mut self) -> Result<(), Stop> {
         while self.rounds < self.rounds_max() {
             self.round()?;
             self.request()?;
-            self.progressed = self.checked()?.progressed;
+            self.progressed = self.check_message_bounds()?.progressed;
             if self.progressed {
                 return Ok(());
             }
-            self.trend.note(self.rounds, self.run.remaining());
-            if let Some(overtime) = &mut self.overtime {
-                overtime.end_round(&*self.run);
+            self.trend.record(self.rounds, self.run.remaining());
+            if let Some(grace_period) = &mut self.grace_period {
+                grace_period.end_round(&*self.run);
             }
         }
         // A core that still works off its backlog is slow, not stalled.
-        if self.trend.falls(self.rounds) { Err(Over::Inconclusive) } else { Err(Over::Stalled(self.stall())) }
+        if self.trend.falls(self.rounds) { Err(Stop::Inconclusive) } else { Err(Stop::Stalled(self.stall())) }
     }
 
     fn rounds_max(&self) -> u32 {
-        match self.overtime {
-            Some(_) => Overtime::rounds_max(&self.policy, &self.trend),
+        match self.grace_period {
+            Some(_) => GracePeriod::rounds_max(&self.policy, &self.trend),
             None => self.policy.rounds_max,
         }
     }
 
     /// Decides whether the check may take a step beyond its step limit.
     #[cold]
-    fn beyond_limit(&mut self) -> Result<(), Over> {
-        if self.is_retrial() {
-            return Err(Over::Inconclusive);
+    fn beyond_limit(&mut self) -> Result<(), Stop> {
+        if self.is_recheck() {
+            return Err(Stop::Inconclusive);
         }
         if self.progressed {
             // Only growth is checked after the progress, and that is not worth more steps.
-            return Err(Over::Progressed);
+            return Err(Stop::Progressed);
         }
-        if self.overtime.is_none() {
+        if self.grace_period.is_none() {
             // The grace period only serves to confirm a stall, and neither case would be reported as one.
             if !self.promised || self.trend.falls(self.rounds) {
-                return Err(Over::Inconclusive);
+                return Err(Stop::Inconclusive);
             }
-            self.overtime = Some(Overtime::begin(&*self.run, self.core, self.stall(), self.rounds));
+            self.grace_period = Some(GracePeriod::begin(&*self.run, self.core, self.stall(), self.rounds));
         }
-        if self.steps < Overtime::steps_max(&self.policy) { Ok(()) } else { Err(Over::Inconclusive) }
+        if self.steps < GracePeriod::steps_max(&self.policy) { Ok(()) } else { Err(Stop::Inconclusive) }
     }
 
     /// Runs rounds without requests, and checks that messages and disks do not keep growing.
-    fn quiet(&mut self) -> Result<(), Over> {
+    fn check_quiescence(&mut self) -> Result<(), Stop> {
         let before = self.standing()?.disk_bytes;
         for _ in 0..self.policy.quiet_rounds {
             self.round()?;
-            self.checked()?;
+            self.check_message_bounds()?;
         }
         let grown = self.standing()?.disk_bytes.saturating_sub(before);
         let rounds = self.policy.quiet_rounds;
@@ -237,15 +244,15 @@ impl Driver<'_> {
             "disks grew by {grown} bytes in {rounds} rounds without a request (at most {max}): {}",
             self.run.stall()
         );
-        Err(Over::Stalled(Violation::new("rate", "disk-bounded", text)))
+        Err(Stop::Stalled(Violation::new("rate", "disk-bounded", text)))
     }
 
     /// Begins the recovery, and restarts the nodes that are down or have halted.
-    fn begin(&mut self) -> Result<(), Over> {
+    fn begin(&mut self) -> Result<(), Stop> {
         self.run.recover(self.core, self.report);
         // Timers that were set during the faults count from the beginning of the recovery.
         self.run.take_armed();
-        self.tell(self.first)?;
+        self.notify_watcher(self.first)?;
         self.timers.set_all(&self.policy, self.core, self.rounds);
         // A node that has halted, for example after a disk error, needs an operator to restart it. The
         // restart keeps as much unsynced data as the contract allows.
@@ -263,7 +270,7 @@ impl Driver<'_> {
 
     /// Runs one round: delivers every message that waits at its start, link by link and oldest first, then
     /// runs the enabled local steps and fires the timers that are due.
-    fn round(&mut self) -> Result<(), Over> {
+    fn round(&mut self) -> Result<(), Stop> {
         self.rounds += 1;
         // Replies wait for the next round. Otherwise two nodes that answer each other would never let a round
         // end.
@@ -295,22 +302,22 @@ impl Driver<'_> {
     }
 
     /// Executes a choice if it applies, and starts the timeouts of the timers that it sets.
-    fn step(&mut self, choice: Choice) -> Result<(), Over> {
+    fn step(&mut self, choice: Choice) -> Result<(), Stop> {
         if self.steps >= self.policy.steps_max {
             self.beyond_limit()?;
         }
         if !self.is_traced() {
-            self.watcher.sees_untraced(&*self.run);
+            self.watcher.before_untraced_step(&*self.run);
         }
         let node = choice.caller();
         let before = node.map_or(0, |node| self.run.enabled().timers[usize::from(node)]);
         self.run.step(choice, self.report);
         if self.report.effect != Effect::Applied {
-            return if self.report.effect == Effect::DISK_FULL { Err(Over::DiskFull) } else { Ok(()) };
+            return if self.report.effect == Effect::DISK_FULL { Err(Stop::DiskFull) } else { Ok(()) };
         }
         self.steps += 1;
-        if let Some(awaited) = &mut self.awaited {
-            awaited.note(self.run.enabled());
+        if let Some(pending_call) = &mut self.pending_call {
+            pending_call.record(self.run.enabled());
         }
         let armed = self.run.take_armed();
         if let Some(node) = node {
@@ -324,30 +331,30 @@ impl Driver<'_> {
                 self.timers.set(&self.policy, node, timer, self.rounds);
             }
         }
-        self.tell(self.first.saturating_add(self.steps))
+        self.notify_watcher(self.first.saturating_add(self.steps))
     }
 
     fn is_traced(&self) -> bool {
-        self.overtime.is_none() && !self.is_retrial()
+        self.grace_period.is_none() && !self.is_recheck()
     }
 
     /// Shows a traced step to the watcher, and ends the recovery if a checker has failed.
-    fn tell(&mut self, number: u32) -> Result<(), Over> {
+    fn notify_watcher(&mut self, number: u32) -> Result<(), Stop> {
         if self.is_traced() {
-            self.watcher.saw_recovery(number, &*self.run, self.report);
+            self.watcher.on_recovery_step(number, &*self.run, self.report);
         }
         match self.report.violation.take() {
-            Some(violation) => Err(Over::Failed(violation)),
+            Some(violation) => Err(Stop::Failed(violation)),
             None => Ok(()),
         }
     }
 
-    fn standing(&self) -> Result<Standing, Over> {
-        self.run.standing().map_err(Over::Failed)
+    fn standing(&self) -> Result<Standing, Stop> {
+        self.run.standing().map_err(Stop::Failed)
     }
 
     /// Returns the standing at the end of a round, unless messages grow without bound.
-    fn checked(&mut self) -> Result<Standing, Over> {
+    fn check_message_bounds(&mut self) -> Result<Standing, Stop> {
         let standing = self.standing()?;
         // Messages that piled up during the faults say nothing about the rate after them.
         if self.rounds <= BACKLOG_ROUNDS {
@@ -365,7 +372,7 @@ impl Driver<'_> {
             lost => format!("{waiting} messages wait, and {lost} were lost because a link was full"),
         };
         let text = format!("after {} rounds of fair delivery {what}: {}", self.rounds, self.run.stall());
-        Err(Over::Stalled(Violation::new("rate", "messages-bounded", text)))
+        Err(Stop::Stalled(Violation::new("rate", "messages-bounded", text)))
     }
 
     fn stall(&self) -> Violation {

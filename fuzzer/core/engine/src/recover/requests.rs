@@ -1,6 +1,6 @@
 //! The requests of a recovery. Progress shows only if clients ask for something.
 
-use super::{Driver, Over};
+use super::{Driver, Stop};
 use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NO_CLIENT, NodeId, bits, nth_bit};
 
 /// Rounds between two client requests.
@@ -8,7 +8,7 @@ const REQUEST_EVERY: u32 = 4;
 
 impl Driver<'_> {
     /// Lets a client ask a node of the core, if this round has a request.
-    pub(super) fn request(&mut self) -> Result<(), Over> {
+    pub(super) fn request(&mut self) -> Result<(), Stop> {
         // Rounds count from 1, and the first one has a request.
         if self.rounds % REQUEST_EVERY != 1 % REQUEST_EVERY {
             return Ok(());

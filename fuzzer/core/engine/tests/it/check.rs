@@ -136,7 +136,7 @@ fn a_restart_depends_on_the_last_write() {
         tail: Some(Tail { seed: 1, steps: 3_000, faults: FaultProfile::Heavy }),
     };
     let trace = replay(&mut *run, 1, &schedule, Watch::default(), true, &mut |_, _| {}).trace;
-    let says = |at: usize, words| trace.steps[at].told.effects.iter().any(|line| line.starts_with(words));
+    let says = |at: usize, words| trace.steps[at].details.effects.iter().any(|line| line.starts_with(words));
     let mut last_writes = BTreeMap::new();
     let mut checked = 0;
     for (at, step) in trace.steps.iter().enumerate() {
@@ -149,7 +149,7 @@ fn a_restart_depends_on_the_last_write() {
             );
             checked += 1;
         } else if says(at, "disk write") {
-            last_writes.insert(step.told.node, at);
+            last_writes.insert(step.details.node, at);
         }
     }
     assert!(checked > 10, "{checked}");

@@ -2,7 +2,7 @@
 
 use crate::common::{found, setup};
 use allocation_counter::measure;
-use misrule_engine::Drawer;
+use misrule_engine::ChoiceGenerator;
 use misrule_history::specifications::Cell;
 use misrule_world::histories::Linearizable;
 use misrule_world::text::choice_line;
@@ -145,12 +145,12 @@ fn open(settings: &[(&str, &str)]) -> Box<dyn Run> {
 fn walk(run: &mut dyn Run, seed: u64, steps: usize) -> Vec<Choice> {
     let mut rng = Rng::new(seed);
     let mut report = Report::default();
-    let mut drawer = Drawer::new(FaultProfile::None);
+    let mut generator = ChoiceGenerator::new(FaultProfile::None);
     run.reset(1, Watch::default(), &mut report);
-    drawer.reset(run.enabled(), &mut rng);
+    generator.reset(run.enabled(), &mut rng);
     let mut choices = Vec::with_capacity(steps);
     while choices.len() < steps {
-        let choice = drawer.pick(run.enabled(), &mut rng).expect("something can happen");
+        let choice = generator.pick(run.enabled(), &mut rng).expect("something can happen");
         run.step(choice, &mut report);
         assert_eq!((report.effect, &report.violation), (Effect::Applied, &None), "{choice:?}");
         choices.push(report.choice);

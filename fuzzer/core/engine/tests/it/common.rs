@@ -2,7 +2,7 @@
 #![allow(dead_code, unreachable_pub, reason = "each test uses a part of it")]
 #![allow(clippy::unwrap_used, reason = "a helper of tests that panics fails the test")]
 
-use misrule_engine::{Budget, Execution, Failure, Misfit, Mode, TailChooser, Unwatched, execute};
+use misrule_engine::{Budget, Execution, Failure, IfDisabled, Mode, TailChooser, Unwatched, execute};
 use misrule_world::{Choice, FaultProfile, Report, Run, Schedule, Setup, Tail, Target, Watch};
 use std::ops::Range;
 
@@ -10,7 +10,7 @@ use std::ops::Range;
 pub const MODE: Mode = Mode {
     seed: 5,
     watch: Watch { keys: false, model: false, conformance: false, trace: false },
-    misfit: Misfit::Skip,
+    if_disabled: IfDisabled::Skip,
 };
 
 /// Two-phase commit.

@@ -209,8 +209,8 @@ fn an_exploration_that_is_cut_short_says_so() {
     let target = store("posix-min,block=8");
     let mut run = target.open(&setup(&target, &[], &[])).unwrap();
     let put = [Choice::Request { node: 0, operation: 0, argument: 1, client: NO_CLIENT }];
-    let mut explore = |options, go_on: bool| {
-        crash_states(&mut *run, 1, &put, options, &mut |_| go_on).unwrap().counts.complete
+    let mut explore = |options, should_continue: bool| {
+        crash_states(&mut *run, 1, &put, options, &mut |_| should_continue).unwrap().counts.complete
     };
     let all = CrashOptions::default();
     assert!(explore(all, true));

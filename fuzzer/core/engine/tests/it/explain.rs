@@ -22,16 +22,24 @@ fn a_late_message_is_the_cause() {
     let all = Watch { keys: false, model: true, conformance: true, trace: true };
     let shown = replay(&mut *run, seed, &file.schedule, all, true, &mut |_, _| {});
 
-    let told = explain(&mut *run, seed, &shown);
-    let late = told.late.unwrap();
+    let explanation = explain(&mut *run, seed, &shown);
+    let late = explanation.late.unwrap();
     assert_eq!((late.sent, late.newer_sent, late.newer_taken, late.taken), (12, 17, 18, 25));
     assert!(late.differs.contains(&["suffix", "[]", "[0]"].map(str::to_owned)), "{:?}", late.differs);
-    let passing = told.passing.unwrap();
+    let passing = explanation.passing.unwrap();
     assert_eq!(passing.change, Change::Earlier { step: 25, before: 18 });
     assert_eq!(passing.trace.steps.len(), shown.trace.steps.len());
-    assert_eq!(told.needs, ["a crash (n1)", "a link that reorders (n2->n1)"]);
-    assert!([12, 17, 18, 19, 25].iter().all(|step| told.steps.contains(step)), "{:?}", told.steps);
-    assert!(told.steps.len() < 16 && told.fields.contains(&(0, "log".to_owned())), "{:?}", told.fields);
+    assert_eq!(explanation.needs, ["a crash (n1)", "a link that reorders (n2->n1)"]);
+    assert!(
+        [12, 17, 18, 19, 25].iter().all(|step| explanation.steps.contains(step)),
+        "{:?}",
+        explanation.steps
+    );
+    assert!(
+        explanation.steps.len() < 16 && explanation.fields.contains(&(0, "log".to_owned())),
+        "{:?}",
+        explanation.fields
+    );
 
     let violation = shown.violation.clone().unwrap();
     let (class, evidence) = classify(&mut *run, seed, &violation, &shown.choices);

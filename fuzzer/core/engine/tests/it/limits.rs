@@ -165,7 +165,7 @@ fn a_core_that_still_advances_is_inconclusive_and_a_livelock_stalls() {
         assert_eq!(recovered.end, end, "{case}");
         assert_eq!(shown.violation.is_some(), end == Stalled, "{case}");
         assert_eq!(shown.inconclusive().is_some(), end == Inconclusive, "{case}");
-        // Overtime is in no trace and no count.
+        // The grace period is in no trace and no count.
         assert!(recovered.steps <= STEPS_MAX, "{case}");
         assert_eq!(shown.trace.steps.len(), recovered.steps as usize + 2, "{case}");
     }

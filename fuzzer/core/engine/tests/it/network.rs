@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use crate::common::{MODE, drawn, setup};
-use misrule_engine::{Drawer, Execution, execute_explicit};
+use misrule_engine::{ChoiceGenerator, Execution, execute_explicit};
 use misrule_world::{
     Choice, ChoiceKind, FaultKind, FaultProfile, FaultWeights, Report, Rng, Run, Target, Watch,
 };
@@ -118,15 +118,15 @@ fn elections(contract: &str, faults: FaultProfile) -> (usize, usize) {
     let mut run = target.open(&setup).unwrap();
     let mut report = Report::default();
     let mut rng = Rng::new(1);
-    let mut drawer = Drawer::new(faults);
+    let mut generator = ChoiceGenerator::new(faults);
     let mut elections = 0;
     let mut decided = 0;
     for step in 0..WALKS * 5_000 {
         if step % 5_000 == 0 {
             run.reset(1, Watch { trace: true, ..Watch::default() }, &mut report);
-            drawer.reset(run.enabled(), &mut rng);
+            generator.reset(run.enabled(), &mut rng);
         }
-        let choice = drawer.pick(run.enabled(), &mut rng).unwrap();
+        let choice = generator.pick(run.enabled(), &mut rng).unwrap();
         run.step(choice, &mut report);
         assert_eq!(report.violation, None, "{contract}");
         for change in report.trace.iter().flat_map(|step| &step.changes) {

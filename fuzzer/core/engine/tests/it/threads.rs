@@ -160,7 +160,9 @@ fn threads_end_once_nothing_points_into_them() {
     let locals: Vec<Arc<()>> = (0..10).map(|_| Arc::default()).collect();
     for local in &locals {
         misrule_engine::apart(&mut *run, |run| {
-            thread_local!(static HELD: std::cell::Cell<Option<Arc<()>>> = const { std::cell::Cell::new(None) });
+            thread_local! {
+                static HELD: std::cell::Cell<Option<Arc<()>>> = const { std::cell::Cell::new(None) };
+            }
             HELD.set(Some(Arc::clone(local)));
             run.reset(1, Watch::default(), &mut Report::default());
         });

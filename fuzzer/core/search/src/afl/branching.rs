@@ -13,7 +13,7 @@ pub(super) const BRANCHING: [(&str, Branching); 5] =
     [("rewind", rewind), ("extend", extend), ("retune", retune), ("interrupt", interrupt), ("act", act)];
 
 /// How many steps a branch runs past the cell's step. Short branches of one snapshot share all state that changes
-/// slowly, such as the logs, so many of them test little more than one does.
+/// slowly, such as the logs, this many of them test little more than one does.
 const LENGTHS: [u32; 8] = [64, 128, 128, 256, 256, 512, 512, 1_024];
 /// The same for a branch that may interrupt a write. A bad recovery mostly shows at the restart.
 const LENGTHS_AT_WRITES: [u32; 8] = [8, 8, 8, 8, 32, 128, 256, 512];

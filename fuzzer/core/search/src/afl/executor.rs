@@ -11,8 +11,8 @@ use crate::driver::{Driver, Leg, Route, ancestors};
 use crate::observed::Recorder;
 use crate::path::Path;
 use crate::recovery::Recoveries;
-use crate::sampler::Disks;
-use crate::snapshots::{Bench, Branch, Snapshots};
+use crate::sampler::DiskStats;
+use crate::snapshots::{Branch, Snapshots, TaskContext};
 use crate::strategy::{Strategy, is_allowed};
 use crate::varying::Worlds;
 use libafl::executors::{Executor, ExitKind, HasObservers};
@@ -32,7 +32,7 @@ pub(crate) struct WorldExecutor<'a> {
     pub(crate) settings: Settings,
     pub(crate) observers: Observers,
     /// The disk statistics that earlier roots have collected.
-    pub(crate) disks: Disks,
+    pub(crate) disks: DiskStats,
     /// The mutators that made the last input.
     pub(crate) mutators: u16,
     snapshots: &'a mut Snapshots,
@@ -57,7 +57,7 @@ impl<'a> WorldExecutor<'a> {
             strategy: RefCell::new(strategy),
             settings,
             observers: (observer, ()),
-            disks: Disks::default(),
+            disks: DiskStats::default(),
             mutators: 0,
             snapshots,
             campaign,
@@ -87,13 +87,13 @@ impl<'a> WorldExecutor<'a> {
         let origin = recipe.parent().filter(|_| self.settings.has_snapshots);
         if let Some(origin) = origin {
             let branch = Branch { recipe, origin, until, mode, archive, campaign: self.campaign };
-            let mut bench = Bench {
+            let mut task = TaskContext {
                 world: self.worlds.current_mut(),
                 recoveries: &mut self.recoveries,
                 observed: &mut self.observers.0.observed,
                 is_reported: &|fingerprint| seen.is_next_minimized(fingerprint),
             };
-            self.closed.add(&self.snapshots.run(&branch, &mut bench)?);
+            self.closed.add(&self.snapshots.run(&branch, &mut task)?);
         } else {
             self.execute_from_start(input, until, mode, archive);
         }
@@ -121,10 +121,10 @@ impl<'a> WorldExecutor<'a> {
         let mut route = Route { driver: Driver::new(settings.faults), legs, seeds: &campaign.options.seeds };
         apart(worlds.current_mut(), |run| {
             let rng = Rng::new(input.recipe.id);
-            let mut drawn = Drawn { route: &mut route, strategy, rng, left: input.steps };
+            let mut drawn = StrategyChooser { route: &mut route, strategy, rng, left: input.steps };
             let chooser: &mut dyn Chooser = if strategy_picks { &mut drawn } else { drawn.route };
             execute(run, mode, &[], Some(chooser), &mut recorder, report, execution);
-            recoveries.conclude(run, recorder.capturing, report, execution);
+            recoveries.conclude(run, recorder.trace, report, execution);
         });
         // The next root inherits this root's disk statistics.
         if input.picker == Picker::Recipe
@@ -137,7 +137,7 @@ impl<'a> WorldExecutor<'a> {
 }
 
 /// Plays a recipe's script, and then lets the strategy pick.
-struct Drawn<'a, 'r> {
+struct StrategyChooser<'a, 'r> {
     route: &'a mut Route<'r>,
     strategy: &'a RefCell<Box<dyn Strategy>>,
     rng: Rng,
@@ -145,7 +145,7 @@ struct Drawn<'a, 'r> {
     left: u32,
 }
 
-impl Chooser for Drawn<'_, '_> {
+impl Chooser for StrategyChooser<'_, '_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         self.left = self.left.checked_sub(1)?;
         let enabled = run.enabled();

@@ -18,8 +18,8 @@ use std::collections::BTreeMap;
 
 /// Metadata of a kept schedule: the cells that it is an exemplar of.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Exemplifies(pub(super) Vec<(u32, Exemplar)>);
-impl_metadata!(Exemplifies);
+pub(super) struct ExemplarOf(pub(super) Vec<(u32, Exemplar)>);
+impl_metadata!(ExemplarOf);
 
 /// Keeps the executions that reach a new cell, or a known one more cheaply or from another root.
 #[derive(Debug)]
@@ -64,7 +64,7 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
                 Recipe { root: recipe.root, draws: recipe.draws, combination: recipe.combination, ..listed };
         }
         testcase.set_input(Candidate::kept(recipe));
-        testcase.add_metadata(Exemplifies(observed.exemplars.clone()));
+        testcase.add_metadata(ExemplarOf(observed.exemplars.clone()));
         Ok(())
     }
 }

@@ -20,13 +20,13 @@ use crate::counts::Counts;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::recipe::{Mutation, Recipe};
-use crate::sampler::Disks;
+use crate::sampler::DiskStats;
 use crate::seeds::Seed;
 use crate::signal::{times_counted, times_reached};
 use crate::snapshots::Snapshots;
 use crate::strategy::{Mutants, Part, Source, Strategy};
 use crate::summary::Summary;
-use crate::varying::{Combiner, Worlds};
+use crate::varying::{CombinationSampler, Worlds};
 use executor::WorldExecutor;
 use feedback::{CellFeedback, FailureFeedback, Seen};
 use input::{Candidate, Picker};
@@ -79,14 +79,14 @@ pub(crate) struct Start<'a> {
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     pub(crate) focus: Option<Focus>,
     /// The facets that have too many cells to guide the search.
-    pub(crate) flooded: Vec<FacetId>,
+    pub(crate) saturated: Vec<FacetId>,
     pub(crate) snapshots: &'a mut Snapshots,
     pub(crate) campaign: &'a Campaign<'a>,
     pub(crate) generation: u32,
 }
 
-/// The fuzzer. Each call of [`Loop::once`] runs one execution.
-pub(crate) struct Loop<'a> {
+/// The fuzzer. Each call of [`FuzzLoop::once`] runs one execution.
+pub(crate) struct FuzzLoop<'a> {
     state: State,
     manager: NopEventManager,
     fuzzer: Engine,
@@ -95,7 +95,7 @@ pub(crate) struct Loop<'a> {
     /// For plans and the ids of recipes.
     rng: Rng,
     /// `None` if no setting varies.
-    combiner: Option<Combiner<'a>>,
+    combinations: Option<CombinationSampler<'a>>,
     yields: Vec<MutatorYield>,
     /// How many executions have run from the start.
     fresh: u64,
@@ -108,7 +108,7 @@ fn internal(error: Error) -> CampaignError {
     CampaignError::Internal(error.to_string())
 }
 
-impl<'a> Loop<'a> {
+impl<'a> FuzzLoop<'a> {
     pub(crate) fn new(start: Start<'a>) -> Result<Self, CampaignError> {
         Self::build(start).map_err(internal)
     }
@@ -123,7 +123,7 @@ impl<'a> Loop<'a> {
             archive,
             seen,
             focus,
-            flooded,
+            saturated,
             snapshots,
             campaign,
             generation,
@@ -133,7 +133,7 @@ impl<'a> Loop<'a> {
         let observer = RunObserver {
             depth_max,
             keeps_only_ends: settings.without == Some(Part::Cells),
-            flooded: flooded.clone(),
+            saturated: saturated.clone(),
             ..RunObserver::default()
         };
         let mut feedback = CellFeedback(observer.handle());
@@ -142,7 +142,7 @@ impl<'a> Loop<'a> {
         let corpus = InMemoryCorpus::new();
         let solutions = InMemoryCorpus::new();
         let mut state = StdState::new(rand, corpus, solutions, &mut feedback, &mut objective)?;
-        let scheduler = CellScheduler::new(settings, observer.handle(), focus, flooded);
+        let scheduler = CellScheduler::new(settings, observer.handle(), focus, saturated);
         let mut fuzzer = StdFuzzer::new(scheduler, feedback, objective);
         for recipe in archive.kept() {
             let id = state.corpus_mut().add(Testcase::new(Candidate::kept(recipe.clone())))?;
@@ -162,8 +162,8 @@ impl<'a> Loop<'a> {
             // The scheduler stays with a cell until its turn is over.
             stages: (StdMutationalStage::with_max_iterations(stack, NonZeroUsize::MIN), ()),
             rng: Rng::new(settings.seed),
-            combiner: (!varied.is_empty())
-                .then(|| Combiner::new(varied, settings.seed, settings.nodes, generation)),
+            combinations: (!varied.is_empty())
+                .then(|| CombinationSampler::new(varied, settings.seed, settings.nodes, generation)),
             yields,
             fresh: 0,
             is_done: false,
@@ -173,20 +173,21 @@ impl<'a> Loop<'a> {
     /// Runs the execution that the strategy plans. Returns whether it is a solution in LibAFL's sense: a
     /// failure that is worth minimizing.
     pub(crate) fn once(&mut self) -> Result<bool, CampaignError> {
-        let Self { state, manager, fuzzer, executor, stages, rng, combiner, .. } = self;
+        let Self { state, manager, fuzzer, executor, stages, rng, combinations, .. } = self;
         let solutions = state.solutions().count();
         let archive = state.metadata::<Archive>().map_err(internal)?;
         let plan = executor.strategy.get_mut().plan(archive, rng);
-        let drawn = combiner.as_mut().filter(|_| plan.source != Source::Mutant).and_then(|combiner| {
-            (0..DRAWS_MAX).find_map(|_| {
-                let combination = combiner.draw(archive);
-                if combiner.wants_model() && executor.loses_model(combination) {
-                    return None;
-                }
-                let nodes = executor.enter(combination).ok()?.enabled().nodes;
-                combiner.accepts(nodes).then_some(combination)
-            })
-        });
+        let drawn =
+            combinations.as_mut().filter(|_| plan.source != Source::Mutant).and_then(|combinations| {
+                (0..DRAWS_MAX).find_map(|_| {
+                    let combination = combinations.draw(archive);
+                    if combinations.wants_model() && executor.loses_model(combination) {
+                        return None;
+                    }
+                    let nodes = executor.enter(combination).ok()?.enabled().nodes;
+                    combinations.accepts(nodes).then_some(combination)
+                })
+            });
         let draws = executor.settings.draws(self.fresh);
         self.fresh += u64::from(plan.source != Source::Mutant);
         let fresh = |recipe, picker| Candidate {
@@ -226,7 +227,7 @@ impl<'a> Loop<'a> {
             return Ok(());
         }
         // Two entries may have the same choices under different settings.
-        let id = if self.combiner.is_some() {
+        let id = if self.combinations.is_some() {
             stable_hash(&(choices, combination))
         } else {
             stable_hash(&choices)
@@ -243,7 +244,7 @@ impl<'a> Loop<'a> {
             mutations: vec![Mutation::Seed(at as u32)],
             draws: Some(seed.draws),
             combination: seed.combination,
-            ..Recipe::root(id, Disks::default())
+            ..Recipe::root(id, DiskStats::default())
         };
         let is_edited = self.executor.settings.mutants == Some(Mutants::Edits);
         let picker = if is_edited { Picker::Listed } else { Picker::Recipe };

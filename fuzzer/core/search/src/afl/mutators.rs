@@ -4,7 +4,7 @@ use super::branching::BRANCHING;
 use super::context::{Branching, Context};
 use super::input::{Candidate, Picker};
 use super::{Settings, State};
-use crate::mutate::{MUTATORS, Material, Mutate};
+use crate::mutate::{MUTATORS, Mutate, MutationContext};
 use crate::recipe::Recipe;
 use crate::strategy::Mutants;
 use libafl::Error;
@@ -25,7 +25,7 @@ enum Change {
 }
 
 /// One mutator. It marks the inputs that it changes, so that it gets credit for their coverage and failures.
-struct Marking {
+struct TrackedMutator {
     name: Cow<'static, str>,
     /// Its bit in [`Candidate::mutators`].
     position: usize,
@@ -33,13 +33,13 @@ struct Marking {
     settings: Settings,
 }
 
-impl Named for Marking {
+impl Named for TrackedMutator {
     fn name(&self) -> &Cow<'static, str> {
         &self.name
     }
 }
 
-impl Mutator<Candidate, State> for Marking {
+impl Mutator<Candidate, State> for TrackedMutator {
     fn mutate(&mut self, state: &mut State, input: &mut Candidate) -> Result<MutationResult, Error> {
         let rng = Rng::new(state.rand_mut().next());
         let mut cx = Context::new(state, &self.settings, rng)?;
@@ -64,9 +64,10 @@ fn edit(mutate: Mutate, input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let Settings { nodes, clients, contract, faults, .. } = *cx.settings;
     let cells = [cx.turn.exemplar.point.depth];
     let other_cells = [cx.rng.below(other.len() as u32)];
-    let material = Material { nodes, clients, contract, faults, cells: &cells, other: (other, &other_cells) };
+    let context =
+        MutationContext { nodes, clients, contract, faults, cells: &cells, other: (other, &other_cells) };
     let mut choices = input.recipe.script().to_vec();
-    if !mutate(&mut choices, &material, &mut cx.rng) {
+    if !mutate(&mut choices, &context, &mut cx.rng) {
         return false;
     }
     let tail = TAILS[cx.rng.below(TAILS.len() as u32) as usize];
@@ -81,7 +82,7 @@ fn edit(mutate: Mutate, input: &mut Candidate, cx: &mut Context<'_>) -> bool {
 /// The mutators of a strategy, stacked.
 pub(super) struct Stack {
     kind: Option<Mutants>,
-    mutators: Vec<Marking>,
+    mutators: Vec<TrackedMutator>,
 }
 
 impl Stack {
@@ -93,13 +94,13 @@ impl Stack {
         };
         assert!(changes.len() <= u16::BITS as usize, "each mutator has a bit in a candidate");
         let mutators = changes.into_iter().enumerate();
-        let marking = |(position, (name, change))| Marking {
+        let tracked = |(position, (name, change))| TrackedMutator {
             name: Cow::Borrowed(name),
             position,
             change,
             settings: *settings,
         };
-        Self { kind: settings.mutants, mutators: mutators.map(marking).collect() }
+        Self { kind: settings.mutants, mutators: mutators.map(tracked).collect() }
     }
 
     /// The mutators' names, in the order of their bits in [`Candidate::mutators`].

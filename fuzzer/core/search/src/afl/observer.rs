@@ -1,7 +1,7 @@
 //! LibAFL's observer: holds the observations of the last execution, and records its keys in the archive.
 
 use super::input::Candidate;
-use crate::archive::{Archive, Exemplar, Met};
+use crate::archive::{Archive, Exemplar, Novelty};
 use crate::observed::Observed;
 use crate::recipe::Point;
 use libafl::executors::ExitKind;
@@ -23,7 +23,7 @@ pub(crate) struct RunObserver {
     /// Whether the only cell is the end of a seed.
     pub(crate) keeps_only_ends: bool,
     /// The facets whose keys do not count.
-    pub(crate) flooded: Vec<FacetId>,
+    pub(crate) saturated: Vec<FacetId>,
 }
 
 /// The last execution, for feedbacks and the scheduler.
@@ -62,16 +62,16 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
             // Copying a state takes longer the deeper it is; without snapshots each of about four branches replays all steps.
             let price = if observed.has_snapshots { depth / 4 } else { depth.saturating_mul(4) };
             for key in keys.by_ref().take(step.keys as usize) {
-                if self.flooded.contains(&(key.lens, key.facet)) {
+                if self.saturated.contains(&(key.lens, key.facet)) {
                     continue;
                 }
-                let cell = match archive.meet(*key, root) {
-                    Met::New(cell) => {
+                let cell = match archive.record_key(*key, root) {
+                    Novelty::New(cell) => {
                         observed.new_points.push((depth, (*key).into()));
                         cell
                     }
-                    Met::Known(cell) => cell,
-                    Met::Again | Met::Beyond => continue,
+                    Novelty::Known(cell) => cell,
+                    Novelty::Repeated | Novelty::LensFull => continue,
                 };
                 if let Some(event) = step.event
                     && depth < self.depth_max

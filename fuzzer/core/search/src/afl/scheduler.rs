@@ -1,7 +1,7 @@
 //! The scheduler: picks a lens by its share of the cost, a cell by its rarity, and the least used exemplar of
 //! that cell.
 
-use super::feedback::Exemplifies;
+use super::feedback::ExemplarOf;
 use super::input::Candidate;
 use super::observer::{RunObserver, observed};
 use super::turn::Turn;
@@ -19,7 +19,7 @@ use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 
 /// Branches from the growth facet get at most 1/N of the cost of all branches.
-const SIZES_ONE_IN: u64 = 10;
+const GROWTH_ONE_IN: u64 = 10;
 
 /// Says which cells a campaign concentrates on.
 pub(crate) type Focus = Box<dyn Fn(Key) -> bool>;
@@ -30,7 +30,7 @@ pub(super) struct CellScheduler {
     settings: Settings,
     focus: Option<Focus>,
     /// The facets that get a turn only if no other can.
-    flooded: Vec<FacetId>,
+    saturated: Vec<FacetId>,
     /// The corpus entry of each recipe, by the recipe's id.
     entries: FxHashMap<u64, CorpusId>,
     /// For each facet, the cost of its branches in this task.
@@ -44,14 +44,14 @@ impl CellScheduler {
         settings: Settings,
         observer: Handle<RunObserver>,
         focus: Option<Focus>,
-        flooded: Vec<FacetId>,
+        saturated: Vec<FacetId>,
     ) -> Self {
         Self {
             rng: Rng::new(mix(settings.seed ^ 1)),
             observer,
             settings,
             focus,
-            flooded,
+            saturated,
             entries: FxHashMap::default(),
             spent: BTreeMap::new(),
             sums: Vec::new(),
@@ -63,8 +63,8 @@ impl CellScheduler {
     fn facets_by_turn(&self, archive: &Archive) -> Vec<FacetId> {
         let mut facets: Vec<FacetId> = archive.facets().map(|(facet, _)| facet).collect();
         facets.sort_by_cached_key(|facet| {
-            let is_overgrown = Some(*facet) == self.settings.growth && has_had_its_part(*facet, archive);
-            let is_last = is_overgrown || self.flooded.contains(facet);
+            let is_over_share = Some(*facet) == self.settings.growth && exceeds_share(*facet, archive);
+            let is_last = is_over_share || self.saturated.contains(facet);
             (is_last, self.spent_on_lens(facet.0), self.weighted_cost(*facet))
         });
         facets
@@ -126,15 +126,15 @@ impl CellScheduler {
 
 /// Whether the growth facet has exceeded its share. This is measured over the whole campaign, because one of
 /// its branches can outlast a task.
-fn has_had_its_part(sizes: FacetId, archive: &Archive) -> bool {
+fn exceeds_share(sizes: FacetId, archive: &Archive) -> bool {
     let spent: u64 = archive.cells_of(sizes).iter().map(|cell| archive.cells()[*cell as usize].spent()).sum();
-    spent * SIZES_ONE_IN > archive.cells().iter().map(Cell::spent).sum()
+    spent * GROWTH_ONE_IN > archive.cells().iter().map(Cell::spent).sum()
 }
 
 impl Scheduler<Candidate, State> for CellScheduler {
     fn on_add(&mut self, state: &mut State, id: CorpusId) -> Result<(), Error> {
         let mut testcase = state.corpus().get(id)?.borrow_mut();
-        let exemplars = testcase.metadata_map_mut().remove::<Exemplifies>();
+        let exemplars = testcase.metadata_map_mut().remove::<ExemplarOf>();
         let Some(input) = testcase.input() else { return Ok(()) };
         self.entries.insert(input.recipe.id, id);
         // An entry without exemplars was copied from the archive, which has it already.

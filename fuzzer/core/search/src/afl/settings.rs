@@ -7,7 +7,7 @@ use crate::recipe::Recipe;
 use crate::recovery::RecoveryWhen;
 use crate::signal::growth_facet;
 use crate::strategy::{Mutants, Part, StrategyEntry};
-use misrule_engine::{Misfit, Mode};
+use misrule_engine::{IfDisabled, Mode};
 use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
 
 const EXECUTIONS_PER_SEED: u64 = 8;
@@ -88,7 +88,7 @@ impl Settings {
     /// How to run a recipe. The keyed descendants of one root get the same mode, so they can share snapshots.
     pub(crate) fn mode(&self, recipe: &Recipe, is_keyed: bool) -> Mode {
         let watch = self.watch(recipe.root, is_keyed);
-        Mode { seed: recipe.draws.unwrap_or(self.draw_seed), watch, misfit: Misfit::Skip }
+        Mode { seed: recipe.draws.unwrap_or(self.draw_seed), watch, if_disabled: IfDisabled::Skip }
     }
 
     fn watch(&self, root: u32, is_keyed: bool) -> Watch {

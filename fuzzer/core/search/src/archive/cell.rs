@@ -88,7 +88,7 @@ impl Cell {
     }
 
     /// The slot of the exemplar with this root.
-    fn kin(&self, root: u32) -> Option<usize> {
+    fn slot_of_root(&self, root: u32) -> Option<usize> {
         self.exemplars.iter().position(|exemplar| exemplar.root == root)
     }
 
@@ -108,12 +108,12 @@ impl Cell {
     /// most used one. It replaces only one that has cost more than its price.
     fn slot(&self, root: u32, price: u32) -> Option<usize> {
         let count = self.exemplars.len();
-        let rival = match self.kin(root) {
-            Some(kin) => kin,
+        let replaced = match self.slot_of_root(root) {
+            Some(slot) => slot,
             None if count < self.slots.into() => return Some(count),
             None => (0..count).max_by_key(|at| self.exemplars[*at].spent)?,
         };
-        (price < self.exemplars[rival].spent).then_some(rival)
+        (price < self.exemplars[replaced].spent).then_some(replaced)
     }
 
     /// Takes an exemplar, if it has a [slot](Self::slot).
@@ -141,7 +141,7 @@ impl Cell {
     /// Takes an exemplar that another task has found or used. It replaces the one with its root, because it
     /// is newer.
     pub(super) fn merge(&mut self, exemplar: Exemplar) {
-        match self.kin(exemplar.root).map(|kin| &mut self.exemplars[kin]) {
+        match self.slot_of_root(exemplar.root).map(|slot| &mut self.exemplars[slot]) {
             // Both counts include the cost before the tasks began, so a sum would count that twice.
             Some(old) if old.point == exemplar.point => old.spent = old.spent.max(exemplar.spent),
             Some(old) => *old = exemplar,
@@ -153,8 +153,8 @@ impl Cell {
     pub(super) fn charge(&mut self, root: u32, cost: u32) {
         self.spent += u64::from(cost);
         self.branches += 1;
-        if let Some(kin) = self.kin(root) {
-            self.exemplars[kin].spent = self.exemplars[kin].spent.saturating_add(cost);
+        if let Some(slot) = self.slot_of_root(root) {
+            self.exemplars[slot].spent = self.exemplars[slot].spent.saturating_add(cost);
         }
     }
 }

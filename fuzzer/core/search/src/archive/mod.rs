@@ -1,11 +1,11 @@
 //! The archive: the cells that executions have reached, and recipes that reach them.
 
 mod cell;
-mod learned;
+mod delta;
 
 pub use cell::Cell;
 pub(crate) use cell::Exemplar;
-pub(crate) use learned::Learned;
+pub(crate) use delta::ArchiveDelta;
 
 use crate::recipe::{Point, Recipe};
 use misrule_world::{FacetId, Key, mix};
@@ -26,15 +26,15 @@ const CELLS_WITH_MANY: usize = 3_000;
 
 /// How new a reported key is to the archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Met {
+pub enum Novelty {
     /// A cell that no execution had reached.
     New(u32),
     /// A known cell, for the first time in this execution.
     Known(u32),
     /// A cell that this execution has reached before.
-    Again,
+    Repeated,
     /// A new key that was not kept, because its lens is full.
-    Beyond,
+    LensFull,
 }
 
 /// The cells of all lenses. While a task runs it lives in LibAFL's state.
@@ -74,16 +74,16 @@ impl Archive {
     }
 
     /// Counts a key of the execution, which descends from `root`.
-    pub fn meet(&mut self, key: Key, root: u32) -> Met {
-        let Some(at) = self.find_or_add(key) else { return Met::Beyond };
+    pub fn record_key(&mut self, key: Key, root: u32) -> Novelty {
+        let Some(at) = self.find_or_add(key) else { return Novelty::LensFull };
         let cell = &mut self.cells[at as usize];
         if cell.entered == self.run {
-            return Met::Again;
+            return Novelty::Repeated;
         }
         cell.entered = self.run;
         cell.runs += 1;
         cell.roots |= 1 << (root % u128::BITS);
-        if cell.runs == 1 { Met::New(at) } else { Met::Known(at) }
+        if cell.runs == 1 { Novelty::New(at) } else { Novelty::Known(at) }
     }
 
     /// Whether the key would make a new cell.

@@ -1,4 +1,4 @@
-use super::{Archive, EXEMPLARS, Exemplar, Met};
+use super::{Archive, EXEMPLARS, Exemplar, Novelty};
 use crate::codec::{decode, encode};
 use crate::recipe::{Origin, Point, Recipe};
 use crate::step::Event;
@@ -11,10 +11,10 @@ fn key(code: u64) -> Key {
 /// An execution with this recipe reaches the cell `code` at `depth`, which is also its price.
 fn reach(archive: &mut Archive, recipe: Recipe, code: u64, depth: u32) {
     archive.start_run();
-    let (Met::New(cell) | Met::Known(cell)) = archive.meet(key(code), recipe.root) else {
+    let (Novelty::New(cell) | Novelty::Known(cell)) = archive.record_key(key(code), recipe.root) else {
         panic!("a first visit")
     };
-    assert_eq!(archive.meet(key(code), recipe.root), Met::Again);
+    assert_eq!(archive.record_key(key(code), recipe.root), Novelty::Repeated);
     let event = Event { choice: Choice::Restart { node: 0 }, node: None, writes: 0, shape: 0 };
     let exemplar =
         Exemplar { point: Point { recipe: recipe.id, depth }, event, root: recipe.root, spent: depth };
@@ -82,9 +82,9 @@ fn a_result_brings_the_ancestors_that_the_receiver_has_dropped() {
     }
     reach(&mut second, branch(2, 1, 1, 90), 1, 120);
     let mut merged = start.clone();
-    assert_eq!(merged.learn(&first.learned_since(&start)), 0);
+    assert_eq!(merged.merge(&first.delta_since(&start)), 0);
     assert!(merged.recipe(1).is_none(), "nothing needs it");
-    assert_eq!(merged.learn(&second.learned_since(&start)), 1);
+    assert_eq!(merged.merge(&second.delta_since(&start)), 1);
     assert!(merged.recipe(1).is_some() && merged.recipe(2).is_some());
     assert_eq!(merged.cells()[0].runs(), 11);
     let sent = decode::<Archive>(&encode(&merged)).unwrap();

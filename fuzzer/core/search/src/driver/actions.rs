@@ -67,12 +67,12 @@ impl Driver {
 
     /// Whether the fault model and the profile of this execution have such choices.
     fn allows(&self, kind: ChoiceKind, enabled: &Enabled) -> bool {
-        enabled.contract.allows(kind) && self.drawer.faults().draws(kind)
+        enabled.contract.allows(kind) && self.generator.faults().draws(kind)
     }
 
     fn steer(&mut self, node: NodeId, steer: Steer, enabled: &Enabled) {
         let sampler = self.sampler.as_mut().expect("a root has started the sampler");
-        sampler.steer(node, steer, &self.drawer, enabled, &mut self.rng);
+        sampler.steer(node, steer, &self.generator, enabled, &mut self.rng);
     }
 
     /// One action of each kind that is possible at the node. In one state, the kinds always have the same order.
@@ -96,7 +96,8 @@ impl Driver {
         ];
         actions.extend(steers.iter().filter(|(applies, _)| *applies).map(|(_, steer)| Action::Steer(*steer)));
         actions.extend(bits(locals).map(|step| Action::Choose(Choice::Local { node, step })));
-        actions.extend(self.drawer.ask(ChoiceKind::Retry, node, enabled, &mut self.rng).map(Action::Choose));
+        actions
+            .extend(self.generator.ask(ChoiceKind::Retry, node, enabled, &mut self.rng).map(Action::Choose));
         actions.extend(offered(enabled).map(Action::Request));
         let inbox = (0..enabled.nodes)
             .filter(|from| enabled.reach(*from, node) > 0)
@@ -178,7 +179,7 @@ fn triggered(trigger: Trigger, run: &dyn Run) -> Option<NodeId> {
 mod tests {
     use super::{Driver, triggered};
     use crate::recipe::{Recipe, Trigger};
-    use crate::sampler::{Disks, Steer};
+    use crate::sampler::{DiskStats, Steer};
     use misrule_models::predicates::Holding;
     use misrule_world::{Choice, FaultProfile, Report, Run, Target, Watch};
 
@@ -194,7 +195,7 @@ mod tests {
         for seed in 0..8 {
             run.reset(seed, Watch { keys: true, model: true, ..Watch::default() }, &mut report);
             let mut driver = Driver::new(FaultProfile::Default);
-            driver.begin(&Recipe::root(seed, Disks::default()), run.enabled());
+            driver.begin(&Recipe::root(seed, DiskStats::default()), run.enabled());
             while run.enabled().last().number < 500
                 && let Some(choice) = driver.pick(&*run, &[])
             {

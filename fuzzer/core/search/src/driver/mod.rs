@@ -4,9 +4,9 @@ mod actions;
 
 use crate::archive::Archive;
 use crate::recipe::{Mutation, Origin, Planned, Recipe, Trigger};
-use crate::sampler::{self, Disks, Sampler};
+use crate::sampler::{self, DiskStats, Sampler};
 use crate::seeds::Seed;
-use misrule_engine::{Chooser, Drawer, Fitter, draw_argument};
+use misrule_engine::{ChoiceGenerator, Chooser, Fitter, draw_argument};
 use misrule_world::{Argument, Choice, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run};
 use std::collections::VecDeque;
 
@@ -19,7 +19,7 @@ const MISSES_MAX: u32 = 1_000;
 pub(crate) struct Driver {
     /// `None` until the first recipe begins.
     sampler: Option<Box<dyn Sampler>>,
-    drawer: Drawer,
+    generator: ChoiceGenerator,
     rng: Rng,
     script: VecDeque<Choice>,
     /// The position of the stored seed that is being replayed, and the progress in it.
@@ -37,7 +37,7 @@ impl Driver {
     pub(crate) fn new(faults: FaultProfile) -> Self {
         Self {
             sampler: None,
-            drawer: Drawer::new(faults),
+            generator: ChoiceGenerator::new(faults),
             // A placeholder: each recipe seeds the RNG again.
             rng: Rng::new(0),
             script: VecDeque::new(),
@@ -50,7 +50,7 @@ impl Driver {
     }
 
     /// The sampler's disk statistics.
-    pub(crate) fn disks(&self) -> Option<&Disks> {
+    pub(crate) fn disks(&self) -> Option<&DiskStats> {
         self.sampler.as_ref()?.disks()
     }
 
@@ -61,10 +61,10 @@ impl Driver {
         self.seed = None;
         self.planned.clear();
         self.misses = 0;
-        let Self { sampler, drawer, rng, .. } = self;
+        let Self { sampler, generator, rng, .. } = self;
         match &recipe.origin {
             Origin::Start(disks) => {
-                *sampler = Some(sampler::start(&recipe.tuning, disks, drawer, enabled, rng));
+                *sampler = Some(sampler::start(&recipe.tuning, disks, generator, enabled, rng));
             }
             Origin::Branch(_) => sampler.iter_mut().for_each(|sampler| sampler.prolong()),
         }
@@ -73,7 +73,7 @@ impl Driver {
                 Mutation::Play(choices) => self.script.extend(choices),
                 Mutation::Seed(at) => self.seed = Some((*at, Fitter::default())),
                 Mutation::Retune => {
-                    self.drawer.reset(enabled, &mut self.rng);
+                    self.generator.reset(enabled, &mut self.rng);
                     self.sampler.iter_mut().for_each(|it| it.retune(&recipe.tuning, enabled, &mut self.rng));
                 }
                 Mutation::Interrupt(event) => self.interrupt(*event, enabled),
@@ -91,7 +91,7 @@ impl Driver {
         if let Choice::Request { node, operation, argument, .. } = &mut choice
             && let Some((_, kind)) = enabled.operations.get(usize::from(*operation))
         {
-            *argument = promised(*argument, *kind, *node, enabled, &mut self.rng);
+            *argument = valid_argument(*argument, *kind, *node, enabled, &mut self.rng);
         }
         Some(choice)
     }
@@ -118,14 +118,14 @@ impl Driver {
         if self.misses > MISSES_MAX {
             return None;
         }
-        self.sampler.as_mut()?.next(&mut self.drawer, enabled, &mut self.rng)
+        self.sampler.as_mut()?.next(&mut self.generator, enabled, &mut self.rng)
     }
 }
 
 /// Corrects an argument so that it is valid for its kind. A request from another schedule may repeat a
 /// value that this execution has used, and a checker that relies on fresh values would report that as a
 /// failure.
-fn promised(argument: u32, kind: Argument, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> u32 {
+fn valid_argument(argument: u32, kind: Argument, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> u32 {
     match kind {
         Argument::Fresh => argument.max(enabled.fresh),
         Argument::Keyed { values: KeyedValues::Fresh | KeyedValues::FromTo, .. } => {

@@ -8,15 +8,15 @@
 //! For a branch, the specification resumes from a [checkpoint](checkpoints). Its work before the branch's
 //! origin is not counted, so results do not depend on which checkpoints a worker has.
 
-mod marks;
+mod checkpoints;
 
 use crate::campaign::{Campaign, Conformance};
 use crate::observed::Observed;
 use crate::summary::Summary;
 use crate::varying::Worlds;
-use marks::{Marks, SPACING, Trail};
+use checkpoints::{CheckpointCursor, Checkpoints, SPACING};
 use misrule_engine::{
-    Chooser, Combination, Execution, Misfit, Mode, SPEC, Unwatched, apart, execute, recover,
+    Chooser, Combination, Execution, IfDisabled, Mode, SPEC, Unwatched, apart, execute, recover,
 };
 use misrule_world::observe::{SpecCounts, has_spec_lens};
 use misrule_world::{Choice, Report, Rng, Run, Setup, SetupError, Tally, Violation, mix};
@@ -29,7 +29,7 @@ pub const FOLLOWED_ONE_IN: u64 = 32;
 /// long as a step of a fast target. A specification that needs more follows fewer executions.
 pub const WORK_PER_STEP: u64 = 3;
 
-/// An execution with new coverage is followed for so many steps after its last new point.
+/// An execution with new coverage is followed for this many steps after its last new point.
 const STEPS_AFTER_NEW: usize = 256;
 
 /// Following an execution of the sample stops after this much work, or after a quarter of all that the campaign has earned
@@ -67,7 +67,7 @@ impl Following {
 
 /// The cost of the specification in a campaign, as far as a task knows.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Ledger {
+pub(crate) struct SpecCost {
     /// Steps of the search.
     searched: u64,
     /// Steps that the specification followed.
@@ -76,14 +76,14 @@ pub(crate) struct Ledger {
     work: u64,
 }
 
-impl Ledger {
+impl SpecCost {
     pub(crate) fn of<'a>(summaries: impl Iterator<Item = &'a Summary>) -> Self {
-        let mut ledger = Self::default();
+        let mut spec_cost = Self::default();
         for summary in summaries {
-            ledger.searched += summary.steps + summary.recovery.steps;
-            ledger.charge(&summary.tally.of_spec().unwrap_or_default());
+            spec_cost.searched += summary.steps + summary.recovery.steps;
+            spec_cost.charge(&summary.tally.of_spec().unwrap_or_default());
         }
-        ledger
+        spec_cost
     }
 
     fn charge(&mut self, counts: &SpecCounts) {
@@ -100,8 +100,8 @@ impl Ledger {
     /// over its budget, as after new coverage or a long execution.
     fn price(self) -> u64 {
         let fair = self.work / self.followed.max(1) / WORK_PER_STEP;
-        let debt = self.work.div_ceil(self.earned().max(WORK_ALWAYS_ALLOWED));
-        fair.saturating_mul(debt * debt).max(FOLLOWED_ONE_IN)
+        let overrun = self.work.div_ceil(self.earned().max(WORK_ALWAYS_ALLOWED));
+        fair.saturating_mul(overrun * overrun).max(FOLLOWED_ONE_IN)
     }
 }
 
@@ -113,10 +113,10 @@ impl Credit {
     /// Spends credit, and returns whether the execution is followed. If the credit is below the price, the
     /// chance is `credit / price`, and the credit is used up either way. So short tasks follow their share of
     /// long executions too, and no more.
-    fn buys(&mut self, price: u64, rng: &mut Rng) -> bool {
-        let buys = rng.next() % price.max(1) < self.0;
+    fn try_spend(&mut self, price: u64, rng: &mut Rng) -> bool {
+        let is_paid = rng.next() % price.max(1) < self.0;
         self.0 = self.0.saturating_sub(price);
-        buys
+        is_paid
     }
 }
 
@@ -126,7 +126,7 @@ fn counts(run: &dyn Run) -> SpecCounts {
 
 /// Replays choices until the specification has done `work_max` work after the origin, and saves checkpoints
 /// meanwhile.
-struct Rationed<'a> {
+struct BudgetedReplay<'a> {
     choices: &'a [Choice],
     given: usize,
     origin: usize,
@@ -134,10 +134,10 @@ struct Rationed<'a> {
     before: SpecCounts,
     at_origin: Option<SpecCounts>,
     work_max: u64,
-    trail: Trail<'a>,
+    cursor: CheckpointCursor<'a>,
 }
 
-impl Rationed<'_> {
+impl BudgetedReplay<'_> {
     /// Whether the specification has used up its work, or has given up.
     fn is_over(&self, run: &dyn Run) -> bool {
         let now = counts(run);
@@ -146,7 +146,7 @@ impl Rationed<'_> {
     }
 }
 
-impl Chooser for Rationed<'_> {
+impl Chooser for BudgetedReplay<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         if self.given == self.origin && self.at_origin.is_none() {
             self.at_origin = Some(counts(run));
@@ -157,7 +157,7 @@ impl Chooser for Rationed<'_> {
             if self.is_over(run) {
                 return None;
             }
-            self.trail.mark(self.given, run);
+            self.cursor.checkpoint(self.given, run);
         }
         let choice = *self.choices.get(self.given)?;
         self.given += 1;
@@ -168,9 +168,9 @@ impl Chooser for Rationed<'_> {
 /// The worlds and checkpoints that a worker keeps between tasks, because loading a specification takes longer
 /// than a short task.
 #[derive(Default)]
-pub(crate) struct Followed {
+pub(crate) struct SpecCache {
     worlds: Worlds,
-    marks: Marks,
+    checkpoints: Checkpoints,
 }
 
 /// How far an execution is followed.
@@ -181,45 +181,45 @@ struct Extent {
 }
 
 /// Picks executions of one task, and follows them.
-pub(crate) struct Sample {
-    followed: Followed,
+pub(crate) struct SpecSampler {
+    followed: SpecCache,
     /// The specification's counts in this task.
     tally: Tally,
-    ledger: Ledger,
+    spec_cost: SpecCost,
     rng: Rng,
     /// Whether the next execution is followed whatever its price.
     is_due: bool,
     credit: Credit,
 }
 
-impl Sample {
+impl SpecSampler {
     pub(crate) fn new(
         campaign: &Campaign<'_>,
-        followed: Followed,
+        followed: SpecCache,
         seed: u64,
-        ledger: Ledger,
+        spec_cost: SpecCost,
     ) -> Result<Self, SetupError> {
-        let mut sample = Self {
+        let mut spec_sampler = Self {
             followed,
             tally: Tally::default(),
-            ledger,
+            spec_cost,
             rng: Rng::new(mix(seed ^ SALT)),
             // Even the shortest campaign checks one execution against the specification.
-            is_due: ledger.followed == 0,
+            is_due: spec_cost.followed == 0,
             credit: Credit::default(),
         };
         // Add zero counts, so that a task that follows nothing still lists the specification's actions.
-        sample.enter(campaign, Combination::default())?;
-        let earlier = counts(sample.followed.worlds.current());
-        sample.tally.add_spec(&earlier.since(&earlier));
-        Ok(sample)
+        spec_sampler.enter(campaign, Combination::default())?;
+        let earlier = counts(spec_sampler.followed.worlds.current());
+        spec_sampler.tally.add_spec(&earlier.since(&earlier));
+        Ok(spec_sampler)
     }
 
     fn enter(&mut self, campaign: &Campaign<'_>, combination: Combination) -> Result<(), SetupError> {
         let open = || campaign.target.open(&Setup { lenses: Vec::new(), ..campaign.setup_of(combination)? });
         // A checkpoint would keep the specification of a closed world in memory.
         if self.followed.worlds.enter(combination, open)?.is_some() {
-            self.followed.marks = Marks::default();
+            self.followed.checkpoints = Checkpoints::default();
         }
         Ok(())
     }
@@ -241,7 +241,7 @@ impl Sample {
         let execution = &observed.execution;
         let recovery_steps = execution.recovery.map_or(0, |recovered| recovered.steps);
         let steps = u64::from(execution.steps() + recovery_steps);
-        self.ledger.searched += steps;
+        self.spec_cost.searched += steps;
         self.credit.0 += steps;
         // The specification follows a failing execution later, when its cause is classified.
         if execution.violation.is_some() {
@@ -254,9 +254,9 @@ impl Sample {
         }
         // The price covers all steps from the start, because there may be no checkpoint before the origin.
         let steps_from_start = u64::from(execution.resumed) + steps;
-        let price = steps_from_start.saturating_mul(self.ledger.price());
-        let work = WORK_ALWAYS_ALLOWED.max(self.ledger.earned() / 4);
-        (is_due || self.credit.buys(price, &mut self.rng)).then_some(Extent { steps: usize::MAX, work })
+        let price = steps_from_start.saturating_mul(self.spec_cost.price());
+        let work = WORK_ALWAYS_ALLOWED.max(self.spec_cost.earned() / 4);
+        (is_due || self.credit.try_spend(price, &mut self.rng)).then_some(Extent { steps: usize::MAX, work })
     }
 
     fn execute(&mut self, observed: &Observed, extent: Extent) -> Execution {
@@ -267,10 +267,10 @@ impl Sample {
             _ => (&all[..], None),
         };
         let origin = choices.len().min((observed.execution.resumed + observed.returned) as usize);
-        let Followed { worlds, marks } = &mut self.followed;
+        let SpecCache { worlds, checkpoints } = &mut self.followed;
         let before = counts(worlds.current());
-        let mode = Mode { seed: observed.draws, watch: SPEC, misfit: Misfit::Skip };
-        let mut rationed = Rationed {
+        let mode = Mode { seed: observed.draws, watch: SPEC, if_disabled: IfDisabled::Skip };
+        let mut replay = BudgetedReplay {
             choices,
             given: 0,
             origin,
@@ -278,45 +278,45 @@ impl Sample {
             at_origin: (origin == 0).then(|| before.clone()),
             before,
             work_max: extent.work,
-            trail: marks.along((observed.combination, observed.draws), choices, origin),
+            cursor: checkpoints.cursor_for((observed.combination, observed.draws), choices, origin),
         };
         let mut execution = Execution::default();
         let mut report = Report::default();
         apart(worlds.current_mut(), |run| {
-            rationed.trail.resume(run);
-            execute(run, mode, &[], Some(&mut rationed), &mut Unwatched, &mut report, &mut execution);
-            let has_run_all = rationed.given == choices.len();
+            replay.cursor.resume(run);
+            execute(run, mode, &[], Some(&mut replay), &mut Unwatched, &mut report, &mut execution);
+            let has_run_all = replay.given == choices.len();
             let has_passed = execution.violation.is_none() && !execution.disk_full;
             if let Some(core) = core
                 && has_run_all
                 && has_passed
-                && !rationed.is_over(run)
+                && !replay.is_over(run)
             {
                 recover(run, core, &mut Unwatched, &mut report, &mut execution);
             }
         });
         let after = counts(worlds.current());
-        let mut counted = after.since(rationed.at_origin.as_ref().unwrap_or(&after));
+        let mut counted = after.since(replay.at_origin.as_ref().unwrap_or(&after));
         // No checkpoint is saved after a verdict, so a verdict before the origin is always seen and can count
         // too.
-        let whole = after.since(&rationed.before);
+        let whole = after.since(&replay.before);
         counted.executions = 1;
         counted.refused = whole.refused;
         counted.out_of_bounds = whole.out_of_bounds;
-        self.ledger.charge(&counted);
+        self.spec_cost.charge(&counted);
         self.tally.add_spec(&counted);
         execution
     }
 
     /// Returns this task's counts, and the cache for the next task.
-    pub(crate) fn close(self) -> (Tally, Followed) {
+    pub(crate) fn close(self) -> (Tally, SpecCache) {
         (self.tally, self.followed)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Credit, FOLLOWED_ONE_IN, Ledger, WORK_PER_STEP};
+    use super::{Credit, FOLLOWED_ONE_IN, SpecCost, WORK_PER_STEP};
     use misrule_world::Rng;
 
     #[test]
@@ -325,16 +325,16 @@ mod tests {
         let tasks = 20_000;
         let earned = 12_500;
         let price = 160_000;
-        let spent = (0..tasks).filter(|_| Credit(earned).buys(price, &mut rng)).count() as u64 * price;
+        let spent = (0..tasks).filter(|_| Credit(earned).try_spend(price, &mut rng)).count() as u64 * price;
         assert!(spent.abs_diff(tasks * earned) < tasks * earned / 10, "{spent}");
         let mut rich = Credit(price + 7);
-        assert!(rich.buys(price, &mut rng));
+        assert!(rich.try_spend(price, &mut rng));
         assert_eq!(rich.0, 7);
     }
 
     #[test]
     fn the_price_follows_the_work_and_the_debt() {
-        let price = |searched, followed, each| Ledger { searched, followed, work: followed * each }.price();
+        let price = |searched, followed, each| SpecCost { searched, followed, work: followed * each }.price();
         assert_eq!([price(0, 0, 0), price(1 << 20, 100, WORK_PER_STEP)], [FOLLOWED_ONE_IN; 2]);
         assert_eq!(price(1 << 20, 100, 500 * WORK_PER_STEP), 500);
         assert!(price(1 << 20, 5_000, 500 * WORK_PER_STEP) > 1_000);

@@ -3,15 +3,20 @@
 
 use super::tuning::small;
 use super::workload::request;
-use misrule_engine::{Drawer, draw_keep, draw_outcome, draw_power_loss};
+use misrule_engine::{ChoiceGenerator, draw_keep, draw_outcome, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
 
 /// A choice of this kind, or `None` if the drawn one is not enabled. Each enabled choice has a chance, whatever
 /// earlier executions have shown of the target. The caller checks that the fault profile has the kind.
-pub fn arbitrary(kind: ChoiceKind, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+pub fn arbitrary(
+    kind: ChoiceKind,
+    generator: &mut ChoiceGenerator,
+    enabled: &Enabled,
+    rng: &mut Rng,
+) -> Option<Choice> {
     let node = rng.below(enabled.nodes.into()) as NodeId;
     match kind {
-        // The drawer puts faults inside a call only at nodes with files. It cannot change, because the `tail` of
+        // The choice generator puts faults inside a call only at nodes with files. It cannot change, because the `tail` of
         // a stored schedule must keep drawing the same choices.
         ChoiceKind::Crash if rng.chance(1, 2) => {
             let at = position(rng);
@@ -42,7 +47,7 @@ pub fn arbitrary(kind: ChoiceKind, drawer: &mut Drawer, enabled: &Enabled, rng: 
         | ChoiceKind::Abandon
         | ChoiceKind::Clog
         | ChoiceKind::Unclog
-        | ChoiceKind::Jump => drawer.of_kind(kind, enabled, rng),
+        | ChoiceKind::Jump => generator.of_kind(kind, enabled, rng),
         // The campaign decides which executions end in a liveness phase.
         ChoiceKind::Recover => None,
     }

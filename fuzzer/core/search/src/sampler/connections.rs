@@ -15,7 +15,7 @@ pub(super) struct Connections {
 }
 
 impl Connections {
-    /// Opens all links. `hold` applies to those that are broken afterwards.
+    /// Opens all links. `hold` applies to those that are broken afterward.
     pub(super) fn open(&mut self, hold: bool, enabled: &Enabled) {
         self.broken.clear();
         self.broken.resize(enabled.links.all().len(), false);

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 /// The sampler's statistics on the disk operations of each kind of call.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) struct Disks {
+pub(crate) struct DiskStats {
     /// The [kinds of calls](input_kind) that have written, each with the disk operations of the last one that
     /// did.
     operations: Vec<(u16, u16)>,
@@ -24,7 +24,7 @@ pub(crate) struct Disks {
     running: Option<(u16, u64)>,
 }
 
-impl Disks {
+impl DiskStats {
     /// Records that `call` runs next, without a fault.
     pub(crate) fn watch(&mut self, call: Choice, enabled: &Enabled) {
         self.running = Some((input_kind(call), enabled.totals.writes));
@@ -96,7 +96,7 @@ pub(super) fn may_stop(node: NodeId, enabled: &Enabled) -> bool {
     if enabled.is_up(node) { enabled.has_crashes() } else { enabled.contract.down > 0 }
 }
 
-/// Draws a crash point in a call that has about so many disk operations.
+/// Draws a crash point in a call that has about this many disk operations.
 pub(crate) fn draw_crash_point(node: NodeId, operations: u32, enabled: &Enabled, rng: &mut Rng) -> Choice {
     // A crash before the first operation leaves the same disk as one before the call.
     let at = if rng.chance(1, 16) { 0 } else { 1 + rng.below(operations) };

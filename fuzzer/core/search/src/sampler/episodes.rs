@@ -8,7 +8,7 @@
 use super::connections::Connections;
 use super::tuning::{Chance, one_of};
 use super::{Sampler, Steer, Tuning, workload};
-use misrule_engine::{Drawer, draw_keep, draw_outcome, draw_power_loss};
+use misrule_engine::{ChoiceGenerator, draw_keep, draw_outcome, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, Keep, NO_CLIENT, NodeId, Rng, bits};
 use std::collections::VecDeque;
 
@@ -46,7 +46,7 @@ const FAULTS: [(Fault, ChoiceKind); 10] = [
 
 /// A planned part of an episode. When it is due, it becomes a choice if it still applies.
 #[derive(Clone, Copy, Debug)]
-enum Act {
+enum Action {
     /// A client request, at this node or a random one.
     Ask(Option<NodeId>),
     Read,
@@ -54,28 +54,28 @@ enum Act {
     Operate(NodeId),
     Wait(u8),
     Deliver,
-    Strike(Fault, NodeId),
+    Inject(Fault, NodeId),
     Disorder(NodeId),
     Heal,
     Restart(NodeId),
 }
 
 // In the order of `Cluster::WAITS`.
-const REPLIES: Act = Act::Wait(Cluster::REPLIES);
-const MS_1: Act = Act::Wait(1);
-const MS_10: Act = Act::Wait(2);
-const MS_100: Act = Act::Wait(3);
-const S_1: Act = Act::Wait(4);
-const S_3: Act = Act::Wait(5);
+const REPLIES: Action = Action::Wait(Cluster::REPLIES);
+const MS_1: Action = Action::Wait(1);
+const MS_10: Action = Action::Wait(2);
+const MS_100: Action = Action::Wait(3);
+const S_1: Action = Action::Wait(4);
+const S_3: Action = Action::Wait(5);
 
 #[derive(Clone, Debug)]
 pub(super) struct Episodes {
     /// Bit set of the [`FAULTS`] of this execution. Some bugs need one kind several times, and no other.
     faults: u64,
     /// The chance that an episode leaves its fault in place for the next one.
-    lingers: Chance,
+    keep_fault: Chance,
     left: u32,
-    acts: VecDeque<Act>,
+    actions: VecDeque<Action>,
     connections: Connections,
     /// The node that a branch has chosen for the next fault.
     victim: Option<NodeId>,
@@ -83,8 +83,13 @@ pub(super) struct Episodes {
 
 /// A request for one of the selected operations. Other samplers disable some operations per execution, but
 /// servers run too few executions for that.
-fn request(node: NodeId, is_meant: impl Fn(u8) -> bool, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-    workload::request(node, |operation| is_meant(operation).into(), enabled, rng)
+fn request(
+    node: NodeId,
+    is_selected: impl Fn(u8) -> bool,
+    enabled: &Enabled,
+    rng: &mut Rng,
+) -> Option<Choice> {
+    workload::request(node, |operation| is_selected(operation).into(), enabled, rng)
 }
 
 impl Episodes {
@@ -93,9 +98,9 @@ impl Episodes {
         connections.open(false, enabled);
         let mut episodes = Self {
             faults: 0,
-            lingers: Chance(0),
+            keep_fault: Chance(0),
             left: one_of([2, 4, 8], rng),
-            acts: VecDeque::new(),
+            actions: VecDeque::new(),
             connections,
             victim: None,
         };
@@ -103,12 +108,12 @@ impl Episodes {
         episodes
     }
 
-    fn draw_fault(&self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Fault> {
+    fn draw_fault(&self, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Fault> {
         (0..8).find_map(|_| {
             let (fault, kind) = FAULTS[usize::from(rng.bit_of(self.faults & ((1 << FAULTS.len()) - 1))?)];
             let is_possible = enabled.contract.allows(kind)
                 && (enabled.nodes > 1 || !matches!(fault, Fault::Partition | Fault::Delay));
-            (is_possible && Chance(24).strikes(kind, drawer, rng)).then_some(fault)
+            (is_possible && Chance(24).hits_fault(kind, generator, rng)).then_some(fault)
         })
     }
 
@@ -116,55 +121,55 @@ impl Episodes {
     fn ask(&mut self, node: Option<NodeId>, rng: &mut Rng) {
         let are_apart = rng.chance(1, 3);
         for at in 0..one_of([1, 2, 3, 5], rng) {
-            self.acts.extend((are_apart && at > 0).then_some(REPLIES));
-            self.acts.push_back(Act::Ask(node.filter(|_| rng.chance(2, 3))));
+            self.actions.extend((are_apart && at > 0).then_some(REPLIES));
+            self.actions.push_back(Action::Ask(node.filter(|_| rng.chance(2, 3))));
         }
     }
 
     /// Plans a few deliveries or short waits, so that requests are still in progress afterward.
     fn interrupt(&mut self, rng: &mut Rng) {
-        let act = one_of([Act::Deliver, MS_1, MS_1, MS_10, MS_100], rng);
-        self.acts.extend((0..rng.below(4)).map(|_| act));
+        let action = one_of([Action::Deliver, MS_1, MS_1, MS_10, MS_100], rng);
+        self.actions.extend((0..rng.below(4)).map(|_| action));
     }
 
     /// Plans a wait of 0.1 seconds, which triggers no timeout, up to 9 seconds.
     fn pass_time(&mut self, rng: &mut Rng) {
         let (wait, times) =
             one_of([(MS_100, 1), (S_1, 1), (S_1, 2), (S_3, 1), (S_3, 1), (S_3, 2), (S_3, 3)], rng);
-        self.acts.extend((0..times).map(|_| wait));
+        self.actions.extend((0..times).map(|_| wait));
     }
 
-    fn plan(&mut self, cluster: &Cluster, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+    fn plan(&mut self, cluster: &Cluster, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) {
         let any = rng.below(enabled.nodes.into()) as NodeId;
         let node = self.victim.take().unwrap_or(if rng.chance(1, 2) { cluster.busiest } else { any });
-        let fault = self.draw_fault(drawer, enabled, rng);
-        let strike = fault.map(|fault| Act::Strike(fault, node));
+        let fault = self.draw_fault(generator, enabled, rng);
+        let inject = fault.map(|fault| Action::Inject(fault, node));
         self.ask(None, rng);
-        self.acts.push_back(REPLIES);
+        self.actions.push_back(REPLIES);
         // These faults hit later disk operations, so they are injected before the requests.
-        let is_trap = matches!(fault, Some(Fault::CrashPoint | Fault::Stall | Fault::DiskError));
-        self.acts.extend(strike.filter(|_| is_trap));
-        self.acts.extend(rng.chance(1, 6).then_some(Act::Disorder(node)));
+        let hits_later_writes = matches!(fault, Some(Fault::CrashPoint | Fault::Stall | Fault::DiskError));
+        self.actions.extend(inject.filter(|_| hits_later_writes));
+        self.actions.extend(rng.chance(1, 6).then_some(Action::Disorder(node)));
         if enabled.operations.iter().skip(cluster.kill.into()).any(|(weight, _)| *weight > 0)
             && rng.chance(1, 2)
         {
-            self.acts.extend([Act::Operate(node), one_of([MS_10, MS_100, MS_100, S_1], rng)]);
+            self.actions.extend([Action::Operate(node), one_of([MS_10, MS_100, MS_100, S_1], rng)]);
         }
-        if is_trap || rng.chance(1, 2) {
+        if hits_later_writes || rng.chance(1, 2) {
             self.ask(Some(node), rng);
             self.interrupt(rng);
         }
         match fault {
             Some(Fault::Outage) => {
-                self.acts.extend((0..enabled.nodes).map(|node| Act::Strike(Fault::PowerLoss, node)));
+                self.actions.extend((0..enabled.nodes).map(|node| Action::Inject(Fault::PowerLoss, node)));
             }
             Some(Fault::DiskError) if rng.chance(1, 2) => {
-                self.acts.extend([REPLIES, Act::Strike(Fault::PowerLoss, node)]);
+                self.actions.extend([REPLIES, Action::Inject(Fault::PowerLoss, node)]);
             }
             Some(Fault::Stall) if rng.chance(2, 3) => {
-                self.acts.extend([MS_100, Act::Strike(Fault::PowerLoss, node)]);
+                self.actions.extend([MS_100, Action::Inject(Fault::PowerLoss, node)]);
             }
-            _ => self.acts.extend(strike.filter(|_| !is_trap)),
+            _ => self.actions.extend(inject.filter(|_| !hits_later_writes)),
         }
         // A node that has just lost its peers still takes requests.
         if matches!(fault, Some(Fault::Partition | Fault::Delay)) && rng.chance(1, 2) {
@@ -173,54 +178,62 @@ impl Episodes {
         if rng.chance(3, 4) {
             self.pass_time(rng);
             self.ask(None, rng);
-            self.acts.extend([REPLIES, Act::Read, Act::Read]);
+            self.actions.extend([REPLIES, Action::Read, Action::Read]);
         }
-        if fault == Some(Fault::Outage) || !self.lingers.hits(rng) {
-            self.mend(node, drawer, enabled, rng);
+        if fault == Some(Fault::Outage) || !self.keep_fault.hits(rng) {
+            self.plan_repair(node, generator, enabled, rng);
         }
-        self.acts.extend([Act::Read, REPLIES]);
+        self.actions.extend([Action::Read, REPLIES]);
     }
 
-    fn mend(&mut self, victim: NodeId, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
-        self.acts.extend([Act::Heal, Act::Ask(Some(victim))]);
+    fn plan_repair(&mut self, victim: NodeId, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) {
+        self.actions.extend([Action::Heal, Action::Ask(Some(victim))]);
         // A node repairs its files when it starts.
-        if Chance(8).strikes(ChoiceKind::Crash, drawer, rng) {
-            self.acts.extend([Act::Strike(Fault::CrashPoint, victim), Act::Restart(victim), MS_100]);
+        if Chance(8).hits_fault(ChoiceKind::Crash, generator, rng) {
+            self.actions.extend([Action::Inject(Fault::CrashPoint, victim), Action::Restart(victim), MS_100]);
         }
-        self.acts.extend((0..enabled.nodes).map(Act::Restart));
-        self.acts.push_back(one_of([MS_100, S_1, S_3], rng));
+        self.actions.extend((0..enabled.nodes).map(Action::Restart));
+        self.actions.push_back(one_of([MS_100, S_1, S_3], rng));
     }
 
-    fn choice(&mut self, act: Act, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn choice(
+        &mut self,
+        action: Action,
+        generator: &mut ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
         // A request would wake a paused node.
         let awake = enabled.awake();
         let read = enabled.cluster()?.read;
-        match act {
-            Act::Ask(node) => {
+        match action {
+            Action::Ask(node) => {
                 let node = node.filter(|node| awake >> node & 1 != 0).or_else(|| rng.bit_of(awake))?;
                 request(node, |operation| !enabled.is_of_operator(operation), enabled, rng)
             }
-            Act::Read => request(rng.bit_of(awake)?, |operation| Some(operation) == read, enabled, rng),
-            Act::Operate(node) if awake >> node & 1 == 0 => None,
-            Act::Operate(node) => request(node, |operation| enabled.is_of_operator(operation), enabled, rng),
-            Act::Wait(Cluster::REPLIES) if enabled.clients_waiting == 0 => None,
-            Act::Wait(timer) => Some(Choice::Timer { node: bits(enabled.up).next()?, timer }),
-            Act::Deliver => drawer.of_kind(ChoiceKind::Deliver, enabled, rng),
-            Act::Strike(fault, node) => self.strike(fault, node, enabled, rng),
-            Act::Disorder(node) => Some(Choice::Draw {
+            Action::Read => request(rng.bit_of(awake)?, |operation| Some(operation) == read, enabled, rng),
+            Action::Operate(node) if awake >> node & 1 == 0 => None,
+            Action::Operate(node) => {
+                request(node, |operation| enabled.is_of_operator(operation), enabled, rng)
+            }
+            Action::Wait(Cluster::REPLIES) if enabled.clients_waiting == 0 => None,
+            Action::Wait(timer) => Some(Choice::Timer { node: bits(enabled.up).next()?, timer }),
+            Action::Deliver => generator.of_kind(ChoiceKind::Deliver, enabled, rng),
+            Action::Inject(fault, node) => self.inject(fault, node, enabled, rng),
+            Action::Disorder(node) => Some(Choice::Draw {
                 node,
                 name: Cluster::DISORDER,
                 value: rng.below(enabled.draws[usize::from(Cluster::DISORDER)]),
             }),
-            Act::Heal => {
+            Action::Heal => {
                 self.connections.open(false, enabled);
                 None
             }
-            Act::Restart(node) => (!enabled.is_up(node)).then_some(Choice::Restart { node }),
+            Action::Restart(node) => (!enabled.is_up(node)).then_some(Choice::Restart { node }),
         }
     }
 
-    fn strike(&mut self, fault: Fault, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn inject(&mut self, fault: Fault, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         let bound = 2 << rng.below(5);
         let at = 1 + rng.below(bound) as u16;
         match fault {
@@ -261,19 +274,19 @@ impl Episodes {
 }
 
 impl Sampler for Episodes {
-    fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn next(&mut self, generator: &mut ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         let cluster = enabled.cluster()?;
         loop {
             let choice = if let Some(link) = self.connections.next(None, enabled) {
                 Some(link)
-            } else if let Some(act) = self.acts.pop_front() {
-                self.choice(act, drawer, enabled, rng)
+            } else if let Some(action) = self.actions.pop_front() {
+                self.choice(action, generator, enabled, rng)
             } else {
                 self.left = self.left.checked_sub(1)?;
-                self.plan(cluster, drawer, enabled, rng);
+                self.plan(cluster, generator, enabled, rng);
                 None
             };
-            if let Some(choice) = choice.filter(|choice| drawer.faults().draws(choice.kind())) {
+            if let Some(choice) = choice.filter(|choice| generator.faults().draws(choice.kind())) {
                 return Some(choice);
             }
         }
@@ -285,15 +298,15 @@ impl Sampler for Episodes {
 
     fn retune(&mut self, tuning: &Tuning, _: &Enabled, _: &mut Rng) {
         let mut read = tuning.reader();
-        self.lingers = Chance(read(&[0, 12, 24], &[48]));
+        self.keep_fault = Chance(read(&[0, 12, 24], &[48]));
         let has_all = read(&[0, 1], &[]);
         self.faults = (0..FAULTS.len()).map(|at| u64::from(has_all | read(&[0, 1], &[])) << at).sum();
     }
 
     /// Begins a new episode, whose fault hits this node.
-    fn steer(&mut self, node: NodeId, steer: Steer, _: &Drawer, _: &Enabled, _: &mut Rng) {
+    fn steer(&mut self, node: NodeId, steer: Steer, _: &ChoiceGenerator, _: &Enabled, _: &mut Rng) {
         if steer != Steer::Deliver {
-            self.acts.clear();
+            self.actions.clear();
             self.victim = Some(node);
         }
     }

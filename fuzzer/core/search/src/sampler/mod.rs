@@ -16,20 +16,20 @@ mod tuning;
 mod workload;
 
 pub use arbitrary::arbitrary;
-pub(crate) use disks::{Disks, draw_crash_point, draw_failing_operation};
+pub(crate) use disks::{DiskStats, draw_crash_point, draw_failing_operation};
 pub(crate) use tuning::{Tuning, one_of, small};
 pub(crate) use workload::offered;
 
 use episodes::Episodes;
-use misrule_engine::Drawer;
+use misrule_engine::ChoiceGenerator;
 use misrule_world::{Choice, Enabled, MessageId, NodeId, Rng};
 use phases::Phases;
 use rounds::Rounds;
 
-/// Draws one execution. The caller keeps the [`Drawer`], which holds the weights of the fault profile.
+/// Draws one execution. The caller keeps the [`ChoiceGenerator`], which holds the weights of the fault profile.
 pub(crate) trait Sampler {
     /// The next choice, or `None` at the end of the execution.
-    fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice>;
+    fn next(&mut self, generator: &mut ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Choice>;
 
     /// Called when a branch begins. The sampler then continues until the branch's length ends the execution.
     fn prolong(&mut self);
@@ -38,10 +38,17 @@ pub(crate) trait Sampler {
     fn retune(&mut self, tuning: &Tuning, enabled: &Enabled, rng: &mut Rng);
 
     /// Applies a branch's action to a node, as far as this sampler supports it.
-    fn steer(&mut self, node: NodeId, steer: Steer, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng);
+    fn steer(
+        &mut self,
+        node: NodeId,
+        steer: Steer,
+        generator: &ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    );
 
     /// The disk statistics to pass on to the next execution.
-    fn disks(&self) -> Option<&Disks> {
+    fn disks(&self) -> Option<&DiskStats> {
         None
     }
 
@@ -76,15 +83,15 @@ pub(crate) enum Steer {
     CrashInWrite,
 }
 
-/// Starts the sampler that suits the system, and resets the drawer for it.
+/// Starts the sampler that suits the system, and resets the choice generator for it.
 pub(crate) fn start(
     tuning: &Tuning,
-    disks: &Disks,
-    drawer: &mut Drawer,
+    disks: &DiskStats,
+    generator: &mut ChoiceGenerator,
     enabled: &Enabled,
     rng: &mut Rng,
 ) -> Box<dyn Sampler> {
-    drawer.reset(enabled, rng);
+    generator.reset(enabled, rng);
     if enabled.cluster().is_some() {
         Box::new(Episodes::new(tuning, enabled, rng))
     } else if enabled.timing().is_some() && rng.chance(7, 8) {

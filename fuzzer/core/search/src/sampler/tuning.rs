@@ -1,6 +1,6 @@
 //! The parameters of a sampler as fuzz input, and the distributions that all samplers share.
 
-use misrule_engine::Drawer;
+use misrule_engine::ChoiceGenerator;
 use misrule_world::{ChoiceKind, FaultWeights, Rng};
 use serde::{Deserialize, Serialize};
 
@@ -79,13 +79,13 @@ impl Chance {
     /// Draws whether a fault happens. `self` is its chance in the default profile; other profiles scale that
     /// by the fault's weight.
     #[inline]
-    pub(super) fn strikes(self, fault: ChoiceKind, drawer: &Drawer, rng: &mut Rng) -> bool {
+    pub(super) fn hits_fault(self, fault: ChoiceKind, generator: &ChoiceGenerator, rng: &mut Rng) -> bool {
         // Only partitions have several entries in a profile, and summing those in each step would be slow.
         let usual = || match fault {
             ChoiceKind::Cut | ChoiceKind::Clog => FaultWeights::default().of_choice(fault),
             _ => fault.row().weight.into(),
         };
-        self.0 > 0 && rng.chance(self.0 * drawer.faults().of_choice(fault), Self::WHOLE * usual())
+        self.0 > 0 && rng.chance(self.0 * generator.faults().of_choice(fault), Self::WHOLE * usual())
     }
 }
 
@@ -93,7 +93,7 @@ pub(crate) fn one_of<T: Copy, const N: usize>(values: [T; N], rng: &mut Rng) -> 
     values[rng.below(N as u32) as usize]
 }
 
-/// A number of at most so many bits. Small ones are likelier.
+/// A number of at most this many bits. Small ones are likelier.
 pub(crate) fn small(bits: u32, rng: &mut Rng) -> u32 {
     let bound = 2 << rng.below(bits);
     rng.below(bound)

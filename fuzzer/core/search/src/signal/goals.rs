@@ -78,7 +78,7 @@ impl Goals {
     }
 
     /// Reports the keys of all goals that the last step reached.
-    fn look(&mut self, node: Option<NodeId>, mut key: impl FnMut(u8, u64)) {
+    fn report_reached(&mut self, node: Option<NodeId>, mut key: impl FnMut(u8, u64)) {
         goals::each_reached(|hit| {
             if hit.origin == Origin::Code || self.reads_model {
                 self.reach(Reached { code: code(hit.id), node, step: self.step }, &mut key);
@@ -120,12 +120,12 @@ impl Signal for Goals {
     fn start(&mut self, _enabled: &Enabled, _report: &Report) {
         self.step = 0;
         self.history.clear();
-        self.look(None, |_, _| {});
+        self.report_reached(None, |_, _| {});
     }
 
     fn step(&mut self, _run: &dyn Run, report: &mut Report, emit: Emit) {
         self.step += 1;
-        self.look(report.choice.node(), |facet, code| emit.key(report, facet, code));
+        self.report_reached(report.choice.node(), |facet, code| emit.key(report, facet, code));
     }
 
     fn copy(&self) -> Box<dyn Signal> {

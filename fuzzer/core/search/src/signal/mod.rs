@@ -50,7 +50,7 @@ pub const CELL_ORDER: &str = "cell-order";
 pub(crate) const ALL_PREDICATES: &str = "all-predicates";
 pub(crate) const TWO_NODES: &str = "two-nodes";
 /// A placeholder for a disabled lens, so that the other lenses keep their positions.
-pub(crate) const CLOSED: &str = "none";
+pub(crate) const DISABLED_LENS: &str = "none";
 
 /// Computes keys from the effects of a step.
 trait Signal {
@@ -84,12 +84,13 @@ pub(crate) fn growth_facet(setup: &Setup) -> Option<FacetId> {
 /// # Errors
 /// Settings that conflict, a lens that the target does not have, or a signal that has nothing to read.
 pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
-    let is_own = |name: &String| name != CLOSED && SIGNALS.iter().all(|(signal, _)| signal != name);
+    let is_own = |name: &String| name != DISABLED_LENS && SIGNALS.iter().all(|(signal, _)| signal != name);
     if setup.lenses.iter().all(is_own) {
         return target.open(setup);
     }
     if setup.lenses.iter().any(|name| name == EDGES) && misrule_edges::count() == 0 {
-        let how = "MISRULE_EDGES=CRATES RUSTC_WRAPPER=$PWD/fuzzer/edges/rustc cargo build --release --target-dir target/edges";
+        let how = "MISRULE_EDGES=CRATES RUSTC_WRAPPER=$PWD/fuzzer/edges/rustc \
+                   cargo build --release --target-dir target/edges";
         return Err(SetupError(format!("this program counts no code edges; one that does: {how}")));
     }
     if setup.lenses[0] == CELL_ORDER {
@@ -105,7 +106,7 @@ pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> 
     let vocabulary = run.vocabulary();
     let signal = |(at, name): (u8, &String)| Some((at, named(name, setup, vocabulary)?));
     let signals = (0..).zip(&setup.lenses).filter_map(signal).collect();
-    Ok(Box::new(Signalled { run, positions, signals, on: false }))
+    Ok(Box::new(WithSignals { run, positions, signals, on: false }))
 }
 
 fn named(name: &str, setup: &Setup, vocabulary: &Vocabulary) -> Option<Box<dyn Signal>> {
@@ -126,7 +127,7 @@ fn named(name: &str, setup: &Setup, vocabulary: &Vocabulary) -> Option<Box<dyn S
 type Signals = Vec<(u8, Box<dyn Signal>)>;
 
 /// A world with signals.
-struct Signalled {
+struct WithSignals {
     run: Box<dyn Run>,
     /// For each lens of the target, its position among all.
     positions: Vec<u8>,
@@ -145,7 +146,7 @@ fn copies(signals: &Signals) -> Signals {
     signals.iter().map(|(lens, signal)| (*lens, signal.copy())).collect()
 }
 
-impl Signalled {
+impl WithSignals {
     /// Translates the target's own lens numbers into positions among all lenses and signals.
     fn renumber(&self, report: &mut Report) {
         for key in &mut report.keys {
@@ -154,7 +155,7 @@ impl Signalled {
     }
 }
 
-impl Run for Signalled {
+impl Run for WithSignals {
     misrule_world::forward_run!(run);
 
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {

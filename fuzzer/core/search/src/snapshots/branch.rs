@@ -47,14 +47,14 @@ impl<'a> Branch<'a> {
         let mut report = Report::default();
         Ok(apart(worlds.current_mut(), |run| {
             observed.before = Path::default();
-            if !travel(run, Start::Reset(self.mode), &mut route, &mut report, &mut observed.execution) {
+            if !replay_route(run, Start::Reset(self.mode), &mut route, &mut report, &mut observed.execution) {
                 // The target is not deterministic, or the replay was canceled.
                 observed.forget_keys();
                 return Counts::default();
             }
             observed.before = Path::default().then(&observed.execution.choices);
             let earlier = Counts::of(run);
-            go_on(run, &mut self.route(route.driver), recoveries, &mut report, observed);
+            run_from_origin(run, &mut self.route(route.driver), recoveries, &mut report, observed);
             Counts::of_branch(run, &earlier)
         }))
     }
@@ -69,7 +69,7 @@ pub(super) enum Start {
 }
 
 /// Runs a route that an earlier execution has taken. Returns whether the world has arrived at its end.
-pub(super) fn travel(
+pub(super) fn replay_route(
     run: &mut dyn Run,
     start: Start,
     route: &mut Route<'_>,
@@ -79,14 +79,14 @@ pub(super) fn travel(
     let end = route.legs.first().map(|leg| leg.until);
     let depth = run.enabled().last().number;
     match start {
-        Start::Reset(mode) => execute(run, mode, &[], Some(route), &mut Beating, report, execution),
-        Start::Here => resume(run, depth, route, &mut Beating, report, execution),
+        Start::Reset(mode) => execute(run, mode, &[], Some(route), &mut Heartbeat, report, execution),
+        Start::Here => resume(run, depth, route, &mut Heartbeat, report, execution),
     }
     execution.violation.is_none() && !execution.disk_full && Some(run.enabled().last().number) == end
 }
 
 /// Runs a branch in a world that is at its origin. Call it inside [`apart`].
-pub(super) fn go_on(
+pub(super) fn run_from_origin(
     run: &mut dyn Run,
     route: &mut Route<'_>,
     recoveries: &mut Recoveries,
@@ -96,22 +96,22 @@ pub(super) fn go_on(
     let depth = run.enabled().last().number;
     let (mut recorder, execution) = Recorder::new(observed, depth, None);
     resume(run, depth, route, &mut recorder, report, execution);
-    recoveries.conclude(run, &mut Beating, report, execution);
+    recoveries.conclude(run, &mut Heartbeat, report, execution);
 }
 
 /// Sends a heartbeat at each step, if it runs in the process that holds the memory images.
-struct Beating;
+struct Heartbeat;
 
-impl Watcher for Beating {
-    fn saw(&mut self, _: u32, _: &dyn Run, _: &Report) {
+impl Watcher for Heartbeat {
+    fn on_step(&mut self, _: u32, _: &dyn Run, _: &Report) {
         beat();
     }
 
-    fn saw_recovery(&mut self, _: u32, _: &dyn Run, _: &Report) {
+    fn on_recovery_step(&mut self, _: u32, _: &dyn Run, _: &Report) {
         beat();
     }
 
-    fn sees_untraced(&mut self, _: &dyn Run) {
+    fn before_untraced_step(&mut self, _: &dyn Run) {
         beat();
     }
 }

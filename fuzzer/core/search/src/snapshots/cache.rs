@@ -16,12 +16,12 @@ use std::collections::BTreeMap;
 const HELD_MAX: usize = 500;
 /// A replay longer than twice this gets a snapshot this many steps before its end: the next return often
 /// rewinds a little further.
-const STOP: u32 = 150;
+const REWIND_MARGIN: u32 = 150;
 
 /// Why a branch did not run from a snapshot.
 pub(super) enum Miss {
     /// The replay did not arrive at its origin.
-    Lost,
+    Diverged,
     /// The target does not support this kind of snapshot.
     Unsupported,
     Trouble(Trouble),
@@ -34,7 +34,7 @@ impl From<Trouble> for Miss {
 }
 
 /// Makes one kind of snapshots.
-pub(super) trait Maker {
+pub(super) trait Backend {
     type State: Clone;
 
     /// Runs the legs from a snapshot or from the start. Returns a snapshot of their end, and their choices.
@@ -79,7 +79,7 @@ impl<S: Clone> Cache<S> {
     pub(super) fn origin(
         &mut self,
         branch: &Branch<'_>,
-        maker: &mut impl Maker<State = S>,
+        backend: &mut impl Backend<State = S>,
         counts: &mut SnapshotCounts,
     ) -> Result<Saved<S>, Miss> {
         let Branch { origin, archive, .. } = *branch;
@@ -89,20 +89,20 @@ impl<S: Clone> Cache<S> {
             let mut point = origin;
             match from {
                 Some(saved) if path.len() == origin.depth => return Ok(saved),
-                _ if origin.depth - path.len() > 2 * STOP => {
-                    point = archive.rewound(origin, STOP);
+                _ if origin.depth - path.len() > 2 * REWIND_MARGIN => {
+                    point = archive.rewound(origin, REWIND_MARGIN);
                     (legs, _) = self.route(point, archive)?;
                 }
                 _ => {}
             }
-            let (state, choices) = maker.make(from.map(|saved| saved.state), legs)?;
+            let (state, choices) = backend.make(from.map(|saved| saved.state), legs)?;
             counts.steps_replayed += choices.len() as u64;
             let saved = Saved { state, path: path.then(&choices) };
             // Otherwise this loop would not end.
             if saved.path.len() != point.depth {
-                return Err(Miss::Lost);
+                return Err(Miss::Diverged);
             }
-            self.hold((point.recipe, point.depth), saved, maker);
+            self.hold((point.recipe, point.depth), saved, backend);
         }
     }
 
@@ -119,7 +119,7 @@ impl<S: Clone> Cache<S> {
         let mut legs = Vec::new();
         let mut next = Some(point);
         while let Some(Point { recipe: id, depth }) = next {
-            let recipe = archive.recipe(id).ok_or(Miss::Lost)?;
+            let recipe = archive.recipe(id).ok_or(Miss::Diverged)?;
             let nearest = self.held.range_mut((id, 0)..=(id, depth)).next_back();
             legs.push(Leg { recipe, until: depth, has_begun: nearest.is_some() });
             if let Some((key, (saved, used))) = nearest {
@@ -134,11 +134,11 @@ impl<S: Clone> Cache<S> {
         Ok((legs, None))
     }
 
-    fn hold(&mut self, key: (u64, u32), saved: Saved<S>, maker: &mut impl Maker<State = S>) {
+    fn hold(&mut self, key: (u64, u32), saved: Saved<S>, backend: &mut impl Backend<State = S>) {
         // A backend reports its size with a delay, so evict only a few snapshots at a time.
-        let surplus = if maker.is_full() { 2 } else { usize::from(self.held.len() == HELD_MAX) };
+        let surplus = if backend.is_full() { 2 } else { usize::from(self.held.len() == HELD_MAX) };
         for (_, oldest) in std::iter::from_fn(|| self.by_use.pop_first()).take(surplus) {
-            self.held.remove(&oldest).into_iter().for_each(|(saved, _)| maker.forget(saved.state));
+            self.held.remove(&oldest).into_iter().for_each(|(saved, _)| backend.forget(saved.state));
         }
         self.clock += 1;
         self.by_use.insert(self.clock, key);

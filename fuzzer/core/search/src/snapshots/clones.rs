@@ -1,8 +1,8 @@
 //! Snapshots that the target makes itself, with `System::fork`. They are the cheapest, and work on any platform.
 
-use super::branch::{Start, go_on, travel};
-use super::cache::{Cache, Maker, Miss, Saved};
-use super::{Bench, Branch, SnapshotCounts};
+use super::branch::{Start, replay_route, run_from_origin};
+use super::cache::{Backend, Cache, Miss, Saved};
+use super::{Branch, SnapshotCounts, TaskContext};
 use crate::driver::{Driver, Leg, Route};
 use crate::varying::Worlds;
 use misrule_engine::{Execution, apart};
@@ -24,20 +24,20 @@ impl Clones {
         &mut self,
         branch: &Branch<'_>,
         worlds: &mut Worlds,
-        bench: &mut Bench<'_>,
+        task: &mut TaskContext<'_>,
         counts: &mut SnapshotCounts,
     ) -> Result<(), Miss> {
         let report = &mut self.report;
         let Saved { state, path } =
-            self.cache.origin(branch, &mut Cloner { branch, worlds, report }, counts)?;
+            self.cache.origin(branch, &mut CloneBackend { branch, worlds, report }, counts)?;
         let (snapshot, driver) = &*state;
-        let Bench { world, recoveries, observed, .. } = bench;
+        let TaskContext { world, recoveries, observed, .. } = task;
         observed.before = path;
         let has_run = apart(*world, |run| {
             // Restoring into the existing world spares the allocations of a copy.
             let is_restored = run.restore(snapshot, branch.mode.watch);
             if is_restored {
-                go_on(run, &mut branch.route(driver.clone()), recoveries, report, observed);
+                run_from_origin(run, &mut branch.route(driver.clone()), recoveries, report, observed);
             }
             is_restored
         });
@@ -45,20 +45,20 @@ impl Clones {
     }
 }
 
-struct Cloner<'a> {
+struct CloneBackend<'a> {
     branch: &'a Branch<'a>,
     worlds: &'a mut Worlds,
     report: &'a mut Report,
 }
 
-impl Maker for Cloner<'_> {
+impl Backend for CloneBackend<'_> {
     type State = State;
 
     fn make(&mut self, from: Option<State>, legs: Vec<Leg<'_>>) -> Result<(State, Vec<Choice>), Miss> {
         let Branch { recipe, mode, campaign, .. } = *self.branch;
         self.worlds
             .enter(recipe.combination, || campaign.open(recipe.combination))
-            .map_err(|_| Miss::Lost)?;
+            .map_err(|_| Miss::Diverged)?;
         let driver =
             from.as_ref().map_or_else(|| Driver::new(campaign.options.faults), |from| from.1.clone());
         let mut route = Route { driver, legs, seeds: &campaign.options.seeds };
@@ -70,11 +70,11 @@ impl Maker for Cloner<'_> {
                 Some(_) => Start::Here,
                 None => Start::Reset(mode),
             };
-            let has_arrived = travel(run, start, &mut route, self.report, &mut execution);
+            let has_arrived = replay_route(run, start, &mut route, self.report, &mut execution);
             snapshot = has_arrived.then(|| run.save()).flatten();
             has_arrived
         });
-        let snapshot = snapshot.ok_or(if has_arrived { Miss::Unsupported } else { Miss::Lost })?;
+        let snapshot = snapshot.ok_or(if has_arrived { Miss::Unsupported } else { Miss::Diverged })?;
         Ok((Rc::new((snapshot, route.driver)), execution.choices))
     }
 }

@@ -1,8 +1,8 @@
 //! Snapshots of any target: images of the memory of another process, which runs the `server`.
 
-use super::cache::{Cache, Maker, Miss, Saved};
-use super::server::{Ran, Request, Server};
-use super::{Bench, Branch, SnapshotCounts};
+use super::cache::{Backend, Cache, Miss, Saved};
+use super::server::{BranchResult, Request, Server};
+use super::{Branch, SnapshotCounts, TaskContext};
 use crate::campaign::Campaign;
 use crate::codec::{decode, encode};
 use crate::counts::Counts;
@@ -25,7 +25,7 @@ struct Client {
     process: Process,
     bytes_max: u64,
     /// The ID of the newest image.
-    named: u64,
+    last_id: u64,
     /// Images of freshly opened worlds, the most recently used last.
     opened: Vec<(Combination, Image)>,
 }
@@ -38,7 +38,7 @@ impl Images {
         })?;
         Ok(Self {
             cache: Cache::default(),
-            client: Client { process, bytes_max, named: Image::FIRST.0, opened: Vec::new() },
+            client: Client { process, bytes_max, last_id: Image::FIRST.0, opened: Vec::new() },
         })
     }
 
@@ -54,23 +54,25 @@ impl Images {
     pub(super) fn run(
         &mut self,
         branch: &Branch<'_>,
-        bench: &mut Bench<'_>,
+        task: &mut TaskContext<'_>,
         counts: &mut SnapshotCounts,
     ) -> Result<Counts, Miss> {
         let client = &mut self.client;
-        let Saved { state, path } = self.cache.origin(branch, &mut Imager { client, branch }, counts)?;
-        let recoveries = bench.recoveries.clone();
+        let Saved { state, path } =
+            self.cache.origin(branch, &mut ImageBackend { client, branch }, counts)?;
+        let recoveries = task.recoveries.clone();
         let request =
             Request::Branch { recipe: Cow::Borrowed(branch.recipe), until: branch.until, recoveries };
-        let ran: Ran = client.call(Call { from: state, is_new_thread: false, keep: None }, &request)?;
+        let result: BranchResult =
+            client.call(Call { from: state, is_new_thread: false, keep: None }, &request)?;
         counts.bytes_max = counts.bytes_max.max(client.process.bytes());
-        let observed = &mut *bench.observed;
+        let observed = &mut *task.observed;
         observed.before = path;
-        observed.execution = ran.execution;
-        observed.keys = ran.keys;
-        observed.steps = ran.steps;
-        *bench.recoveries = ran.recoveries;
-        Ok(ran.counts)
+        observed.execution = result.execution;
+        observed.keys = result.keys;
+        observed.steps = result.steps;
+        *task.recoveries = result.recoveries;
+        Ok(result.counts)
     }
 }
 
@@ -86,11 +88,11 @@ impl Client {
         is_new_thread: bool,
         request: &Request<'_>,
     ) -> Result<(Image, T), Miss> {
-        self.named += 1;
-        let image = Image(self.named);
+        self.last_id += 1;
+        let image = Image(self.last_id);
         let Some(answer) = self.call(Call { from, is_new_thread, keep: Some(image) }, request)? else {
             self.process.forget(image);
-            return Err(Miss::Lost);
+            return Err(Miss::Diverged);
         };
         Ok((image, answer))
     }
@@ -108,19 +110,19 @@ impl Client {
     }
 }
 
-struct Imager<'a> {
+struct ImageBackend<'a> {
     client: &'a mut Client,
     branch: &'a Branch<'a>,
 }
 
-impl Maker for Imager<'_> {
+impl Backend for ImageBackend<'_> {
     type State = Image;
 
     fn make(&mut self, from: Option<Image>, legs: Vec<Leg<'_>>) -> Result<(Image, Vec<Choice>), Miss> {
         let Branch { recipe, mode, campaign, .. } = *self.branch;
         let legs =
             legs.into_iter().map(|leg| (Cow::Borrowed(leg.recipe), leg.until, leg.has_begun)).collect();
-        let request = Request::Travel { reset: from.is_none().then_some((mode.seed, mode.watch)), legs };
+        let request = Request::Replay { reset: from.is_none().then_some((mode.seed, mode.watch)), legs };
         let image =
             from.map_or_else(|| self.client.opened(recipe.combination, &campaign.setup.lenses), Ok)?;
         // An execution starts on a new thread, as in a replay, so it does not see thread-locals that were set

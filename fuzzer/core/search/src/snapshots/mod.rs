@@ -13,7 +13,7 @@ mod server;
 pub(crate) use branch::Branch;
 
 use crate::counts::Counts;
-use crate::following::Followed;
+use crate::following::SpecCache;
 use crate::observed::Observed;
 use crate::recovery::Recoveries;
 use crate::snapshot_use::{SnapshotCounts, SnapshotUse};
@@ -31,7 +31,7 @@ const COMPARED_ONE_IN: u64 = 64;
 /// that was held, or it sees a static that was initialized since.
 const RESTARTS_MAX: u32 = 3;
 
-enum Way {
+enum Mechanism {
     Clones(Box<Clones>),
     /// `None` until a branch needs the process.
     Images(Option<Box<Images>>),
@@ -41,13 +41,13 @@ enum Way {
 /// A cache of states that the search returns to. It outlives a worker's tasks, but must not be shared between
 /// campaigns.
 pub struct Snapshots {
-    way: Way,
+    mechanism: Mechanism,
     /// The lenses of its worlds.
     lenses: Vec<String>,
     /// Replays run in worlds of their own, so that a task's counts do not depend on them.
     worlds: Worlds,
     /// Holds the specification's worlds between two tasks.
-    pub(crate) followed: Followed,
+    pub(crate) spec_cache: SpecCache,
     /// The replay of the last branch that was compared.
     replay: Observed,
     /// The budget for comparisons, in steps. Branches add to it, and a branch is compared unless it is
@@ -64,10 +64,10 @@ pub struct Snapshots {
 impl Default for Snapshots {
     fn default() -> Self {
         Self {
-            way: Way::Clones(Box::default()),
+            mechanism: Mechanism::Clones(Box::default()),
             lenses: Vec::new(),
             worlds: Worlds::default(),
-            followed: Followed::default(),
+            spec_cache: SpecCache::default(),
             replay: Observed::default(),
             credit: 0,
             restarts: 0,
@@ -78,7 +78,7 @@ impl Default for Snapshots {
 }
 
 /// The parts of a task that a branch uses.
-pub(crate) struct Bench<'a> {
+pub(crate) struct TaskContext<'a> {
     /// The task's world for the branch's settings.
     pub(crate) world: &'a mut dyn Run,
     pub(crate) recoveries: &'a mut Recoveries,
@@ -90,7 +90,7 @@ pub(crate) struct Bench<'a> {
 impl Snapshots {
     /// Replays all branches from now on.
     fn turn_off(&mut self) {
-        self.way = Way::Replays;
+        self.mechanism = Mechanism::Replays;
     }
 
     /// Prepares for a task. Drops all snapshots and worlds if the lenses have changed.
@@ -103,10 +103,10 @@ impl Snapshots {
         }
         self.lenses = lenses.to_vec();
         self.worlds = Worlds::default();
-        match &mut self.way {
-            Way::Clones(clones) => **clones = Clones::default(),
-            Way::Images(images) => images.iter_mut().for_each(|images| images.clear()),
-            Way::Replays => {}
+        match &mut self.mechanism {
+            Mechanism::Clones(clones) => **clones = Clones::default(),
+            Mechanism::Images(images) => images.iter_mut().for_each(|images| images.clear()),
+            Mechanism::Replays => {}
         }
     }
 
@@ -116,64 +116,68 @@ impl Snapshots {
     }
 
     /// Runs a branch. Returns the counts that the task's world has not recorded itself.
-    pub(crate) fn run(&mut self, branch: &Branch<'_>, bench: &mut Bench<'_>) -> Result<Counts, SetupError> {
-        let recoveries = bench.recoveries.clone();
-        let counts = match self.run_from_snapshot(branch, bench) {
+    pub(crate) fn run(
+        &mut self,
+        branch: &Branch<'_>,
+        task: &mut TaskContext<'_>,
+    ) -> Result<Counts, SetupError> {
+        let recoveries = task.recoveries.clone();
+        let counts = match self.run_from_snapshot(branch, task) {
             Ok(counts) => counts,
             Err(miss) => {
-                let counts = branch.replay(&mut self.worlds, bench.recoveries, bench.observed)?;
+                let counts = branch.replay(&mut self.worlds, task.recoveries, task.observed)?;
                 self.counts.steps_replayed += u64::from(branch.origin.depth);
-                let has_arrived = bench.observed.before.len() == branch.origin.depth;
+                let has_arrived = task.observed.before.len() == branch.origin.depth;
                 match miss {
                     Miss::Trouble(trouble) => self.lose_process(&trouble),
-                    Miss::Lost if has_arrived && !cancel::requested() => self.give_up(),
-                    Miss::Lost | Miss::Unsupported => {}
+                    Miss::Diverged if has_arrived && !cancel::requested() => self.disable_after_mismatch(),
+                    Miss::Diverged | Miss::Unsupported => {}
                 }
                 return Ok(counts);
             }
         };
         self.counts.branches += 1;
-        if !self.is_compared(branch, bench) {
+        if !self.is_compared(branch, task) {
             return Ok(counts);
         }
-        *bench.recoveries = recoveries;
-        let replayed = branch.replay(&mut self.worlds, bench.recoveries, &mut self.replay)?;
-        let is_same = self.replay.is_same_branch(bench.observed);
-        std::mem::swap(bench.observed, &mut self.replay);
+        *task.recoveries = recoveries;
+        let replayed = branch.replay(&mut self.worlds, task.recoveries, &mut self.replay)?;
+        let is_same = self.replay.is_same_branch(task.observed);
+        std::mem::swap(task.observed, &mut self.replay);
         self.counts.compared += 1;
-        self.counts.steps_replayed += u64::from(branch.origin.depth + bench.observed.execution.steps());
+        self.counts.steps_replayed += u64::from(branch.origin.depth + task.observed.execution.steps());
         // A canceled replay ends early, so its difference means nothing.
         if is_same || cancel::requested() {
             return Ok(counts);
         }
-        self.give_up();
+        self.disable_after_mismatch();
         Ok(replayed)
     }
 
     /// Turns snapshots off, because a branch has differed from its replay.
-    fn give_up(&mut self) {
-        self.counts.note_difference(matches!(self.way, Way::Clones(_)));
+    fn disable_after_mismatch(&mut self) {
+        self.counts.note_difference(matches!(self.mechanism, Mechanism::Clones(_)));
         self.turn_off();
     }
 
-    fn run_from_snapshot(&mut self, branch: &Branch<'_>, bench: &mut Bench<'_>) -> Result<Counts, Miss> {
-        if let Way::Clones(clones) = &mut self.way {
-            match clones.run(branch, &mut self.worlds, bench, &mut self.counts) {
-                Err(Miss::Unsupported) => self.way = Way::Images(None),
+    fn run_from_snapshot(&mut self, branch: &Branch<'_>, task: &mut TaskContext<'_>) -> Result<Counts, Miss> {
+        if let Mechanism::Clones(clones) = &mut self.mechanism {
+            match clones.run(branch, &mut self.worlds, task, &mut self.counts) {
+                Err(Miss::Unsupported) => self.mechanism = Mechanism::Images(None),
                 result => return result.map(|()| Counts::default()),
             }
         }
-        let Way::Images(images) = &mut self.way else { return Err(Miss::Unsupported) };
+        let Mechanism::Images(images) = &mut self.mechanism else { return Err(Miss::Unsupported) };
         let images = match images {
             Some(images) => images,
             None => images.insert(Images::start(branch.campaign, self.bytes_max)?.into()),
         };
-        images.run(branch, bench, &mut self.counts)
+        images.run(branch, task, &mut self.counts)
     }
 
     /// Whether the branch that has just run is to be replayed.
-    fn is_compared(&mut self, branch: &Branch<'_>, bench: &Bench<'_>) -> bool {
-        let execution = &bench.observed.execution;
+    fn is_compared(&mut self, branch: &Branch<'_>, task: &TaskContext<'_>) -> bool {
+        let execution = &task.observed.execution;
         let steps = i64::from(execution.steps());
         self.credit += steps;
         if self.credit >= 0 {
@@ -181,13 +185,13 @@ impl Snapshots {
             return true;
         }
         branch.campaign.options.snapshots == SnapshotUse::Compared
-            || execution.fingerprint().is_some_and(bench.is_reported)
+            || execution.fingerprint().is_some_and(task.is_reported)
     }
 
     /// Handles the loss of the image process. Call it after replaying the branch: if the target itself
     /// crashes or hangs, that replay does not return.
     fn lose_process(&mut self, trouble: &Trouble) {
-        self.way = Way::Images(None);
+        self.mechanism = Mechanism::Images(None);
         if *trouble == Trouble::Memory {
             self.bytes_max /= 4;
         }

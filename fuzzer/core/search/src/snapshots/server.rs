@@ -1,7 +1,7 @@
 //! The code that runs in the process that holds the `images`. Each image contains all its state, so it needs
 //! no code to save any.
 
-use super::branch::{Start, go_on, travel};
+use super::branch::{Start, replay_route, run_from_origin};
 use crate::campaign::Campaign;
 use crate::codec::{decode, encode};
 use crate::counts::Counts;
@@ -9,7 +9,7 @@ use crate::driver::{Driver, Leg, Route};
 use crate::observed::{KeyedStep, Observed};
 use crate::recipe::Recipe;
 use crate::recovery::Recoveries;
-use misrule_engine::{Combination, Execution, Misfit, Mode};
+use misrule_engine::{Combination, Execution, IfDisabled, Mode};
 use misrule_world::{Choice, Key, Report, Run, Setup, Watch};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -24,14 +24,14 @@ pub(super) enum Request<'a> {
     Open(Combination, Cow<'a, [String]>),
     /// Replays legs, after resetting the world if `reset` has a seed and a watch. The answer is the executed
     /// choices, or `None` if the replay did not reach the end.
-    Travel { reset: Option<(u64, Watch)>, legs: Vec<SentLeg<'a>> },
-    /// Runs a branch from here. The answer is [`Ran`].
+    Replay { reset: Option<(u64, Watch)>, legs: Vec<SentLeg<'a>> },
+    /// Runs a branch from here. The answer is [`BranchResult`].
     Branch { recipe: Cow<'a, Recipe>, until: u32, recoveries: Recoveries },
 }
 
 /// The observations of a branch.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Ran {
+pub(super) struct BranchResult {
     pub(super) execution: Execution,
     pub(super) keys: Vec<Key>,
     pub(super) steps: Vec<KeyedStep>,
@@ -61,7 +61,7 @@ impl<'a> Server<'a> {
                 self.run = Campaign { setup, ..*self.campaign }.open(combination).ok();
                 encode(&self.run.as_ref().map(drop))
             }
-            Request::Travel { reset, legs } => encode(&self.travel(reset, &legs)),
+            Request::Replay { reset, legs } => encode(&self.replay_route(reset, &legs)),
             Request::Branch { recipe, until, recoveries } => encode(&self.branch(&recipe, until, recoveries)),
         }
     }
@@ -75,7 +75,7 @@ impl<'a> Server<'a> {
         Route { driver, legs, seeds: &options.seeds }
     }
 
-    fn travel(&mut self, reset: Option<(u64, Watch)>, legs: &[SentLeg<'_>]) -> Option<Vec<Choice>> {
+    fn replay_route(&mut self, reset: Option<(u64, Watch)>, legs: &[SentLeg<'_>]) -> Option<Vec<Choice>> {
         let legs = legs.iter().map(|(recipe, until, has_begun)| Leg {
             recipe,
             until: *until,
@@ -83,21 +83,22 @@ impl<'a> Server<'a> {
         });
         let mut route = self.route(legs.collect());
         let run = self.run.as_deref_mut()?;
-        let start = reset
-            .map_or(Start::Here, |(seed, watch)| Start::Reset(Mode { seed, watch, misfit: Misfit::Skip }));
+        let start = reset.map_or(Start::Here, |(seed, watch)| {
+            Start::Reset(Mode { seed, watch, if_disabled: IfDisabled::Skip })
+        });
         let mut execution = Execution::default();
-        let has_arrived = travel(run, start, &mut route, &mut self.report, &mut execution);
+        let has_arrived = replay_route(run, start, &mut route, &mut self.report, &mut execution);
         self.driver = Some(route.driver);
         self.counts = Counts::of(run);
         has_arrived.then_some(execution.choices)
     }
 
-    fn branch(&mut self, recipe: &Recipe, until: u32, mut recoveries: Recoveries) -> Ran {
+    fn branch(&mut self, recipe: &Recipe, until: u32, mut recoveries: Recoveries) -> BranchResult {
         let mut route = self.route(vec![Leg { recipe, until, has_begun: false }]);
         let run = self.run.as_deref_mut().expect("a branch starts from the image of an open world");
         let mut observed = Observed::default();
-        go_on(run, &mut route, &mut recoveries, &mut self.report, &mut observed);
+        run_from_origin(run, &mut route, &mut recoveries, &mut self.report, &mut observed);
         let Observed { execution, keys, steps, .. } = observed;
-        Ran { execution, keys, steps, recoveries, counts: Counts::of_branch(run, &self.counts) }
+        BranchResult { execution, keys, steps, recoveries, counts: Counts::of_branch(run, &self.counts) }
     }
 }

@@ -39,7 +39,7 @@ impl Level {
 /// The kinds of faults that the profile draws.
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
-struct Asked {
+struct EnabledFaults {
     crash: bool,
     drop: bool,
     duplicate: bool,
@@ -48,7 +48,7 @@ struct Asked {
 
 /// Depth-first enumeration. Each execution runs one schedule.
 pub(super) struct Exhaustive {
-    faults: Asked,
+    faults: EnabledFaults,
     steps: u32,
     levels: Vec<Level>,
     /// How many steps of the current execution are chosen.
@@ -61,7 +61,7 @@ pub(super) struct Exhaustive {
 
 impl Exhaustive {
     pub(super) fn new(faults: FaultProfile, steps_max: u32) -> Self {
-        let asked = Asked {
+        let asked = EnabledFaults {
             crash: faults.draws(ChoiceKind::Crash),
             drop: faults.draws(ChoiceKind::Drop),
             duplicate: faults.draws(ChoiceKind::Duplicate),
@@ -146,7 +146,7 @@ fn requests(nodes: impl Iterator<Item = NodeId>, enabled: &Enabled, out: &mut Ve
 }
 
 /// The faults that the contract allows: crashes that keep nothing or all, a lost or doubled message, a cut.
-fn faults(asked: Asked, enabled: &Enabled, out: &mut Vec<Choice>) {
+fn faults(asked: EnabledFaults, enabled: &Enabled, out: &mut Vec<Choice>) {
     for node in (0..enabled.nodes).filter(|node| asked.crash && enabled.may_crash(*node)) {
         out.push(Choice::Crash { node, keep: Keep::NONE });
         if enabled.unsynced[usize::from(node)] > 0 {

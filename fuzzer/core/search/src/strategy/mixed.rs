@@ -42,14 +42,15 @@ struct Member {
     share: u64,
     spent: u64,
     /// Whether it waits until its share covers its next plan. One long random walk would fill a short task.
-    saves_up: bool,
+    waits_for_share: bool,
     planned: Option<Plan>,
 }
 
 impl Member {
     /// The member with the lowest value runs next.
     fn due(&self) -> u64 {
-        let planned = self.planned.as_ref().filter(|_| self.saves_up).map_or(0, |plan| u64::from(plan.tail));
+        let planned =
+            self.planned.as_ref().filter(|_| self.waits_for_share).map_or(0, |plan| u64::from(plan.tail));
         (self.spent + planned * PLAIN_COST).checked_div(self.share).unwrap_or(u64::MAX)
     }
 }
@@ -92,7 +93,7 @@ impl Mixed {
             source,
             share,
             spent: 0,
-            saves_up: false,
+            waits_for_share: false,
             planned: None,
         };
         let unguided =
@@ -101,8 +102,11 @@ impl Mixed {
             member(shares.roots, Source::Root),
             member(shares.mutants, Source::Mutant),
             unguided(shares.rounds, Box::new(Rounds::new(faults, steps_max))),
-            Member { saves_up: true, ..unguided(shares.walks, Box::new(Random::new(faults, steps_max))) },
-            Member { saves_up: true, ..unguided(shares.walks, Box::new(Pct::new(faults, steps_max))) },
+            Member {
+                waits_for_share: true,
+                ..unguided(shares.walks, Box::new(Random::new(faults, steps_max)))
+            },
+            Member { waits_for_share: true, ..unguided(shares.walks, Box::new(Pct::new(faults, steps_max))) },
         ];
         Self { members, steps_max, now: None }
     }

@@ -1,20 +1,20 @@
 //! Strategies decide what runs next. Each has its own file, and `docs/reference/search.md` describes them.
 
 mod baselines;
-mod division;
 mod exhaustive;
-mod ladder;
+mod lengths;
 mod mixed;
 mod pct;
 mod priority;
 mod random;
 mod rounds;
 mod table;
+mod task_sizing;
 
-pub(crate) use division::Division;
+pub(crate) use task_sizing::TaskSizing;
 
 pub(crate) use table::Mutants;
-pub use table::{Listens, STRATEGIES, StrategyEntry, VARIANTS};
+pub use table::{DefaultLenses, STRATEGIES, StrategyEntry, VARIANTS};
 
 use crate::archive::Archive;
 use misrule_engine::Execution;
@@ -30,7 +30,7 @@ pub trait Strategy {
     fn pick(&mut self, run: &dyn Run, rng: &mut Rng) -> Option<Choice>;
 
     /// Called after each step of such an execution, if the step has keys.
-    fn saw(&mut self, _keys: &[Key], _archive: &Archive) {}
+    fn on_keys(&mut self, _keys: &[Key], _archive: &Archive) {}
 
     /// Called after the execution. `Break` means that nothing is left to run.
     fn learn(&mut self, plan: &Plan, run: &Execution) -> ControlFlow<()>;
@@ -104,7 +104,7 @@ struct Context {
 pub(crate) fn is_allowed(choice: Choice, enabled: &Enabled) -> bool {
     match choice {
         Choice::Crash { node, .. } => enabled.may_crash(node),
-        // The drawer may aim a crash point at any restart. The world decides whether it applies.
+        // The choice generator may aim a crash point at any restart. The world decides whether it applies.
         Choice::CrashAt { .. } => true,
         _ => enabled.contract.allows(choice.kind()),
     }

@@ -3,7 +3,7 @@
 //! After Burckhardt, Kothari, Musuvathi, Nagarakatte 2010, "A Randomized Scheduler with Probabilistic
 //! Guarantees of Finding Bugs", section 3: each thread has a random priority, the highest that is enabled
 //! runs, and at `d - 1` random steps the one that runs falls below all others. Here links and timers are the
-//! threads; the drawer picks between the kinds, and `d` is drawn for each execution, since nobody knows a
+//! threads; the choice generator picks between the kinds, and `d` is drawn for each execution, since nobody knows a
 //! bug's depth.
 
 use super::priority::Priorities;
@@ -64,7 +64,7 @@ impl Strategy for Pct {
             self.begin(enabled, rng);
         }
         let drawn = self.random.pick(run, rng)?;
-        let (choice, place) = self.priorities.instead(drawn, enabled);
+        let (choice, place) = self.priorities.highest_of_kind(drawn, enabled);
         if let Some(place) = place {
             // If a fault came at a change point, the change waits for the next delivery or timer.
             while self.changes.last().is_some_and(|change| *change <= self.picks) {

@@ -1,4 +1,4 @@
-//! Priorities of links and timers, for `pct` and `pos`. The drawer picks the kind of choice by weight, and
+//! Priorities of links and timers, for `pct` and `pos`. The choice generator picks the kind of choice by weight, and
 //! the priorities pick one of that kind. So faults and requests cannot starve.
 
 use misrule_world::{Choice, Enabled, MessageId, NodeId, Rng, TIMERS_MAX, bits};
@@ -24,7 +24,7 @@ impl Priorities {
 
     /// The choice of the drawn kind with the highest priority, and its place. Only deliveries and timers are
     /// replaced.
-    pub(super) fn instead(&self, drawn: Choice, enabled: &Enabled) -> (Choice, Option<Place>) {
+    pub(super) fn highest_of_kind(&self, drawn: Choice, enabled: &Enabled) -> (Choice, Option<Place>) {
         match drawn {
             Choice::Deliver(id) => match self.link(enabled) {
                 Some(link) => (next_message(link, id, enabled).map_or(drawn, Choice::Deliver), Some(link)),

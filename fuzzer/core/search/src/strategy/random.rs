@@ -1,10 +1,10 @@
 //! `random`: draws enabled choices by weight, in executions of several lengths. It is the baseline for all
 //! other strategies.
 
-use super::ladder::{EqualShares, lengths};
+use super::lengths::{EqualShares, lengths};
 use super::{Plan, Strategy};
 use crate::archive::Archive;
-use misrule_engine::{Drawer, Execution};
+use misrule_engine::{ChoiceGenerator, Execution};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;
 
@@ -15,7 +15,7 @@ const RARER: [u32; 4] = [1, 8, 32, 32];
 
 /// A random walk with weights that each execution draws.
 pub(super) struct Random {
-    drawer: Drawer,
+    generator: ChoiceGenerator,
     lengths: Vec<u32>,
     shares: EqualShares,
     /// Whether the next pick is the first of an execution.
@@ -28,19 +28,19 @@ impl Random {
     pub(super) fn new(faults: FaultProfile, steps_max: u32) -> Self {
         let lengths = lengths(steps_max);
         let shares = EqualShares::new(lengths.len());
-        Self { drawer: Drawer::new(faults), lengths, shares, fresh: true, rarer: 1 }
+        Self { generator: ChoiceGenerator::new(faults), lengths, shares, fresh: true, rarer: 1 }
     }
 
     /// A choice of that kind, if one is enabled.
     pub(super) fn of_kind(&mut self, kind: ChoiceKind, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         self.begin(enabled, rng);
-        self.drawer.of_kind(kind, enabled, rng)
+        self.generator.of_kind(kind, enabled, rng)
     }
 
     /// Draws the execution's weights, if this is its first pick.
     fn begin(&mut self, enabled: &Enabled, rng: &mut Rng) {
         if std::mem::take(&mut self.fresh) {
-            self.drawer.reset(enabled, rng);
+            self.generator.reset(enabled, rng);
             if enabled.has_long_calls() {
                 self.rarer = RARER[rng.below(RARER.len() as u32) as usize];
             }
@@ -59,7 +59,7 @@ impl Strategy for Random {
         let enabled = run.enabled();
         self.begin(enabled, rng);
         loop {
-            let choice = self.drawer.pick(enabled, rng)?;
+            let choice = self.generator.pick(enabled, rng)?;
             let may_end_a_call = matches!(choice, Choice::Timer { .. } | Choice::Abandon { .. });
             let has_work = enabled.waiting + enabled.locals_enabled > 0;
             let is_early = may_end_a_call && has_work;

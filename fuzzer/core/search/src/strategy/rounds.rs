@@ -2,22 +2,27 @@
 
 use super::{Plan, Strategy};
 use crate::archive::Archive;
-use crate::sampler::{self, Disks, Sampler, Tuning};
-use misrule_engine::{Drawer, Execution};
+use crate::sampler::{self, DiskStats, Sampler, Tuning};
+use misrule_engine::{ChoiceGenerator, Execution};
 use misrule_world::{Choice, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;
 
 pub(super) struct Rounds {
-    drawer: Drawer,
+    generator: ChoiceGenerator,
     steps_max: u32,
-    disks: Disks,
+    disks: DiskStats,
     /// `None` before the first pick of an execution.
     sampler: Option<Box<dyn Sampler>>,
 }
 
 impl Rounds {
     pub(super) fn new(faults: FaultProfile, steps_max: u32) -> Self {
-        Self { drawer: Drawer::new(faults), steps_max, disks: Disks::default(), sampler: None }
+        Self {
+            generator: ChoiceGenerator::new(faults),
+            steps_max,
+            disks: DiskStats::default(),
+            sampler: None,
+        }
     }
 }
 
@@ -31,8 +36,8 @@ impl Strategy for Rounds {
 
     fn pick(&mut self, run: &dyn Run, rng: &mut Rng) -> Option<Choice> {
         let enabled = run.enabled();
-        let start = || sampler::start(&Tuning::draw(rng), &self.disks, &mut self.drawer, enabled, rng);
-        self.sampler.get_or_insert_with(start).next(&mut self.drawer, enabled, rng)
+        let start = || sampler::start(&Tuning::draw(rng), &self.disks, &mut self.generator, enabled, rng);
+        self.sampler.get_or_insert_with(start).next(&mut self.generator, enabled, rng)
     }
 
     fn learn(&mut self, _plan: &Plan, _run: &Execution) -> ControlFlow<()> {

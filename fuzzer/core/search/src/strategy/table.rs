@@ -6,18 +6,18 @@ use super::mixed::Mixed;
 use super::pct::Pct;
 use super::random::Random;
 use super::rounds::Rounds;
-use super::{Context, Division, Part, Strategy};
+use super::{Context, Part, Strategy, TaskSizing};
 use misrule_world::FaultProfile;
 
 /// The lenses that guide a strategy if the user names none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Listens {
+pub enum DefaultLenses {
     /// No lens: the strategy ignores coverage.
     Nothing,
     /// Shapes, predicates and goals, as far as the target has them.
-    Defaults,
+    Standard,
     /// The lens or signal that it was published with, if the target has that.
-    To(&'static str),
+    Named(&'static str),
 }
 
 /// How a strategy changes kept schedules.
@@ -37,8 +37,8 @@ pub struct StrategyEntry {
     /// One sentence.
     pub about: &'static str,
     /// Its lenses if the user names none.
-    pub listens: Listens,
-    pub(crate) division: Division,
+    pub default_lenses: DefaultLenses,
+    pub(crate) task_sizing: TaskSizing,
     pub(crate) mutants: Option<Mutants>,
     pub(crate) without: Option<Part>,
     make: fn(Context) -> Box<dyn Strategy>,
@@ -53,7 +53,7 @@ impl StrategyEntry {
     /// Whether the strategy supports varied settings. It does not if it carries choices or states from one
     /// execution to the next.
     pub fn can_vary(&self) -> bool {
-        self.division != Division::Whole && self.mutants != Some(Mutants::Edits)
+        self.task_sizing != TaskSizing::Whole && self.mutants != Some(Mutants::Edits)
     }
 
     /// Whether its lenses may change during a campaign.
@@ -82,8 +82,8 @@ const fn unguided(
     StrategyEntry {
         name,
         about,
-        listens: Listens::Nothing,
-        division: Division::Long,
+        default_lenses: DefaultLenses::Nothing,
+        task_sizing: TaskSizing::Long,
         mutants: None,
         without: None,
         make,
@@ -93,8 +93,8 @@ const fn unguided(
 const fn frontier(name: &'static str, about: &'static str, without: Option<Part>) -> StrategyEntry {
     let entry = unguided(name, about, |cx| Box::new(Mixed::frontier(cx)));
     StrategyEntry {
-        listens: Listens::Defaults,
-        division: Division::Short,
+        default_lenses: DefaultLenses::Standard,
+        task_sizing: TaskSizing::Short,
         mutants: Some(Mutants::Branches),
         without,
         ..entry
@@ -102,8 +102,8 @@ const fn frontier(name: &'static str, about: &'static str, without: Option<Part>
 }
 
 /// A published method that learns within one process, so its campaign is one task.
-const fn listening(to: &'static str, entry: StrategyEntry) -> StrategyEntry {
-    StrategyEntry { listens: Listens::To(to), division: Division::Whole, ..entry }
+const fn published(to: &'static str, entry: StrategyEntry) -> StrategyEntry {
+    StrategyEntry { default_lenses: DefaultLenses::Named(to), task_sizing: TaskSizing::Whole, ..entry }
 }
 
 /// The strategies, the default first.
@@ -123,7 +123,8 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
     ),
     unguided(
         "rounds",
-        "round by round: one node acts, often with a bare majority; then requests, deliveries, perhaps a crash",
+        "round by round: one node acts, often with a bare majority; then requests, deliveries, \
+         perhaps a crash",
         |cx| Box::new(Rounds::new(cx.faults, cx.steps_max)),
     ),
     unguided("random", "picks enabled choices by weight, in executions of 30 to 30,000 steps", |cx| {
@@ -148,7 +149,7 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
             None,
         )
     },
-    listening(
+    published(
         "message",
         unguided(
             "modelfuzz",
@@ -156,13 +157,13 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
             |cx| Box::new(ModelFuzz::new(cx.faults, cx.steps_max, false)),
         ),
     ),
-    listening(
+    published(
         "message",
         unguided("modelfuzz-as-published", "the same, with the defects of the published code", |cx| {
             Box::new(ModelFuzz::new(cx.faults, cx.steps_max, true))
         }),
     ),
-    listening(
+    published(
         "detailed",
         unguided(
             "bonus-max-rl",
@@ -170,7 +171,7 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
             |cx| Box::new(BonusMaxRl::new(cx.faults, cx.steps_max)),
         ),
     ),
-    listening(
+    published(
         "happens-before",
         unguided(
             "mallory",
@@ -179,7 +180,7 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
         ),
     ),
     StrategyEntry {
-        division: Division::Whole,
+        task_sizing: TaskSizing::Whole,
         ..unguided(
             "exhaustive",
             "every schedule of 60 steps with at most two delays, then ends (Emmi et al. 2011)",

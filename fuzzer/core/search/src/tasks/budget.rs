@@ -2,7 +2,7 @@
 
 use super::Tasks;
 use crate::job::Work;
-use crate::strategy::{Division, StrategyEntry};
+use crate::strategy::{StrategyEntry, TaskSizing};
 use crate::task::Place;
 
 impl Tasks<'_> {
@@ -28,12 +28,12 @@ impl Tasks<'_> {
 
     /// The budget of a task of this generation, unless the campaign's limit cuts it.
     fn length(&self, generation: u32) -> u64 {
-        let division = self.division();
-        let (executions_max, steps_max) = division.longest(self.campaign.target.capabilities().is_slow);
+        let task_sizing = self.task_sizing();
+        let (executions_max, steps_max) = task_sizing.longest(self.campaign.target.capabilities().is_slow);
         if self.counts_executions() {
-            division.executions(generation).min(executions_max)
+            task_sizing.executions(generation).min(executions_max)
         } else {
-            division.steps(generation).min(steps_max)
+            task_sizing.steps(generation).min(steps_max)
         }
     }
 
@@ -44,8 +44,8 @@ impl Tasks<'_> {
             return;
         }
         let Some(limit) = self.limit() else { return };
-        let Some(fold) = self.folds.get(&generation.saturating_sub(2)) else { return };
-        let done = if self.counts_executions() { fold.summary.executions } else { fold.summary.steps };
+        let Some(merged) = self.merged_by_generation.get(&generation.saturating_sub(2)) else { return };
+        let done = if self.counts_executions() { merged.summary.executions } else { merged.summary.steps };
         // The generation in between may still be running, so count all that it may use.
         let in_between = if generation > 1 { self.planned.get(&(generation - 1)) } else { None };
         let reserved = in_between.copied().unwrap_or(0);
@@ -81,14 +81,14 @@ impl Tasks<'_> {
         Some(planned.saturating_sub(taken).min(length))
     }
 
-    fn division(&self) -> Division {
+    fn task_sizing(&self) -> TaskSizing {
         // The first task reports an unknown strategy.
         let strategy = StrategyEntry::named(&self.campaign.options.guidance);
-        strategy.map_or(Division::Long, |strategy| strategy.division)
+        strategy.map_or(TaskSizing::Long, |strategy| strategy.task_sizing)
     }
 
     /// Whether the whole search is one task.
     fn is_whole(&self) -> bool {
-        self.division() == Division::Whole
+        self.task_sizing() == TaskSizing::Whole
     }
 }

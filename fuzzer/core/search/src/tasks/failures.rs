@@ -4,7 +4,7 @@
 //! another failure if its minimal schedule needs other faults. This also applies to fingerprints that the regression corpus records.
 
 use super::Tasks;
-use super::fold::Fold;
+use super::merged::Merged;
 use crate::found::Found;
 use crate::job::Work;
 use misrule_engine::{Failure, Fingerprint};
@@ -13,18 +13,18 @@ use std::collections::BTreeSet;
 impl Tasks<'_> {
     /// How often a failure was seen.
     pub fn seen(&self, fingerprint: Fingerprint) -> u64 {
-        self.front.seen.get(&fingerprint).copied().unwrap_or(0)
+        self.merged.seen.get(&fingerprint).copied().unwrap_or(0)
     }
 
     /// All failing executions that may be worth minimizing, in order.
     pub fn found(&self) -> impl Iterator<Item = &Found> + Clone {
-        let merged = self.front.found.iter();
+        let merged = self.merged.found.iter();
         let early = self.early.iter();
         if self.campaign.counts_on_arrival() { early.chain(merged) } else { merged.chain(early) }
     }
 
     /// Lets a failure be minimized before its task merges, if it is the first with its fingerprint.
-    pub fn foresee(&mut self, found: Found) {
+    pub fn add_early_failure(&mut self, found: Found) {
         if self.found().any(|known| known.fingerprint == found.fingerprint) {
             return;
         }
@@ -58,7 +58,7 @@ impl Tasks<'_> {
     }
 
     /// Whether `found`, at this position of [`found`](Self::found), still has to be minimized.
-    fn is_unsettled(&self, at: usize, found: &Found) -> bool {
+    fn needs_minimizing(&self, at: usize, found: &Found) -> bool {
         found.can_be_minimized()
             && !self.minimized.contains_key(&found.key)
             && self.is_worth_minimizing(found, self.found().take(at))
@@ -67,26 +67,26 @@ impl Tasks<'_> {
     /// Counts the merged failures that are new although the regression corpus has their fingerprint. Returns
     /// false while one of them still has to be minimized. No result may merge until then, or the campaign's
     /// end would depend on the speed of minimizing.
-    pub(super) fn count_lookalikes(&mut self) -> bool {
-        while let Some(found) = self.front.found.get(self.front.compared) {
-            let at = self.front.compared;
+    pub(super) fn count_new_with_known_fingerprint(&mut self) -> bool {
+        while let Some(found) = self.merged.found.get(self.merged.compared) {
+            let at = self.merged.compared;
             if self.campaign.knows(found.fingerprint) && self.campaign.target.capabilities().replays_exactly {
-                if self.is_unsettled(at, found) {
+                if self.needs_minimizing(at, found) {
                     return false;
                 }
-                let so_far: Vec<&Found> = self.front.found[..=at].iter().collect();
+                let so_far: Vec<&Found> = self.merged.found[..=at].iter().collect();
                 let is_its_own = |failure: &Failure| failure.execution_found == found.execution;
-                let failure = self.failures_of(&self.front, &so_far).pop().filter(is_its_own);
+                let failure = self.failures_of(&self.merged, &so_far).pop().filter(is_its_own);
                 let ends = failure.is_some_and(|failure| !failure.known) && self.campaign.waits_for(found);
-                self.front.counted += usize::from(ends);
+                self.merged.counted += usize::from(ends);
             }
-            self.front.compared += 1;
+            self.merged.compared += 1;
         }
         true
     }
 
     pub(super) fn next_to_minimize(&self) -> Option<u64> {
-        let unsettled = self.found().enumerate().filter(|(at, found)| self.is_unsettled(*at, found));
+        let unsettled = self.found().enumerate().filter(|(at, found)| self.needs_minimizing(*at, found));
         let mut keys = unsettled.map(|(_, found)| found.key);
         keys.find(|key| !self.running.contains(&Work::Minimize(*key)))
     }
@@ -94,20 +94,20 @@ impl Tasks<'_> {
     /// The failures up to the first that still has to be minimized. Later calls only add to this list, so it
     /// is the same for any number of workers.
     pub fn failures(&self) -> Vec<Failure> {
-        let all = self.counted(&self.front);
-        let unsettled = all.iter().enumerate().position(|(at, found)| self.is_unsettled(at, found));
+        let all = self.counted(&self.merged);
+        let unsettled = all.iter().enumerate().position(|(at, found)| self.needs_minimizing(at, found));
         let settled = &all[..unsettled.unwrap_or(all.len())];
-        self.failures_of(&self.front, settled)
+        self.failures_of(&self.merged, settled)
     }
 
     /// The failing executions that count, maybe before their task has merged.
-    pub(super) fn counted<'f>(&'f self, fold: &'f Fold) -> Vec<&'f Found> {
+    pub(super) fn counted<'f>(&'f self, merged: &'f Merged) -> Vec<&'f Found> {
         let early = if self.campaign.counts_on_arrival() { &self.early[..] } else { &[] };
-        early.iter().chain(&fold.found).collect()
+        early.iter().chain(&merged.found).collect()
     }
 
     /// The distinct failures among these failing executions.
-    pub(super) fn failures_of(&self, fold: &Fold, all: &[&Found]) -> Vec<Failure> {
+    pub(super) fn failures_of(&self, merged: &Merged, all: &[&Found]) -> Vec<Failure> {
         let mut failures: Vec<Failure> = Vec::new();
         for (at, found) in all.iter().enumerate() {
             if !self.is_worth_minimizing(found, all[..at].iter().copied()) {
@@ -128,7 +128,7 @@ impl Tasks<'_> {
         }
         // Executions that were not minimized cannot be told apart, so they count for the first failure with
         // their fingerprint.
-        for (fingerprint, count) in &fold.seen {
+        for (fingerprint, count) in &merged.seen {
             let mut alike = failures.iter_mut().filter(|failure| failure.fingerprint == *fingerprint);
             if let Some(first) = alike.next() {
                 first.count = count - alike.count() as u64;

@@ -9,7 +9,7 @@
 
 mod budget;
 mod failures;
-mod fold;
+mod merged;
 mod next;
 
 use crate::campaign::{Campaign, Outcome};
@@ -18,7 +18,7 @@ use crate::found::Found;
 use crate::job::{Done, Work};
 use crate::seeds::{Find, batches};
 use crate::task::{Place, TaskResult};
-use fold::Fold;
+use merged::Merged;
 use misrule_engine::Failure;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,11 +30,11 @@ use std::time::Duration;
 pub struct Tasks<'a> {
     campaign: Campaign<'a>,
     /// All results before `next`, merged.
-    front: Fold,
+    merged: Merged,
     /// The first task whose result is missing.
     next: Place,
     /// A copy of `merged` from the end of each generation that tasks still start from.
-    folds: BTreeMap<u32, Fold>,
+    merged_by_generation: BTreeMap<u32, Merged>,
     /// The executions or steps that all tasks of a generation share, if the campaign has a limit.
     planned: BTreeMap<u32, u64>,
     /// The first task that the campaign's limit shortens.
@@ -44,7 +44,7 @@ pub struct Tasks<'a> {
     running: BTreeSet<Work>,
     /// The minimized failures, by [key](field@Found::key).
     minimized: BTreeMap<u64, Failure>,
-    /// Failures that are not in `front` yet, to be minimized meanwhile.
+    /// Failures that are not in `merged` yet, to be minimized meanwhile.
     early: Vec<Found>,
     /// Whether no other task may begin.
     is_ended: bool,
@@ -54,7 +54,7 @@ pub struct Tasks<'a> {
     stopped: BTreeMap<Place, Arc<TaskResult>>,
     /// The seeds of each task that replays some.
     batches: Vec<Range<usize>>,
-    /// The finds of `front` that the caller has not taken yet.
+    /// The finds of `merged` that the caller has not taken yet.
     finds: Vec<Find>,
 }
 
@@ -63,21 +63,21 @@ pub struct Tasks<'a> {
 pub struct Checkpoint {
     generation: u32,
     #[serde(with = "packed")]
-    fold: Fold,
+    merged: Merged,
     /// The budget of the next generation. It was computed from an earlier state, which the checkpoint lacks.
     planned: u64,
 }
 
-impl_packed!(Fold);
+impl_packed!(Merged);
 
 impl<'a> Tasks<'a> {
     /// The tasks of a new campaign.
     pub fn new(campaign: Campaign<'a>) -> Self {
         let mut tasks = Self {
-            front: Fold::new(&campaign),
+            merged: Merged::new(&campaign),
             campaign,
             next: Place::default(),
-            folds: BTreeMap::new(),
+            merged_by_generation: BTreeMap::new(),
             planned: BTreeMap::new(),
             first_cut: None,
             results: BTreeMap::new(),
@@ -98,12 +98,12 @@ impl<'a> Tasks<'a> {
     /// The tasks that follow a checkpoint. First [put](Self::put) the results of the generation after it:
     /// those tasks cannot run again, because the state that they started from is gone.
     pub fn resume(campaign: Campaign<'a>, checkpoint: Checkpoint) -> Self {
-        let Checkpoint { generation: finished, fold, planned } = checkpoint;
+        let Checkpoint { generation: finished, merged, planned } = checkpoint;
         let generation = finished + 1;
         let mut tasks = Self::new(campaign);
-        tasks.front = fold.clone();
+        tasks.merged = merged.clone();
         tasks.next = Place { generation, shard: 0 };
-        tasks.folds = BTreeMap::from([(finished, fold)]);
+        tasks.merged_by_generation = BTreeMap::from([(finished, merged)]);
         tasks.planned = BTreeMap::from([(generation, planned)]);
         tasks.first_cut = None;
         tasks.plan(generation + 1);
@@ -119,18 +119,18 @@ impl<'a> Tasks<'a> {
     /// The state to resume from if this process ends. It lacks the results of later generations. `None` when
     /// the campaign is close to its limit.
     pub fn checkpoint(&self) -> Option<Checkpoint> {
-        let (generation, fold) = self.folds.first_key_value()?;
+        let (generation, merged) = self.merged_by_generation.first_key_value()?;
         // The campaign may be resumed with another limit.
         if self.first_cut.is_some_and(|cut| cut.generation <= generation + 1) {
             return None;
         }
         let planned = self.planned.get(&(generation + 1)).copied().unwrap_or(u64::MAX);
-        Some(Checkpoint { generation: *generation, fold: fold.clone(), planned })
+        Some(Checkpoint { generation: *generation, merged: merged.clone(), planned })
     }
 
     /// The generation that [`checkpoint`](Self::checkpoint) ends with.
     pub fn checkpoint_generation(&self) -> Option<u32> {
-        self.folds.first_key_value().map(|(generation, _)| *generation)
+        self.merged_by_generation.first_key_value().map(|(generation, _)| *generation)
     }
 
     /// The places of a generation's tasks, in order.
@@ -155,7 +155,7 @@ impl<'a> Tasks<'a> {
             && let Done::Task(result) = &done
         {
             for found in &result.found {
-                self.foresee(found.clone());
+                self.add_early_failure(found.clone());
             }
         }
         match (work, done) {
@@ -179,7 +179,7 @@ impl<'a> Tasks<'a> {
     /// Merges results in task order until one is missing. Returns the last generation that this finished.
     fn advance(&mut self) -> Option<u32> {
         let mut finished = None;
-        while self.count_lookalikes() && !self.is_over() {
+        while self.count_new_with_known_fingerprint() && !self.is_over() {
             let Place { generation, shard } = self.next;
             if shard >= self.shards(generation) {
                 self.finish_generation();
@@ -189,11 +189,11 @@ impl<'a> Tasks<'a> {
             // Later results may be there already. Merging them first would make the campaign depend on its
             // workers' speed.
             let Some(result) = self.results.get(&self.next) else { break };
-            assert!(!result.is_stopped, "only a task that ran to its end may join the front");
-            let finds = self.front.add(result, &self.campaign, self.elapsed);
+            assert!(!result.is_stopped, "only a task that ran to its end may be merged");
+            let finds = self.merged.add(result, &self.campaign, self.elapsed);
             self.finds.extend(finds);
             if generation == 0 {
-                self.front.summary.seeds.points = self.front.archive.cells().len() as u64;
+                self.merged.summary.seeds.points = self.merged.archive.cells().len() as u64;
             }
             self.next.shard += 1;
         }
@@ -206,38 +206,38 @@ impl<'a> Tasks<'a> {
         let generation = self.next.generation;
         let is_complete = self.places(generation).all(|place| self.results.contains_key(&place));
         assert!(is_complete, "results merge in task order, without gaps");
-        self.front.summary.granularity.adapt(&self.front.archive, self.front.summary.steps);
-        self.folds.insert(generation, self.front.clone());
+        self.merged.summary.granularity.adapt(&self.merged.archive, self.merged.summary.steps);
+        self.merged_by_generation.insert(generation, self.merged.clone());
         // Generation 0 has no budget.
         for later in generation.max(1)..=generation + 2 {
             self.plan(later);
         }
         self.next = Place { generation: generation + 1, shard: 0 };
-        self.folds.retain(|folded, _| folded + 2 > generation);
+        self.merged_by_generation.retain(|folded, _| folded + 2 > generation);
         self.planned.retain(|planned, _| planned + 1 >= generation);
         self.results.retain(|place, _| place.generation >= generation);
-        assert!(self.folds.len() <= 2, "only two generations run at once");
+        assert!(self.merged_by_generation.len() <= 2, "only two generations run at once");
     }
 
     /// How the campaign ended. If it ended early, all that has run counts.
     pub fn outcome(&self, interrupted: bool) -> Outcome {
-        let (fold, _) = self.with_rest();
-        let failures = self.failures_of(&fold, &self.counted(&fold));
-        Outcome { summary: fold.summary(&self.campaign, self.elapsed), failures, interrupted }
+        let (merged, _) = self.with_unmerged();
+        let failures = self.failures_of(&merged, &self.counted(&merged));
+        Outcome { summary: merged.summary(&self.campaign, self.elapsed), failures, interrupted }
     }
 
     /// All results that count if the campaign ends here, and the finds of those that were not merged yet.
-    fn with_rest(&self) -> (Fold, Vec<Find>) {
-        let mut fold = self.front.clone();
+    fn with_unmerged(&self) -> (Merged, Vec<Find>) {
+        let mut merged = self.merged.clone();
         let mut finds = Vec::new();
-        for result in self.rest().values() {
-            finds.extend(fold.add(result, &self.campaign, self.elapsed));
+        for result in self.unmerged().values() {
+            finds.extend(merged.add(result, &self.campaign, self.elapsed));
         }
-        (fold, finds)
+        (merged, finds)
     }
 
     /// The unmerged results that count if the campaign ends here.
-    fn rest(&self) -> BTreeMap<&Place, &Arc<TaskResult>> {
+    fn unmerged(&self) -> BTreeMap<&Place, &Arc<TaskResult>> {
         // Which tasks ran past a campaign's regular end depends on the workers, so they must not count.
         if self.is_over() {
             return BTreeMap::new();
@@ -250,7 +250,7 @@ impl<'a> Tasks<'a> {
     pub fn take_finds(&mut self, at_end: bool) -> Vec<Find> {
         let mut finds = std::mem::take(&mut self.finds);
         if at_end {
-            let (_, rest) = self.with_rest();
+            let (_, rest) = self.with_unmerged();
             finds.extend(rest);
         }
         finds
@@ -258,7 +258,7 @@ impl<'a> Tasks<'a> {
 
     /// The executions, steps and cells of all merged tasks.
     pub fn progress(&self) -> (u64, u64, usize) {
-        let Fold { summary, archive, .. } = &self.front;
+        let Merged { summary, archive, .. } = &self.merged;
         (summary.executions, summary.steps, archive.cells().len())
     }
 
@@ -266,7 +266,7 @@ impl<'a> Tasks<'a> {
     /// includes tasks that were stopped, or that ended before an earlier one.
     pub fn totals(&self) -> (u64, u64) {
         let (mut executions, mut steps, _) = self.progress();
-        for result in self.rest().values() {
+        for result in self.unmerged().values() {
             executions += result.summary.executions;
             steps += result.summary.steps;
         }
@@ -280,12 +280,12 @@ impl<'a> Tasks<'a> {
 
     /// Whether the merged tasks have found a failure that counts toward the campaign's end.
     pub fn has_failed(&self) -> bool {
-        self.front.counted > 0
+        self.merged.counted > 0
     }
 
     /// Whether the search is over. Failures may still need minimizing.
     pub fn is_over(&self) -> bool {
         // The whole regression corpus is replayed, whatever it shows.
-        self.next.generation > 0 && self.front.is_over(&self.campaign)
+        self.next.generation > 0 && self.merged.is_over(&self.campaign)
     }
 }

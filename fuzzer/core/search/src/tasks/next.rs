@@ -1,8 +1,8 @@
 //! Which job runs next, and what a task starts from.
 
 use super::Tasks;
-use super::fold::Fold;
-use crate::following::Ledger;
+use super::merged::Merged;
+use crate::following::SpecCost;
 use crate::job::{Job, Work};
 use crate::task::{Place, Task, TaskResult};
 use std::collections::BTreeMap;
@@ -63,10 +63,11 @@ impl Tasks<'_> {
         let Place { generation, shard } = place;
         match generation {
             0 => true,
-            1 => self.folds.contains_key(&0),
+            1 => self.merged_by_generation.contains_key(&0),
             _ => {
                 let previous = Place { generation: generation - 1, shard };
-                self.folds.contains_key(&(generation - 2)) && self.results.contains_key(&previous)
+                self.merged_by_generation.contains_key(&(generation - 2))
+                    && self.results.contains_key(&previous)
             }
         }
     }
@@ -104,25 +105,27 @@ impl Tasks<'_> {
 
     fn task(&self, place: Place) -> Task {
         let Place { generation, shard } = place;
-        // Do not start from `merged`, whose progress depends on the workers. Generations 1 and 2 both start
+        // Do not start from `self.merged`, whose progress depends on the workers. Generations 1 and 2 both start
         // from generation 0.
-        let fold = if generation > 0 { self.folds.get(&generation.saturating_sub(2)) } else { None };
+        let merged =
+            if generation > 0 { self.merged_by_generation.get(&generation.saturating_sub(2)) } else { None };
         let previous = if generation > 1 {
             self.results.get(&Place { generation: generation - 1, shard })
         } else {
             None
         };
 
-        let mut archive = fold.map_or_else(|| Fold::new(&self.campaign).archive, |fold| fold.archive.clone());
-        let mut seen = fold.map_or_else(BTreeMap::new, |fold| fold.seen.clone());
+        let mut archive =
+            merged.map_or_else(|| Merged::new(&self.campaign).archive, |merged| merged.archive.clone());
+        let mut seen = merged.map_or_else(BTreeMap::new, |merged| merged.seen.clone());
         if let Some(previous) = previous {
-            archive.learn(&previous.learned);
+            archive.merge(&previous.delta);
             for (fingerprint, count) in &previous.seen {
                 *seen.entry(*fingerprint).or_default() += count;
             }
         }
-        let summaries = [fold.map(|fold| &fold.summary), previous.map(|result| &result.summary)];
-        let failures_before = fold.map_or(0, |fold| fold.counted);
+        let summaries = [merged.map(|merged| &merged.summary), previous.map(|result| &result.summary)];
+        let failures_before = merged.map_or(0, |merged| merged.counted);
         let budget = self.budget(place);
         Task {
             place,
@@ -130,11 +133,11 @@ impl Tasks<'_> {
             steps: budget.filter(|_| !self.counts_executions()),
             seeds: self.seeds_of(place),
             archive,
-            granularity: fold.map(|fold| fold.summary.granularity.clone()).unwrap_or_default(),
+            granularity: merged.map(|merged| merged.summary.granularity.clone()).unwrap_or_default(),
             seen,
             stop_after_failures: self.campaign.options.stop_after_failures.saturating_sub(failures_before),
-            ledger: Ledger::of(summaries.into_iter().flatten()),
-            has_differed: self.front.summary.snapshots.has_differed,
+            spec_cost: SpecCost::of(summaries.into_iter().flatten()),
+            has_differed: self.merged.summary.snapshots.has_differed,
         }
     }
 

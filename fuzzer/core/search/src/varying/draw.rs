@@ -8,10 +8,10 @@ use misrule_world::{NodeId, Rng, mix};
 const SALT: u64 = 44;
 
 /// A rare cell is picked as the rarest of this many random cells.
-const RIVALS: usize = 16;
+const TOURNAMENT_SIZE: usize = 16;
 
 /// Draws combinations. It has its own RNG, so that it does not change the search's other draws.
-pub(crate) struct Combiner<'a> {
+pub(crate) struct CombinationSampler<'a> {
     varied: &'a Varied,
     rng: Rng,
     /// The size of the cluster with the usual values.
@@ -19,7 +19,7 @@ pub(crate) struct Combiner<'a> {
     generation: u32,
 }
 
-impl<'a> Combiner<'a> {
+impl<'a> CombinationSampler<'a> {
     pub(crate) fn new(varied: &'a Varied, seed: u64, nodes: NodeId, generation: u32) -> Self {
         Self { varied, rng: Rng::new(mix(seed ^ SALT)), nodes, generation }
     }
@@ -43,8 +43,9 @@ impl<'a> Combiner<'a> {
 
     fn rare(&mut self, archive: &Archive) -> Option<Combination> {
         let cells = archive.cells();
-        let rivals = (0..RIVALS).filter_map(|_| cells.get(self.rng.below(cells.len() as u32) as usize));
-        let rarest = rivals.max_by(|one, other| one.weight().total_cmp(&other.weight()))?;
+        let candidates =
+            (0..TOURNAMENT_SIZE).filter_map(|_| cells.get(self.rng.below(cells.len() as u32) as usize));
+        let rarest = candidates.max_by(|one, other| one.weight().total_cmp(&other.weight()))?;
         Some(archive.recipe(rarest.cheapest()?.point.recipe)?.combination)
     }
 
@@ -57,11 +58,11 @@ impl<'a> Combiner<'a> {
     /// Whether to run a cluster of this size. Most bugs need few nodes, and show sooner with few. So larger
     /// clusters than the usual one are rare at first, and get their share as the campaign grows older.
     pub(crate) fn accepts(&mut self, nodes: NodeId) -> bool {
-        let hurdles = match self.generation {
+        let exponent = match self.generation {
             0..=1 => 4,
             2..=24 => 3,
             _ => 2,
         };
-        nodes <= self.nodes || (0..hurdles).all(|_| self.rng.chance(self.nodes.into(), nodes.into()))
+        nodes <= self.nodes || (0..exponent).all(|_| self.rng.chance(self.nodes.into(), nodes.into()))
     }
 }

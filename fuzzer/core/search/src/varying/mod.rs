@@ -8,5 +8,5 @@ mod draw;
 mod worlds;
 
 pub use covered::{Covered, ValueCounts};
-pub(crate) use draw::Combiner;
+pub(crate) use draw::CombinationSampler;
 pub(crate) use worlds::Worlds;

@@ -3,7 +3,7 @@
 
 use crate::common::{setup, two_phase_commit};
 use allocation_counter::measure;
-use misrule_engine::{Chooser, Execution, Misfit, Mode, Unwatched, Watcher, execute};
+use misrule_engine::{Chooser, Execution, IfDisabled, Mode, Unwatched, Watcher, execute};
 use misrule_search::{Archive, STRATEGIES, Strategy, StrategyEntry, open};
 use misrule_world::{Choice, FaultProfile, Report, Rng, Run, Setup, Target, Watch};
 
@@ -32,10 +32,10 @@ struct Entering<'a> {
 }
 
 impl Watcher for Entering<'_> {
-    fn saw(&mut self, _step: u32, _run: &dyn Run, report: &Report) {
+    fn on_step(&mut self, _step: u32, _run: &dyn Run, report: &Report) {
         let before = self.archive.cells().len();
         for key in &report.keys {
-            self.archive.meet(*key, 0);
+            self.archive.record_key(*key, 0);
         }
         self.new += (self.archive.cells().len() - before) as u64;
     }
@@ -74,7 +74,7 @@ impl Bench {
         }
     }
 
-    /// Executes so many steps drawn from `seed`. Returns the executed steps and the new cells.
+    /// Executes this many steps drawn from `seed`. Returns the executed steps and the new cells.
     fn execute(&mut self, seed: u64, conformance: bool) -> (u64, u64) {
         // Plans have a generator of their own: how often they draw depends on what ran before.
         let mut rng = Rng::new(seed);
@@ -89,7 +89,7 @@ impl Bench {
             let mut entering = Entering { archive: &mut self.archive, new: 0 };
             execute(
                 &mut *self.run,
-                Mode { seed, watch, misfit: Misfit::Skip },
+                Mode { seed, watch, if_disabled: IfDisabled::Skip },
                 &[],
                 Some(&mut chooser),
                 &mut entering,
@@ -141,7 +141,7 @@ fn nightly_two_phase_commit_with_model_and_default_lenses() {
 fn two_phase_commit_with_every_lens() {
     let target = two_phase_commit();
     let lenses = target.lenses.clone();
-    // Lenses of whole states meet new cells for ever: the archive stops keeping them, and still allocates nothing.
+    // Lenses of whole states meet new cells forever: the archive stops keeping them, and still allocates nothing.
     counted(&target, &setup(&target, &[], &lenses), true, "rounds");
 }
 
@@ -156,7 +156,7 @@ fn unarchived(bench: &mut Bench, rng: &mut Rng) -> u64 {
         let mut chooser = Guided { guidance: &mut *bench.guidance, rng, left };
         execute(
             &mut *bench.run,
-            Mode { seed: 3, watch, misfit: Misfit::Skip },
+            Mode { seed: 3, watch, if_disabled: IfDisabled::Skip },
             &[],
             Some(&mut chooser),
             &mut Unwatched,

@@ -1,7 +1,7 @@
 //! Whole campaigns: reproducible, and what they find replays.
 
 use crate::common::{run, setup, two_phase_commit};
-use misrule_engine::{Class, Execution, Misfit, Mode, execute_explicit, replay};
+use misrule_engine::{Class, Execution, IfDisabled, Mode, execute_explicit, replay};
 use misrule_search::{CampaignError, Conformance, Options, RecoveryWhen, STRATEGIES};
 use misrule_world::{ChoiceKind, FaultKind, FaultProfile, Rng, Schedule, Watch, mix};
 
@@ -97,15 +97,15 @@ fn failures_are_minimal_classified_and_replay() {
     let by_model = matches!(failure.violation.checker, "model" | "conformance");
     let watch = Watch { model: by_model, conformance: by_model, ..Watch::default() };
     let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
-    let told = replay(&mut *world, mix(3), &schedule, watch, true, &mut |_, _| {});
+    let replayed = replay(&mut *world, mix(3), &schedule, watch, true, &mut |_, _| {});
     let untold = replay(&mut *world, mix(3), &schedule, watch, false, &mut |_, _| {});
-    assert_eq!(told.trace_hash, untold.trace_hash);
-    assert_eq!((told.fingerprint(), told.skipped), (Some(failure.fingerprint), 0));
-    assert_eq!(told.choices, failure.minimized);
-    assert_eq!(told.trace.steps.len(), failure.minimized.len() + 1);
+    assert_eq!(replayed.trace_hash, untold.trace_hash);
+    assert_eq!((replayed.fingerprint(), replayed.skipped), (Some(failure.fingerprint), 0));
+    assert_eq!(replayed.choices, failure.minimized);
+    assert_eq!(replayed.trace.steps.len(), failure.minimized.len() + 1);
 
     // No single choice can be left out.
-    let mode = Mode { seed: mix(3), watch: Watch::default(), misfit: Misfit::Skip };
+    let mode = Mode { seed: mix(3), watch: Watch::default(), if_disabled: IfDisabled::Skip };
     let mut execution = Execution::default();
     for at in 0..failure.minimized.len() {
         let mut choices = failure.minimized.clone();

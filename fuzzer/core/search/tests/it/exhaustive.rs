@@ -1,7 +1,7 @@
 //! `exhaustive` runs each schedule of its scope once, says when it is done, and finds what lies in the scope.
 
 use crate::common::{setup, two_phase_commit};
-use misrule_engine::{Execution, Misfit, Mode, execute_explicit};
+use misrule_engine::{Execution, IfDisabled, Mode, execute_explicit};
 use misrule_search::{Campaign, Observer, Options, Progress};
 use misrule_testing::campaign;
 use misrule_world::{
@@ -105,7 +105,7 @@ fn each_schedule_runs_once() {
         assert!(choices.iter().all(|choice| matches!(choice, Choice::Timer { .. })));
         assert!(orders.insert(choices.clone()), "{choices:?} ran twice");
         let mut execution = Execution::default();
-        let mode = Mode { seed: 1, watch: Watch::default(), misfit: Misfit::Skip };
+        let mode = Mode { seed: 1, watch: Watch::default(), if_disabled: IfDisabled::Skip };
         execute_explicit(&mut *world, mode, &choices, &mut execution);
         if guidance.learn(&plan, &execution).is_break() {
             break;

@@ -1,14 +1,16 @@
 //! Every mutator changes what is executed.
 
 use crate::common::{setup, two_phase_commit};
-use misrule_engine::{Drawer, Execution, Misfit, Mode, TailChooser, Unwatched, execute, execute_explicit};
-use misrule_search::{MUTATORS, Material};
+use misrule_engine::{
+    ChoiceGenerator, Execution, IfDisabled, Mode, TailChooser, Unwatched, execute, execute_explicit,
+};
+use misrule_search::{MUTATORS, MutationContext};
 use misrule_world::{Choice, ChoiceKind, FaultKind, FaultProfile, Report, Rng, Run, Schedule, Tail, Watch};
 
 const MODE: Mode = Mode {
     seed: 1,
     watch: Watch { keys: false, model: false, conformance: false, trace: false },
-    misfit: Misfit::Repair,
+    if_disabled: IfDisabled::Repair,
 };
 
 /// Executes `choices` and a tail of 20 drawn steps, as a campaign does with a mutant.
@@ -25,13 +27,13 @@ fn executed(run: &mut dyn Run, choices: &[Choice], tail: u32) -> Vec<Choice> {
 
 fn random_schedule(run: &mut dyn Run, seed: u64, faults: FaultProfile) -> Vec<Choice> {
     let mut rng = Rng::new(seed);
-    let mut drawer = Drawer::new(faults);
+    let mut generator = ChoiceGenerator::new(faults);
     let mut report = Report::default();
     run.reset(1, Watch::default(), &mut report);
-    drawer.reset(run.enabled(), &mut rng);
+    generator.reset(run.enabled(), &mut rng);
     let mut choices = Vec::new();
     while choices.len() < 150 {
-        let choice = drawer.pick(run.enabled(), &mut rng).expect("something can happen");
+        let choice = generator.pick(run.enabled(), &mut rng).expect("something can happen");
         run.step(choice, &mut report);
         choices.push(report.choice);
     }
@@ -51,7 +53,7 @@ fn every_mutator_changes_most_executions() {
             let other = random_schedule(&mut *run, seed + 1_000, FaultProfile::Default);
             let cells = [10, 60, 120];
             let enabled = run.enabled();
-            let material = Material {
+            let context = MutationContext {
                 nodes: enabled.nodes,
                 clients: enabled.clients,
                 contract,
@@ -60,7 +62,7 @@ fn every_mutator_changes_most_executions() {
                 other: (&other, &cells),
             };
             let mut mutant = original.clone();
-            if !mutate(&mut mutant, &material, &mut Rng::new(seed)) {
+            if !mutate(&mut mutant, &context, &mut Rng::new(seed)) {
                 continue;
             }
             let mut execution = Execution::default();
@@ -88,7 +90,7 @@ fn nightly_mutators_insert_only_faults_that_are_drawn_and_allowed() {
             for (seed, (_, mutate)) in (0..200).zip(MUTATORS.iter().cycle()) {
                 let mut mutant = random_schedule(&mut *run, seed, FaultProfile::None);
                 let other = random_schedule(&mut *run, seed + 1_000, FaultProfile::None);
-                let material = Material {
+                let context = MutationContext {
                     nodes: enabled.nodes,
                     clients: enabled.clients,
                     contract: enabled.contract,
@@ -96,7 +98,7 @@ fn nightly_mutators_insert_only_faults_that_are_drawn_and_allowed() {
                     cells: &[10, 60, 120],
                     other: (&other, &[10, 60, 120]),
                 };
-                mutate(&mut mutant, &material, &mut Rng::new(seed));
+                mutate(&mut mutant, &context, &mut Rng::new(seed));
                 for choice in &mutant {
                     inserted[choice.kind() as usize] = true;
                 }
@@ -128,9 +130,10 @@ fn mutants_ask_again_and_give_up() {
         for seed in 0..400 {
             let contract = run.enabled().contract;
             let faults = FaultProfile::Default;
-            let material = Material { nodes: 2, clients, contract, faults, cells: &[], other: (&[], &[]) };
+            let context =
+                MutationContext { nodes: 2, clients, contract, faults, cells: &[], other: (&[], &[]) };
             let mut mutant = choices.clone();
-            if mutate(&mut mutant, &material, &mut Rng::new(seed)) {
+            if mutate(&mut mutant, &context, &mut Rng::new(seed)) {
                 let count = |of: &[Choice], kind| of.iter().filter(|choice| choice.kind() == kind).count();
                 for (at, kind) in [ChoiceKind::Retry, ChoiceKind::Abandon].into_iter().enumerate() {
                     inserted[at] += count(&mutant, kind) - count(&choices, kind);

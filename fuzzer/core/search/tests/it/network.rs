@@ -1,7 +1,7 @@
 //! Faults of links in campaigns: a bug that swizzles find and losses do not, and bounded distances.
 
 use crate::common::{run, setup};
-use misrule_engine::{Execution, Misfit, Mode, execute_explicit};
+use misrule_engine::{Execution, IfDisabled, Mode, execute_explicit};
 use misrule_search::{Options, Outcome};
 use misrule_world::{
     BootError, Checker, Choice, ChoiceKind, Context, FaultKind, FaultProfile, Fields, Input, NodeId, Report,
@@ -169,7 +169,7 @@ fn nightly_failures_under_bounded_distances_are_minimized_within_them() {
     assert!(failure.minimized.len() < failure.found.len() && failure.minimal);
     let mut world = target.open(&setup).unwrap();
     let mut execution = Execution::default();
-    let mode = Mode { seed: mix(1), watch: Watch::default(), misfit: Misfit::Skip };
+    let mode = Mode { seed: mix(1), watch: Watch::default(), if_disabled: IfDisabled::Skip };
     execute_explicit(&mut *world, mode, &failure.minimized, &mut execution);
     // What goes beyond them would be skipped.
     assert_eq!((execution.skipped, execution.choices), (0, failure.minimized.clone()));

@@ -1,7 +1,7 @@
 //! Recoveries in campaigns: which executions end in one, and that nothing else depends on it.
 
 use crate::common::{run, setup, two_phase_commit};
-use misrule_engine::{Execution, Misfit, Mode, execute_explicit};
+use misrule_engine::{Execution, IfDisabled, Mode, execute_explicit};
 use misrule_search::{Options, RecoveryWhen, Summary};
 use misrule_world::{Choice, MessageId, NO_CLIENT, Target, Watch};
 
@@ -97,7 +97,7 @@ fn a_long_backlog_is_no_stall() {
     choices.extend(vec![Choice::Request { node: 0, operation: 0, argument: 0, client: NO_CLIENT }; 6_000]);
     choices.push(Choice::Recover { core: 0b111 });
     let mut execution = Execution::default();
-    let mode = Mode { seed: 1, watch: Watch::default(), misfit: Misfit::Skip };
+    let mode = Mode { seed: 1, watch: Watch::default(), if_disabled: IfDisabled::Skip };
     execute_explicit(&mut *world, mode, &choices, &mut execution);
     assert_eq!((execution.skipped, execution.violation), (0, None));
     let rounds = execution.recovery.unwrap().rounds;

@@ -11,7 +11,7 @@ use misrule_world::{
 };
 use std::fmt::Display;
 
-/// Runs a strategy for so many steps, and returns its plans with their choices. Every choice must be possible.
+/// Runs a strategy for this many steps, and returns its plans with their choices. Every choice must be possible.
 fn sample(name: &str, run: &mut dyn Run, steps: usize) -> Vec<(Plan, Vec<Choice>)> {
     let mut strategy = StrategyEntry::named(name).unwrap().make(FaultProfile::Default, 30_000, 2, false);
     let archive = Archive::new(1);
@@ -133,7 +133,10 @@ fn clients_retry_more_often_than_they_give_up() {
 fn crash_points_hit_the_calls_that_write_including_the_first() {
     let executions = rounds(&one_server(), "reorder,posix-min");
     let interrupted = |choices: &[Choice], wanted: u8| -> Vec<bool> {
-        let is_call = |pair: &&[Choice]| matches!(pair[1], Choice::Request { node: SERVER, operation, .. } if operation == wanted);
+        let is_call = |pair: &&[Choice]| match pair[1] {
+            Choice::Request { node: SERVER, operation, .. } => operation == wanted,
+            _ => false,
+        };
         choices.windows(2).filter(is_call).map(|pair| matches!(pair[0], Choice::CrashAt { .. })).collect()
     };
     let count = |operation| interrupted(&executions.concat(), operation).iter().filter(|it| **it).count();

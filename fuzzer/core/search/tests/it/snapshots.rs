@@ -1,7 +1,7 @@
 //! Snapshots: what goes on from one does what the execution did from which it was taken.
 
 use crate::common::{run, setup, two_phase_commit};
-use misrule_engine::{Class, Drawer};
+use misrule_engine::{ChoiceGenerator, Class};
 use misrule_search::{Options, open};
 use misrule_world::{Choice, Enabled, FaultProfile, Key, Report, Rng, Run, Setup, Snapshot, Target, Watch};
 
@@ -41,12 +41,12 @@ fn walk(run: &mut dyn Run, choices: &[Choice]) -> Vec<Shown> {
 
 /// Draws `steps` choices from here on, or fewer where a checker fails.
 fn draw(run: &mut dyn Run, rng: &mut Rng, steps: usize) -> Vec<Choice> {
-    let mut drawer = Drawer::new(FaultProfile::Heavy);
-    drawer.reset(run.enabled(), rng);
+    let mut generator = ChoiceGenerator::new(FaultProfile::Heavy);
+    generator.reset(run.enabled(), rng);
     let mut report = Report::default();
     let mut choices = Vec::new();
     while choices.len() < steps && report.violation.is_none() {
-        let Some(choice) = drawer.pick(run.enabled(), rng) else { break };
+        let Some(choice) = generator.pick(run.enabled(), rng) else { break };
         run.step(choice, &mut report);
         choices.push(report.choice);
     }

@@ -6,9 +6,9 @@
 
 use super::Wanted;
 use super::item::Item;
+use super::missing::{Effort, is_ready, missing_step};
 use super::pacer::{Pacer, first_delivery, milliseconds};
-use super::pull::{Effort, is_ready, lacking};
-use crate::capture::Capturing;
+use crate::capture::TraceRecorder;
 use crate::execute::start;
 use crate::execution::Execution;
 use crate::recover::recover;
@@ -25,7 +25,7 @@ pub(super) enum Repair {
     /// Add the steps that the choice lacks: repeat the step that had sent a message until it is sent, and let
     /// time pass until a timer may fire. Targets count ticks, and an early change shifts the tick at which
     /// they act.
-    Pull,
+    InsertMissing,
     /// Also keep timeouts where they are: skip each timer that sent nothing, and repeat each other one until
     /// it sends. A deleted step changes all later draws of its node, and with them the ticks of each timeout.
     Retime,
@@ -37,7 +37,7 @@ pub(super) struct Candidate<'a> {
     pub(super) repair: Repair,
     /// The execution is abandoned beyond this many steps.
     pub(super) limit: usize,
-    /// Decides for each choice that does not apply how far [`Repair::Pull`] goes, two bits each: see
+    /// Decides for each choice that does not apply how far [`Repair::InsertMissing`] goes, two bits each: see
     /// [`Effort`].
     pub(super) efforts: u64,
     /// The gaps to fill with picked choices, in order: the position of the next item, and the most choices.
@@ -75,8 +75,8 @@ pub(super) struct ItemRun {
     is_cut: bool,
     /// Whether [`Repair::Similar`] could change the last execution. If not, the search skips that repair.
     wants_similar: bool,
-    /// The same for [`Repair::Pull`].
-    wants_pull: bool,
+    /// The same for [`Repair::InsertMissing`].
+    wants_missing: bool,
     /// The same for [`Repair::Retime`].
     wants_retime: bool,
     /// The steps of the recovery that ended the last execution.
@@ -84,14 +84,14 @@ pub(super) struct ItemRun {
     /// The steps of the last execution.
     pub(super) executed: Vec<Item>,
     /// The trace of the last execution, if tracing is on.
-    pub(super) capturing: Capturing,
+    pub(super) trace_recorder: TraceRecorder,
 }
 
 /// The entry in [`ItemRun::steps`] for a step that was not executed.
 const NEVER: u32 = u32::MAX;
 
 /// A repair adds at most this many steps for one choice.
-const PULLS_MAX: usize = 10;
+const INSERTED_MAX: usize = 10;
 
 /// A timeout takes at most this many ticks.
 const TICKS_MAX: usize = 20;
@@ -118,10 +118,10 @@ impl ItemRun {
         self.limit = limit;
         self.efforts = efforts;
         self.wants_similar = false;
-        self.wants_pull = false;
+        self.wants_missing = false;
         self.wants_retime = false;
         self.is_cut = !start(run, wanted.seed, wanted.watch, &mut self.report);
-        self.capturing.record(0, &self.report, false);
+        self.trace_recorder.record(0, &self.report, false);
         self.locals.clear();
         self.locals.extend(run.enabled().locals.iter().map(|set| (*set, None)));
         let mut gaps = gaps.iter().peekable();
@@ -132,7 +132,7 @@ impl ItemRun {
                 self.fill(run, *steps, pick);
             }
             if is_paced {
-                pacer.aim(items[..at].last(), items.get(at));
+                pacer.begin_gap(items[..at].last(), items.get(at));
                 self.fill(run, limit, &mut |enabled| pacer.next(enabled));
             }
             match items.get(at).filter(|_| !self.is_over()) {
@@ -148,7 +148,7 @@ impl ItemRun {
     pub(super) fn next_repair(&self, after: Repair) -> Option<Repair> {
         let wanted = [
             (Repair::Similar, self.wants_similar),
-            (Repair::Pull, self.wants_pull),
+            (Repair::InsertMissing, self.wants_missing),
             (Repair::Retime, self.wants_retime),
         ];
         wanted.into_iter().find(|(repair, is_wanted)| *is_wanted && *repair > after).map(|(repair, _)| repair)
@@ -186,7 +186,7 @@ impl ItemRun {
         }
         let is_idle = matches!(choice, Choice::Timer { .. }) && self.report.sent.is_empty();
         self.executed.push(Item { choice: self.report.choice, step, sent_at, cause, is_idle, time });
-        self.capturing.record(step, &self.report, false);
+        self.trace_recorder.record(step, &self.report, false);
         self.is_cut = self.executed.len() > self.limit;
         true
     }
@@ -207,10 +207,10 @@ impl ItemRun {
         if repair == Repair::Retime && item.is_idle {
             return;
         }
-        if repair >= Repair::Pull {
-            self.pull(run, item);
-        } else if !self.wants_pull {
-            self.wants_pull = lacking(run.enabled(), item, Effort::Repeat).is_some();
+        if repair >= Repair::InsertMissing {
+            self.insert_missing(run, item);
+        } else if !self.wants_missing {
+            self.wants_missing = missing_step(run.enabled(), item, Effort::Repeat).is_some();
         }
         while let Some((choice, again)) = self.resolve(item, repair, run.enabled()) {
             if !self.take_in_time(run, choice, repair) {
@@ -241,14 +241,14 @@ impl ItemRun {
     }
 
     /// Executes the missing steps that an item depends on.
-    fn pull(&mut self, run: &mut dyn Run, item: &Item) {
+    fn insert_missing(&mut self, run: &mut dyn Run, item: &Item) {
         if is_ready(run.enabled(), item.choice) {
             return;
         }
         let effort = Effort::next(&mut self.efforts);
-        for _ in 0..PULLS_MAX {
-            let next = lacking(run.enabled(), item, effort);
-            if !next.is_some_and(|choice| self.take_in_time(run, choice, Repair::Pull)) {
+        for _ in 0..INSERTED_MAX {
+            let next = missing_step(run.enabled(), item, effort);
+            if !next.is_some_and(|choice| self.take_in_time(run, choice, Repair::InsertMissing)) {
                 return;
             }
         }
@@ -256,13 +256,13 @@ impl ItemRun {
 
     /// Like [`take`](Self::take), but if a timer is not due yet, the repair may first let time pass.
     fn take_in_time(&mut self, run: &mut dyn Run, choice: Choice, repair: Repair) -> bool {
-        for _ in 0..PULLS_MAX {
+        for _ in 0..INSERTED_MAX {
             if self.take(run, choice) {
                 return true;
             }
             let is_early = !self.is_over() && self.report.effect == NOT_DUE;
-            self.wants_pull |= is_early;
-            if !is_early || repair < Repair::Pull {
+            self.wants_missing |= is_early;
+            if !is_early || repair < Repair::InsertMissing {
                 break;
             }
             let Some(overdue) = self.overdue(run.enabled()) else { break };
@@ -300,7 +300,7 @@ impl ItemRun {
         let time = milliseconds(run.enabled());
         let execution = &mut self.execution;
         execution.clear();
-        recover(run, core, &mut self.capturing, &mut self.report, execution);
+        recover(run, core, &mut self.trace_recorder, &mut self.report, execution);
         self.recovering = execution.recovery.map_or(0, |recovered| recovered.steps);
         let step = self.executed.len() as u32 + 1;
         self.executed.push(Item { step, time, ..Item::new(Choice::Recover { core }) });
@@ -320,7 +320,7 @@ impl ItemRun {
         let wanted = waiting().find(|(_, (_, step))| *step == sender);
         // A repair may have repeated the sending step, so the message may come from another step than the
         // recorded one.
-        let wanted = wanted.or_else(|| waiting().next().filter(|_| repair >= Repair::Pull));
+        let wanted = wanted.or_else(|| waiting().next().filter(|_| repair >= Repair::InsertMissing));
         let first = || enabled.links.message(id.from, id.to, 0);
         let is_fifo = enabled.contract.order == LinkOrder::Fifo;
         let (found, again) = match wanted {

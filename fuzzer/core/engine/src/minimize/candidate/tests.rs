@@ -6,17 +6,17 @@ use misrule_world::{Choice, MessageId, Watch};
 
 const TICK: Choice = Choice::Timer { node: 0, timer: 0 };
 
-/// How many of the items omnipaxos executes without and with [`Repair::Pull`].
+/// How many of the items omnipaxos executes without and with [`Repair::InsertMissing`].
 fn executed(contract: &str, items: &[Item]) -> [usize; 2] {
     let target = misrule_omnipaxos::omnipaxos();
     let mut run = target.open(&target.setup(&[], contract, &[]).unwrap()).unwrap();
     let wanted = Wanted { seed: 1, watch: Watch::default(), fingerprint: Fingerprint(0) };
     let sort = |choice: Choice| (choice.kind(), choice.about());
-    [Repair::InFront, Repair::Pull].map(|repair| {
+    [Repair::InFront, Repair::InsertMissing].map(|repair| {
         let mut runner = ItemRun::default();
         runner.execute(&mut *run, wanted, &Candidate::of(items, repair, usize::MAX), &mut |_| None);
         assert_eq!(
-            runner.next_repair(Repair::Similar) == Some(Repair::Pull),
+            runner.next_repair(Repair::Similar) == Some(Repair::InsertMissing),
             repair == Repair::InFront || !contract.is_empty()
         );
         runner.executed.iter().filter(|item| sort(item.choice) == sort(items[0].choice)).count()
@@ -53,5 +53,5 @@ fn a_timeout_stays_in_place_however_many_ticks_it_takes_now() {
     // Another seed draws other timeouts.
     let mut kept =
         |repair| (1..20).all(|seed| timeouts(&execute(seed, &recorded, repair)) == timeouts(&recorded));
-    assert_eq!([kept(Repair::Pull), kept(Repair::Retime)], [false, true]);
+    assert_eq!([kept(Repair::InsertMissing), kept(Repair::Retime)], [false, true]);
 }

@@ -1,6 +1,6 @@
 //! Finds out which of the values that a campaign drew a failure needs.
 
-use super::{HASTE, Shrinker, Trust, Variant, open};
+use super::{PATIENCE_DIVISOR, Shrinker, Trust, Variant, open};
 use crate::minimize::item::Item;
 use crate::varied::{Drawn, Subject};
 use misrule_world::{Choice, Vocabulary, whole_core};
@@ -8,7 +8,7 @@ use misrule_world::{Choice, Vocabulary, whole_core};
 impl Shrinker<'_, '_> {
     /// Resets each axis to its usual value if the failure still reproduces then. Returns the values that had
     /// to stay, or `None` if the budget ran out first.
-    pub(super) fn undraw<'d>(&mut self, mut drawn: Drawn<'d>) -> Option<Drawn<'d>> {
+    pub(super) fn reset_drawn<'d>(&mut self, mut drawn: Drawn<'d>) -> Option<Drawn<'d>> {
         let trust = self.trust;
         // One value may be needed only because of another, so a change gives the others a second chance.
         let axes = drawn.varied.axes.len();
@@ -21,7 +21,7 @@ impl Shrinker<'_, '_> {
             let usual = Drawn { combination: drawn.combination.with(axis, 0), ..drawn };
             if usual.combination != drawn.combination
                 && let Some(variant) = self.with_usual(usual, axis)
-                && self.carry_over(variant, HASTE, Trust::Drawn)
+                && self.carry_over(variant, PATIENCE_DIVISOR, Trust::Drawn)
             {
                 drawn = usual;
                 unchanged = 1;

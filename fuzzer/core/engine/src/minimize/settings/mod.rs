@@ -16,7 +16,7 @@ mod survived;
 use super::item::{Item, choices_of, faults};
 use super::nodes::{busiest, renumbered};
 use super::simpler::smaller_numbers;
-use super::{Budget, Executor, GoesOn, Minimized, Search, Wanted};
+use super::{Budget, Executor, Minimized, Search, ShouldContinue, Wanted};
 use crate::classify::{Class, classify};
 use crate::replay::{Replay, Step, replay};
 use crate::target::settings_with;
@@ -34,7 +34,7 @@ const BUG: &str = "bug";
 const OFF: &str = "off";
 
 /// While settings change, the local search divides its patience by this.
-const HASTE: u64 = 8;
+const PATIENCE_DIVISOR: u64 = 8;
 
 /// The length of the walk that shows whether a setting changes what nodes do.
 const PROBE_STEPS: u32 = 200;
@@ -69,23 +69,23 @@ pub(crate) struct Variant {
 }
 
 /// The result of shrinking a setup.
-pub(crate) struct Smaller {
+pub(crate) struct ShrunkSetup {
     pub(crate) variant: Variant,
     /// As in [`Failure`](crate::Failure::settings_needed).
     pub(crate) settings_needed: Option<Vec<String>>,
 }
 
 /// Like [`minimize`](super::minimize), where `run` is `target` with `setup`. Also returns the target with
-/// the settings that the choices are for. `goes_on` sees only choices for `setup`.
+/// the settings that the choices are for. `should_continue` sees only choices for `setup`.
 pub(crate) fn minimize_with_settings(
     run: &mut dyn Run,
     (target, setup, drawn): (&Target, &Setup, Option<Drawn<'_>>),
     wanted: Wanted,
     choices: &[Choice],
     budget: Budget,
-    goes_on: &mut GoesOn<'_>,
-) -> Option<(Minimized, Option<Smaller>)> {
-    let mut search = Search::new(run, Executor::Here(wanted), choices, budget, goes_on);
+    should_continue: &mut ShouldContinue<'_>,
+) -> Option<(Minimized, Option<ShrunkSetup>)> {
+    let mut search = Search::new(run, Executor::InProcess(wanted), choices, budget, should_continue);
     // The constants of a specification may repeat any setting.
     if target.has_observer() || (target.settings.is_empty() && drawn.is_none()) {
         return Some((search.minimize()?, None));
@@ -119,9 +119,9 @@ struct Shrinker<'s, 'a> {
     setup: &'s Setup,
     wanted: Wanted,
     now: Variant,
-    /// The best schedule for `now`. `shown` is its replay.
+    /// The best schedule for `now`. `replayed` is its replay.
     items: Vec<Item>,
-    shown: Replay,
+    replayed: Replay,
     class: Class,
     /// The trust in the last accepted change.
     trust: Trust,
@@ -131,14 +131,15 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     fn new(search: &'s mut Search<'a>, target: &'s Target, setup: &'s Setup, wanted: Wanted) -> Option<Self> {
         let mut now = open(target, setup.contract, &setup.settings, &[])?;
         let items = search.best.clone();
-        let shown = show(search, &mut now, wanted, &items);
-        let (class, _) = classify(&mut *now.run, wanted.seed, shown.violation.as_ref()?, &shown.choices);
-        Some(Self { search, target, setup, wanted, now, items, shown, class, trust: Trust::None })
+        let replayed = replay_variant(search, &mut now, wanted, &items);
+        let (class, _) =
+            classify(&mut *now.run, wanted.seed, replayed.violation.as_ref()?, &replayed.choices);
+        Some(Self { search, target, setup, wanted, now, items, replayed, class, trust: Trust::None })
     }
 
     /// Shrinks the settings of a minimal schedule, and returns both.
-    fn finish(mut self, drawn: Option<Drawn<'_>>) -> (Minimized, Option<Smaller>) {
-        let needed = drawn.and_then(|drawn| self.undraw(drawn));
+    fn finish(mut self, drawn: Option<Drawn<'_>>) -> (Minimized, Option<ShrunkSetup>) {
+        let needed = drawn.and_then(|drawn| self.reset_drawn(drawn));
         let steps = self.items.len();
         self.shrink();
         let settings_needed = needed.map(|needed| self.still_needed(needed));
@@ -151,7 +152,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             minimal: !search.exhausted(),
             captured: None,
         };
-        (minimized, Some(Smaller { variant: now, settings_needed }))
+        (minimized, Some(ShrunkSetup { variant: now, settings_needed }))
     }
 
     /// Shrinks settings until no change helps. Each change lowers a number or resets a word, so this
@@ -199,10 +200,10 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             let Some(Integer { min, default, value }) = self.integer(setting) else { continue };
             // A correct system also stalls with fewer nodes than its quorum. So for a stall, a number only
             // moves toward its default, and only if all other numbers have theirs.
-            let departs_too = |other: &Setting| {
+            let is_also_changed = |other: &Setting| {
                 other.name != setting.name && self.integer(other).is_some_and(|it| it.value != it.default)
             };
-            if is_stall && (value <= default || self.target.settings.iter().any(departs_too)) {
+            if is_stall && (value <= default || self.target.settings.iter().any(is_also_changed)) {
                 continue;
             }
             let lowest = if is_stall { default } else { min };
@@ -212,7 +213,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
                 if variant.run.enabled().nodes >= self.nodes() {
                     break;
                 }
-                if self.carry_over(variant, HASTE, Trust::None) {
+                if self.carry_over(variant, PATIENCE_DIVISOR, Trust::None) {
                     return true;
                 }
             }
@@ -226,28 +227,28 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         if self.core().is_some() {
             return false;
         }
-        let mut departures: Vec<&Setting> =
-            self.target.settings.iter().filter(|it| self.departs(it)).collect();
-        departures.retain(|it| self.changes_behavior(it));
+        let mut non_default: Vec<&Setting> =
+            self.target.settings.iter().filter(|it| self.is_non_default(it)).collect();
+        non_default.retain(|it| self.changes_behavior(it));
         // A reset would raise such a number, and a change must only lower numbers.
         let is_below = |setting: &&Setting| self.integer(setting).is_some_and(|it| it.value < it.default);
         // The default of a threshold fits the default number of nodes, and may be too low for more.
         let usual = Settings::resolve(&self.target.settings, &[]).ok();
         let usual = usual.and_then(|usual| open(self.target, self.now.contract, &usual, &[]));
-        if departures.is_empty()
-            || departures.iter().any(is_below)
+        if non_default.is_empty()
+            || non_default.iter().any(is_below)
             || usual.is_none_or(|usual| usual.run.enabled().nodes < self.nodes())
         {
             return false;
         }
-        let reset: Vec<Change> = departures.iter().map(|it| (it.name, it.default_value())).collect();
+        let reset: Vec<Change> = non_default.iter().map(|it| (it.name, it.default_value())).collect();
         let mut candidates = vec![reset.clone()];
-        for (at, setting) in departures.iter().enumerate() {
+        for (at, setting) in non_default.iter().enumerate() {
             // The first number is the default, which `reset` has already.
             let lower =
                 self.integer(setting).into_iter().flat_map(|it| between(it.default, it.value).skip(1));
             // If only one setting differs from its default, keeping its value would change nothing.
-            let same = (departures.len() > 1).then(|| self.now.settings.word(setting.name).to_owned());
+            let same = (non_default.len() > 1).then(|| self.now.settings.word(setting.name).to_owned());
             for value in lower.map(|lower| lower.to_string()).chain(same) {
                 let mut changes = reset.clone();
                 changes[at].1 = value;
@@ -255,7 +256,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             }
         }
         candidates.iter().any(|changes| {
-            self.with(changes).is_some_and(|variant| self.carry_over(variant, HASTE, Trust::None))
+            self.with(changes).is_some_and(|variant| self.carry_over(variant, PATIENCE_DIVISOR, Trust::None))
         })
     }
 
@@ -266,14 +267,14 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             if variant.run.enabled().nodes != self.nodes() || !self.means_the_same(&variant, &self.items) {
                 continue;
             }
-            let shown = show(self.search, &mut variant, self.wanted, &self.items);
-            if is_alike(&shown, &self.shown)
-                && self.is_gain(setting, &value, &mut variant, &shown)
-                && self.class_of(&mut variant, &shown) == Some(self.class)
+            let replayed = replay_variant(self.search, &mut variant, self.wanted, &self.items);
+            if is_alike(&replayed, &self.replayed)
+                && self.is_gain(setting, &value, &mut variant, &replayed)
+                && self.class_of(&mut variant, &replayed) == Some(self.class)
                 && self.stays_minimal(&mut variant)
             {
                 self.now = variant;
-                self.shown = shown;
+                self.replayed = replayed;
                 return true;
             }
         }
@@ -301,7 +302,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
 
     /// Whether a value that leaves all steps the same tells the reader something. A switch that the nodes do
     /// not notice belongs to a checker, and says nothing about the bug.
-    fn is_gain(&mut self, setting: &Setting, value: &str, variant: &mut Variant, shown: &Replay) -> bool {
+    fn is_gain(&mut self, setting: &Setting, value: &str, variant: &mut Variant, replayed: &Replay) -> bool {
         // Fewer clients, keys or operations are a gain in themselves.
         if variant.run.vocabulary() != self.now.run.vocabulary() {
             return true;
@@ -311,8 +312,8 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             Some(Integer { default, .. }) if value.parse().is_ok_and(|value: u64| value >= default) => true,
             // A value below the default counts only if it affects the nodes, and never for a stall, which the
             // value itself could cause.
-            Some(_) => differ(shown, &self.shown) && self.core().is_none(),
-            None => is_default && (differ(shown, &self.shown) || self.walks_differ(variant)),
+            Some(_) => differ(replayed, &self.replayed) && self.core().is_none(),
+            None => is_default && (differ(replayed, &self.replayed) || self.walks_differ(variant)),
         }
     }
 
@@ -327,7 +328,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     }
 
     /// Whether a setting may be changed, and is neither at its default nor off.
-    fn departs(&self, setting: &Setting) -> bool {
+    fn is_non_default(&self, setting: &Setting) -> bool {
         let value = self.now.settings.word(setting.name);
         let is_word =
             matches!(setting.kind, SettingKind::Words { .. }) && setting.name != BUG && value != OFF;
@@ -340,7 +341,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         if usual.run.vocabulary() != self.now.run.vocabulary() {
             return self.integer(setting).is_none();
         }
-        differ(&show(self.search, &mut usual, self.wanted, &self.items), &self.shown)
+        differ(&replay_variant(self.search, &mut usual, self.wanted, &self.items), &self.replayed)
     }
 
     /// Whether the nodes of `variant` behave differently in a random walk.
@@ -374,14 +375,18 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     }
 
     /// `None` unless the replay shows the wanted failure.
-    fn class_of(&self, variant: &mut Variant, shown: &Replay) -> Option<Class> {
-        let class = |violation| classify(&mut *variant.run, self.wanted.seed, violation, &shown.choices).0;
-        shown.violation.as_ref().filter(|_| shown.fingerprint() == Some(self.wanted.fingerprint)).map(class)
+    fn class_of(&self, variant: &mut Variant, replayed: &Replay) -> Option<Class> {
+        let class = |violation| classify(&mut *variant.run, self.wanted.seed, violation, &replayed.choices).0;
+        replayed
+            .violation
+            .as_ref()
+            .filter(|_| replayed.fingerprint() == Some(self.wanted.fingerprint))
+            .map(class)
     }
 
     /// Whether the failure still needs each of its steps under `variant`. If not, it may be another bug.
     fn stays_minimal(&mut self, variant: &mut Variant) -> bool {
-        self.search.beside(&mut *variant.run, self.wanted, |other| {
+        self.search.nested(&mut *variant.run, self.wanted, |other| {
             other.current.clone_from(&self.items);
             other.best.clone_from(&self.items);
             other.drop_kinds();
@@ -390,7 +395,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     }
 
     /// Moves to `variant` if the schedule can be repaired for it, and then minimizes to the same failure.
-    fn carry_over(&mut self, mut variant: Variant, haste: u64, trust: Trust) -> bool {
+    fn carry_over(&mut self, mut variant: Variant, patience_divisor: u64, trust: Trust) -> bool {
         let enabled = self.now.run.enabled();
         let numbers = busiest(&self.items, enabled.nodes, variant.run.enabled().nodes);
         let mut items: Vec<Item> =
@@ -400,9 +405,9 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         } else if variant.run.enabled().nodes > enabled.nodes || !self.means_the_same(&variant, &items) {
             return false;
         }
-        let reduced = self.search.beside(&mut *variant.run, self.wanted, |other| {
-            other.haste = haste;
-            let is_found = other.seek(&items, self.items.len());
+        let reduced = self.search.nested(&mut *variant.run, self.wanted, |other| {
+            other.patience_divisor = patience_divisor;
+            let is_found = other.reproduce_near(&items, self.items.len());
             // Without a promise, only a minimal schedule shows that the failure needs the same faults.
             (is_found && (other.reduce_fully() || trust == Trust::Survived)).then(|| other.best.clone())
         });
@@ -420,8 +425,8 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         if !is_gain {
             return false;
         }
-        let shown = show(self.search, &mut variant, self.wanted, &items);
-        let Some(class) = self.class_of(&mut variant, &shown) else { return false };
+        let replayed = replay_variant(self.search, &mut variant, self.wanted, &items);
+        let Some(class) = self.class_of(&mut variant, &replayed) else { return false };
         // The model may support only one of two drawn values, so the same failure can get another class.
         let is_same = class == self.class || trust == Trust::Drawn;
         if is_same {
@@ -429,7 +434,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             self.now = variant;
             self.items = items;
             self.trust = trust;
-            self.shown = shown;
+            self.replayed = replayed;
         }
         is_same
     }
@@ -446,24 +451,26 @@ fn open(target: &Target, contract: Contract, settings: &Settings, changes: &[Cha
 }
 
 /// Replays items on a variant, at the cost of the search's budget.
-fn show(search: &mut Search<'_>, variant: &mut Variant, wanted: Wanted, items: &[Item]) -> Replay {
+fn replay_variant(search: &mut Search<'_>, variant: &mut Variant, wanted: Wanted, items: &[Item]) -> Replay {
     let schedule = Schedule { choices: choices_of(items), tail: None };
-    let shown = replay(&mut *variant.run, wanted.seed, &schedule, wanted.watch, true, &mut |_, _| {});
-    search.spend(shown.trace.steps.len() as u64);
-    shown
+    let replayed = replay(&mut *variant.run, wanted.seed, &schedule, wanted.watch, true, &mut |_, _| {});
+    search.spend(replayed.trace.steps.len() as u64);
+    replayed
 }
 
 /// Whether the nodes behave differently in two replays. Steps after the end of the shorter one are ignored.
 fn differ(one: &Replay, other: &Replay) -> bool {
     let mut steps = one.trace.steps.iter().zip(&other.trace.steps);
-    steps.any(|(one, other)| one.told.effects != other.told.effects || one.told.changes != other.told.changes)
+    steps.any(|(one, other)| {
+        one.details.effects != other.details.effects || one.details.changes != other.details.changes
+    })
 }
 
 /// Whether two replays fail alike, and each step sends the same messages and changes the same fields.
 fn is_alike(one: &Replay, other: &Replay) -> bool {
     fn shape(step: &Step) -> impl PartialEq {
-        let fields: Vec<&str> = step.told.changes.iter().map(|change| change.field.as_str()).collect();
-        (step.choice, &step.sent, fields, &step.told.clients)
+        let fields: Vec<&str> = step.details.changes.iter().map(|change| change.field.as_str()).collect();
+        (step.choice, &step.sent, fields, &step.details.clients)
     }
     one.fingerprint() == other.fingerprint()
         && one.choices == other.choices

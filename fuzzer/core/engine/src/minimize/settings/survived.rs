@@ -1,6 +1,6 @@
 //! Lowers numbers to values that the target promises to [survive](Target::survives).
 
-use super::{Change, HASTE, Shrinker, Trust};
+use super::{Change, PATIENCE_DIVISOR, Shrinker, Trust};
 use misrule_history::sort::sort_by_number;
 use misrule_world::{Settings, Target};
 
@@ -27,7 +27,7 @@ impl Shrinker<'_, '_> {
         lower_values(self.target, &self.now.settings)
             .into_iter()
             .rev()
-            .any(|change| self.lower(change, HASTE))
+            .any(|change| self.lower(change, PATIENCE_DIVISOR))
     }
 
     /// Lowers numbers as far as possible, for a schedule that is not minimal yet. Only the end of the
@@ -53,7 +53,8 @@ impl Shrinker<'_, '_> {
         self.now.settings != self.setup.settings
     }
 
-    fn lower(&mut self, change: Change, haste: u64) -> bool {
-        self.with(&[change]).is_some_and(|variant| self.carry_over(variant, haste, Trust::Survived))
+    fn lower(&mut self, change: Change, patience_divisor: u64) -> bool {
+        self.with(&[change])
+            .is_some_and(|variant| self.carry_over(variant, patience_divisor, Trust::Survived))
     }
 }

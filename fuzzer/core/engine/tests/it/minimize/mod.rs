@@ -7,7 +7,7 @@ mod relay;
 use crate::common::{MODE, drawn, setup};
 use misrule_engine::explain::explain;
 use misrule_engine::{
-    Attempts, Budget, Execution, Failure, GoesOn, Opened, execute_explicit, replay, settings_with,
+    Attempts, Budget, Execution, Failure, Opened, ShouldContinue, execute_explicit, replay, settings_with,
 };
 use misrule_world::{
     Choice, ChoiceKind, FaultProfile, MessageId, NO_CLIENT, Run, Schedule, Setting, Setup, Target,
@@ -23,9 +23,9 @@ fn minimized(
     settings: &[(&str, &str)],
     faults: FaultProfile,
     budget: Budget,
-    goes_on: &mut GoesOn<'_>,
+    should_continue: &mut ShouldContinue<'_>,
 ) -> Failure {
-    minimized_on(&relay(), settings, faults, budget, goes_on)
+    minimized_on(&relay(), settings, faults, budget, should_continue)
 }
 
 fn minimized_on(
@@ -33,7 +33,7 @@ fn minimized_on(
     settings: &[(&str, &str)],
     faults: FaultProfile,
     budget: Budget,
-    goes_on: &mut GoesOn<'_>,
+    should_continue: &mut ShouldContinue<'_>,
 ) -> Failure {
     let setup = &setup(target, settings, &[]);
     let mut run = target.open(setup).unwrap();
@@ -41,8 +41,15 @@ fn minimized_on(
         (0..100).map(|seed| drawn(&mut *run, &[], faults, seed, 4_000)).find(|it| it.violation.is_some());
     let Execution { violation, choices, .. } = found.unwrap();
     let opened = Opened { target, setup, run: &mut *run, drawn: None };
-    let failure =
-        Failure::examine_captured(opened, MODE.seed, violation.unwrap(), choices, None, budget, goes_on);
+    let failure = Failure::examine_captured(
+        opened,
+        MODE.seed,
+        violation.unwrap(),
+        choices,
+        None,
+        budget,
+        should_continue,
+    );
 
     let changes = failure.shrunk.iter().map(|it| (&*it.name, &*it.to));
     let smaller =
@@ -135,11 +142,11 @@ fn every_limit_leaves_a_schedule_that_fits_its_settings() {
         let budget = Budget { stop_after_executions: limit, ..Budget::default() };
         let mut best = Vec::new();
         let mut asked = 0;
-        let mut goes_on = |attempts: &Attempts<'_>| {
+        let mut should_continue = |attempts: &Attempts<'_>| {
             (best, asked) = (attempts.choices(), asked + 1);
             asked < limit
         };
-        let stopped = minimized(&WIDE, FaultProfile::None, Budget::default(), &mut goes_on);
+        let stopped = minimized(&WIDE, FaultProfile::None, Budget::default(), &mut should_continue);
         for failure in [&stopped, &minimized(&WIDE, FaultProfile::None, budget, &mut |_| true)] {
             assert!(failure.executions_minimize <= limit + 2, "{} of {limit}", failure.executions_minimize);
             assert!(!failure.minimal, "{limit} of {all}");
@@ -168,7 +175,11 @@ fn a_panic_names_the_requests_in_its_causal_past() {
     let mut run = open(&[("batch", "2")]);
     let schedule = Schedule { choices, tail: None };
     let shown = replay(&mut *run, MODE.seed, &schedule, MODE.watch, true, &mut |_, _| {});
-    let told = explain(&mut *run, MODE.seed, &shown);
-    assert_eq!(told.requests, [1, 3]);
-    assert!(told.requests.iter().all(|step| told.steps.contains(step)), "{:?}", told.steps);
+    let explanation = explain(&mut *run, MODE.seed, &shown);
+    assert_eq!(explanation.requests, [1, 3]);
+    assert!(
+        explanation.requests.iter().all(|step| explanation.steps.contains(step)),
+        "{:?}",
+        explanation.steps
+    );
 }

@@ -124,9 +124,9 @@ fn a_stall_needs_to_show_with_the_timeouts_of_the_policy_too() {
         (needs(u32::MAX, 0), Stalled, Some("recovers-after-heal")),
         (needs(20, u32::MAX), Stalled, Some("requests-finish")),
         (Needs { keeps_pace: true, ..needs(300, 0) }, Stalled, Some("recovers-after-heal")),
-        // Still on its way when the retrial ends.
+        // Still on its way when the recheck ends.
         (Needs { is_measured: true, ..needs(u32::MAX, 0) }, Inconclusive, None),
-        // After overtime.
+        // After the grace period.
         (Needs { steps_max: Some(300), ..needs(500, 0) }, Inconclusive, None),
         (Needs { steps_max: Some(300), ..needs(u32::MAX, 0) }, Stalled, Some("recovers-after-heal")),
     ] {
@@ -140,7 +140,7 @@ fn a_stall_needs_to_show_with_the_timeouts_of_the_policy_too() {
             let recovered = shown.recovery.unwrap();
             assert_eq!(recovered.end, end, "{case}");
             assert_eq!(shown.violation.as_ref().map(|it| it.property.as_str()), property, "{case}");
-            // A retrial is in no trace and no count.
+            // A recheck is in no trace and no count.
             assert_eq!(shown.trace.steps.len(), recovered.steps as usize + 2, "{case}");
         }
     }

@@ -1,7 +1,7 @@
 //! Recoveries: what the fair driver does, what stalls and what does not.
 
 mod drift;
-mod errands;
+mod probes;
 mod toy;
 
 use crate::common::{MODE, drawn, found, setup, two_phase_commit};
@@ -115,7 +115,7 @@ fn a_recovery_restarts_and_heals_its_core_and_freezes_the_rest() {
     assert_eq!(shown.recovery.unwrap().end, RecoveryEnd::Progressed);
     let begin = &shown.trace.steps[before.len()];
     assert_eq!((begin.choice, begin.recovery), (Some(before[5]), false));
-    let effects = begin.told.effects.join(", ");
+    let effects = begin.details.effects.join(", ");
     assert_eq!(
         effects,
         "cut 1->3, healed 1->2, healed 2->1, cut 2->3, cut 3->1, cut 3->2, cut 3->3"
@@ -124,7 +124,7 @@ fn a_recovery_restarts_and_heals_its_core_and_freezes_the_rest() {
     let steps = &shown.trace.steps[before.len() + 1..];
     assert_eq!(steps.len(), shown.recovery.unwrap().steps as usize);
     assert_eq!(steps[0].choice, Some(Choice::Restart { node: 0 }));
-    assert!(steps.iter().all(|step| step.recovery && step.told.node.is_some_and(|node| node < 2)));
+    assert!(steps.iter().all(|step| step.recovery && step.details.node.is_some_and(|node| node < 2)));
     let faults = |choice: &Choice| choice.kind().is_fault() && !matches!(choice, Choice::Restart { .. });
     assert!(!steps.iter().filter_map(|step| step.choice).any(|choice| faults(&choice)));
 }
@@ -229,8 +229,8 @@ fn omnipaxos_leaves_out_a_server_that_promised_a_leader_who_went_away() {
     let shown = replayed(&mut *world, &choices);
     assert_eq!(shown.recovery.unwrap().end, RecoveryEnd::Progressed);
     let decides = |node| {
-        let steps = shown.trace.steps.iter().filter(|step| step.told.node == Some(node));
-        steps.flat_map(|step| &step.told.changes).filter(|change| change.field == "decided").count() > 1
+        let steps = shown.trace.steps.iter().filter(|step| step.details.node == Some(node));
+        steps.flat_map(|step| &step.details.changes).filter(|change| change.field == "decided").count() > 1
     };
     assert_eq!([0, 1, 2, 3].map(decides), [true, true, false, true]);
     // Where server 5 comes back too, all five decide.

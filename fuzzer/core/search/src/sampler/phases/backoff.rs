@@ -5,7 +5,7 @@
 use misrule_world::{CLIENTS_MAX, Choice, Enabled, NodeId, Timing, bits};
 
 /// The timeout of clients before the first answer, and the cap on measured latencies.
-const PATIENCE: u64 = 1_000_000;
+const TIMEOUT_MAX: u64 = 1_000_000;
 /// The pause after a burst of requests without a success, and how many times it doubles after further such
 /// bursts.
 const BACKOFF: (u64, u32) = (10_000, 9);
@@ -46,7 +46,7 @@ impl Backoff {
         }
         let ended = std::mem::replace(&mut self.waiting, enabled.clients_waiting) & !enabled.clients_waiting;
         let client = bits(ended & self.recent).next().filter(|_| last.answered)?;
-        self.latency = Some(PATIENCE.min(now - self.asked[usize::from(client)]));
+        self.latency = Some(TIMEOUT_MAX.min(now - self.asked[usize::from(client)]));
         self.bursts = 0;
         last.node
     }
@@ -63,7 +63,7 @@ impl Backoff {
     }
 
     /// Whether the pauses have reached their longest: about ten seconds have passed without a success.
-    pub(super) fn is_hopeless(&self) -> bool {
+    pub(super) fn is_exhausted(&self) -> bool {
         self.bursts > BACKOFF.1 + 2
     }
 
@@ -74,10 +74,10 @@ impl Backoff {
     }
 
     /// The client that has waited longest, if it has timed out.
-    pub(super) fn impatient(&self, timing: &Timing, enabled: &Enabled) -> Option<u8> {
-        let patience = self.latency.map_or(PATIENCE, |latency| (2 * latency).max(timing.timeout / 4));
+    pub(super) fn timed_out_client(&self, timing: &Timing, enabled: &Enabled) -> Option<u8> {
+        let timeout = self.latency.map_or(TIMEOUT_MAX, |latency| (2 * latency).max(timing.timeout / 4));
         let client = bits(self.waiting).min_by_key(|client| self.asked[usize::from(*client)])?;
-        let is_late = timing.now >= self.asked[usize::from(client)] + patience;
+        let is_late = timing.now >= self.asked[usize::from(client)] + timeout;
         (is_late || enabled.timers_set == 0).then_some(client)
     }
 }

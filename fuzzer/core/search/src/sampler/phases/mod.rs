@@ -13,7 +13,7 @@ use super::tuning::{Chance, one_of, small};
 use super::workload::{is_read, offered, request, tuned_request};
 use super::{Sampler, Steer, Tuning};
 use backoff::Backoff;
-use misrule_engine::Drawer;
+use misrule_engine::ChoiceGenerator;
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng, Standstill, Timing};
 
 /// The step limit of a phase. Some protocols never stop sending.
@@ -23,7 +23,7 @@ const PHASE_STEPS: u32 = 400;
 #[derive(Clone, Copy, Debug)]
 struct Parameters {
     /// A phase only forces a failover, and ends with it. Some bugs need several in a row.
-    relay: Chance,
+    failover: Chance,
     /// A phase breaks links, or crashes a node.
     partition: Chance,
     crash: Chance,
@@ -47,7 +47,7 @@ impl Parameters {
     fn of(tuning: &Tuning) -> Self {
         let mut read = tuning.reader();
         Self {
-            relay: Chance(read(&[0, 32, 60], &[])),
+            failover: Chance(read(&[0, 32, 60], &[])),
             partition: Chance(read(&[32, 48, 48, 60], &[])),
             crash: Chance(read(&[0, 8, 24], &[])),
             delay: Chance(read(&[0, 12, 32], &[])),
@@ -93,7 +93,7 @@ pub(super) struct Phases {
     next_burst: u64,
     backoff: Backoff,
     /// The node that last sent a deliverable message on a timer. It is usually the leader.
-    talker: NodeId,
+    likely_leader: NodeId,
     standstill: Standstill,
     /// A stack of the choices that come next.
     script: Vec<Choice>,
@@ -119,7 +119,7 @@ impl Phases {
             requests: 0,
             next_burst: 0,
             backoff: Backoff::new(),
-            talker: 0,
+            likely_leader: 0,
             standstill: Standstill::default(),
             script: Vec::new(),
             held: None,
@@ -133,13 +133,13 @@ impl Phases {
             && enabled.waiting > 0
         {
             // This node may be a new leader, so clients try again at once.
-            if self.talker != node && self.backoff.is_failing() {
+            if self.likely_leader != node && self.backoff.is_failing() {
                 self.next_burst = timing.now;
             }
-            self.talker = node;
+            self.likely_leader = node;
         }
         let server = self.backoff.observe(timing.now, enabled);
-        if server.is_some_and(|node| self.phase.servers >> node & 1 != 0) || self.backoff.is_hopeless() {
+        if server.is_some_and(|node| self.phase.servers >> node & 1 != 0) || self.backoff.is_exhausted() {
             self.phase.servers = 0;
             self.next_burst = self.next_burst.min(timing.now + timing.timeout);
         }
@@ -149,60 +149,68 @@ impl Phases {
     fn begin_phase(
         &mut self,
         timing: &Timing,
-        drawer: &mut Drawer,
+        generator: &mut ChoiceGenerator,
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        let is_relay = self.parameters.relay.strikes(ChoiceKind::Cut, drawer, rng);
-        let quarters = if is_relay { 0 } else { one_of([0, 0, 0, 0, 2, 2, 6, 6, 12, 48], rng) };
+        let is_failover = self.parameters.failover.hits_fault(ChoiceKind::Cut, generator, rng);
+        let quarters = if is_failover { 0 } else { one_of([0, 0, 0, 0, 2, 2, 6, 6, 12, 48], rng) };
         let length = timing.timeout * quarters / 4;
         self.phase = Phase {
             until: timing.now + length,
-            servers: if is_relay || rng.chance(3, 4) { enabled.all_nodes() } else { 0 },
+            servers: if is_failover || rng.chance(3, 4) { enabled.all_nodes() } else { 0 },
             paused: 0,
             bursts: 1 + rng.below(3),
             steps: PHASE_STEPS,
             is_cut_short: rng.chance(1, 3),
             deposed: None,
             only_reads: offered(enabled).any(|operation| is_read(operation, enabled))
-                && rng.chance(1, if is_relay { 2 } else { 3 }),
+                && rng.chance(1, if is_failover { 2 } else { 3 }),
         };
         self.backoff.begin_phase();
         self.requests = 0;
         self.next_burst = timing.now + if rng.chance(1, 2) { 0 } else { length };
-        self.draw_links(is_relay, drawer, enabled, rng);
-        if enabled.up != enabled.all_nodes() && drawer.faults().draws(ChoiceKind::Restart) && rng.chance(3, 4)
+        self.draw_links(is_failover, generator, enabled, rng);
+        if enabled.up != enabled.all_nodes()
+            && generator.faults().draws(ChoiceKind::Restart)
+            && rng.chance(3, 4)
         {
-            return drawer.of_kind(ChoiceKind::Restart, enabled, rng);
+            return generator.of_kind(ChoiceKind::Restart, enabled, rng);
         }
-        let victim = if rng.chance(1, 2) { self.talker } else { rng.bit_of(enabled.up)? };
+        let victim = if rng.chance(1, 2) { self.likely_leader } else { rng.bit_of(enabled.up)? };
         let crashes = enabled.may_crash(victim)
             && enabled.contract.allows(ChoiceKind::Crash)
-            && self.parameters.crash.strikes(ChoiceKind::Crash, drawer, rng);
-        crashes.then(|| drawer.crash(victim, enabled, rng))
+            && self.parameters.crash.hits_fault(ChoiceKind::Crash, generator, rng);
+        crashes.then(|| generator.crash(victim, enabled, rng))
     }
 
     /// Decides who can talk to whom in a new phase.
-    fn draw_links(&mut self, is_relay: bool, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
-        let delays = self.parameters.delay.strikes(ChoiceKind::Clog, drawer, rng);
+    fn draw_links(
+        &mut self,
+        is_failover: bool,
+        generator: &ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) {
+        let delays = self.parameters.delay.hits_fault(ChoiceKind::Clog, generator, rng);
         self.connections.open(delays, enabled);
-        if !is_relay && !delays && !self.parameters.partition.strikes(ChoiceKind::Cut, drawer, rng) {
+        if !is_failover && !delays && !self.parameters.partition.hits_fault(ChoiceKind::Cut, generator, rng) {
             return;
         }
-        match rng.bit_of(enabled.all_nodes() & !(1 << self.talker)) {
+        match rng.bit_of(enabled.all_nodes() & !(1 << self.likely_leader)) {
             // The leader keeps its majority, which a rival can reach too.
             Some(other) if rng.chance(1, 5) => {
-                self.connections.sever(self.talker, other, enabled, rng);
+                self.connections.sever(self.likely_leader, other, enabled, rng);
                 self.phase.servers &= 1 << other;
             }
-            Some(other) if is_relay || rng.chance(5, 8) => {
-                self.phase.servers &= !(1 << self.talker);
+            Some(other) if is_failover || rng.chance(5, 8) => {
+                self.phase.servers &= !(1 << self.likely_leader);
                 if delays && rng.chance(2, 3) {
-                    self.connections.pause(self.talker, enabled);
-                    self.phase.paused = 1 << self.talker;
+                    self.connections.pause(self.likely_leader, enabled);
+                    self.phase.paused = 1 << self.likely_leader;
                 } else {
-                    self.connections.majority(other, self.talker, enabled, rng);
-                    self.phase.deposed = (is_relay && rng.chance(1, 2)).then_some(self.talker);
+                    self.connections.majority(other, self.likely_leader, enabled, rng);
+                    self.phase.deposed = (is_failover && rng.chance(1, 2)).then_some(self.likely_leader);
                 }
             }
             _ => {
@@ -217,7 +225,7 @@ impl Phases {
     fn choose(
         &mut self,
         timing: &Timing,
-        drawer: &mut Drawer,
+        generator: &mut ChoiceGenerator,
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
@@ -228,18 +236,18 @@ impl Phases {
         let is_held =
             |node: &NodeId| enabled.is_up(*node) && enabled.locals[usize::from(*node)] >> Timing::RESUME != 0;
         let held = self.held.take().filter(is_held);
-        if let Some(second) = held.and_then(|node| Self::second_input(node, drawer, enabled, rng)) {
+        if let Some(second) = held.and_then(|node| Self::second_input(node, generator, enabled, rng)) {
             return Some(second);
         }
         if let Some(choice) = rng.bit_of(timing.acted).and_then(timer) {
             return Some(choice);
         }
-        let wait = timing.next.and_then(timer).or_else(|| drawer.of_kind(ChoiceKind::Timer, enabled, rng));
+        let wait = timing.next.and_then(timer).or_else(|| generator.of_kind(ChoiceKind::Timer, enabled, rng));
         loop {
             let is_quiet = enabled.waiting + enabled.locals_enabled == 0;
             if self.requests > 0
                 && (is_quiet || self.parameters.overlap.hits(rng) || rng.chance(1, 64))
-                && let Some(request) = self.request(timing, drawer, enabled, rng)
+                && let Some(request) = self.request(timing, generator, enabled, rng)
             {
                 return Some(request);
             }
@@ -247,7 +255,7 @@ impl Phases {
                 self.requests += u32::from(rng.chance(1, 128));
                 return wait
                     .filter(|_| self.parameters.late.hits(rng))
-                    .or_else(|| self.deliver(drawer, enabled, rng));
+                    .or_else(|| self.deliver(generator, enabled, rng));
             }
             let is_over = timing.now >= self.phase.until && self.phase.servers == 0;
             let is_early =
@@ -278,14 +286,14 @@ impl Phases {
     fn request(
         &mut self,
         timing: &Timing,
-        drawer: &Drawer,
+        generator: &ChoiceGenerator,
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
         if enabled.clients_waiting != 0 && enabled.clients_free() == 0 {
             let is_quiet = enabled.waiting + enabled.locals_enabled == 0;
-            let client = self.backoff.impatient(timing, enabled).filter(|_| is_quiet)?;
-            if drawer.faults().draws(ChoiceKind::Abandon) {
+            let client = self.backoff.timed_out_client(timing, enabled).filter(|_| is_quiet)?;
+            if generator.faults().draws(ChoiceKind::Abandon) {
                 return Some(Choice::Abandon { client });
             }
             self.requests = 0;
@@ -297,8 +305,8 @@ impl Phases {
         self.phase.deposed = deposed.filter(|_| self.requests > 0);
         let node = if deposed.is_some() {
             deposed
-        } else if awake >> self.talker & 1 != 0 && rng.chance(1, 4) {
-            Some(self.talker)
+        } else if awake >> self.likely_leader & 1 != 0 && rng.chance(1, 4) {
+            Some(self.likely_leader)
         } else {
             rng.bit_of(awake)
         };
@@ -314,24 +322,29 @@ impl Phases {
         request
     }
 
-    fn deliver(&self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn deliver(&self, generator: &mut ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         let fault = if rng.chance(1, 2) { ChoiceKind::Drop } else { ChoiceKind::Duplicate };
-        let disturbs = self.parameters.disturb.strikes(fault, drawer, rng);
-        if let Some(choice) = disturbs.then(|| drawer.of_kind(fault, enabled, rng)).flatten() {
+        let disturbs = self.parameters.disturb.hits_fault(fault, generator, rng);
+        if let Some(choice) = disturbs.then(|| generator.of_kind(fault, enabled, rng)).flatten() {
             return Some(choice);
         }
         let is_local = rng.below(enabled.waiting + enabled.locals_enabled) < enabled.locals_enabled;
         let kind = if is_local { ChoiceKind::Local } else { ChoiceKind::Deliver };
         // A message on a slow link is often passed over.
-        std::iter::repeat_with(|| drawer.of_kind(kind, enabled, rng)).take(1_000).flatten().next()
+        std::iter::repeat_with(|| generator.of_kind(kind, enabled, rng)).take(1_000).flatten().next()
     }
 
     /// A message or a request for a node whose thread is held.
-    fn second_input(node: NodeId, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn second_input(
+        node: NodeId,
+        generator: &ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
         let senders = (0..enabled.nodes).map(|from| u64::from(enabled.reach(from, node) > 0) << from).sum();
         let message =
             rng.bit_of(senders).and_then(|from| enabled.links.message(from, node, 0)).map(Choice::Deliver);
-        let request = drawer.ask(ChoiceKind::Request, node, enabled, rng);
+        let request = generator.ask(ChoiceKind::Request, node, enabled, rng);
         if rng.chance(1, 2) { message.or(request) } else { request.or(message) }
     }
 
@@ -388,23 +401,23 @@ impl Phases {
 }
 
 impl Sampler for Phases {
-    fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn next(&mut self, generator: &mut ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         let timing = enabled.timing()?;
         self.observe(timing, enabled);
         if let Some(choice) = self.script.pop() {
             return Some(choice);
         }
         loop {
-            let fault = drawer.rest(enabled).or_else(|| self.connections.next(None, enabled));
+            let fault = generator.rest(enabled).or_else(|| self.connections.next(None, enabled));
             if let Some(fault) = fault {
-                if drawer.faults().draws(fault.kind()) {
+                if generator.faults().draws(fault.kind()) {
                     return Some(fault);
                 }
-            } else if let Some(choice) = self.choose(timing, drawer, enabled, rng) {
+            } else if let Some(choice) = self.choose(timing, generator, enabled, rng) {
                 return Some(self.varied(choice, timing, enabled, rng));
             } else {
                 self.more = self.more.checked_sub(1)?;
-                if let Some(choice) = self.begin_phase(timing, drawer, enabled, rng) {
+                if let Some(choice) = self.begin_phase(timing, generator, enabled, rng) {
                     return Some(choice);
                 }
             }
@@ -422,10 +435,10 @@ impl Sampler for Phases {
     }
 
     /// Begins a new phase, whose faults usually hit this node.
-    fn steer(&mut self, node: NodeId, steer: Steer, _: &Drawer, _: &Enabled, _: &mut Rng) {
+    fn steer(&mut self, node: NodeId, steer: Steer, _: &ChoiceGenerator, _: &Enabled, _: &mut Rng) {
         if steer != Steer::Deliver {
             self.phase.steps = 0;
-            self.talker = node;
+            self.likely_leader = node;
         }
     }
 

@@ -33,7 +33,7 @@ impl Clients {
     }
 
     /// A waiting client that may retry or give up.
-    pub(super) fn impatient(&self, enabled: &Enabled, rng: &mut Rng) -> Option<u8> {
+    pub(super) fn waiting_client(&self, enabled: &Enabled, rng: &mut Rng) -> Option<u8> {
         rng.bit_of(enabled.clients_waiting & !self.slow.map_or(0, |client| 1 << client))
     }
 

@@ -5,7 +5,7 @@
 //! that have moved on.
 
 use super::parameters::{MESSAGE_WEIGHT, Parameters};
-use misrule_engine::Drawer;
+use misrule_engine::ChoiceGenerator;
 use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Rng};
 
 /// A link that reorders keeps at most this many late messages.
@@ -53,7 +53,7 @@ impl Messages {
         &mut self,
         parameters: &Parameters,
         broken: &[bool],
-        drawer: &mut Drawer,
+        generator: &mut ChoiceGenerator,
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
@@ -71,7 +71,7 @@ impl Messages {
             let weights = messages * MESSAGE_WEIGHT + locals * parameters.local_weight;
             // A number past the last message stands for a local step.
             let Some((link, at)) = self.candidate(rng.below(weights) / MESSAGE_WEIGHT) else {
-                return self.local(locals, drawer, enabled, rng);
+                return self.local(locals, generator, enabled, rng);
             };
             debug_assert!(enabled.deliverable[link] > 0, "a round picks only deliverable messages");
             let first = if takes_late { 0 } else { self.late[link] };
@@ -117,11 +117,17 @@ impl Messages {
 
     /// A local step. `prompt` counts the local steps of all nodes but the slow one, which runs only if that
     /// count is 0.
-    fn local(&self, prompt: u32, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn local(
+        &self,
+        prompt: u32,
+        generator: &mut ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
         if prompt == 0 && rng.chance(1, 2) {
             return None;
         }
-        let mut steps = std::iter::from_fn(|| drawer.of_kind(ChoiceKind::Local, enabled, rng));
+        let mut steps = std::iter::from_fn(|| generator.of_kind(ChoiceKind::Local, enabled, rng));
         steps.find(|step| prompt == 0 || step.caller() != self.slow)
     }
 
@@ -161,7 +167,7 @@ fn late_max(enabled: &Enabled) -> u16 {
 
 #[cfg(test)]
 mod tests {
-    use super::{Drawer, Messages, Parameters};
+    use super::{ChoiceGenerator, Messages, Parameters};
     use misrule_world::{Choice, FaultProfile, Report, Rng, Watch};
     use std::collections::BTreeSet;
 
@@ -173,8 +179,8 @@ mod tests {
         let mut rng = Rng::new(1);
         run.reset(1, Watch::default(), &mut report);
         let mut messages = Messages::new(run.enabled());
-        let mut drawer = Drawer::new(FaultProfile::Default);
-        drawer.reset(run.enabled(), &mut rng);
+        let mut generator = ChoiceGenerator::new(FaultProfile::Default);
+        generator.reset(run.enabled(), &mut rng);
         messages.slow = Some(0);
         let parameters = Parameters { local_weight: 1, ..Parameters::default() };
         // One node after the other campaigns, and waits for its sync.
@@ -182,8 +188,9 @@ mod tests {
             for _ in 0..4 {
                 run.step(Choice::Timer { node, timer: 0 }, &mut report);
             }
-            let next =
-                |_| messages.next(&parameters, &[false; 9], &mut drawer, run.enabled(), &mut rng)?.caller();
+            let next = |_| {
+                messages.next(&parameters, &[false; 9], &mut generator, run.enabled(), &mut rng)?.caller()
+            };
             assert_eq!((0..50).map(next).collect::<BTreeSet<_>>(), expected);
         }
     }

@@ -7,21 +7,21 @@
 mod clients;
 mod messages;
 mod parameters;
-mod patience;
 mod requests;
 mod steering;
+mod timeouts;
 
 use super::connections::Connections;
 use super::tuning::Chance;
 use super::workload::read_of_last_write;
-use super::{Disks, Sampler, Steer, Tuning, arbitrary, draw_crash_point, small};
+use super::{DiskStats, Sampler, Steer, Tuning, arbitrary, draw_crash_point, small};
 use clients::Clients;
 use messages::Messages;
-use misrule_engine::{Drawer, draw_power_loss};
+use misrule_engine::{ChoiceGenerator, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
 use parameters::Parameters;
-use patience::Patience;
 use steering::Stable;
+use timeouts::ClientTimeouts;
 
 /// A round gives up on a timer that has fired this often without effect.
 const FIRES_MAX: u32 = 24;
@@ -71,8 +71,8 @@ pub(super) struct Rounds {
     messages: Messages,
     clients: Clients,
     /// Set only if calls are long. For other systems, the search was tuned with clients that give up at once.
-    patience: Option<Patience>,
-    disks: Disks,
+    timeouts: Option<ClientTimeouts>,
+    disks: DiskStats,
     actor: NodeId,
     /// The node whose code ran last.
     last: NodeId,
@@ -85,35 +85,35 @@ pub(super) struct Rounds {
     left: u32,
     stable: Stable,
     /// A node that is to crash inside its next call that writes.
-    doomed: Option<NodeId>,
+    crash_in_write: Option<NodeId>,
 }
 
 impl Sampler for Rounds {
-    fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn next(&mut self, generator: &mut ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if let Some(choice) = self.follow_up.take() {
             return Some(choice);
         }
         self.observe(enabled, rng);
         if let Some(choice) =
-            self.out_of_turn(drawer, enabled, rng).filter(|it| drawer.faults().draws(it.kind()))
+            self.out_of_turn(generator, enabled, rng).filter(|it| generator.faults().draws(it.kind()))
         {
-            return Some(self.interrupt(choice, drawer, enabled, rng));
+            return Some(self.interrupt(choice, generator, enabled, rng));
         }
         loop {
-            // The drawer expands some faults into several choices, and those come first.
-            if let Some(choice) = drawer.rest(enabled) {
-                if drawer.faults().draws(choice.kind()) {
+            // The choice generator expands some faults into several choices, and those come first.
+            if let Some(choice) = generator.rest(enabled) {
+                if generator.faults().draws(choice.kind()) {
                     return Some(choice);
                 }
                 continue;
             }
-            match self.choose(drawer, enabled, rng) {
-                Some(choice) if drawer.faults().draws(choice.kind()) => {
-                    return Some(self.interrupt(choice, drawer, enabled, rng));
+            match self.choose(generator, enabled, rng) {
+                Some(choice) if generator.faults().draws(choice.kind()) => {
+                    return Some(self.interrupt(choice, generator, enabled, rng));
                 }
                 // Skip a fault that the profile excludes. Not every stage checks that itself.
                 Some(_) => {}
-                None => self.next_stage(drawer, enabled, rng)?,
+                None => self.next_stage(generator, enabled, rng)?,
             }
         }
     }
@@ -125,16 +125,23 @@ impl Sampler for Rounds {
     fn retune(&mut self, tuning: &Tuning, enabled: &Enabled, rng: &mut Rng) {
         self.tuning = *tuning;
         self.parameters = Parameters::of(tuning, enabled.contract.clock.within.is_some());
-        if let Some(patience) = &mut self.patience {
-            patience.redraw(rng);
+        if let Some(timeouts) = &mut self.timeouts {
+            timeouts.redraw(rng);
         }
     }
 
-    fn steer(&mut self, node: NodeId, steer: Steer, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
-        self.follow(node, steer, drawer, enabled, rng);
+    fn steer(
+        &mut self,
+        node: NodeId,
+        steer: Steer,
+        generator: &ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) {
+        self.follow(node, steer, generator, enabled, rng);
     }
 
-    fn disks(&self) -> Option<&Disks> {
+    fn disks(&self) -> Option<&DiskStats> {
         Some(&self.disks)
     }
 
@@ -144,7 +151,7 @@ impl Sampler for Rounds {
 }
 
 impl Rounds {
-    pub(super) fn new(tuning: &Tuning, disks: &Disks, enabled: &Enabled, rng: &mut Rng) -> Self {
+    pub(super) fn new(tuning: &Tuning, disks: &DiskStats, enabled: &Enabled, rng: &mut Rng) -> Self {
         let parameters = Parameters::of(tuning, enabled.contract.clock.within.is_some());
         let actor = rng.below(enabled.nodes.into()) as NodeId;
         let mut rounds = Self {
@@ -153,7 +160,7 @@ impl Rounds {
             connections: Connections::default(),
             messages: Messages::new(enabled),
             clients: Clients::default(),
-            patience: enabled.has_long_calls().then(|| Patience::draw(rng)),
+            timeouts: enabled.has_long_calls().then(|| ClientTimeouts::draw(rng)),
             disks: disks.clone(),
             actor,
             last: actor,
@@ -163,7 +170,7 @@ impl Rounds {
             stage: Stage::DeliverMore,
             left: if enabled.waiting > 0 { few(rng) } else { 0 },
             stable: Stable::default(),
-            doomed: None,
+            crash_in_write: None,
         };
         rounds.connections.open(false, enabled);
         rounds.disks.begin();
@@ -177,15 +184,20 @@ impl Rounds {
         if was_ignored && matches!(self.stage, Stage::Request) && self.parameters.stop_asking.hits(rng) {
             self.left = 0;
         }
-        if let Some(patience) = &mut self.patience {
-            patience.observe(enabled);
+        if let Some(timeouts) = &mut self.timeouts {
+            timeouts.observe(enabled);
         }
         self.disks.observe(enabled);
-        self.doomed.take_if(|node| !enabled.is_up(*node));
+        self.crash_in_write.take_if(|node| !enabled.is_up(*node));
     }
 
     /// A choice that belongs to no stage.
-    fn out_of_turn(&self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn out_of_turn(
+        &self,
+        generator: &mut ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
         if enabled.last().answered && self.parameters.read_back.hits(rng) {
             return read_of_last_write(rng.bit_of(enabled.up)?, &self.tuning, enabled, rng);
         }
@@ -193,8 +205,8 @@ impl Rounds {
             return None;
         }
         let kind = ChoiceKind::all().nth(rng.below(ChoiceKind::COUNT as u32) as usize)?;
-        let happens = !kind.is_fault() || Chance(32).strikes(kind, drawer, rng);
-        happens.then(|| arbitrary(kind, drawer, enabled, rng))?
+        let happens = !kind.is_fault() || Chance(32).hits_fault(kind, generator, rng);
+        happens.then(|| arbitrary(kind, generator, enabled, rng))?
     }
 
     /// Starts a stage that may make this many choices.
@@ -204,19 +216,19 @@ impl Rounds {
     }
 
     /// Goes on to the next stage; `None` after the last round.
-    fn next_stage(&mut self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<()> {
+    fn next_stage(&mut self, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<()> {
         match self.stage {
             Stage::Crash | Stage::Outage => {
                 self.more = self.more.checked_sub(1)?;
                 self.enter(Stage::Restart, enabled.nodes.into());
             }
             Stage::Restart => {
-                if let Some(patience) = &mut self.patience {
-                    patience.begin_round(&mut self.parameters);
+                if let Some(timeouts) = &mut self.timeouts {
+                    timeouts.begin_round(&mut self.parameters);
                 }
                 self.clients.begin_round(self.parameters.slow_client, enabled, rng);
                 self.pick_actor(enabled, rng);
-                self.connect(drawer, enabled, rng);
+                self.connect(generator, enabled, rng);
                 self.enter_connect(enabled, rng);
             }
             Stage::Connect => self.enter(Stage::Draw, rng.below(2)),
@@ -231,7 +243,7 @@ impl Rounds {
             }
             Stage::Deliver => self.enter_request(rng),
             Stage::Request => {
-                let finishes = self.patience.as_ref().is_some_and(|patience| patience.finishes(rng));
+                let finishes = self.timeouts.as_ref().is_some_and(|timeouts| timeouts.finishes(rng));
                 let deliveries =
                     if finishes || self.stable.keeps_actor() { DELIVERIES_MAX } else { few(rng) };
                 self.enter(Stage::DeliverMore, deliveries);
@@ -240,7 +252,7 @@ impl Rounds {
                 if self.has_more_requests(rng) {
                     self.enter_request(rng);
                 } else {
-                    self.enter_crash(drawer, enabled, rng);
+                    self.enter_crash(generator, enabled, rng);
                 }
             }
         }
@@ -260,9 +272,9 @@ impl Rounds {
     }
 
     /// A round without a crash passes through the stage too, with no choice to make.
-    fn enter_crash(&mut self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+    fn enter_crash(&mut self, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) {
         let crashes =
-            self.stable.rounds == 0 && self.parameters.crash.strikes(ChoiceKind::Crash, drawer, rng);
+            self.stable.rounds == 0 && self.parameters.crash.hits_fault(ChoiceKind::Crash, generator, rng);
         if crashes && self.parameters.outage.hits(rng) {
             self.enter(Stage::Outage, enabled.nodes.into());
         } else {
@@ -272,7 +284,7 @@ impl Rounds {
 
     /// Whether more requests follow in this round.
     fn has_more_requests(&mut self, rng: &mut Rng) -> bool {
-        let system_answers = self.patience.as_mut().is_some_and(|patience| patience.goes_on(rng));
+        let system_answers = self.timeouts.as_mut().is_some_and(|timeouts| timeouts.keeps_asking(rng));
         system_answers || self.parameters.more_requests.hits(rng)
     }
 
@@ -287,7 +299,7 @@ impl Rounds {
     }
 
     /// Decides who can talk to whom.
-    fn connect(&mut self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+    fn connect(&mut self, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) {
         let Parameters { same_links, partition, majority, hold, .. } = self.parameters;
         if self.stable.rounds > 0 {
             self.stable.rounds -= 1;
@@ -302,7 +314,7 @@ impl Rounds {
         let hold = hold.hits(rng);
         self.connections.open(hold, enabled);
         let fault = if hold { ChoiceKind::Clog } else { ChoiceKind::Cut };
-        if !partition.strikes(fault, drawer, rng) {
+        if !partition.hits_fault(fault, generator, rng) {
             return;
         }
         if majority.hits(rng) {
@@ -313,30 +325,35 @@ impl Rounds {
     }
 
     /// The next choice of the stage, or `None` when it has ended.
-    fn choose(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn choose(
+        &mut self,
+        generator: &mut ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
         self.left = self.left.checked_sub(1)?;
         match self.stage {
-            Stage::Restart if rng.chance(7, 8) => drawer.of_kind(ChoiceKind::Restart, enabled, rng),
+            Stage::Restart if rng.chance(7, 8) => generator.of_kind(ChoiceKind::Restart, enabled, rng),
             // Sometimes nodes stay down for another round.
             Stage::Restart => None,
             Stage::Connect => self.connections.next(self.messages.held.map(|(id, _)| id), enabled),
-            Stage::Draw => drawer.of_kind(ChoiceKind::Draw, enabled, rng),
+            Stage::Draw => generator.of_kind(ChoiceKind::Draw, enabled, rng),
             // A node that counts ticks reacts only after several.
             Stage::Timer(_, before) if Activity::of(enabled) != before => None,
             Stage::Timer(timer, before) => self.tick(timer, before, enabled, rng),
             Stage::Deliver | Stage::DeliverMore if enabled.waiting + enabled.locals_enabled == 0 => None,
             Stage::Deliver | Stage::DeliverMore => {
-                self.disturb(drawer, enabled, rng).or_else(|| self.deliver(drawer, enabled, rng))
+                self.disturb(generator, enabled, rng).or_else(|| self.deliver(generator, enabled, rng))
             }
-            Stage::Request => self.disturb(drawer, enabled, rng).or_else(|| self.request(enabled, rng)),
+            Stage::Request => self.disturb(generator, enabled, rng).or_else(|| self.request(enabled, rng)),
             Stage::Outage => {
                 let node = rng.bit_of(enabled.up).filter(|node| enabled.may_crash(*node))?;
                 Some(draw_power_loss(node, enabled, rng))
             }
             Stage::Crash if enabled.may_crash(self.last) && self.parameters.crash_last.hits(rng) => {
-                Some(drawer.crash(self.last, enabled, rng))
+                Some(generator.crash(self.last, enabled, rng))
             }
-            Stage::Crash => drawer.of_kind(ChoiceKind::Crash, enabled, rng),
+            Stage::Crash => generator.of_kind(ChoiceKind::Crash, enabled, rng),
         }
     }
 
@@ -363,34 +380,50 @@ impl Rounds {
     }
 
     /// A message or a local step; sometimes a reboot or a timer.
-    fn deliver(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn deliver(
+        &mut self,
+        generator: &mut ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
         if self.stable.rounds == 0
-            && self.parameters.reboot.strikes(ChoiceKind::Crash, drawer, rng)
+            && self.parameters.reboot.hits_fault(ChoiceKind::Crash, generator, rng)
             && enabled.may_crash(self.last)
         {
-            let restarts = drawer.faults().draws(ChoiceKind::Restart);
+            let restarts = generator.faults().draws(ChoiceKind::Restart);
             self.follow_up = restarts.then_some(Choice::Restart { node: self.last });
             return Some(draw_power_loss(self.last, enabled, rng));
         }
         if enabled.timers_set > 0 && self.parameters.stray_timer.hits(rng) {
-            return drawer.of_kind(ChoiceKind::Timer, enabled, rng);
+            return generator.of_kind(ChoiceKind::Timer, enabled, rng);
         }
-        self.messages.next(&self.parameters, self.connections.broken(), drawer, enabled, rng)
+        self.messages.next(&self.parameters, self.connections.broken(), generator, enabled, rng)
     }
 
     /// Now and then a fault that has no stage of its own.
-    fn disturb(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    fn disturb(
+        &mut self,
+        generator: &mut ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
         use ChoiceKind::{Disk, Drop, Duplicate, Jump};
         let fault = [Drop, Duplicate, Disk, Jump][rng.below(4) as usize];
-        let happens = self.parameters.disturb.strikes(fault, drawer, rng);
-        if happens { drawer.of_kind(fault, enabled, rng) } else { None }
+        let happens = self.parameters.disturb.hits_fault(fault, generator, rng);
+        if happens { generator.of_kind(fault, enabled, rng) } else { None }
     }
 
     /// Returns the choice, or a fault that is aimed at it. After a fault, the choice comes next.
-    fn interrupt(&mut self, choice: Choice, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) -> Choice {
+    fn interrupt(
+        &mut self,
+        choice: Choice,
+        generator: &ChoiceGenerator,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Choice {
         let Some(node) = choice.caller() else { return choice };
         self.last = node;
-        if self.doomed == Some(node)
+        if self.crash_in_write == Some(node)
             && enabled.may_crash(node)
             && let operations @ 1.. = self.disks.operations(choice)
         {
@@ -400,7 +433,7 @@ impl Rounds {
         if self.parameters.interrupt.0 > 0
             && self.stable.rounds == 0
             && let Some(fault) = self.disks.fault(choice, node, enabled, rng)
-            && self.parameters.interrupt.strikes(fault.kind(), drawer, rng)
+            && self.parameters.interrupt.hits_fault(fault.kind(), generator, rng)
         {
             self.follow_up = Some(choice);
             return fault;

@@ -15,11 +15,11 @@ impl Rounds {
         {
             return Some(retry);
         }
-        if let Some(patience) = &self.patience {
-            if let Some(client) = patience.overdue(enabled) {
+        if let Some(timeouts) = &self.timeouts {
+            if let Some(client) = timeouts.overdue(enabled) {
                 return self.end_wait(client, enabled, rng);
             }
-            if let Some(node) = patience.server(enabled, rng) {
+            if let Some(node) = timeouts.server(enabled, rng) {
                 return self.request_at(node, enabled, rng);
             }
         } else if enabled.clients > 0 && enabled.clients_free() == 0 {
@@ -51,7 +51,7 @@ impl Rounds {
         }
         // As in `end_wait`, giving up does not count as a request.
         self.left += 1;
-        self.clients.impatient(enabled, rng).map(|client| Choice::Abandon { client })
+        self.clients.waiting_client(enabled, rng).map(|client| Choice::Abandon { client })
     }
 
     /// Whether a waiting client retries instead of giving up. Mostly it does: abandoned calls slow down the
@@ -75,7 +75,7 @@ impl Rounds {
     fn ask(&mut self, kind: ChoiceKind, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         let node = self.clients.pick(self.parameters.ask_anywhere, enabled, rng)?;
         let choice = match kind {
-            ChoiceKind::Retry => Choice::Retry { node, client: self.clients.impatient(enabled, rng)? },
+            ChoiceKind::Retry => Choice::Retry { node, client: self.clients.waiting_client(enabled, rng)? },
             _ => self.request_at(node, enabled, rng)?,
         };
         self.clients.note_asked(node, enabled);

@@ -2,7 +2,7 @@
 
 use super::{Rounds, Stage, few};
 use crate::sampler::Steer;
-use misrule_engine::Drawer;
+use misrule_engine::ChoiceGenerator;
 use misrule_world::{ChoiceKind, Enabled, NodeId, Rng};
 
 /// Rounds in which the links stay as they are and no node crashes.
@@ -24,7 +24,7 @@ impl Rounds {
         &mut self,
         node: NodeId,
         steer: Steer,
-        drawer: &Drawer,
+        generator: &ChoiceGenerator,
         enabled: &Enabled,
         rng: &mut Rng,
     ) {
@@ -38,8 +38,8 @@ impl Rounds {
                 self.actor = node;
                 self.enter(Stage::Draw, 0);
             }
-            Steer::Promote => self.promote(node, drawer, enabled, rng),
-            Steer::Isolate => self.isolate(node, drawer, enabled, rng),
+            Steer::Promote => self.promote(node, generator, enabled, rng),
+            Steer::Isolate => self.isolate(node, generator, enabled, rng),
             Steer::EndRound => self.enter(Stage::Crash, 0),
             // If the contract bounds delays, a waiting message stops all timers.
             Steer::Delay(_) if enabled.contract.clock.delay.is_some() => {}
@@ -48,16 +48,16 @@ impl Rounds {
                 self.messages.held = Some((id, enabled.last().number + least + rng.below(least)));
             }
             Steer::Slow => self.messages.slow = Some(node),
-            Steer::CrashInWrite => self.doomed = Some(node),
+            Steer::CrashInWrite => self.crash_in_write = Some(node),
         }
     }
 
     /// Ends the round, and makes `node` the actor of the next few, often with a bare majority.
-    fn promote(&mut self, node: NodeId, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+    fn promote(&mut self, node: NodeId, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) {
         self.actor = node;
         self.stable = Stable { rounds: 1 + rng.below(3), keeps_actor: true };
         self.connections.open(true, enabled);
-        if drawer.faults().draws(ChoiceKind::Clog) && rng.chance(1, 2) {
+        if generator.faults().draws(ChoiceKind::Clog) && rng.chance(1, 2) {
             let server = self.clients.last_server;
             let rival = if server == node { (node + 1) % enabled.nodes } else { server };
             self.connections.majority(node, rival, enabled, rng);
@@ -67,9 +67,9 @@ impl Rounds {
 
     /// Ends the round, and puts `node` on the small side of a partition until the large side has had time to
     /// act.
-    fn isolate(&mut self, node: NodeId, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
-        let may_hold = drawer.faults().draws(ChoiceKind::Clog);
-        let may_cut = drawer.faults().draws(ChoiceKind::Cut);
+    fn isolate(&mut self, node: NodeId, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) {
+        let may_hold = generator.faults().draws(ChoiceKind::Clog);
+        let may_cut = generator.faults().draws(ChoiceKind::Cut);
         let other = rng.bit_of(enabled.all_nodes() & !(1 << node));
         let Some(actor) = other.filter(|_| may_hold || may_cut) else { return self.enter(Stage::Crash, 0) };
         // With a clock, timers fire in order: a partition must last many rounds before anything times out.

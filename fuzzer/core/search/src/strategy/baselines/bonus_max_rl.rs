@@ -3,7 +3,7 @@
 //! After Borgarelli, Enea, Majumdar, Nagendra 2024, "Reward Augmentation in Reinforcement Learning for
 //! Testing Distributed Systems", section 4 (BonusMaxRL): `Q(s,a) <- (1 - alpha) Q(s,a) + alpha max(1 /
 //! visits(s'), gamma max Q(s',.))`, from an optimistic 1. The state is the last keys of a lens; actions are
-//! the deliveries, timers and local steps that are enabled. The drawer picks faults and requests, and the
+//! the deliveries, timers and local steps that are enabled. The choice generator picks faults and requests, and the
 //! table does not learn from them.
 
 use crate::archive::Archive;
@@ -19,7 +19,7 @@ const ONE: u32 = 1 << 20;
 const ALPHA: u32 = 20;
 /// The discount, in parts of 100.
 const GAMMA: u32 = 95;
-/// Picks in 100 that are left to the drawer.
+/// Picks in 100 that are left to the choice generator.
 const EPSILON: u32 = 5;
 /// Values that are kept. State-action pairs share a slot if their hashes collide.
 const VALUES: usize = 1 << 20;
@@ -108,7 +108,7 @@ impl Strategy for BonusMaxRl {
         self.random.plan(archive, rng)
     }
 
-    fn saw(&mut self, keys: &[Key], _archive: &Archive) {
+    fn on_keys(&mut self, keys: &[Key], _archive: &Archive) {
         let add =
             |state: u64, key: &Key| mix(state ^ key.code ^ u64::from(key.lens) << 8 ^ u64::from(key.facet));
         self.state = keys.iter().fold(0, add);

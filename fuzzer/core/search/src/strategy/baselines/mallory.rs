@@ -25,9 +25,9 @@ const GAMMA: i64 = 60;
 /// Decisions in 100 that are random.
 const EPSILON: u32 = 20;
 /// The reward when nothing was new: -1.0 in the fixed-point format of Q-values.
-const SEEN: i64 = -(1 << 20);
+const NO_COVERAGE_REWARD: i64 = -(1 << 20);
 /// While a message or disk fault is chosen, it hits one step in this many.
-const OFTEN: u32 = 8;
+const FAULT_ONE_IN: u32 = 8;
 /// States that are kept; those whose hashes agree in these bits share a row.
 const STATES: usize = 1 << 14;
 
@@ -109,7 +109,7 @@ impl Mallory {
 
     fn reward(&mut self, state: usize) {
         let Some((before, action)) = self.last else { return };
-        let reward = if self.has_new_key { 0 } else { SEEN };
+        let reward = if self.has_new_key { 0 } else { NO_COVERAGE_REWARD };
         let ahead = self.values[state].iter().max().copied().unwrap_or(0);
         let value = &mut self.values[before][action];
         let target = reward + ahead * GAMMA / 100;
@@ -122,7 +122,7 @@ impl Mallory {
             self.decide(rng)
         } else {
             let (_, action) = self.last?;
-            if action > LASTING || !rng.chance(1, OFTEN) {
+            if action > LASTING || !rng.chance(1, FAULT_ONE_IN) {
                 return None;
             }
             action
@@ -148,8 +148,8 @@ impl Strategy for Mallory {
         plan
     }
 
-    fn saw(&mut self, keys: &[Key], archive: &Archive) {
-        self.has_new_key |= self.new_keys.saw(keys, archive);
+    fn on_keys(&mut self, keys: &[Key], archive: &Archive) {
+        self.has_new_key |= self.new_keys.on_keys(keys, archive);
         self.summary = keys.last().map_or(self.summary, |key| key.code);
     }
 

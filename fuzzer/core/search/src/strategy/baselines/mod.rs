@@ -22,7 +22,7 @@ struct NewKeys(FxHashSet<Key>);
 
 impl NewKeys {
     /// Whether one of the keys of a step is new.
-    fn saw(&mut self, keys: &[Key], archive: &Archive) -> bool {
+    fn on_keys(&mut self, keys: &[Key], archive: &Archive) -> bool {
         let before = self.0.len();
         self.0.extend(keys.iter().filter(|key| archive.has_room_for(**key)));
         self.0.len() > before

@@ -2,7 +2,7 @@
 //!
 //! After Yuan, Yang, Gu 2018, "Partial Order Aware Concurrency Sampling", section 4 (POS): each pending event
 //! has a random priority, the highest runs, and those in a race with it draw anew. Here events are the first
-//! messages of links and the timers that are set, and two race when they are of the same node; the drawer
+//! messages of links and the timers that are set, and two race when they are of the same node; the choice generator
 //! picks between the kinds.
 
 use crate::archive::Archive;
@@ -47,7 +47,7 @@ impl Strategy for Pos {
             self.priorities.draw(enabled, 0, rng);
         }
         let drawn = self.random.pick(run, rng)?;
-        let (choice, _) = self.priorities.instead(drawn, enabled);
+        let (choice, _) = self.priorities.highest_of_kind(drawn, enabled);
         if let Some(node) = node_of(choice) {
             self.priorities.redraw(node, enabled, rng);
         }

@@ -37,7 +37,7 @@ const PERIOD: u64 = 200;
 const QUEUE_MAX: usize = PERIOD as usize;
 /// Steps from when a timer is set until it fires: at least this many, and less than twice as many. The
 /// published cluster ticks three times a step and times out after 20 ticks.
-const PATIENCE: u64 = 4;
+const TIMEOUT_STEPS: u64 = 4;
 
 /// A schedule in the queue. It is drawn only when it runs.
 #[derive(Clone, Copy, Debug)]
@@ -175,7 +175,7 @@ impl ModelFuzz {
                 *due = 0;
             } else if *due == 0 {
                 let spread = mix(self.schedule.timeouts ^ ((place as u64) << 32) ^ u64::from(self.step));
-                *due = self.step + (PATIENCE + spread % PATIENCE) as u32;
+                *due = self.step + (TIMEOUT_STEPS + spread % TIMEOUT_STEPS) as u32;
             } else if self.step >= *due && fires.is_none() {
                 *due = 0;
                 fires = Some(Choice::Timer { node, timer });
@@ -203,8 +203,8 @@ impl Strategy for ModelFuzz {
         Plan::fresh(self.steps_max, 0)
     }
 
-    fn saw(&mut self, keys: &[Key], archive: &Archive) {
-        self.steps_with_new_keys += u32::from(self.new_keys.saw(keys, archive));
+    fn on_keys(&mut self, keys: &[Key], archive: &Archive) {
+        self.steps_with_new_keys += u32::from(self.new_keys.on_keys(keys, archive));
     }
 
     fn pick(&mut self, run: &dyn Run, _rng: &mut Rng) -> Option<Choice> {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 /// The additions to an archive. The delta from an empty archive holds a whole archive.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Learned {
+pub(crate) struct ArchiveDelta {
     /// Cells that changed: how much their counts grew, and their new or used exemplars.
     cells: Vec<Cell>,
     /// The recipes of these exemplars, with all ancestors: the receiver may have dropped some.
@@ -18,33 +18,33 @@ pub(crate) struct Learned {
     beyond: Vec<u64>,
 }
 
-impl_packed!(Learned);
+impl_packed!(ArchiveDelta);
 
 // An archive serializes as plain bytes. It is also LibAFL metadata, and LibAFL would otherwise compile its
 // own code for each nested type.
 impl Serialize for Archive {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        packed::serialize(&self.learned_since(&Self::new(self.lenses())), to)
+        packed::serialize(&self.delta_since(&Self::new(self.lenses())), to)
     }
 }
 
 impl<'de> Deserialize<'de> for Archive {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        packed::deserialize::<Learned, D>(from).map(Self::from)
+        packed::deserialize::<ArchiveDelta, D>(from).map(Self::from)
     }
 }
 
-impl From<Learned> for Archive {
-    fn from(learned: Learned) -> Self {
-        let mut archive = Self::new(learned.own).with_room_for(learned.beyond.len() - learned.own);
-        archive.learn(&learned);
+impl From<ArchiveDelta> for Archive {
+    fn from(delta: ArchiveDelta) -> Self {
+        let mut archive = Self::new(delta.own).with_room_for(delta.beyond.len() - delta.own);
+        archive.merge(&delta);
         archive
     }
 }
 
 impl Archive {
     /// The additions to this archive since it was a copy of `before`.
-    pub(crate) fn learned_since(&self, before: &Self) -> Learned {
+    pub(crate) fn delta_since(&self, before: &Self) -> ArchiveDelta {
         let unknown = Cell::default();
         let mut cells = Vec::new();
         for (at, cell) in self.cells.iter().enumerate() {
@@ -64,7 +64,7 @@ impl Archive {
                 });
             }
         }
-        Learned {
+        ArchiveDelta {
             recipes: self.lineages(&cells).into_iter().map(|recipe| Recipe::clone(recipe)).collect(),
             cells,
             runs: self.run - before.run,
@@ -74,13 +74,13 @@ impl Archive {
     }
 
     /// Merges a delta, and drops the recipes that no exemplar needs. Returns how many cells are new.
-    pub(crate) fn learn(&mut self, learned: &Learned) -> u64 {
-        self.run += learned.runs;
-        for (sum, more) in self.beyond.iter_mut().zip(&learned.beyond) {
+    pub(crate) fn merge(&mut self, delta: &ArchiveDelta) -> u64 {
+        self.run += delta.runs;
+        for (sum, more) in self.beyond.iter_mut().zip(&delta.beyond) {
             *sum += more;
         }
         let before = self.cells.len();
-        for change in &learned.cells {
+        for change in &delta.cells {
             let Some(at) = self.find_or_add(change.as_key()) else { continue };
             let cell = &mut self.cells[at as usize];
             cell.runs += change.runs;
@@ -91,7 +91,7 @@ impl Archive {
                 cell.merge(*exemplar);
             }
         }
-        for recipe in &learned.recipes {
+        for recipe in &delta.recipes {
             self.recipes.entry(recipe.id).or_insert_with(|| Arc::new(recipe.clone()));
         }
         let needed = self.lineages(&self.cells).into_iter();

@@ -4,11 +4,11 @@
 //! the effect of another.
 
 use super::requests::argument;
-use super::{Driver, Over, PROGRESS};
+use super::{Driver, PROGRESS, Stop};
 use misrule_world::{Argument, Choice, Core, Duty, Enabled, NO_CLIENT, NodeId, Violation, bits};
 
 /// Rounds that a short attempt waits: enough to pass a request to a leader, replicate it, and return the result.
-const PATIENCE: u32 = 8;
+const SHORT_WAIT_ROUNDS: u32 = 8;
 /// At most this many arguments of an operator's operation are considered.
 const ARGUMENTS_MAX: u32 = 64;
 
@@ -21,15 +21,15 @@ enum Reply {
     Lost,
 }
 
-/// A call that an errand waits for.
-pub(super) struct Awaited {
+/// A call that a probe waits for.
+pub(super) struct PendingCall {
     client: u8,
     reply: Option<Reply>,
 }
 
-impl Awaited {
+impl PendingCall {
     /// Records the outcome if the last step ended the call.
-    pub(super) fn note(&mut self, enabled: &Enabled) {
+    pub(super) fn record(&mut self, enabled: &Enabled) {
         if self.reply.is_none() && enabled.clients_waiting >> self.client & 1 == 0 {
             let last = enabled.last();
             self.reply = Some(match (last.refused, last.answered) {
@@ -42,42 +42,42 @@ impl Awaited {
 }
 
 impl Driver<'_> {
-    pub(super) fn errands(&mut self) -> Result<(), Over> {
+    pub(super) fn probe_operations(&mut self) -> Result<(), Stop> {
         // A policy without an operation promises nothing to clients.
         let Some(usual) = self.policy.operation.filter(|_| self.promised) else { return Ok(()) };
-        self.watcher.saw_progress();
+        self.watcher.on_progress();
         self.policy.steps_max = self.policy.steps_max.saturating_add(self.steps);
-        match self.each_errand(usual) {
+        match self.probe_each_operation(usual) {
             // `Progressed` here means that the step limit ended the probes early.
-            Err(Over::Progressed) => Err(Over::Inconclusive),
+            Err(Stop::Progressed) => Err(Stop::Inconclusive),
             result => result,
         }
     }
 
-    fn each_errand(&mut self, usual: u8) -> Result<(), Over> {
+    fn probe_each_operation(&mut self, usual: u8) -> Result<(), Stop> {
         let enabled = self.run.enabled();
         let offered = (0..).zip(&enabled.operations).filter(|(_, (weight, _))| *weight > 0).map(|(at, _)| at);
         let (of_operators, of_clients): (Vec<u8>, Vec<u8>) =
             offered.partition(|operation| enabled.clients == 0 || enabled.is_of_operator(*operation));
         // Nodes that ignore clients. Finding that out takes a timeout, so they are not asked again.
-        let mut deaf = 0_u32;
+        let mut unresponsive = 0_u32;
         for operation in of_clients {
             let mut is_answered = operation == usual;
             for node in Core(self.core).nodes() {
                 let duty = self.duty(operation, node)?;
-                let is_known = operation == usual || (is_answered && deaf >> node & 1 != 0);
+                let is_known = operation == usual || (is_answered && unresponsive >> node & 1 != 0);
                 if duty == Duty::None || (duty != Duty::Answer && is_known) {
                     continue;
                 }
-                let has_answered = self.with_retrial(|driver| driver.visit(node, operation, usual))?;
-                deaf |= u32::from(!has_answered) << node;
+                let has_answered = self.with_recheck(|driver| driver.probe_node(node, operation, usual))?;
+                unresponsive |= u32::from(!has_answered) << node;
                 is_answered = true;
             }
         }
         // These come last, since they may take nodes out of the cluster.
         for operation in of_operators {
-            if let Some(argument) = self.owed(operation)? {
-                self.with_retrial(|driver| driver.operate(operation, argument))?;
+            if let Some(argument) = self.required_argument(operation)? {
+                self.with_recheck(|driver| driver.probe_operator_request(operation, argument))?;
             }
         }
         Ok(())
@@ -88,12 +88,12 @@ impl Driver<'_> {
     /// merely slow. Then the short attempts repeat, because a backlog may have outlasted them and the long
     /// call may have been lost.
     fn waits(&self) -> impl Iterator<Item = u32> + use<> {
-        let short = (0..31_u32).map(|attempt| PATIENCE << attempt.trailing_ones());
+        let short = (0..31_u32).map(|attempt| SHORT_WAIT_ROUNDS << attempt.trailing_ones());
         short.clone().chain([self.policy.rounds_max]).chain(short)
     }
 
     /// Probes one node with an operation. Returns false if the node did not answer and is not required to.
-    fn visit(&mut self, node: NodeId, operation: u8, usual: u8) -> Result<bool, Over> {
+    fn probe_node(&mut self, node: NodeId, operation: u8, usual: u8) -> Result<bool, Stop> {
         let began = self.rounds;
         for rounds in self.waits() {
             if self.call(node, operation, rounds)? != Reply::Lost {
@@ -102,7 +102,7 @@ impl Driver<'_> {
             // An older request may have removed the node meanwhile.
             match self.duty(operation, node)? {
                 Duty::None => {
-                    self.awaited = None;
+                    self.pending_call = None;
                     return Ok(false);
                 }
                 Duty::Usual | Duty::Erred if !self.serves(node, operation, usual, rounds)? => {
@@ -116,30 +116,30 @@ impl Driver<'_> {
     }
 
     /// After a node has not answered `operation`: whether it carries out the `usual` one.
-    fn serves(&mut self, node: NodeId, operation: u8, usual: u8, rounds: u32) -> Result<bool, Over> {
-        self.insist(node, operation)?;
+    fn serves(&mut self, node: NodeId, operation: u8, usual: u8, rounds: u32) -> Result<bool, Stop> {
+        self.ask_all_nodes(node, operation)?;
         if self.run.enabled().is_of_operator(usual) || self.duty(usual, node)? == Duty::None {
             return Ok(false);
         }
         let reply = self.call(node, usual, rounds)?;
         if reply == Reply::Lost {
-            self.insist(node, usual)?;
+            self.ask_all_nodes(node, usual)?;
         }
         Ok(reply == Reply::Result)
     }
 
     /// Sends a call that `first` has not answered to all nodes in turn, until one answers.
-    fn insist(&mut self, first: NodeId, operation: u8) -> Result<(), Over> {
+    fn ask_all_nodes(&mut self, first: NodeId, operation: u8) -> Result<(), Stop> {
         let mut node = first;
         let began = self.rounds;
         for rounds in self.waits() {
             for _ in Core(self.core).nodes() {
-                node = self.after(node);
+                node = self.next_node(node);
                 if self.call(node, operation, rounds)? != Reply::Lost {
                     return Ok(());
                 }
                 if self.duty(operation, first)? == Duty::None {
-                    self.awaited = None;
+                    self.pending_call = None;
                     return Ok(());
                 }
             }
@@ -149,29 +149,32 @@ impl Driver<'_> {
 
     /// Sends a request to a node, and waits up to `rounds` rounds. A call that is still open is retried or
     /// replaced.
-    fn call(&mut self, node: NodeId, operation: u8, rounds: u32) -> Result<Reply, Over> {
-        let open =
-            self.awaited.take().filter(|awaited| awaited.reply.is_none()).map(|awaited| awaited.client);
+    fn call(&mut self, node: NodeId, operation: u8, rounds: u32) -> Result<Reply, Stop> {
+        let open = self
+            .pending_call
+            .take()
+            .filter(|pending_call| pending_call.reply.is_none())
+            .map(|pending_call| pending_call.client);
         let enabled = self.run.enabled();
         let client = open.or_else(|| bits(enabled.clients_free()).next()).unwrap_or(0);
         // A server may ignore retries, so a long attempt makes a new call.
-        let choice = if open.is_some() && !enabled.asks_once && rounds <= PATIENCE {
+        let choice = if open.is_some() && !enabled.asks_once && rounds <= SHORT_WAIT_ROUNDS {
             Choice::Retry { node, client }
         } else {
             let (_, kind) = enabled.operations[usize::from(operation)];
-            let argument = argument(kind, self.requests, self.after(node), enabled);
+            let argument = argument(kind, self.requests, self.next_node(node), enabled);
             self.requests += 1;
             if enabled.clients_waiting >> client & 1 != 0 {
                 self.step(Choice::Abandon { client })?;
             }
             Choice::Request { node, operation, argument, client }
         };
-        self.awaited = Some(Awaited { client, reply: None });
+        self.pending_call = Some(PendingCall { client, reply: None });
         let steps = self.steps;
         self.step(choice)?;
         // The world skipped the request, for example because no fresh value is left.
         if self.steps == steps {
-            return Err(Over::Inconclusive);
+            return Err(Stop::Inconclusive);
         }
         // Wait even if the call is lost at once, or the next attempt would find the same state.
         for _ in 0..rounds {
@@ -183,20 +186,20 @@ impl Driver<'_> {
         self.reply(operation, node)
     }
 
-    fn duty(&self, operation: u8, node: NodeId) -> Result<Duty, Over> {
-        self.run.duty(operation, node).map_err(Over::Failed)
+    fn duty(&self, operation: u8, node: NodeId) -> Result<Duty, Stop> {
+        self.run.duty(operation, node).map_err(Stop::Failed)
     }
 
     /// The outcome of the last call, which went to `node`.
-    fn reply(&mut self, operation: u8, node: NodeId) -> Result<Reply, Over> {
+    fn reply(&mut self, operation: u8, node: NodeId) -> Result<Reply, Stop> {
         let has_erred = self.duty(operation, node)? == Duty::Erred;
-        let Some(awaited) = &mut self.awaited else { return Ok(Reply::Lost) };
-        awaited.reply = awaited.reply.or(has_erred.then_some(Reply::Refusal));
-        Ok(awaited.reply.unwrap_or(Reply::Lost))
+        let Some(pending_call) = &mut self.pending_call else { return Ok(Reply::Lost) };
+        pending_call.reply = pending_call.reply.or(has_erred.then_some(Reply::Refusal));
+        Ok(pending_call.reply.unwrap_or(Reply::Lost))
     }
 
     /// Sends an operator's request to the nodes in turn, until the system has carried it out.
-    fn operate(&mut self, operation: u8, argument: u32) -> Result<(), Over> {
+    fn probe_operator_request(&mut self, operation: u8, argument: u32) -> Result<(), Stop> {
         let names_peer = self.run.enabled().operations[usize::from(operation)].1 == Argument::Peer;
         let began = self.rounds;
         for rounds in self.waits() {
@@ -206,7 +209,7 @@ impl Driver<'_> {
                 }
                 for _ in 0..rounds {
                     self.round()?;
-                    if !self.run.owes(operation, argument).map_err(Over::Failed)? {
+                    if !self.run.owes(operation, argument).map_err(Stop::Failed)? {
                         return Ok(());
                     }
                 }
@@ -216,7 +219,7 @@ impl Driver<'_> {
     }
 
     /// The first argument for which the checker requires the system to carry out the operation.
-    fn owed(&self, operation: u8) -> Result<Option<u32>, Over> {
+    fn required_argument(&self, operation: u8) -> Result<Option<u32>, Stop> {
         let enabled = self.run.enabled();
         let arguments = match enabled.operations[usize::from(operation)].1 {
             Argument::Below(bound) => 0..bound.min(ARGUMENTS_MAX),
@@ -226,7 +229,7 @@ impl Driver<'_> {
             Argument::Fresh | Argument::Keyed { .. } => 0..0,
         };
         for argument in arguments {
-            if self.run.owes(operation, argument).map_err(Over::Failed)? {
+            if self.run.owes(operation, argument).map_err(Stop::Failed)? {
                 return Ok(Some(argument));
             }
         }
@@ -234,18 +237,18 @@ impl Driver<'_> {
     }
 
     /// The next node of the core, wrapping around.
-    fn after(&self, node: NodeId) -> NodeId {
+    fn next_node(&self, node: NodeId) -> NodeId {
         let core = Core(self.core);
         core.nodes().find(|other| *other > node).or_else(|| core.nodes().next()).unwrap_or(node)
     }
 
-    fn unfinished(&self, operation: u8, who: &str, began: u32) -> Over {
+    fn unfinished(&self, operation: u8, who: &str, began: u32) -> Stop {
         let name = self.run.vocabulary().operations[usize::from(operation)].name;
         let rounds = self.rounds - began;
         let text =
             format!("{who} `{name}` in {rounds} rounds of fair delivery, although the cluster has recovered");
         let mut violation = Violation::new(PROGRESS, "requests-finish", text);
         name.clone_into(&mut violation.detail);
-        Over::Stalled(violation)
+        Stop::Stalled(violation)
     }
 }

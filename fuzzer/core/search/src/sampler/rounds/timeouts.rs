@@ -9,7 +9,7 @@ use crate::sampler::tuning::{Chance, one_of};
 use misrule_world::{CLIENTS_MAX, Choice, Enabled, NodeId, Rng, bits};
 
 /// The penalty for an abandoned call. Each result subtracts 1.
-const LOSS: u32 = 2;
+const ABANDON_PENALTY: u32 = 2;
 /// Faults pause until the penalty is 0, but at most for this many rounds: some systems never answer again.
 const PAUSE_MAX: u32 = 16;
 
@@ -24,40 +24,40 @@ struct Waiting {
 
 /// The parameters of an execution, and its open calls.
 #[derive(Clone, Debug)]
-pub(super) struct Patience {
+pub(super) struct ClientTimeouts {
     /// A client waits for this many rounds.
     rounds: u8,
     /// The deliveries after requests go on until nothing is left to deliver.
     finish: Chance,
     /// If those deliveries brought an answer, more requests follow in the same round.
-    go_on: Chance,
+    keep_asking: Chance,
     /// A request goes to a node that answers.
-    faithful: Chance,
+    sticky: Chance,
     /// Faults pause when the penalty reaches this value.
-    debt_max: u32,
+    penalty_max: u32,
     /// Whether a client got a result since more requests were last considered.
     is_served: bool,
     /// Bit set of the nodes that have answered a call, and lost or refused none since. Reacting to a request
     /// is not enough here, because the node may only be returning an error.
     answering: u64,
     /// Grows with each abandoned call, and shrinks with each result.
-    debt: u32,
-    /// While faults pause: the rounds that are left at most, and the parameters afterwards.
+    penalty: u32,
+    /// While faults pause: the rounds that are left at most, and the parameters afterward.
     pause: Option<(u32, Parameters)>,
     calls: [Waiting; CLIENTS_MAX as usize],
 }
 
-impl Patience {
+impl ClientTimeouts {
     pub(super) fn draw(rng: &mut Rng) -> Self {
         Self {
             rounds: one_of([4, 8, 8, 16], rng),
             finish: Chance(one_of([16, 56, 64, 64], rng)),
-            go_on: Chance(one_of([0, 40, 48, 56], rng)),
-            faithful: Chance(one_of([0, 48, 56, 56], rng)),
-            debt_max: one_of([2, 4, 4, 8], rng),
+            keep_asking: Chance(one_of([0, 40, 48, 56], rng)),
+            sticky: Chance(one_of([0, 48, 56, 56], rng)),
+            penalty_max: one_of([2, 4, 4, 8], rng),
             is_served: false,
             answering: 0,
-            debt: 0,
+            penalty: 0,
             pause: None,
             calls: [Waiting::default(); CLIENTS_MAX as usize],
         }
@@ -78,7 +78,7 @@ impl Patience {
                 self.calls[usize::from(client)] = Waiting { node, rounds: self.rounds };
             }
             Some(Choice::Abandon { client }) => {
-                self.debt += LOSS;
+                self.penalty += ABANDON_PENALTY;
                 self.answering &= !(1 << self.calls[usize::from(client)].node);
             }
             _ => {}
@@ -88,7 +88,7 @@ impl Patience {
             self.answering |= u64::from(last.answered) << node;
         }
         self.is_served |= last.answered;
-        self.debt = self.debt.saturating_sub(last.answered.into());
+        self.penalty = self.penalty.saturating_sub(last.answered.into());
         // A client notices that its connection is gone.
         for call in &mut self.calls[..usize::from(enabled.clients)] {
             if !enabled.is_up(call.node) {
@@ -103,13 +103,13 @@ impl Patience {
             call.rounds = call.rounds.saturating_sub(1);
         }
         match &mut self.pause {
-            Some((left @ 1.., _)) if self.debt > 0 => *left -= 1,
+            Some((left @ 1.., _)) if self.penalty > 0 => *left -= 1,
             Some((_, usual)) => {
                 *parameters = *usual;
-                self.debt = 0;
+                self.penalty = 0;
                 self.pause = None;
             }
-            None if self.debt >= self.debt_max => {
+            None if self.penalty >= self.penalty_max => {
                 self.pause = Some((PAUSE_MAX, *parameters));
                 *parameters = parameters.without_faults();
             }
@@ -123,16 +123,16 @@ impl Patience {
     }
 
     /// Whether more requests follow because the system answers. That state takes many steps to reach.
-    pub(super) fn goes_on(&mut self, rng: &mut Rng) -> bool {
+    pub(super) fn keeps_asking(&mut self, rng: &mut Rng) -> bool {
         let was_served = std::mem::take(&mut self.is_served);
         // Each result lowers the penalty, so more requests end a pause sooner.
-        let repays_debt = self.pause.is_some() && self.debt > 0;
-        was_served && (repays_debt || self.go_on.hits(rng))
+        let lowers_penalty = self.pause.is_some() && self.penalty > 0;
+        was_served && (lowers_penalty || self.keep_asking.hits(rng))
     }
 
     /// A node that answers, if the next request is to go to one.
     pub(super) fn server(&self, enabled: &Enabled, rng: &mut Rng) -> Option<NodeId> {
-        rng.bit_of(self.answering & enabled.up).filter(|_| self.faithful.hits(rng))
+        rng.bit_of(self.answering & enabled.up).filter(|_| self.sticky.hits(rng))
     }
 
     /// A client that has waited long enough.

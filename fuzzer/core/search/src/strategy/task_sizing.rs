@@ -3,7 +3,7 @@
 /// How a campaign is divided into tasks. Tasks are short at first, because most bugs are found early, and
 /// grow to seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Division {
+pub(crate) enum TaskSizing {
     /// One task, for a strategy that cannot share its learned state, or that enumerates schedules in a fixed
     /// order.
     Whole,
@@ -20,7 +20,7 @@ const DOUBLES_EVERY: u32 = 4;
 const SHORTEST: u64 = 12_500;
 const LONGEST: u64 = 3_200_000;
 
-impl Division {
+impl TaskSizing {
     /// Steps of a task; generations count from 1.
     pub(crate) fn steps(self, generation: u32) -> u64 {
         let doubled = |first: u64, times: u32| (first << times.min(32)).min(LONGEST);
@@ -33,8 +33,8 @@ impl Division {
 
     /// The most executions and steps of a task. A slow target gets short tasks, because a task that is
     /// stopped must run again.
-    pub(crate) fn longest(self, has_processes: bool) -> (u64, u64) {
-        if has_processes && self != Self::Whole { (100, 20_000) } else { (u64::MAX, u64::MAX) }
+    pub(crate) fn longest(self, is_slow: bool) -> (u64, u64) {
+        if is_slow && self != Self::Whole { (100, 20_000) } else { (u64::MAX, u64::MAX) }
     }
 
     /// Executions of a task, in a campaign that counts them. They double five times.

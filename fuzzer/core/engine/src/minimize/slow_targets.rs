@@ -137,7 +137,7 @@ impl Search<'_> {
 
     /// Deletes ever smaller chunks and simplifies nothing, because each candidate may need a new process.
     /// Returns whether the failure needs every remaining choice.
-    pub(super) fn reduce_briefly(&mut self) -> bool {
+    pub(super) fn reduce_by_deletion(&mut self) -> bool {
         self.drop_kinds();
         let mut chunk = self.current.len().div_ceil(2).max(1);
         while !self.exhausted() {

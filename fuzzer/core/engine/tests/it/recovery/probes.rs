@@ -168,7 +168,7 @@ fn each_kind_finishes_where_it_is_owed() {
 }
 
 #[test]
-fn quiet_rounds_that_use_up_the_steps_excuse_no_errand() {
+fn quiet_rounds_that_use_up_the_steps_skip_no_probe() {
     let replay = recover(["y--", "---", "y--"], Duty::Usual, u32::MAX);
     assert_eq!(replay.violation.unwrap().property, "requests-finish");
 }

@@ -12,7 +12,7 @@ pub(super) enum Effort {
     /// Repeat the cause.
     Repeat,
     /// Repeat the cause. If that is not possible, let sender and receiver exchange messages.
-    Talk,
+    Exchange,
 }
 
 impl Effort {
@@ -22,7 +22,7 @@ impl Effort {
     /// Takes the next two bits.
     pub(super) fn next(efforts: &mut u64) -> Self {
         *efforts = efforts.rotate_right(2);
-        [Self::None, Self::Talk, Self::Repeat, Self::Repeat][(*efforts & 3) as usize]
+        [Self::None, Self::Exchange, Self::Repeat, Self::Repeat][(*efforts & 3) as usize]
     }
 }
 
@@ -41,12 +41,12 @@ pub(super) fn is_ready(enabled: &Enabled, choice: Choice) -> bool {
 }
 
 /// The next step that may make an item ready; none if it is ready, or nothing helps.
-pub(super) fn lacking(enabled: &Enabled, item: &Item, effort: Effort) -> Option<Choice> {
+pub(super) fn missing_step(enabled: &Enabled, item: &Item, effort: Effort) -> Option<Choice> {
     let node = item.choice.caller().filter(|node| *node < enabled.nodes)?;
     if effort == Effort::None || is_ready(enabled, item.choice) {
         return None;
     }
-    let repeated = || again(enabled, item.cause?);
+    let repeated = || repeat_step(enabled, item.cause?);
     match item.choice {
         _ if !enabled.is_up(node) => Some(Choice::Restart { node }),
         // All clients wait, so this one must give up its call first.
@@ -57,7 +57,7 @@ pub(super) fn lacking(enabled: &Enabled, item: &Item, effort: Effort) -> Option<
                 return Some(Choice::Heal { from, to });
             }
             match repeated() {
-                None if effort == Effort::Talk => talk(enabled, from, to),
+                None if effort == Effort::Exchange => exchange_step(enabled, from, to),
                 step => step,
             }
         }
@@ -71,7 +71,7 @@ fn has_local(enabled: &Enabled, node: NodeId, step: u8) -> bool {
 }
 
 /// One more step like this one: the same timer or local step, or a message of the same kind from any node.
-fn again(enabled: &Enabled, choice: Choice) -> Option<Choice> {
+fn repeat_step(enabled: &Enabled, choice: Choice) -> Option<Choice> {
     match choice {
         Choice::Timer { node, .. } if enabled.is_up(node) => Some(choice),
         Choice::Local { node, step } if has_local(enabled, node, step) => Some(choice),
@@ -84,7 +84,7 @@ fn again(enabled: &Enabled, choice: Choice) -> Option<Choice> {
 }
 
 /// A local step of the sender, or else the newest message between the two.
-fn talk(enabled: &Enabled, sender: NodeId, receiver: NodeId) -> Option<Choice> {
+fn exchange_step(enabled: &Enabled, sender: NodeId, receiver: NodeId) -> Option<Choice> {
     let local = bits(enabled.locals[usize::from(sender)]).next().filter(|_| enabled.is_up(sender));
     let newest = |from, to| deliverable(enabled, from, to).last().map(Choice::Deliver);
     let local = local.map(|step| Choice::Local { node: sender, step });

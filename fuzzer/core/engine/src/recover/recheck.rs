@@ -6,65 +6,69 @@
 //! traces depend on it. Like the grace period, a recheck is neither traced nor counted, and can only withdraw
 //! the stall.
 
-use super::limit::{Overtime, Trend};
-use super::{Driver, Over, PROGRESS, with_time_to_catch_up};
+use super::limit::{GracePeriod, Trend};
+use super::{Driver, PROGRESS, Stop, with_time_to_catch_up};
 
 impl Driver<'_> {
     /// Whether a recheck has begun. Nothing else stops timeouts from growing.
-    pub(super) fn is_retrial(&self) -> bool {
+    pub(super) fn is_recheck(&self) -> bool {
         !self.timers.grows
     }
 
-    /// Runs an errand, and once more if it does not finish.
-    pub(super) fn with_retrial<T>(
+    /// Runs a probe, and once more if it does not finish.
+    pub(super) fn with_recheck<T>(
         &mut self,
-        errand: impl Fn(&mut Self) -> Result<T, Over>,
-    ) -> Result<T, Over> {
-        errand(self).map_err(|over| self.retry(over, |driver| errand(driver).map(drop)))
+        probe: impl Fn(&mut Self) -> Result<T, Stop>,
+    ) -> Result<T, Stop> {
+        probe(self).map_err(|stop| self.recheck_stall(stop, |driver| probe(driver).map(drop)))
     }
 
-    /// If `over` is a stall under grown timeouts, runs `attempt` with the original ones. The result is
+    /// If `stop` is a stall under grown timeouts, runs `attempt` with the original ones. The result is
     /// inconclusive if `attempt` succeeds, a failure if a deferred check of the specification fails, and
-    /// otherwise `over`.
-    pub(super) fn retry(&mut self, over: Over, attempt: impl FnOnce(&mut Self) -> Result<(), Over>) -> Over {
-        let is_stall = matches!(&over, Over::Stalled(violation) if violation.checker == PROGRESS);
+    /// otherwise `stop`.
+    pub(super) fn recheck_stall(
+        &mut self,
+        stop: Stop,
+        attempt: impl FnOnce(&mut Self) -> Result<(), Stop>,
+    ) -> Stop {
+        let is_stall = matches!(&stop, Stop::Stalled(violation) if violation.checker == PROGRESS);
         if !is_stall || !self.promised || !self.timers.have_grown() || self.run.keeps_pace() {
-            return over;
+            return stop;
         }
-        let Some(policy) = self.run.recovery() else { return over };
+        let Some(policy) = self.run.recovery() else { return stop };
         // Run the specification's deferred checks now, or they would be lost if the stall is withdrawn.
         self.run.conclude(self.report);
         if let Some(violation) = self.report.violation.take() {
-            return Over::Failed(violation);
+            return Stop::Failed(violation);
         }
         // The requests of the first attempt have lengthened the logs too.
         self.policy = with_time_to_catch_up(policy, self.run.enabled().totals.requests);
-        self.policy.steps_max = Overtime::steps_max(&self.policy).saturating_add(self.steps);
+        self.policy.steps_max = GracePeriod::steps_max(&self.policy).saturating_add(self.steps);
         self.timers.grows = false;
         self.timers.set_all(&self.policy, self.core, self.rounds);
-        self.awaited = None;
+        self.pending_call = None;
         let counts = (self.rounds, self.steps);
         let result = attempt(self);
         (self.rounds, self.steps) = counts;
-        if matches!(result, Ok(()) | Err(Over::DiskFull)) { Over::Inconclusive } else { over }
+        if matches!(result, Ok(()) | Err(Stop::DiskFull)) { Stop::Inconclusive } else { stop }
     }
 
     /// Repeats the progress check. It also succeeds if the remaining work is still shrinking when a limit is
     /// reached.
-    pub(super) fn progress_again(&mut self) -> Result<(), Over> {
+    pub(super) fn progress_again(&mut self) -> Result<(), Stop> {
         let mut trend = Trend::default();
         let mut rounds = 0;
         while rounds < self.policy.rounds_max {
             match self.round().and_then(|()| self.request()) {
-                Err(Over::Inconclusive) => break,
+                Err(Stop::Inconclusive) => break,
                 other => other?,
             }
-            if self.checked()?.progressed {
+            if self.check_message_bounds()?.progressed {
                 return Ok(());
             }
             rounds += 1;
-            trend.note(rounds, self.run.remaining());
+            trend.record(rounds, self.run.remaining());
         }
-        if trend.falls(rounds) { Ok(()) } else { Err(Over::Inconclusive) }
+        if trend.falls(rounds) { Ok(()) } else { Err(Stop::Inconclusive) }
     }
 }

@@ -18,7 +18,7 @@ impl EqualShares {
     }
 
     pub(super) fn charge(&mut self, arm: usize, used: u64) {
-        // An execution without steps must cost something too, or its arm would run for ever.
+        // An execution without steps must cost something too, or its arm would run forever.
         self.used[arm] += used.max(1);
     }
 }

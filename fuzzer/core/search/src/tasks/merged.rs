@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// The results of the first tasks of a campaign, merged in task order.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Fold {
+pub(super) struct Merged {
     pub(super) summary: Summary,
     pub(super) archive: Archive,
     /// Failing executions that may be worth minimizing, in the order in which they were found.
@@ -29,7 +29,7 @@ pub(super) struct Fold {
     pub(super) last_new: u64,
 }
 
-impl Fold {
+impl Merged {
     pub(super) fn new(campaign: &Campaign<'_>) -> Self {
         let archive =
             Archive::new(campaign.setup.lenses.len()).with_room_for(campaign.options.refinements.len());
@@ -55,7 +55,7 @@ impl Fold {
         let executions_before = self.summary.executions;
         let steps_before = self.summary.steps;
         self.summary.add(&result.summary);
-        if self.archive.learn(&result.learned) > 0 {
+        if self.archive.merge(&result.delta) > 0 {
             self.last_new = executions_before + result.last_new;
         }
         for (fingerprint, count) in &result.seen {
