@@ -16,7 +16,7 @@ fn gone(what: &str, instead: &str) -> Error {
 /// Rewrites a command line, which begins with the program's name.
 pub(crate) fn rewrite(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<(), Error> {
     let at = 1 + usize::from(word(arguments, 1) == "help");
-    // `lens` takes run folders, and one may be called like a former subcommand.
+    // `lens` takes run directories, and one may have the name of a former subcommand.
     let is_folder = session.at(Path::new(word(arguments, at + 1))).is_dir();
     match (word(arguments, at), word(arguments, at + 1)) {
         ("minimise", _) => arguments[at] = "minimize".into(),

@@ -111,7 +111,7 @@ fn run(session: &mut Session<'_>, typed: &[OsString]) -> u8 {
     {
         Ok(true) => Ok(exit::OK),
         Ok(false) => command(session, &arguments)
-            .map_err(|error| config::placed(session, typed, &error).unwrap_or(error)),
+            .map_err(|error| config::with_position(session, typed, &error).unwrap_or(error)),
         Err(error) => Err(error),
     };
     let result = result.and_then(|code| Ok(session.out.flush().map(|()| code)?));
@@ -125,7 +125,7 @@ fn run(session: &mut Session<'_>, typed: &[OsString]) -> u8 {
     })
 }
 
-/// Parses a command line in which no campaign is named any more, and runs the command.
+/// Parses a command line whose named campaign has been expanded, and runs the command.
 fn command(session: &mut Session<'_>, arguments: &[OsString]) -> Result<u8, Error> {
     match commands::Cli::parse_line(arguments) {
         Ok(cli) => cli.run(session),

@@ -47,7 +47,7 @@ impl Log for Logger {
         }
         let time = clock::timestamp();
         let line = format!("{time} {:>5} {}: {}\n", record.level(), record.target(), record.args());
-        // One write keeps the line whole. That nobody can read it is no reason to stop.
+        // One write keeps the line whole. A closed standard error is no reason to stop.
         let _ = io::stderr().write_all(line.as_bytes());
     }
 

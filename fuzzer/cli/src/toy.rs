@@ -27,7 +27,7 @@ pub(crate) struct PingPong {
     vocabulary: Vocabulary,
     wrong: Wrong,
     bound: u32,
-    /// Whether a count that is not new is not answered. Else each one that is sent again goes to and fro for ever.
+    /// Whether a node ignores a count that is not new. Otherwise a resent count bounces forever.
     once: bool,
 }
 

@@ -70,7 +70,7 @@ impl Node {
         }
     }
 
-    /// At node 2: answers what no longer waits.
+    /// At node 2: answers the reads whose version has arrived.
     fn catch_up(&mut self, cx: &mut Context<Message>) {
         let answer = self.read();
         let version = self.version;

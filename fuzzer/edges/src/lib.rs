@@ -1,11 +1,12 @@
-//! Code edges: which edges of the control flow a program has run.
+//! Code coverage: the control-flow edges that a program has executed.
 //!
-//! `fuzzer/edges/rustc` stands in for the compiler and has LLVM count them in the crates that are named to it (inline
-//! 8-bit counters of [SanitizerCoverage](https://clang.llvm.org/docs/SanitizerCoverage.html)). What is compiled so calls the two
-//! functions of this crate before `main`, and says where its counters lie. A program built without it has none.
+//! `fuzzer/edges/rustc` wraps the compiler, and has LLVM instrument the selected crates with the inline 8-bit
+//! counters of [SanitizerCoverage](https://clang.llvm.org/docs/SanitizerCoverage.html). Before `main`,
+//! instrumented code calls the two `__sanitizer_cov` functions of this crate to register its counters. A
+//! program that is built without the wrapper has no counters.
 //!
-//! Counters belong to the process, not to a run: one campaign at a time. They are not atomic; what runs in other threads
-//! meanwhile may be lost, and nothing else happens.
+//! The counters are global to the process, so only one campaign can use them at a time. They are not atomic:
+//! counts from other threads may be lost, which does no other harm.
 
 use std::ptr;
 use std::sync::atomic::{AtomicPtr, Ordering};
@@ -26,16 +27,17 @@ pub unsafe extern "C" fn __sanitizer_cov_8bit_counters_init(first: *mut u8, end:
     }
 }
 
-/// Called by instrumented code before `main`, with where each edge begins: nothing here needs that.
+/// Called by instrumented code before `main` with the address of each edge, which this crate does not need.
 #[unsafe(no_mangle)]
 pub extern "C" fn __sanitizer_cov_pcs_init(_first: *const usize, _end: *const usize) {}
 
-/// How many edges are counted; 0 in a program that was built without.
+/// The number of instrumented edges; 0 in a program without instrumentation.
 pub fn count() -> usize {
     END.load(Ordering::Relaxed).addr() - FIRST.load(Ordering::Relaxed).addr()
 }
 
-/// Names the edges that have run since the last call, each once and in order, by number from 0; then none has run.
+/// Calls `each` with the index of every edge that has run since the last call, in order, and resets the
+/// counters.
 pub fn take(each: &mut dyn FnMut(usize)) {
     const WORD: usize = size_of::<u64>();
     let first = FIRST.load(Ordering::Relaxed);

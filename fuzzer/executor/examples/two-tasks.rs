@@ -1,5 +1,5 @@
-//! A target of async code: one node, two tasks that each add to a counter on a storage that takes its time. The order
-//! of tasks, the timer and the completions of storage are choices of the schedule.
+//! An async target: one node with two tasks, each of which adds to a counter in slow storage. The schedule
+//! chooses the order of tasks, timers and storage completions.
 //!
 //! ```text
 //! cargo run -p misrule-executor --example two-tasks -- fuzz --seed 1                        # nothing is found
@@ -23,7 +23,7 @@ const COMPLETE: u8 = 1;
 const TIMER: u8 = 0;
 const TASK: u8 = 0;
 
-/// A draw below this picks a task or a completion, by its remainder.
+/// The bound of the draw that picks a task or an event, modulo their number.
 const PICKS: u32 = 60;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -97,7 +97,7 @@ impl Fields for View {
 }
 
 impl TwoTasks {
-    /// Enables what can be chosen next.
+    /// Enables the local steps and the timer that the schedule can choose next.
     fn offer(node: &Node, cx: &mut Context<()>) {
         let executor = &node.executor;
         if !executor.is_idle() {
@@ -111,7 +111,7 @@ impl TwoTasks {
         }
     }
 
-    /// Fires one of the events that are timers, or one of those that are not.
+    /// Fires a timer if `timers` is true, and otherwise a completion.
     fn fire(node: &mut Node, timers: bool, cx: &mut Context<()>) {
         let mut events = node.executor.events();
         events.retain(|event| matches!(event.kind, EventKind::Timer(_)) == timers);

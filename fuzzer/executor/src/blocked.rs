@@ -3,7 +3,7 @@
 use crate::instant::Instant;
 use std::fmt;
 
-/// What a task waits for, as far as futures of this crate say.
+/// Something that a task waits for. Only the futures of this crate report their waits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Wait {
     /// A timer with this deadline.
@@ -34,9 +34,9 @@ pub struct TaskInfo {
     pub name: String,
     /// Whether it can run.
     pub ready: bool,
-    /// What it found pending when it was last polled. Channels and locks of others do not say.
+    /// The waits of its last poll. Channels and locks of other crates are not listed.
     pub waits: Vec<Wait>,
-    /// How many places hold its waker. With none, and not ready, nothing can ever wake it.
+    /// How many places hold its waker. If there is none and the task is not ready, nothing can ever wake it.
     pub wakers: usize,
 }
 
@@ -61,7 +61,7 @@ impl fmt::Display for TaskInfo {
     }
 }
 
-/// Tasks none of which can run, and for which nothing is pending that could change it.
+/// Blocked tasks that no pending event can wake.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Deadlock {
     /// The tasks, oldest first.

@@ -21,7 +21,7 @@ pub(crate) struct Current {
     pub(crate) poll: u64,
     /// The tasks are being dropped: nothing is spawned any more.
     pub(crate) closing: bool,
-    /// State of the numbers of [`random`].
+    /// The state of the generator behind [`random`].
     pub(crate) random: u64,
 }
 

@@ -13,9 +13,9 @@ use std::time::Duration;
 /// An event that some task waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// Its name for [`Executor::fire`](crate::Executor::fire).
+    /// The ID to pass to [`Executor::fire`](crate::Executor::fire).
     pub id: EventId,
-    /// What it is.
+    /// Whether it is a timer or a completion.
     pub kind: EventKind,
     /// The name of the task that waits for it; empty if it is awaited outside a task.
     pub task: String,
@@ -25,7 +25,7 @@ pub struct Event {
 #[derive(Debug)]
 struct Awaited {
     kind: EventKind,
-    /// Where it is pending, once it was polled.
+    /// The executor that holds the event, and the event's ID. The first poll sets them.
     registered: Option<(Arc<Shared>, EventId)>,
     noted: Noted,
 }

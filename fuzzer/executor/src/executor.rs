@@ -14,7 +14,7 @@ use std::task::{Context, Wake};
 /// Polls that one [`Executor::settle`] may take.
 pub const POLLS_MAX: u32 = 100_000;
 
-/// Runs the tasks of one node, as its caller says. See the [crate's documentation](crate).
+/// Runs the tasks of one node in the order that its caller chooses. See the [crate's documentation](crate).
 ///
 /// Dropping it drops all tasks, as a crash does. Code that runs then can spawn nothing.
 #[derive(Debug)]
@@ -48,7 +48,7 @@ impl Default for Executor {
 }
 
 impl Executor {
-    /// An executor without tasks. `seed` is where the numbers of [`random`](crate::random) begin.
+    /// An executor without tasks. `seed` is the seed of [`random`](crate::random).
     pub fn new(seed: u64) -> Self {
         Self {
             current: Some(Box::new(Current { random: seed, ..Current::default() })),
@@ -65,7 +65,7 @@ impl Executor {
         result
     }
 
-    /// Takes what was spawned since the last call.
+    /// Registers the tasks that were spawned since the last call.
     fn adopt(&mut self) {
         let Some(current) = &mut self.current else { return };
         for spawned in current.spawned.drain(..) {
@@ -86,8 +86,8 @@ impl Executor {
         self.ready() == 0
     }
 
-    /// Polls one of the tasks that can run; 0 is the one that can run for the longest time. Returns whether there
-    /// is one at this position.
+    /// Polls the ready task at `position`; 0 is the task that has been ready the longest. Returns whether
+    /// there is such a task.
     pub fn poll(&mut self, position: usize) -> bool {
         match self.ready.get(position) {
             Some(id) => self.poll_task(id),
@@ -97,13 +97,13 @@ impl Executor {
 
     fn poll_task(&mut self, id: TaskId) -> bool {
         self.ready.remove(id);
-        // A waker that outlives its task names one that is gone.
+        // A waker that outlives its task can queue the ID of a task that has ended.
         let Some(task) = self.tasks.get_mut(&id) else { return false };
         task.signal.clear();
         if let Some(current) = &mut self.current {
             current.task = Some(id);
             current.poll += 1;
-            // The buffer goes round: that of the last poll is filled again.
+            // Reuse the buffer of the task's last poll.
             current.waits = std::mem::take(&mut task.waits);
             current.waits.clear();
         }
@@ -123,11 +123,11 @@ impl Executor {
         true
     }
 
-    /// Polls until no task can run. Where several can, `pick` is asked for a position below their number; what is
-    /// too large means the last one. Returns the number of polls.
+    /// Polls until no task can run, and returns the number of polls. If several tasks are ready, `pick` gets
+    /// their number and returns a position. A position that is too large selects the last task.
     ///
     /// # Errors
-    /// After [`POLLS_MAX`] polls, when tasks wake each other or themselves for ever.
+    /// After [`POLLS_MAX`] polls, when tasks wake each other or themselves forever.
     pub fn settle(&mut self, mut pick: impl FnMut(usize) -> usize) -> Result<u32, Endless> {
         let mut polls = 0;
         loop {
@@ -179,8 +179,8 @@ impl Executor {
         listed
     }
 
-    /// Whether some task waits for an event that `is_meant` picks by kind and name of the task. Nothing is listed or
-    /// copied.
+    /// Finds the earliest pending event that `is_meant` accepts, given its kind and the name of its task.
+    /// Unlike [`events`](Self::events), it allocates nothing.
     pub fn find_event(&self, mut is_meant: impl FnMut(EventKind, &str) -> bool) -> Option<EventId> {
         let current = self.current.as_ref()?;
         let events = current.shared.events();
@@ -200,10 +200,12 @@ impl Executor {
         found.map(|(_, id)| id)
     }
 
-    /// Fires an event, and polls the task that waits for it at once. A timer moves the time to its deadline, or
-    /// leaves it where that has passed. Returns whether it did: not where the event is not pending any more, nor
-    /// where its task can run already, which is to be polled first. (Were both allowed, a `select!` could find two
-    /// branches ready; see the [crate's documentation](crate).)
+    /// Fires an event, and immediately polls the task that waits for it. A timer advances the clock to its
+    /// deadline, unless that has passed.
+    ///
+    /// Returns false and does nothing if the event is no longer pending, or if its task is already ready.
+    /// Poll that task first: otherwise a `select!` could find two branches ready (see the [crate's
+    /// documentation](crate)).
     pub fn fire(&mut self, id: EventId) -> bool {
         let Some(current) = &self.current else { return false };
         let task = {
@@ -233,9 +235,10 @@ impl Executor {
         })
     }
 
-    /// The tasks that wait for each other, if they do: none can run, and no event is pending for any of them.
-    /// `may_wait` says which tasks, by name, rightly wait for what comes from outside, such as messages: they and
-    /// their events do not count. `None` where all tasks may wait.
+    /// Returns the deadlocked tasks, if no task can run and none has a pending event.
+    ///
+    /// `may_wait` selects, by name, the tasks that rightly wait for outside input such as messages. These
+    /// tasks and their events are ignored, so the result is `None` if all tasks may wait.
     pub fn deadlock(&self, may_wait: impl Fn(&str) -> bool) -> Option<Deadlock> {
         if !self.is_idle() || self.find_event(|_, task| !may_wait(task)).is_some() {
             return None;
@@ -249,7 +252,7 @@ impl Drop for Executor {
     fn drop(&mut self) {
         let Some(current) = &mut self.current else { return };
         current.closing = true;
-        // What a call that was unwound had spawned.
+        // A call that panicked may have left spawned tasks that were never registered.
         let spawned = std::mem::take(&mut current.spawned);
         let tasks = &mut self.tasks;
         current::enter(&mut self.current, || {

@@ -4,7 +4,7 @@ use std::ops::{Add, AddAssign, Sub, SubAssign};
 use std::time::Duration;
 
 /// A moment in the simulated time of one executor. Arithmetic saturates: a difference is never negative, and
-/// what is too late to be expressed is the last moment there is.
+/// a sum never overflows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Instant(Duration);
 

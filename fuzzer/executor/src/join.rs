@@ -9,7 +9,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
-/// Waits for a task to end, and has its output then. A task whose handle is dropped goes on.
+/// A future of a task's output. Dropping the handle does not cancel the task.
 #[derive(Debug)]
 pub struct JoinHandle<T> {
     task: String,
@@ -23,8 +23,8 @@ impl<T> Drop for JoinHandle<T> {
     }
 }
 
-/// Why a task has no output: it was dropped with its executor, or its output was taken before. A panic is no
-/// reason: it unwinds through the executor.
+/// A task has no output: it was dropped with its executor, or its output was already taken. A panic does not
+/// cause this error; it unwinds through the executor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoinError {
     task: String,
@@ -45,7 +45,7 @@ struct Slot<T> {
     waker: Option<Waker>,
 }
 
-/// Ends the task in its slot, also where the task is dropped before its end.
+/// Marks the task as ended and wakes its handle, even if the task is dropped before it finishes.
 struct End<T> {
     slot: Arc<Mutex<Slot<T>>>,
 }

@@ -1,10 +1,11 @@
-//! Runs async code in which nothing happens by itself. One thread polls the tasks of one node; which of the
-//! tasks that can run is next, which timer fires and which storage operation completes are the caller's
-//! choices, so that a world can make them choices of a schedule.
+//! A deterministic executor in which nothing happens by itself. One thread polls the tasks of one node. The
+//! caller decides which ready task runs next, which timer fires and which storage operation completes, so an
+//! adapter can leave these decisions to the schedule.
 //!
-//! What code under test calls is found through a thread-local, because the runtime traits of libraries have
-//! functions without a receiver: [`spawn`], [`sleep`], [`timeout`], [`Instant::now`], [`completion`], [`random`].
-//! The caller has the [`Executor`]: one for each node, dropped with all its tasks when the node crashes.
+//! Code under test calls [`spawn`], [`sleep`], [`timeout`], [`Instant::now`], [`completion`] and [`random`].
+//! They find the executor through a thread-local, because the runtime traits of libraries have functions
+//! without a receiver. The caller owns one [`Executor`] for each node, and drops it with all its tasks when
+//! the node crashes.
 //!
 //! ```
 //! use misrule_executor::{Executor, completion, spawn};
@@ -33,26 +34,28 @@
 //! assert_eq!(*counter.lock().unwrap(), 1);
 //! ```
 //!
-//! # What time is
+//! # Time
 //!
-//! An [`Instant`] counts from the start of its executor. Time stands still until [`Executor::fire`] fires a timer,
-//! and is then at the timer's deadline, or stays where it is if that has passed: as in life, a timer is never
-//! early and may be late. A [`Sleep`] is never ready before it was fired, even when its deadline has passed.
+//! An [`Instant`] counts from the start of its executor. Time stands still until [`Executor::fire`] fires a
+//! timer, which advances the clock to the timer's deadline unless that has passed. So, like a real timer, it
+//! is never early and may be late. A [`Sleep`] is never ready before it is fired, even if its deadline has
+//! passed.
 //!
 //! # `tokio::select!`
 //!
-//! The channels and locks of `tokio::sync` need no runtime and may be used. `select!` without `biased` begins with a
-//! branch that a generator of tokio picks, which only `--cfg tokio_unstable` lets one seed. It shows only where
-//! two branches are ready in the same poll. A timer or completion fires only while its task cannot run, and its
-//! task runs at once, so that a `select!` between one of them and a channel never sees both: the random
-//! beginning then changes nothing. A `select!` between two channels has no such help; write `biased;` there, or
-//! call [`Executor::settle`] inside a runtime of tokio's with a seed (`Builder::rng_seed`).
+//! You can use the channels and locks of `tokio::sync`, which need no runtime. `select!` without `biased`
+//! starts at a random branch, and tokio's generator can be seeded only with `--cfg tokio_unstable`. This
+//! matters only if two branches are ready in the same poll.
 //!
-//! # What it is not
+//! A `select!` between a channel and a timer or completion is deterministic: an event fires only while its
+//! task is blocked, and the task then runs at once. For a `select!` between two channels, write `biased;`, or
+//! call [`Executor::settle`] inside a seeded tokio runtime (`Builder::rng_seed`).
 //!
-//! No input or output, no thread, no timer of tokio's: code that calls `tokio::spawn` or `tokio::time::sleep`
-//! itself must be given a runtime trait of its own, or be changed. A panic in a task is not caught: it unwinds out of
-//! the call that polled the task, and is for the world to check.
+//! # Limits
+//!
+//! The executor has no I/O, threads or tokio timers. Code that calls `tokio::spawn` or `tokio::time::sleep`
+//! directly must be changed, for example to go through a runtime trait. A panic in a task is not caught: it
+//! unwinds out of the call that polled the task, and the world reports it.
 
 mod blocked;
 mod current;

@@ -20,7 +20,7 @@ pub(crate) fn short_name(full: &str) -> String {
     parts[last..].join("::")
 }
 
-/// What `Instrumented<…>` instruments.
+/// Strips `Instrumented<…>` wrappers from a type name.
 fn inside_wrappers(mut full: &str) -> &str {
     while let Some((wrapper, rest)) = full.split_once('<') {
         if !wrapper.ends_with("Instrumented") {

@@ -1,4 +1,4 @@
-//! A channel for one value. That of tokio would do, but says nothing of who waits.
+//! A channel for one value. Unlike tokio's, it reports which task waits for it.
 
 use crate::blocked::Wait;
 use crate::current::{Noted, forget, note};

@@ -11,7 +11,7 @@ use std::task::{Wake, Waker};
 /// Number of a task; never used twice by one executor.
 pub(crate) type TaskId = u64;
 
-/// What a task does. Its output goes to its handle.
+/// The future of a task. Its output goes to the task's handle.
 pub(crate) type Body = Pin<Box<dyn Future<Output = ()>>>;
 
 /// A task that has not ended.
@@ -32,7 +32,7 @@ impl Task {
 
     /// How many places could still wake it.
     pub(crate) fn wakers(&self) -> usize {
-        // Two are the task's own.
+        // The fields `signal` and `waker` hold two of the references.
         Arc::strong_count(&self.signal).saturating_sub(2)
     }
 }
@@ -68,7 +68,7 @@ impl Ready {
     }
 }
 
-/// What wakes a task.
+/// The state behind a task's waker.
 #[derive(Debug)]
 pub(crate) struct Signal {
     id: TaskId,
@@ -77,7 +77,7 @@ pub(crate) struct Signal {
 }
 
 impl Signal {
-    /// The task is about to be polled: what wakes it from now on counts again.
+    /// Call this just before a poll, so that the next wake queues the task again.
     pub(crate) fn clear(&self) {
         self.woken.store(false, Ordering::Relaxed);
     }

@@ -1,4 +1,4 @@
-//! What the macros expand to, and what misrule reads. It may change in any release.
+//! The items that the macros expand to and that misrule reads. They may change in any release.
 
 pub use inventory::submit;
 use std::sync::OnceLock;

@@ -1,4 +1,4 @@
-//! What is checked of every service.
+//! The checker of every service.
 
 use crate::system::Cluster;
 use crate::view::{Failure, View};
@@ -13,18 +13,19 @@ use misrule_world::{
 use std::cell::Cell;
 use std::rc::Rc;
 
-/// Checks that the service runs and that its clients see one store, and promises that they are answered after faults.
-pub(crate) struct Watcher {
+/// Checks that the service keeps running, that its clients' history is linearizable, and that clients get
+/// answers once faults stop.
+pub(crate) struct ServiceChecker {
     clients: Option<Linearizable<Specification>>,
     policy: Recovery,
-    /// The position of the lens over what nodes report, if it is used.
+    /// The position of the lens over the nodes' reported values, if it is used.
     lens: Option<u8>,
-    /// Tells the nodes that a recovery goes on.
+    /// Shared with the cluster: the nodes that take part in the liveness phase, once it has begun.
     recovers: Rc<Cell<Option<u32>>>,
     has_written: Rc<Cell<bool>>,
 }
 
-impl Watcher {
+impl ServiceChecker {
     pub(crate) fn new(cluster: &Cluster, may_stay_down: u8, lens: Option<u8>) -> Self {
         let vocabulary = cluster.vocabulary();
         let has_clients = cluster.clients.is_some();
@@ -68,14 +69,15 @@ fn violation(node: NodeId, view: &View) -> Option<Violation> {
     }
 }
 
-/// A call that was refused hides what follows from it, such as a wrong answer.
+/// Records a node's failure. An unsupported call replaces an earlier violation, such as a wrong answer, which
+/// it may have caused.
 fn add(failed: Option<Violation>, report: &mut Report) {
     if report.violation.is_none() || failed.as_ref().and_then(error_of).is_some() {
         report.violation = failed;
     }
 }
 
-impl Checker<Cluster> for Watcher {
+impl Checker<Cluster> for ServiceChecker {
     fn reset(&mut self, seen: &Seen<'_, Cluster>, report: &mut Report) {
         self.add_key(seen, report);
         self.recovers.set(None);
@@ -121,7 +123,7 @@ impl Checker<Cluster> for Watcher {
     }
 }
 
-impl Recovers<Cluster> for Watcher {
+impl Recovers<Cluster> for ServiceChecker {
     fn policy(&self) -> Recovery {
         self.policy.clone()
     }
@@ -135,7 +137,7 @@ impl Recovers<Cluster> for Watcher {
         if has_ended { "a start: its service has ended".to_owned() } else { now.system.waits(node) }
     }
 
-    /// A tick lets the clock run for as long as its rounds took.
+    /// A tick advances the clock in proportion to the rounds that it took.
     fn keeps_pace(&self) -> bool {
         true
     }

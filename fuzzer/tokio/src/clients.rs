@@ -17,7 +17,7 @@ const OPERATIONS: [(&str, KeyedValues); 4] = [
     ("delete", KeyedValues::None),
 ];
 
-/// What a client asks the service for.
+/// A client's request to the service.
 #[derive(Clone, Debug)]
 pub struct Request {
     /// The node to connect to, such as `n2`. The client runs beside it.
@@ -26,23 +26,24 @@ pub struct Request {
     pub operation: &'static str,
     /// The key: `k0`, `k1` or `k2`; in a recovery, `k3`.
     pub key: String,
-    /// What `put` and `cas` write; no other request writes the same.
+    /// The value that `put` and `cas` write. No other request writes the same value.
     pub value: u32,
-    /// What `cas` compares with; `None` stands for a key without a value.
+    /// The value that `cas` expects; `None` stands for a key without a value.
     pub expected: Option<u32>,
-    /// The client, and which of its requests this is: greater than those before it, and the same if the client asks again.
+    /// The client and the request's sequence number. The number grows with each request, and stays the same
+    /// in a retry.
     pub id: (u8, u32),
 }
 
-type Asking = Pin<Box<dyn Future<Output = io::Result<Answer>>>>;
+type AnswerFuture = Pin<Box<dyn Future<Output = io::Result<Answer>>>>;
 
 /// The clients of a service.
 #[derive(Clone)]
 pub(crate) struct Clients {
     pub(crate) count: u8,
     operations: Vec<(&'static str, KeyedValues)>,
-    ask: Arc<dyn Fn(Request) -> Asking + Send + Sync>,
-    /// Whether they may ask again.
+    ask: Arc<dyn Fn(Request) -> AnswerFuture + Send + Sync>,
+    /// Whether clients may retry a request.
     pub(crate) ask_again: bool,
 }
 
@@ -61,7 +62,7 @@ impl Clients {
         Self { count, operations, ask: Arc::new(move |request| Box::pin(ask(request))), ask_again: false }
     }
 
-    /// Adds the operations, and behind them the one that clients ask for in a recovery.
+    /// Adds the operations to the vocabulary, followed by `probe`, which clients send in the liveness phase.
     pub(crate) fn describe(&self, vocabulary: &mut Vocabulary) {
         vocabulary.clients = self.count;
         vocabulary.asks_once = !self.ask_again;
@@ -78,7 +79,8 @@ impl Clients {
         vocabulary.operations.push(Operation { name: "probe", argument: Argument::Fresh, weight: 0 });
     }
 
-    /// Spawns a client that asks `node`, on that node. Without a call it asks in a recovery, for a key that nobody checks.
+    /// Spawns a client task on `node` that sends one request to that node. Without a `call`, the request is a
+    /// probe of the liveness phase, and uses a key that is not checked.
     pub(crate) fn spawn(&self, node: NodeId, operation: u8, argument: u32, call: Option<Call>) {
         let probes = self.operations.iter().find(|(name, _)| *name == "put").unwrap_or(&self.operations[0]);
         let (operation, _) = *self.operations.get(usize::from(operation)).unwrap_or(probes);
@@ -102,7 +104,7 @@ impl Clients {
         });
         let asking = (self.ask)(request);
         crate::task::spawn_local(async move {
-            // A client that sees an error does not know what became of its request.
+            // After an error, the client does not know whether its request took effect.
             let answer = asking.await.map_err(|error| with_causes(&error));
             host::with(|process| {
                 process.client_error = answer.as_ref().err().cloned();

@@ -1,7 +1,7 @@
-//! Runs a node's tasks and threads until none can go on, and lets its clock move.
+//! Runs a node's tasks and threads until all are blocked, and advances its clock.
 //!
-//! Tokio's clock is paused. By itself it would run to the next timer whenever no task can go on. A hook that
-//! tokio calls just before that ends the step instead, or lets the clock run if the step is one of time.
+//! Tokio's clock is paused, so tokio would advance it to the next timer whenever all tasks are blocked. A
+//! hook that tokio calls just before that ends the step instead, unless the step is meant to advance time.
 
 use crate::host::{self, Host};
 use crate::park::{BUSY_POLLS, Run};
@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 const UNCONTROLLED: &str = "misrule cannot seed this tokio or reorder its tasks, or cannot read \
     /proc/self/mem; schedules may replay differently";
 
-/// Does what must happen once a process, outside of nodes.
+/// Initializes tokio's global state once per process, outside of nodes.
 pub(crate) fn prepare() {
     static ONCE: Once = Once::new();
     // With its feature `signal`, tokio keeps a pair of sockets in a `static`. They must be real ones.
@@ -37,12 +37,12 @@ pub(crate) fn prepare() {
 }
 
 /// A runtime for one node. Inside [`Host::enter`] only.
-#[expect(unexpected_cfgs, reason = "who builds with `tokio_unstable` says so to the compiler, not to Cargo")]
+#[expect(unexpected_cfgs, reason = "users pass `tokio_unstable` to the compiler, not to Cargo")]
 pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
     let mut builder = Builder::new_current_thread();
     builder.enable_time().start_paused(true);
-    builder.on_thread_park(|| _ = host::current().inspect(|host| parks(host)));
-    builder.on_thread_unpark(|| _ = host::current().inspect(|host| tell_time(host)));
+    builder.on_thread_park(|| _ = host::current().inspect(|host| on_park(host)));
+    builder.on_thread_unpark(|| _ = host::current().inspect(|host| sync_clocks(host)));
     if IS_ACTIVE {
         // Each blocking closure gets a new thread, so none is ever idle. With `parking_lot`, how an idle
         // thread is woken depends on a `static`.
@@ -52,15 +52,15 @@ pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
     builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
     let is_v2 = host.machine.with(|state| state.rules()) >= Rules::V2;
     if is_v2 && runtime::is_controlled() {
-        // So `polls` runs between any two tasks.
+        // This makes tokio call `on_poll` between any two tasks.
         builder.event_interval(1);
         host.process().turns.are_skipped = true;
     }
     Runtime::new(builder, (is_v2 || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
 }
 
-/// Lets the kernel and the clocks of the standard library show the time of the node.
-fn tell_time(host: &Host) {
+/// Sets the kernel's and the standard library's clocks to the node's time.
+fn sync_clocks(host: &Host) {
     let now = {
         let park = &host.process().park;
         park.started + park.origin.map_or(Duration::ZERO, |origin| origin.elapsed())
@@ -69,13 +69,14 @@ fn tell_time(host: &Host) {
     misrule_world::set_time(now);
 }
 
-/// Moves tokio's clock where it does not move by itself.
+/// Advances tokio's clock, for the cases in which tokio does not.
 fn advance(host: &Host, time: Duration) {
     let _ = pin!(tokio::time::advance(time)).poll(&mut Context::from_waker(Waker::noop()));
-    tell_time(host);
+    sync_clocks(host);
 }
 
-/// Keeps tokio from moving its clock before it has asked again; with `ends` the step is over.
+/// Wakes the step's future, so that tokio polls again before it advances its clock. If `ends` is true, the
+/// step is over.
 fn interrupt(host: &Host, ends: bool) {
     let waker = {
         let park = &mut host.process().park;
@@ -97,8 +98,8 @@ fn run_next(host: &Host) -> bool {
     has_run
 }
 
-/// Tokio has no task to run.
-fn parks(host: &Host) {
+/// The hook that tokio calls when it has no task to run.
+fn on_park(host: &Host) {
     host.process().park.is_idle = true;
     if !IS_ACTIVE {
         count_poll(host);
@@ -107,7 +108,7 @@ fn parks(host: &Host) {
         return interrupt(host, false);
     }
     let deadline = host.machine.with(|state| state.deadline());
-    let rests = {
+    let should_end = {
         let park = &mut host.process().park;
         let at = deadline
             .zip(park.origin)
@@ -119,15 +120,15 @@ fn parks(host: &Host) {
                 .as_mut()
                 .poll(&mut Context::from_waker(Waker::noop()));
         }
-        park.rests()
+        park.should_end()
     };
-    if rests {
+    if should_end {
         interrupt(host, true);
     }
 }
 
-/// Tokio asks its epoll for events, and would wait this long.
-pub(crate) fn polls(host: &Host, idle: Option<Duration>) {
+/// The hook for tokio's calls to epoll. `idle` is how long tokio would wait for events.
+pub(crate) fn on_poll(host: &Host, idle: Option<Duration>) {
     // Tokio does not move its clock while a blocking closure runs, but that closure may be asleep.
     if let Some(time) = idle.filter(|time| !time.is_zero()) {
         advance(host, time);
@@ -139,7 +140,7 @@ pub(crate) fn polls(host: &Host, idle: Option<Duration>) {
     };
     count_poll(host);
     if is_reordered && !host.machine.with(|state| state.disorder.is_calm()) {
-        // Threads run beside the tasks, not only when those rest.
+        // Threads interleave with the tasks, and do not only run when all tasks are blocked.
         if host.machine.with(|state| state.disorder.below(4)) == 1 && run_next(host) {
             interrupt(host, false);
         }
@@ -147,7 +148,8 @@ pub(crate) fn polls(host: &Host, idle: Option<Duration>) {
     }
 }
 
-/// Ends a step whose tasks never rest. Such a node is not stuck: time passes, and messages reach it.
+/// Counts a poll, and ends a step whose tasks never block. Such a node is not stuck: time passes, and
+/// messages reach it.
 fn count_poll(host: &Host) {
     if host.machine.with(|state| state.is_dead()) {
         return interrupt(host, true);
@@ -155,16 +157,17 @@ fn count_poll(host: &Host) {
     let (beyond, run, stops_at_timer) = {
         let park = &mut host.process().park;
         park.polls += 1;
-        (park.polls.saturating_sub(park.patience), park.run, park.stops_at_timer)
+        (park.polls.saturating_sub(park.poll_limit), park.run, park.stops_at_timer)
     };
     if beyond == 0 {
-        // Only work near the end of the step says that there is more.
+        // Forget earlier I/O: only I/O near the end of the step shows that work remains.
         host.machine.with(State::take_work);
         return;
     }
     let has_worked = host.machine.with(State::take_work);
     host.process().park.is_unfinished |= has_worked;
-    // Elsewhere `parks` calls this, and gives a turn itself. A second turn would take the first away.
+    // Without libc interposition, the caller is `on_park`, which gives a task its turn itself. A second turn
+    // would replace the first.
     if IS_ACTIVE {
         run_next(host);
     }
@@ -178,18 +181,18 @@ fn count_poll(host: &Host) {
     interrupt(host, ends);
 }
 
-/// Does `act`, then runs tasks until none can go on, while the clock moves as told. Inside [`Host::enter`]
-/// only.
+/// Calls `act`, then runs tasks until all are blocked, while the clock advances as `run` says. Inside
+/// [`Host::enter`] only.
 pub(crate) fn run(host: &Host, runtime: &Runtime, run: Run, act: impl FnOnce()) {
-    // Tokio adds up how long tasks run, and starts to measure before they can tell the time: not from the
-    // clock of another node.
+    // Tokio measures how long tasks run, and reads the clock before the block below sets it. It must not see
+    // another node's time.
     misrule_world::set_time(host.machine.with(|state| state.now()));
     runtime.block_on(async {
         let now = Instant::now();
         host.process().park.begin(now, run);
-        tell_time(host);
+        sync_clocks(host);
         act();
-        // Without any timer the thread would wait for ever.
+        // Without any timer the thread would wait forever.
         let mut limit = pin!(run.length().map(sleep));
         poll_fn(|cx| {
             if let Some(limit) = limit.as_mut().as_pin_mut()
@@ -199,7 +202,7 @@ pub(crate) fn run(host: &Host, runtime: &Runtime, run: Run, act: impl FnOnce()) 
             }
             let park = &mut host.process().park;
             if park.is_over {
-                // They would keep the runtime alive.
+                // The waker and the alarm would keep the runtime alive.
                 park.waker = None;
                 park.alarm = None;
                 return Poll::Ready(());

@@ -1,5 +1,5 @@
-//! A running node, as its own code finds it. Sockets and files hold nothing but numbers: the thread knows
-//! which node runs.
+//! The running node, which a service's code reaches through a thread-local. So sockets and files hold only
+//! their IDs.
 
 use crate::log;
 use crate::park::Park;
@@ -12,24 +12,25 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-/// What a node does when tokio asks its epoll for events, and would wait this long.
-pub(crate) type Polls = fn(&Host, Option<Duration>);
+/// A hook for tokio's calls to epoll. It gets the time for which tokio would wait.
+pub(crate) type PollHook = fn(&Host, Option<Duration>);
 
-/// Everything of a running node but its tasks.
+/// All state of a running node except its tasks.
 pub(crate) struct Host {
     pub(crate) machine: Arc<Machine>,
     process: Mutex<Process>,
 }
 
-/// What the adapter knows of the service on a node.
+/// The adapter's state for the service on one node.
 #[derive(Default)]
 pub(crate) struct Process {
     pub(crate) answers: Vec<(Call, Answer)>,
-    /// Requests of recoveries that were answered.
+    /// The number of answered probes of the liveness phase.
     pub(crate) recovered: u32,
     /// The error of the last request, if it had one.
     pub(crate) client_error: Option<String>,
-    /// How many calls of clients have begun here, and which of them last had an error.
+    /// The number of client calls that have begun on this node, and the number of the latest one that got an
+    /// error.
     pub(crate) calls: u64,
     pub(crate) erred_call: Option<u64>,
     pub(crate) reported: Vec<(&'static str, String)>,
@@ -48,10 +49,10 @@ thread_local! {
 }
 
 impl Host {
-    pub(crate) fn new(setup: Setup, polls: Polls) -> Arc<Self> {
+    pub(crate) fn new(setup: Setup, polls: PollHook) -> Arc<Self> {
         let process = Process { park: Park::new(setup.now), ..Process::default() };
         Arc::new_cyclic(|host| Self {
-            machine: Machine::new(setup, Box::new(Owner { host: host.clone(), polls })),
+            machine: Machine::new(setup, Box::new(KernelHooks { host: host.clone(), polls })),
             process: Mutex::new(process),
         })
     }
@@ -69,19 +70,19 @@ impl Host {
         log::collect(|| self.machine.enter(code))
     }
 
-    /// Run no code of the service, and wake no task, while you hold it.
+    /// Locks the state. While you hold the guard, run no code of the service and wake no task.
     pub(crate) fn process(&self) -> MutexGuard<'_, Process> {
         self.process.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// A host, as its kernel sees it.
-struct Owner {
+/// The callbacks from a node's kernel to its host.
+struct KernelHooks {
     host: Weak<Host>,
-    polls: Polls,
+    polls: PollHook,
 }
 
-impl Hooks for Owner {
+impl Hooks for KernelHooks {
     fn polls(&self, idle: Option<Duration>) {
         self.host.upgrade().inspect(|host| (self.polls)(host, idle));
     }
@@ -93,28 +94,29 @@ impl Hooks for Owner {
 
 /// The node that runs; `None` outside of nodes.
 pub(crate) fn current() -> Option<Arc<Host>> {
-    // A socket in a thread-local of the service may outlive this one.
+    // A socket in a thread-local of the service may be dropped after `CURRENT`.
     CURRENT.try_with(|current| current.borrow().clone()).ok()?
 }
 
-/// Asks or changes what is known of the service on the node that runs.
+/// Calls `act` with the adapter's state for the running node; `None` outside of nodes.
 pub(crate) fn with<R>(act: impl FnOnce(&mut Process) -> R) -> Option<R> {
     current().map(|host| act(&mut host.process()))
 }
 
-/// Asks or changes the kernel of the node that runs.
+/// Calls `act` with the kernel of the running node; `None` outside of nodes.
 pub(crate) fn kernel<R>(act: impl FnOnce(&mut State) -> R) -> Option<R> {
     current().map(|host| host.machine.with(act))
 }
 
-/// The same for a call that can fail.
+/// Like [`kernel`], for a system call that can fail.
 pub(crate) fn call<R>(act: impl FnOnce(&mut State) -> Result<R, Errno>) -> io::Result<R> {
     let outside = || {
         let text = "sockets and files of misrule-tokio exist only inside a node that misrule runs";
         io::Error::new(io::ErrorKind::Unsupported, text)
     };
     kernel(act).ok_or_else(outside)?.map_err(|number| match number.0 {
-        // Without the number, as in earlier releases: the text may be in a message, and so in a trace hash.
+        // These errors must not show their number: their text may be in a message, and so in a recorded trace
+        // hash.
         libc::ECONNREFUSED | libc::ECONNRESET | libc::EPIPE | libc::EADDRINUSE => {
             io::Error::from(number).kind().into()
         }

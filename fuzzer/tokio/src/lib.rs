@@ -40,7 +40,7 @@ pub use task::spawn;
 macro_rules! select {
     (biased; $($branches:tt)*) => { $crate::__tokio::select!(biased; $($branches)*) };
     (else => $($rest:tt)*) => { $crate::__tokio::select!(else => $($rest)*) };
-    // What tokio's macro expands to, but for the number.
+    // This is the expansion of tokio's macro, except for the starting branch.
     ($($branches:tt)+) => {
         $crate::__tokio::select!(@{ start = { $crate::__first_branch() }; () } $($branches)+)
     };

@@ -9,7 +9,7 @@ use tracing::span::{Attributes, Id, Record};
 use tracing::{Dispatch, Event, Level, Metadata, Subscriber};
 use tracing_subscriber::filter::Targets;
 
-/// Runs code of a node, whose events go to no other subscriber.
+/// Runs a node's code, and sends its events to the node's log instead of any other subscriber.
 pub(crate) fn collect<R>(code: impl FnOnce() -> R) -> R {
     static DISPATCH: OnceLock<Dispatch> = OnceLock::new();
     let make = || {

@@ -1,4 +1,4 @@
-//! What a service is told about the node that it runs on.
+//! The identity and settings of the node that a service runs on.
 
 use misrule_world::{NodeId, Settings};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What a node knows of its current step, to decide when that is over. `clock` keeps it up to date.
+//! The state of a node's current step, which decides when the step is over. `clock` keeps it up to date.
 
 use std::pin::Pin;
 use std::task::Waker;
@@ -6,8 +6,9 @@ use std::time::Duration;
 use tokio::time::{Instant, Sleep};
 
 /// Polls after which a step is cut short: a task spins, or has much to do.
-const PATIENCE: u32 = 2_000;
-/// The same for a node whose last step only spun, and the polls that a busy node gets while its clock moves.
+const POLLS_MAX: u32 = 2_000;
+/// The poll limit after a step that only spun. A busy node also gets this many polls beyond its limit, while
+/// its clock advances.
 pub(crate) const BUSY_POLLS: u32 = 100;
 
 /// How far the clock runs in a step.
@@ -31,14 +32,14 @@ impl Run {
     }
 }
 
-/// When a step ends.
+/// The progress of the current step.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each may hold with any other")]
 pub(crate) struct Park {
-    /// The node's clock when it started, and tokio's.
+    /// The node's time when it started. `origin` is the same moment on tokio's clock.
     pub(crate) started: Duration,
     pub(crate) origin: Option<Instant>,
-    /// Where the clock was when the step began, and where it stops at the latest; `None` where it stands
+    /// The time at which the step began, and the latest time at which it ends; `None` if the clock stands
     /// still.
     pub(crate) run: Option<(Instant, Instant)>,
     /// Whether the first timer ends the step.
@@ -47,12 +48,12 @@ pub(crate) struct Park {
     pub(crate) has_run: bool,
     /// Whether tokio asks for events because it has no task to run.
     pub(crate) is_idle: bool,
-    /// Polls in this step, and how many make it a busy one.
+    /// The polls in this step. Beyond `poll_limit`, the node counts as busy.
     pub(crate) polls: u32,
-    pub(crate) patience: u32,
+    pub(crate) poll_limit: u32,
     /// Whether the step was cut short while files or sockets were in use.
     pub(crate) is_unfinished: bool,
-    /// Stops the clock where a thread or a connection has its timeout.
+    /// A timer that stops tokio's clock at the next timeout of a thread or a connection.
     pub(crate) alarm: Option<Pin<Box<Sleep>>>,
     pub(crate) is_over: bool,
     pub(crate) waker: Option<Waker>,
@@ -65,23 +66,23 @@ impl Park {
 
     /// Begins a step at this time of tokio's clock.
     pub(crate) fn begin(&mut self, now: Instant, run: Run) {
-        let has_only_spun = self.polls > self.patience && !self.is_unfinished;
+        let has_only_spun = self.polls > self.poll_limit && !self.is_unfinished;
         *self = Self {
             started: self.started,
             origin: self.origin.or(Some(now)),
             run: run.length().map(|length| (now, now + length)),
             stops_at_timer: matches!(run, Run::ToTimer(_)),
-            patience: if has_only_spun { BUSY_POLLS } else { PATIENCE },
+            poll_limit: if has_only_spun { BUSY_POLLS } else { POLLS_MAX },
             ..Self::default()
         };
     }
 
-    /// No task can go on. Returns whether that ends the step.
-    pub(crate) fn rests(&self) -> bool {
+    /// Whether the step should end, given that all tasks are blocked.
+    pub(crate) fn should_end(&self) -> bool {
         let Some((from, until)) = self.run else { return true };
         let now = Instant::now();
-        // Tokio stops the clock at each multiple of 64 ms to sort its timers. Elsewhere a timer has fired, if
-        // perhaps for a task that this crate does not know.
+        // Tokio stops the clock at each multiple of 64 ms to sort its timers. A stop at any other time means
+        // that a timer has fired, perhaps for a task that this crate does not know.
         let sorts = self.origin.is_none_or(|origin| (now - origin).as_millis().is_multiple_of(64));
         now >= until || self.stops_at_timer && now > from && (self.has_run || !sorts)
     }

@@ -1,6 +1,6 @@
 //! A service as its adapter describes it.
 
-use crate::checker::Watcher;
+use crate::checker::ServiceChecker;
 use crate::clients::{Clients, Request};
 use crate::node::Node;
 use crate::system::{Cluster, Main};
@@ -36,7 +36,7 @@ const DELAY_MAX: Duration = Duration::from_hours(100 * 365 * 24);
 /// The lens over what services report.
 const REPORTED: &str = "reported@impl";
 
-/// How a service may end: like a `main`.
+/// The return type of a service's `main`.
 pub trait Ending {
     /// The error, if it ended with one.
     fn error(self) -> Option<String>;
@@ -73,7 +73,7 @@ impl<E: Display> Ending for Result<(), E> {
 }
 
 impl Service {
-    /// A service on so many nodes; `main` runs on each of them, first and after every crash.
+    /// A service on `nodes` nodes. `main` runs on each node at the start, and again after every crash.
     pub fn new<F, M>(name: &'static str, nodes: NodeId, main: F) -> Self
     where
         F: Fn(Node) -> M + Send + Sync + 'static,
@@ -96,8 +96,8 @@ impl Service {
         }
     }
 
-    /// Adds clients, which ask for `operations`: some of `get`, `put`, `cas` and `delete`. What they see must
-    /// be linearizable, and when faults have stopped they must be answered again.
+    /// Adds `count` clients, which send `operations`: any of `get`, `put`, `cas` and `delete`. Their history
+    /// must be linearizable, and they must get answers again once faults stop.
     ///
     /// # Panics
     /// If there is no such operation: an error of the adapter.
@@ -111,16 +111,16 @@ impl Service {
         self
     }
 
-    /// Lets clients ask again when no answer comes. Only for a service that knows a request when it comes
-    /// again, by [`Request::id`].
+    /// Lets clients retry a request that gets no answer. Use it only if the service recognizes duplicates by
+    /// [`Request::id`].
     #[must_use]
     pub fn clients_ask_again(mut self) -> Self {
         self.ask_again = true;
         self
     }
 
-    /// Says that clients are answered while so many nodes are down. Without it they only must be when all
-    /// run.
+    /// Promises that clients get answers while up to `nodes` nodes are down. By default, answers are required
+    /// only while all nodes run.
     #[must_use]
     pub fn may_stay_down(mut self, nodes: u8) -> Self {
         self.may_stay_down = nodes;
@@ -173,8 +173,8 @@ impl Service {
             let shared = Arc::new(outside(|| shared(&reads))?);
             let cluster = Cluster::new(nodes, Arc::clone(&main), clients.clone(), shared, delay, setup);
             let lens = setup.lenses.iter().position(|lens| lens == REPORTED);
-            let watcher = Watcher::new(&cluster, may_stay_down, lens.map(|lens| lens as u8));
-            Ok((cluster, watcher))
+            let checker = ServiceChecker::new(&cluster, may_stay_down, lens.map(|lens| lens as u8));
+            Ok((cluster, checker))
         })
         .contract("tcp")
         .setting(Setting::integer(TOKIO_RULES, 1, 3, 3, "1 and 2 replay the schedules of earlier releases"))

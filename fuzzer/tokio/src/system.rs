@@ -21,11 +21,11 @@ use std::rc::Rc;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-/// The clock of a node runs on.
+/// The timer that advances a node's clock.
 const CLOCK: u8 = 0;
-/// What has arrived late can be read, and threads that were held or work that was cut short go on.
+/// The local step that makes delayed data readable, and resumes held threads and work that was cut short.
 const LATE: u8 = 0;
-/// The sync that has waited the longest is done.
+/// The local step that completes the oldest pending sync.
 const SYNC: u8 = 1;
 const SEED: u8 = 0;
 const DISORDER: u8 = 1;
@@ -34,7 +34,7 @@ const DISORDER: u8 = 1;
 /// equally fast there.
 const TICK: Duration = Duration::from_millis(10);
 
-/// What runs on each node; returns the error with which the service ends, if any.
+/// The service's `main`. Its future returns the error with which the service ends, if any.
 pub(crate) type Main = Arc<dyn Fn(Node) -> Pin<Box<dyn Future<Output = Option<String>>>> + Send + Sync>;
 
 /// All nodes of a service.
@@ -64,7 +64,7 @@ pub(crate) struct Server {
     /// `None` once the service has ended.
     runtime: Option<Runtime>,
     host: Arc<Host>,
-    /// How often in a row the clock ran on and no timer was there.
+    /// The number of consecutive clock steps in which nothing ran.
     idle: u32,
     /// Steps of its clock in a recovery.
     ticks: u32,
@@ -122,8 +122,9 @@ impl Cluster {
         self.running.borrow().get(usize::from(node))?.upgrade().filter(|host| !host.process().has_crashed)
     }
 
-    /// Tells the other nodes what a node that starts says to what they still send to its last run.
-    fn greet(&self, cx: &mut Context<Packet>) {
+    /// When a node starts, resets the connections on which other nodes are still sending to its previous
+    /// incarnation.
+    fn reset_stale_connections(&self, cx: &mut Context<Packet>) {
         for node in 0..cx.nodes() {
             let Some(host) = self.host(node) else { continue };
             for packet in host.machine.with(|state| state.resets_from(cx.me())) {
@@ -208,8 +209,8 @@ impl Cluster {
         self.answer_probes(&server.host, cx);
     }
 
-    /// A node that has given up a connection tells nobody. Its peer finds out only if it probes the
-    /// connection, and the answer to that waits on the link until the partition ends.
+    /// A node that abandons a connection sends nothing. Its peer finds out only if it probes the connection,
+    /// so the reset that answers the probe is queued on the link until the partition ends.
     fn answer_probes(&self, host: &Host, cx: &mut Context<Packet>) {
         for (node, reset) in host.machine.with(State::take_given_up) {
             let probes = |peer: Arc<Host>| peer.machine.with(|state| state.would_get(&reset));
@@ -262,7 +263,7 @@ impl System for Cluster {
     fn boot(&self, cx: &mut Context<Packet>) -> Result<Server, BootError> {
         let number = cx.me();
         let nodes = cx.nodes();
-        self.greet(cx);
+        self.reset_stale_connections(cx);
         // A clock does not go back because its node starts again.
         let now = if cx.restarts() { self.latest.get() } else { self.first };
         self.latest.set(now);
@@ -274,7 +275,7 @@ impl System for Cluster {
         let rules = self.rules;
         let disk = cx.disk();
         let setup = misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now };
-        let host = Host::new(setup, clock::polls);
+        let host = Host::new(setup, clock::on_poll);
         self.running.borrow_mut()[usize::from(number)] = Arc::downgrade(&host);
         // Tokio reads the clock when it makes a runtime.
         if self.rules >= Rules::V2 {
@@ -313,8 +314,8 @@ impl System for Cluster {
                     server.host.machine.with(|state| state.lose_touch(is_silent));
                 }
                 let run = if self.recovers.get().is_some() {
-                    // Timers of a recovery take more rounds the oftener they fire, and a round must not get
-                    // shorter.
+                    // In the liveness phase, a timer takes more rounds the more often it has fired. The tick
+                    // grows too, so that the time per round does not shrink.
                     server.ticks += 1;
                     Run::For(TICK * (1 + server.ticks / Recovery::FIRED_TO_GROW))
                 } else if self.has_clock {

@@ -97,10 +97,10 @@ impl<T> DerefMut for JoinSet<T> {
     }
 }
 
-/// A task among the [`Turns`](crate::turns::Turns).
-struct Number(u32);
+/// A task's ID in [`Turns`](crate::turns::Turns).
+struct TurnId(u32);
 
-impl Drop for Number {
+impl Drop for TurnId {
     /// An aborted task must not be picked: waking it would wake nobody.
     fn drop(&mut self) {
         drop(host::with(|process| process.turns.remove(self.0)));
@@ -109,12 +109,12 @@ impl Drop for Number {
 
 /// Lets a task run only when it is its turn.
 fn in_turn<F: Future>(task: F) -> impl Future<Output = F::Output> {
-    let number = host::with(|process| process.turns.add().map(Number));
+    let number = host::with(|process| process.turns.add().map(TurnId));
     async move {
         let number = number.flatten();
         let mut task = pin!(task);
         poll_fn(|cx| {
-            let may_run = |number: &Number| host::with(|process| process.turns.may_run(number.0, cx.waker()));
+            let may_run = |number: &TurnId| host::with(|process| process.turns.may_run(number.0, cx.waker()));
             if number.as_ref().and_then(may_run) == Some(false) {
                 Poll::Pending
             } else {

@@ -1,10 +1,10 @@
-//! The order of a node's tasks, where tokio's own queue does not follow the schedule.
+//! Orders a node's tasks if misrule cannot make tokio's own queue follow the schedule.
 
 use std::collections::BTreeMap;
 use std::task::Waker;
 
-/// The tasks of [`task`](crate::task) that can go on. They run one at a time, in an order that does not
-/// depend on who woke them.
+/// The ready tasks of [`task`](crate::task). They run one at a time, in an order that does not depend on who
+/// woke them.
 #[derive(Default)]
 pub(crate) struct Turns {
     /// Whether tokio's own queue follows the schedule, so that no task needs a turn.

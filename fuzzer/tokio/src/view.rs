@@ -6,7 +6,8 @@ use misrule_kernel::State;
 use misrule_models::Fields;
 use std::fmt::Display;
 
-/// How tokio's panic begins where `block_in_place` meets a runtime with one thread: before 1.55, and since.
+/// The start of tokio's panic message for `block_in_place` on a single-threaded runtime: before 1.55, and
+/// since.
 const NEEDS_WORKERS: [&str; 2] = [
     "can call blocking only when running on the multi-threaded runtime",
     "cannot call `block_in_place` from a `current_thread` runtime",
@@ -19,7 +20,7 @@ pub(crate) struct View {
     pub(crate) failure: Option<Failure>,
     /// Whether the service has ended.
     pub(crate) has_ended: bool,
-    /// Requests of recoveries that were answered.
+    /// The number of answered probes of the liveness phase.
     pub(crate) recovered: u32,
 }
 
@@ -30,12 +31,12 @@ pub(crate) enum Failure {
     Panicked(String, String),
     /// The service ended with an error.
     Ended(String),
-    /// It needs what misrule does not simulate. That is no failure of the service.
+    /// The service made a call that misrule does not simulate. This is not a bug of the service.
     Unsupported(String),
 }
 
 impl View {
-    /// Shows the node after a step.
+    /// Updates the view after a step.
     pub(crate) fn update(&mut self, host: &Host, panic: Option<(String, String)>) {
         let process = host.process();
         if self.reported != process.reported {
@@ -55,7 +56,7 @@ impl View {
                 let advice = "misrule simulates them only on Linux with glibc; use `misrule_tokio::net`";
                 Some(Failure::Unsupported(format!("tokio's sockets in {place}: {advice}")))
             }
-            // After an error of its disk a node does right to give up.
+            // A node may give up after a disk error.
             _ if state.has_disk_failed() => None,
             (_, Some((place, message)), _) => Some(Failure::Panicked(place, with_hint(&message, state))),
             (_, None, Some(Err(error))) => Some(Failure::Ended(with_hint(error, state))),

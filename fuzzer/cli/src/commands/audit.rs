@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Between two progress lines.
+/// The time between two progress lines.
 const LINE_EVERY: Duration = Duration::from_secs(5);
 
 /// Shows which storage guarantees a bug depends on
@@ -123,11 +123,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         (false, true) => ("pass", OK),
         (false, false) => ("fail", FOUND),
     };
-    let told = Told { target, setups: &setups, audit: &audited, failures: &failures, verdict };
+    let summary = Summary { target, setups: &setups, audit: &audited, failures: &failures, verdict };
     if arguments.json {
-        write_json(session, &told.as_json(options, arguments.seed, folder.as_ref()))?;
+        write_json(session, &summary.as_json(options, arguments.seed, folder.as_ref()))?;
     } else {
-        told.write(session)?;
+        summary.write(session)?;
     }
     Ok(code)
 }
@@ -166,11 +166,11 @@ fn execute(
 ) -> Result<Audit, Error> {
     let stopwatch = Stopwatch::start();
     let mut next = LINE_EVERY;
-    let mut trouble = None;
+    let mut write_error = None;
     let mut kept = 0;
     let audited = audit(runs, options, &mut |so_far| {
-        while let (None, Some(row)) = (&trouble, so_far.rows.get(kept)) {
-            trouble = keep(kept, row).err();
+        while let (None, Some(row)) = (&write_error, so_far.rows.get(kept)) {
+            write_error = keep(kept, row).err();
             kept += 1;
         }
         if !quiet && stopwatch.elapsed() >= next {
@@ -178,16 +178,16 @@ fn execute(
             let done = grouped(so_far.executions);
             let all = grouped(options.executions);
             let found = so_far.rows.len();
-            let told = writeln!(session.err, "{done} of {all} schedules, {found} failures");
-            trouble = trouble.take().or(told.map_err(Error::from).err());
+            let written = writeln!(session.err, "{done} of {all} schedules, {found} failures");
+            write_error = write_error.take().or(written.map_err(Error::from).err());
         }
-        trouble.is_none() && !interrupt::requested()
+        write_error.is_none() && !interrupt::requested()
     });
-    trouble.map_or(Ok(audited), Err)
+    write_error.map_or(Ok(audited), Err)
 }
 
 /// The result, ready to print.
-struct Told<'a> {
+struct Summary<'a> {
     target: &'a Target,
     setups: &'a [Setup],
     audit: &'a Audit,
@@ -195,7 +195,7 @@ struct Told<'a> {
     verdict: &'static str,
 }
 
-impl Told<'_> {
+impl Summary<'_> {
     fn as_json(&self, options: AuditOptions, seed: u64, folder: Option<&Folder>) -> Value {
         let of = self.audit.executions;
         let contracts: Vec<String> = self.setups.iter().map(|setup| setup.contract.to_string()).collect();

@@ -163,7 +163,8 @@ fn recorded(file: &str, text: &str) -> Result<Vec<Step>, Error> {
             .map_err(|error| Error::Input(format!("{file}:{}: not a step of a trace: {error}", at + 1)))?;
         Ok(Step {
             number: line.step,
-            // The file has the number in the node's name, wherever names begin.
+            // The file stores the number in the node's name, so nothing is added to it, whether names begin
+            // at n0 or n1.
             node: line.node,
             from_n0: true,
             choice: line.choice,

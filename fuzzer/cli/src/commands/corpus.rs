@@ -15,7 +15,7 @@ use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// So many lost points of a group are shown.
+/// The most lost coverage points that are shown for a group.
 const LOSSES_SHOWN: usize = 10;
 
 /// Measures and minimizes a coverage corpus, which `fuzz --corpus` makes
@@ -33,7 +33,7 @@ pub(super) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Shows what the schedules reach, and what they have lost since they were written
+    /// Shows the coverage of the schedules, and the coverage that they have lost since they were written
     Coverage(Flags),
     /// Keeps few and short schedules with the same coverage, rewrites them for this build, and removes the others
     ///
@@ -114,7 +114,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     })
 }
 
-/// How many files there are now that could be executed.
+/// The number of usable schedules, after minimization if there was one.
 fn schedules(survey: &Survey, minimized: Option<&Minimized>) -> u64 {
     minimized.map_or_else(
         || survey.reaches.iter().map(|reach| reach.files.0 as u64).sum(),

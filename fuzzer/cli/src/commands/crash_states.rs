@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Between two progress lines.
+/// The time between two progress lines.
 const LINE_EVERY: Duration = Duration::from_secs(5);
 
 /// Crashes a short workload at every disk operation, and restarts from every disk state that the crash can leave
@@ -112,11 +112,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     } else {
         ("unknown", UNKNOWN)
     };
-    let told = Told { loaded: &loaded, counts: &explored.counts, failures: &failures, verdict };
+    let summary = Summary { loaded: &loaded, counts: &explored.counts, failures: &failures, verdict };
     if arguments.json {
-        write_json(session, &told.as_json(folder.as_ref(), arguments.crashes))?;
+        write_json(session, &summary.as_json(folder.as_ref(), arguments.crashes))?;
     } else {
-        told.write(session)?;
+        summary.write(session)?;
     }
     Ok(code)
 }
@@ -131,16 +131,16 @@ fn explore(
     let stopwatch = Stopwatch::start();
     let mut next = LINE_EVERY;
     let quiet = arguments.quiet;
-    let mut trouble = None;
+    let mut write_error = None;
     let workload = &loaded.file.schedule.choices;
     let result = crash_states(&mut *loaded.run, seed, workload, options, &mut |counts| {
         if !quiet && stopwatch.elapsed() >= next {
             next = stopwatch.elapsed() + LINE_EVERY;
-            trouble = writeln!(session.err, "{}", progress(counts)).err();
+            write_error = writeln!(session.err, "{}", progress(counts)).err();
         }
-        trouble.is_none() && !interrupt::requested()
+        write_error.is_none() && !interrupt::requested()
     });
-    if let Some(error) = trouble {
+    if let Some(error) = write_error {
         return Err(error.into());
     }
     result.map_err(|violation| {
@@ -160,7 +160,7 @@ fn progress(counts: &CrashCounts) -> String {
     )
 }
 
-/// Minimizes what failed and writes a folder for each.
+/// Minimizes the failures, and writes a directory for each.
 fn save(
     session: &mut Session<'_>,
     quiet: bool,
@@ -195,14 +195,14 @@ fn save(
 }
 
 /// The result, ready to print.
-struct Told<'a> {
+struct Summary<'a> {
     loaded: &'a Loaded<'a>,
     counts: &'a CrashCounts,
     failures: &'a [Value],
     verdict: &'static str,
 }
 
-impl Told<'_> {
+impl Summary<'_> {
     fn as_json(&self, folder: Option<&Folder>, crashes: u32) -> Value {
         let counts = self.counts;
         json!({

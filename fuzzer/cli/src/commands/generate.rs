@@ -76,7 +76,7 @@ fn write_man_pages(program: Command, folder: &Path) -> io::Result<()> {
     let program = program.after_long_help(exit::HELP).disable_help_subcommand(true);
     clap_mangen::generate_to(program.clone(), folder)?;
 
-    // That has listed them without headings, so the program's page is written again.
+    // `generate_to` lists the commands without headings, so the program's page is written again.
     let commands = commands_section(&program);
     let man = Man::new(program);
     let mut page = Vec::new();

@@ -58,7 +58,7 @@ const COMMON_OF_FUZZ: [(&str, &str); 10] = [
 const NAME_WIDTH: usize = 12;
 
 impl Group {
-    /// Those of its commands that the program has.
+    /// The commands of this group that the program has.
     pub(super) fn commands<'a>(&self, program: &'a Command) -> impl Iterator<Item = &'a Command> {
         self.commands.iter().filter_map(|name| program.find_subcommand(name))
     }
@@ -132,7 +132,7 @@ fn with_flags_in_order(mut command: Command) -> Command {
 
 /// Leaves only the common flags in `fuzz -h`.
 fn with_short_help(fuzz: Command) -> Command {
-    // clap's own two would stand first, under a heading of their own.
+    // clap's built-in --help and --version would come first, under a heading of their own.
     let help = Arg::new("help").short('h').long("help").action(ArgAction::Help);
     let version = Arg::new("version").short('V').long("version").action(ArgAction::Version);
     fuzz.disable_help_flag(true)

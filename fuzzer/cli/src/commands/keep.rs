@@ -117,8 +117,9 @@ fn default_name(property: &str, id: &str) -> String {
     safe(&format!("{:.room$}-{id}", safe(property)))
 }
 
-/// Makes the header name the specification from here. If that is not the recorded one, replays the schedule, records how it fails
-/// now, and returns the message.
+/// Makes the header name the specification by its path from the working directory. If the specification
+/// differs from the recorded one, replays the schedule, records how it fails now, and returns the failure's
+/// message.
 fn follow(
     session: &mut Session<'_>,
     loaded: &mut Loaded<'_>,

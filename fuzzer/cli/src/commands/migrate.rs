@@ -24,7 +24,7 @@ use std::path::{Path, PathBuf};
     after_help = "Examples:\n  misrule migrate corpus\n  misrule migrate runs/omnipaxos/latest --dry-run"
 )]
 pub(super) struct Arguments {
-    /// Schedules, or directories to search for them, such as a corpus or a run folder
+    /// Schedules, or directories to search for them, such as a corpus or a run directory
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
     /// Say what would change, and write nothing
@@ -35,7 +35,7 @@ pub(super) struct Arguments {
     json: bool,
 }
 
-/// What became of a file.
+/// The outcome of migrating a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Outcome {
     Migrated,
@@ -130,7 +130,8 @@ fn migrate(session: &Session<'_>, path: &Path, dry_run: bool) -> Result<(Outcome
 /// Gives a converted schedule a trace hash of today's definition, or says why the conversion must not be written.
 fn record(loaded: &mut Loaded<'_>) -> Result<(), String> {
     let is_converted = loaded.origin.dialect == Dialect::Positions;
-    // Nothing else is executed: such a schedule may start programs or end its process.
+    // Replay only if the conversion or the hash needs it: other schedules may start programs or end this
+    // process.
     if !is_converted && (loaded.origin.trace_hash.is_none() || loaded.ends_process()) {
         return Ok(());
     }

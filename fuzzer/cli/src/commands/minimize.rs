@@ -86,7 +86,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let path = session.at(&out);
     let interim = session.at(&interim);
     let brake = Brake::for_processes(target, arguments.time.unwrap_or(Duration::MAX));
-    // One world minimizes, the other knows the words of schedules.
+    // The minimizer gets its own world, because `keep` needs the vocabulary of the loaded one to print
+    // schedules.
     let braked = brake.on(&loaded.attached);
     let run = &mut *open(&braked, &loaded.setup)?;
     let opened = Opened { target: &braked, setup: &loaded.setup, run, drawn: None };
@@ -113,10 +114,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if is_in_place {
         let _ = std::fs::remove_file(&interim);
     }
-    let told =
-        Told { file: &file, out: &out.display().to_string(), failure: &failure, same, replay: &replay };
+    let summary =
+        Summary { file: &file, out: &out.display().to_string(), failure: &failure, same, replay: &replay };
     if arguments.json {
-        write_json(session, &told.as_json())?;
+        write_json(session, &summary.as_json())?;
     } else {
         loaded.path = out.display().to_string();
         let captured =
@@ -125,7 +126,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let verdict = (failure.class, failure.evidence.clone());
         brake.arm(is_timed.then_some(EXPLAIN_FOR));
         let shown = shown::classified(&mut loaded, replay, verdict, &session.name, &brake);
-        told.in_words(session, shown)?;
+        summary.in_words(session, shown)?;
     }
     Ok(if same == Some(false) { DIVERGED } else { OK })
 }
@@ -138,7 +139,8 @@ fn destination(
     has_spec: bool,
 ) -> Result<(PathBuf, bool), Error> {
     let out = arguments.out.clone().unwrap_or_else(|| beside(file));
-    // What a campaign has minimized in part is minimized further. `found.schedule` beside it stays as it was.
+    // A schedule that a campaign has partly minimized is updated in place. `found.schedule` beside it stays
+    // as it was.
     let is_in_place = arguments.out.is_none() && out == file;
     if is_in_place && has_spec {
         return Err(Error::Usage(
@@ -177,7 +179,7 @@ fn watchdog(arguments: &Arguments, session: &Session<'_>, interim: &Path, file: 
     })
 }
 
-/// Minimizes what a replay has shown, and hands better schedules to `keep` now and then.
+/// Minimizes the failure of a replay, and passes the best schedule so far to `keep` at intervals.
 fn shorten(
     arguments: &Arguments,
     session: &mut Session<'_>,
@@ -197,7 +199,7 @@ fn shorten(
         let in_time = arguments.time.is_none_or(|limit| stopwatch.elapsed() < limit);
         can_write && in_time && !interrupt::requested()
     };
-    // Only the steps of processes were kept.
+    // The trace has steps only if the target does not replay exactly.
     let captured = (!trace.steps.is_empty()).then(|| Capture::new(trace, opened.run.vocabulary()));
     let failure = Failure::examine_captured(
         opened,
@@ -255,8 +257,8 @@ fn ends_process(
     Ok(OK)
 }
 
-/// What is printed at the end.
-struct Told<'a> {
+/// The result, ready to print.
+struct Summary<'a> {
     file: &'a str,
     out: &'a str,
     failure: &'a Failure,
@@ -265,7 +267,7 @@ struct Told<'a> {
     replay: &'a Replay,
 }
 
-impl Told<'_> {
+impl Summary<'_> {
     fn verdict(&self) -> &'static str {
         if self.same == Some(false) { "diverged" } else { "fail" }
     }

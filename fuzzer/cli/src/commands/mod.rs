@@ -86,7 +86,7 @@ enum Command {
 }
 
 impl Cli {
-    /// Parses a command line. Help that it asks for comes as the error.
+    /// Parses a command line. clap returns a request for help as an error.
     pub(crate) fn parse_line(arguments: &[OsString]) -> Result<Self, clap::Error> {
         let mut program = help::arranged(Self::command());
         let mut matches = program.try_get_matches_from_mut(arguments)?;

@@ -36,10 +36,11 @@ pub(super) struct Arguments {
     junit: Option<PathBuf>,
     #[command(flatten)]
     workers: WorkerFlags,
-    /// Search near each schedule that no longer fits for one that does the same on this build, and show the difference
+    /// For each schedule that no longer fits, search for a similar one with the same result on this build,
+    /// and show the difference
     #[arg(long, conflicts_with = "spec")]
     repair: bool,
-    /// Search for TIME at most for each repair
+    /// Search at most TIME for each repair
     #[arg(long, requires = "repair", default_value = "30s", value_parser = numbers::some_time)]
     time: Duration,
     /// Record that schedules pass now: their bugs are fixed, and they become guards. Also writes repairs

@@ -35,7 +35,7 @@ pub(super) struct Arguments {
     /// The schedules; the first digits of a failure's fingerprint will do
     #[arg(required = true)]
     files: Vec<PathBuf>,
-    /// Print the target's own log, by step and node
+    /// Print the target's own log, by step and node; with --full, after the steps
     #[arg(long)]
     log: bool,
     /// Print steps up to STEP and the state of all nodes there
@@ -60,7 +60,7 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    /// Whether the steps themselves are asked for, not what they explain.
+    /// Whether the flags ask for the steps instead of the failure report.
     fn want_steps(&self) -> bool {
         self.log || self.full || self.until.is_some()
     }
@@ -80,7 +80,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let mut diverged = 0;
     let mut unknown = 0;
     for mut loaded in all {
-        // A replay in another process has left a handler for signals.
+        // Replaying an earlier file in a child process installs a signal handler, so Ctrl-C no longer ends
+        // this process.
         if crate::interrupt::requested() {
             return Ok(INTERRUPTED);
         }
@@ -95,7 +96,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             continue;
         }
         let before = loaded.run.about().tally.sometimes;
-        // The callback comes after each step, so the break before a step comes after the one before.
+        // The callback runs after each step, so the break before step N comes after step N - 1.
         let checked = loaded.replay(keep, &mut |step, _| {
             if arguments.r#break == Some(step + 1) {
                 misrule_break();
@@ -141,7 +142,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     })
 }
 
-/// Prints the log before an error: it tells why a node has made a call that is not simulated, or has not become ready.
+/// Returns the replay's error, if any. With `--log` it prints the log first, which shows why a node made an
+/// unsupported call or never became ready.
 fn evaluated(
     checked: Checked,
     arguments: &Arguments,
@@ -174,7 +176,8 @@ fn reached(before: &[(&str, u64)], after: &[(&'static str, u64)]) -> Vec<&'stati
     after.iter().filter(|goal| goal.1 > 0 && !before.contains(goal)).map(|(name, _)| *name).collect()
 }
 
-/// Replays a schedule that ends its process in another one; returns the exit code that it asks for. `None` after Ctrl-C.
+/// Replays a schedule that kills its process, in a child process. Returns the exit code and the JSON result,
+/// or `None` after Ctrl-C.
 fn replay_ending(
     arguments: &Arguments,
     loaded: &Loaded<'_>,

@@ -1,4 +1,4 @@
-//! `status`: how a campaign stands, from elsewhere.
+//! `status`: shows the progress of a campaign from another process.
 
 use super::{word, write_json};
 use crate::exit::{Error, OK};
@@ -9,7 +9,7 @@ use misrule_files::progress;
 use misrule_report::Style;
 use std::path::PathBuf;
 
-/// Shows how a campaign stands, and whether it still runs
+/// Shows the progress of a campaign, and whether it is still running
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule status runs/omnipaxos/latest\n  \
                   misrule status redis://redis.example.com/nightly")]
@@ -49,7 +49,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         writeln!(session.out, "\nNot running: its last sign is {} old.", watch::duration(age.as_secs_f64()))?;
     }
     if let Ok(read) = progress::read_samples(&path) {
-        // Warnings follow the answer, and were told above.
+        // Only the first entry is the answer. The others are warnings, which were printed above.
         if let Some(advice) = watch::outlook(&status, &read.samples).first() {
             writeln!(session.out, "\nIs it worth continuing? {} {}", advice.answer, advice.reason)?;
         }
@@ -66,7 +66,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(OK)
 }
 
-/// Shows who takes part in a campaign, a line each.
+/// Prints a line for each supervisor of a campaign at a Redis server.
 fn shared(url: &str, json: bool, session: &mut Session<'_>) -> Result<u8, Error> {
     let all = misrule_campaign::supervisors(url)?;
     if json {

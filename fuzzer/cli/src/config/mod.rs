@@ -90,7 +90,7 @@ fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> 
     Ok(true)
 }
 
-/// `check` takes from a campaign what decides how its nodes behave.
+/// Expands a campaign's name for `check`, which takes only its target, settings, contract and faults.
 fn expand_check(
     session: &Session<'_>,
     command: &Command,
@@ -114,15 +114,21 @@ fn expand_check(
     Ok(())
 }
 
-/// A target's error about a setting, with its position, if the value came from a table of the campaign that was `typed`.
-pub(crate) fn placed(session: &Session<'_>, typed: &[OsString], error: &Error) -> Option<Error> {
+/// Adds the position in misrule.toml to a target's error about a setting, if the value came from the `set`
+/// table of the campaign that the command line `typed` names.
+pub(crate) fn with_position(session: &Session<'_>, typed: &[OsString], error: &Error) -> Option<Error> {
     let Error::Usage(problem) = error else { return None };
     // The error of a target is only text.
     let (path, _) = problem.strip_prefix("setting `")?.split_once("`: ")?;
     let matches = Cli::command().try_get_matches_from(typed).ok()?;
     let given = matches.subcommand_matches(FUZZ).or(matches.subcommand_matches(CHECK))?;
     let name = path.split('.').next()?;
-    if given.get_raw(SET).into_iter().flatten().any(|it| settings::are_of_one(&it.to_string_lossy(), name)) {
+    if given
+        .get_raw(SET)
+        .into_iter()
+        .flatten()
+        .any(|it| settings::have_same_name(&it.to_string_lossy(), name))
+    {
         return None;
     }
     let text = read_text(session, FILE.as_ref()).ok()?;
@@ -130,7 +136,7 @@ pub(crate) fn placed(session: &Session<'_>, typed: &[OsString], error: &Error) -
     let file = parse(&source).ok()?;
     let campaign = Campaign::find(session, &source, &file, given.get_one::<String>("target")?).ok()??;
     let (_, table) = campaign.options.iter().find(|(key, _)| toml_file::key(key.get_ref()) == SET)?;
-    Some(source.error(&settings::place_of(table.get_ref().as_table()?, path)?, problem))
+    Some(source.error(&settings::position_of(table.get_ref().as_table()?, path)?, problem))
 }
 
 /// The campaigns of a file.
@@ -193,17 +199,18 @@ struct Item<'a> {
     arg: &'a Arg,
     value: String,
     at: Range<usize>,
-    /// The command line replaces a list whole, but of a table only the settings that it names.
+    /// Whether the value comes from a table. The command line replaces a whole list, but in a table only the
+    /// settings that it names.
     is_of_table: bool,
 }
 
 impl Item<'_> {
-    /// Whether the command line leaves it in force.
+    /// Whether the value applies, because the command line does not override it.
     fn applies(&self, given: &ArgMatches) -> bool {
         let mut values = given.get_raw(self.arg.get_id().as_str()).into_iter().flatten();
         !is_given(given, self.arg)
             || self.is_of_table
-                && !values.any(|value| settings::are_of_one(&value.to_string_lossy(), &self.value))
+                && !values.any(|value| settings::have_same_name(&value.to_string_lossy(), &self.value))
     }
 }
 

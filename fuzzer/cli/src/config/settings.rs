@@ -1,4 +1,5 @@
-//! The settings of a campaign as a table. A schedule has each on one line, so a table inside it becomes JSON.
+//! The settings of a campaign as a TOML table. A schedule stores each setting on one line, so a nested table
+//! becomes JSON.
 
 use crate::exit::Error;
 use misrule_host::toml_file::{self, Source, scalar};
@@ -20,7 +21,7 @@ fn json(source: &Source<'_>, value: &Spanned<DeValue<'_>>) -> Result<Value, Erro
     Ok(text.replace("\r\n", "\n").into())
 }
 
-/// Each as `NAME=VALUE`, with its place.
+/// Each setting as `NAME=VALUE`, with its position in the file.
 pub(super) fn of(source: &Source<'_>, table: &DeTable<'_>) -> Result<Vec<(String, Range<usize>)>, Error> {
     source.check_keys(table)?;
     let mut all = Vec::new();
@@ -42,13 +43,13 @@ pub(super) fn check(target: &Target, setting: &str) -> Result<(), String> {
 }
 
 /// Whether both set the same setting.
-pub(super) fn are_of_one(one: &str, other: &str) -> bool {
+pub(super) fn have_same_name(one: &str, other: &str) -> bool {
     let name = |text: &str| toml_file::key(text.split('=').next().unwrap_or_default().trim());
     name(one) == name(other)
 }
 
-/// Where `NAME` or `NAME.KEY` stands.
-pub(super) fn place_of(table: &DeTable<'_>, path: &str) -> Option<Range<usize>> {
+/// The position of the key `NAME` or `NAME.KEY` in the file.
+pub(super) fn position_of(table: &DeTable<'_>, path: &str) -> Option<Range<usize>> {
     let (name, inner) = path.split_once('.').unwrap_or((path, ""));
     let (key, value) = table.iter().find(|(key, _)| toml_file::key(key.get_ref()) == name)?;
     let inner = value.get_ref().as_table().and_then(|table| table.keys().find(|key| key.get_ref() == inner));

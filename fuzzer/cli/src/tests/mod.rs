@@ -41,7 +41,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// A folder of its own, removed at the end.
+/// A directory of its own, removed at the end.
 struct Sandbox(PathBuf);
 
 impl Drop for Sandbox {

@@ -1,4 +1,4 @@
-//! `status` and `plot`: what they say of a run folder.
+//! `status` and `plot`: what they say of a run directory.
 
 use super::Sandbox;
 use misrule_files::progress::{Recorder, STATS, STATUS};
@@ -6,7 +6,7 @@ use misrule_files::status::Status;
 use std::fs::{self, File};
 use std::time::SystemTime;
 
-/// A run folder of a campaign that has found a state a second for a minute.
+/// A run directory of a campaign that has found a state a second for a minute.
 fn minute() -> Sandbox {
     let sandbox = Sandbox::new();
     let mut recorder = Recorder::open(&sandbox.0).unwrap();

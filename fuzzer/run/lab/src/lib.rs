@@ -1,8 +1,8 @@
-//! The laboratory: which search strategy finds bugs sooner, and whether a lens tells executions apart.
+//! Measures which search strategy finds bugs sooner, and whether a lens is too coarse or too fine.
 //!
-//! [`runner`] runs campaigns of several strategies and lenses as child processes and keeps a row for each, [`report`] says what
-//! the rows tell, [`lens`] what a run tells of its lenses. Each is a command of `misrule`: its arguments and a function that
-//! runs it. [`statistics`] is what the figures are made with.
+//! [`runner`] runs the campaigns of an experiment as child processes, and stores a row for each. [`report`]
+//! analyzes the rows with [`statistics`], and [`lens`] analyzes the coverage of a run. `runner`, `report` and
+//! `lens` are commands of `misrule`: each has its arguments and a function `run`.
 
 mod experiment;
 pub mod lens;

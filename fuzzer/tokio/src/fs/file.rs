@@ -16,7 +16,7 @@ use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 pub struct OpenOptions(Mode);
 
 impl OpenOptions {
-    /// Opens nothing yet: say whether to read or write.
+    /// Options with everything off. Enable reading or writing before you open a file.
     pub fn new() -> Self {
         Self::default()
     }
@@ -60,7 +60,7 @@ impl OpenOptions {
     /// Opens a file.
     ///
     /// # Errors
-    /// There is none, the options contradict each other, or the disk fails.
+    /// The path does not exist, the options contradict each other, or the disk fails.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
         let given = self.0;
         let path = path.as_ref();
@@ -70,7 +70,7 @@ impl OpenOptions {
             ..given
         };
         let id = call(|state| {
-            // What the standard library refuses.
+            // The standard library refuses these combinations.
             let is_invalid = !mode.writes && (!mode.reads || mode.creates || mode.truncates)
                 || mode.appends && mode.truncates && !mode.is_exclusive;
             if state.rules() == Rules::V1 {
@@ -105,7 +105,7 @@ impl File {
     /// Opens a file to read.
     ///
     /// # Errors
-    /// There is none, or the disk fails.
+    /// The path does not exist, or the disk fails.
     pub async fn open(path: impl AsRef<Path>) -> io::Result<Self> {
         OpenOptions::new().read(true).open(path).await
     }
@@ -129,10 +129,10 @@ impl File {
             .await
     }
 
-    /// Makes the content durable; of a directory, the names in it.
+    /// Makes a file's content durable, or a directory's entries.
     ///
     /// # Errors
-    /// The disk fails; what was to be durable may be lost then.
+    /// The disk fails; the unsynced data may then be lost.
     pub async fn sync_all(&self) -> io::Result<()> {
         self.sync(true).await
     }
@@ -140,7 +140,7 @@ impl File {
     /// Makes the content durable.
     ///
     /// # Errors
-    /// The disk fails; what was to be durable may be lost then.
+    /// The disk fails; the unsynced data may then be lost.
     pub async fn sync_data(&self) -> io::Result<()> {
         self.sync(false).await
     }
@@ -153,10 +153,10 @@ impl File {
         call(|state| state.set_len(self.id, len)).await
     }
 
-    /// What is known of the file.
+    /// The file's metadata.
     ///
     /// # Errors
-    /// Outside of nodes.
+    /// The caller is not inside a node.
     pub async fn metadata(&self) -> io::Result<Metadata> {
         call(|state| state.file_status(self.id)).await.map(Metadata)
     }

@@ -1,7 +1,7 @@
 //! A part of tokio's `fs`, on the simulated kernel of a node. On Linux with glibc, tokio's own and `std::fs` work there too.
 //!
-//! What is written can be read at once, and survives a crash once it was synced. A sync takes a step of its own, so that a
-//! node may crash, or do other things, while it waits.
+//! Written data can be read at once, and survives a crash once it is synced. A sync takes a step of its own,
+//! so a node may crash, or do other things, while it waits.
 
 mod file;
 
@@ -29,12 +29,12 @@ async fn call<R>(act: impl FnOnce(&mut State) -> Result<R, Errno>) -> io::Result
     host::call(act)
 }
 
-/// What is known of a file or directory.
+/// The metadata of a file or directory.
 #[derive(Clone, Copy, Debug)]
 pub struct Metadata(Status);
 
 impl Metadata {
-    /// Bytes of the file.
+    /// The file's size in bytes.
     #[expect(clippy::len_without_is_empty, reason = "as in the standard library")]
     pub fn len(&self) -> u64 {
         self.0.len
@@ -51,10 +51,10 @@ impl Metadata {
     }
 }
 
-/// What is known of a file or directory.
+/// Returns the metadata of a file or directory.
 ///
 /// # Errors
-/// There is none of that name.
+/// The path does not exist.
 pub async fn metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
     let path = path.as_ref();
     call(|state| state.status(place(path))).await.map(Metadata)
@@ -74,7 +74,7 @@ pub async fn try_exists(path: impl AsRef<Path>) -> io::Result<bool> {
 /// Reads a whole file.
 ///
 /// # Errors
-/// There is none, or the disk fails.
+/// The path does not exist, or the disk fails.
 pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     File::open(path).await?.read_to_end(&mut bytes).await?;
@@ -84,7 +84,7 @@ pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
 /// Reads a whole file of text.
 ///
 /// # Errors
-/// There is none, it is no text, or the disk fails.
+/// The path does not exist, the file is not UTF-8, or the disk fails.
 pub async fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
     String::from_utf8(read(path).await?).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))
 }
@@ -102,7 +102,7 @@ pub async fn write(path: impl AsRef<Path>, bytes: impl AsRef<[u8]>) -> io::Resul
 /// Gives a file or directory another name.
 ///
 /// # Errors
-/// There is none, or the disk fails.
+/// The path does not exist, or the disk fails.
 pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
     let from = from.as_ref();
     let to = to.as_ref();
@@ -112,7 +112,7 @@ pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<
 /// Removes a file.
 ///
 /// # Errors
-/// There is none, or the disk fails.
+/// The path does not exist, or the disk fails.
 pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
     let path = path.as_ref();
     call(|state| state.remove_file(place(path))).await
@@ -149,7 +149,7 @@ pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
     Ok(ReadDir(entries.iter().map(|(name, _)| DirEntry(path.join(OsStr::from_bytes(name)))).collect()))
 }
 
-/// What is left to be read of a directory.
+/// The remaining entries of a directory.
 #[derive(Debug)]
 pub struct ReadDir(VecDeque<DirEntry>);
 

@@ -4,8 +4,8 @@ use crate::host;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 
-/// What can be connected or bound to, as in tokio: addresses, and names of nodes with a port, such as `"n2:7000"` or
-/// `("n2", 7000)`.
+/// An address to connect or bind to, as in tokio: a socket address, or a node's name with a port, such as
+/// `"n2:7000"` or `("n2", 7000)`.
 pub trait ToSocketAddrs {
     /// The addresses.
     ///

@@ -42,7 +42,7 @@ impl TcpListener {
     /// The address that it is bound to.
     ///
     /// # Errors
-    /// Outside of nodes.
+    /// The caller is not inside a node.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
         self.0.local_addr()
     }

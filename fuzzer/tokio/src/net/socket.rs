@@ -43,7 +43,7 @@ impl Socket {
         host::call(|state| act(state, self.0))
     }
 
-    /// Makes a call, or wakes the task when it is worth another try.
+    /// Makes a system call. If it would block, registers the task's waker with the socket.
     pub(super) fn poll<R>(
         &self,
         cx: &Context<'_>,

@@ -15,13 +15,14 @@ use tokio::time::timeout;
 
 /// A connection between two nodes, or within one.
 ///
-/// A crash of the peer is seen only by who sends afterwards: once the peer runs again, it resets the connection. Who waits for
-/// the answer to a request that had arrived before waits for ever.
+/// A node notices its peer's crash only if it sends afterward: once the peer has restarted, it resets the
+/// connection. A node that only waits for the answer to a request that arrived before the crash waits
+/// forever.
 #[derive(Debug)]
 pub struct TcpStream(pub(super) Socket);
 
 impl TcpStream {
-    /// Connects to a node, such as `"n2:7000"`; the first address that accepts.
+    /// Connects to a node, such as `"n2:7000"`. Tries each address until one accepts.
     ///
     /// # Errors
     /// Nobody listens there, or nobody has answered for 127 simulated seconds.
@@ -72,7 +73,7 @@ impl TcpStream {
         Poll::Ready(self.0.call(|state, id| state.shut_down(id, Shutdown::Write).or(Ok(()))))
     }
 
-    /// Reads what is there; 0 bytes at the end.
+    /// Reads the available bytes without waiting. Returns 0 at the end of the stream.
     ///
     /// # Errors
     /// `WouldBlock` if nothing is there yet; the connection is reset.
@@ -91,7 +92,7 @@ impl TcpStream {
     /// Waits until there is something to read, or nothing more will come.
     ///
     /// # Errors
-    /// Outside of nodes.
+    /// The caller is not inside a node.
     pub async fn readable(&self) -> io::Result<()> {
         self.ready(|it| it.is_readable).await
     }
@@ -99,12 +100,12 @@ impl TcpStream {
     /// Waits until a write would not block.
     ///
     /// # Errors
-    /// Outside of nodes.
+    /// The caller is not inside a node.
     pub async fn writable(&self) -> io::Result<()> {
         self.ready(|it| it.is_writable).await
     }
 
-    /// Reads without taking.
+    /// Reads bytes without consuming them.
     ///
     /// # Errors
     /// The connection is reset.
@@ -115,7 +116,7 @@ impl TcpStream {
     /// The address of this end.
     ///
     /// # Errors
-    /// Outside of nodes.
+    /// The caller is not inside a node.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
         self.0.local_addr()
     }

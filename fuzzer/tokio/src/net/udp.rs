@@ -21,7 +21,7 @@ impl UdpSocket {
         Socket::bound(Protocol::Udp, first(&address)?).map(Self)
     }
 
-    /// Sets the peer of [`send`](Self::send). Only what it sends is received.
+    /// Sets the peer of [`send`](Self::send). The socket then receives only that peer's datagrams.
     ///
     /// # Errors
     /// No node has that name.
@@ -50,7 +50,7 @@ impl UdpSocket {
         self.0.call(|state, id| state.send(id, bytes, None))
     }
 
-    /// Receives a datagram; what does not fit is lost.
+    /// Receives a datagram. Bytes that do not fit are discarded.
     ///
     /// # Errors
     /// The peer has no socket at its port.
@@ -70,7 +70,7 @@ impl UdpSocket {
     /// The address that it is bound to.
     ///
     /// # Errors
-    /// Outside of nodes.
+    /// The caller is not inside a node.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
         self.0.local_addr()
     }

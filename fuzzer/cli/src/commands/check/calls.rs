@@ -4,10 +4,10 @@ use misrule_engine::{Difference, replay};
 use misrule_world::{Run, Schedule, Settings, Setup, Target, Timing, Watch};
 use std::collections::BTreeSet;
 
-/// How many calls are named. Runtimes read some things at their start that differ and do not matter.
+/// The most calls that are reported. At startup, language runtimes read some values that differ harmlessly.
 const CALLS_MAX: usize = 4;
 
-/// Each call as its step, and its line in the log.
+/// Replays the schedule, and returns the step and the log line of each system call.
 fn calls(run: &mut dyn Run, seed: u64, schedule: &Schedule) -> Vec<(usize, String)> {
     let replay = replay(run, seed, schedule, Watch { trace: true, ..Watch::default() }, true, &mut |_, _| {});
     let lines = replay
@@ -19,7 +19,8 @@ fn calls(run: &mut dyn Run, seed: u64, schedule: &Schedule) -> Vec<(usize, Strin
     lines.filter_map(|(at, line)| Some((at, line.split_once(Timing::CALL)?.1.to_owned()))).collect()
 }
 
-/// The first results that differ, of those calls that both executions make in the same order. Those of the `last` step come first.
+/// Describes the first calls whose results differ, as long as both executions make the same calls in the same
+/// order. Calls of the step `last` come first.
 fn differing(first: &[(usize, String)], second: &[(usize, String)], last: usize) -> Vec<String> {
     let parts =
         |line: &str| line.rsplit_once(" = ").map(|(call, result)| (call.to_owned(), result.to_owned()));

@@ -1,4 +1,4 @@
-//! The same schedules in a fresh process.
+//! Runs the same schedules in a fresh process, and compares the results.
 
 use super::Arguments;
 use super::hangs;
@@ -8,7 +8,8 @@ use misrule_engine::{Difference, Schedules};
 use misrule_world::{Run, Target};
 use std::process::Command;
 
-/// What the fresh process does: prints the hash of each execution, or the steps of one, a JSON array each.
+/// Runs in the fresh process. If `execution` is 0, prints the hash of each execution. Otherwise prints the
+/// steps of that execution, each as a JSON array.
 pub(super) fn answer(
     execution: u64,
     executions: u64,
@@ -51,7 +52,7 @@ pub(super) fn compare(
     Ok(None)
 }
 
-/// What a fresh process prints, line by line; `None` where there is no program to start.
+/// Runs a fresh process and returns the lines of its output, or `None` if there is no program to start.
 fn ask(
     arguments: &Arguments,
     session: &Session<'_>,
@@ -74,7 +75,7 @@ fn ask(
         .map_err(|error| Error::Internal(format!("a fresh process: {error}")).caused_by(&error))?;
     if !output.status.success() {
         let text = String::from_utf8_lossy(&output.stderr).into_owned();
-        if let Some(report) = hangs::told_in(&text).filter(|_| output.status.code() == Some(FOUND.into())) {
+        if let Some(report) = hangs::report_in(&text).filter(|_| output.status.code() == Some(FOUND.into())) {
             hangs::exit(report);
         }
         return Err(Error::Internal(format!("the fresh process ended with {}: {text}", output.status)));

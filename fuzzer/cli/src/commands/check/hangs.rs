@@ -13,13 +13,14 @@ use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// The watcher counts its looks and reads no clock, so the time in which the process is suspended does not count.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+/// The watchdog counts its polls and reads no clock, so time in which the process is suspended does not
+/// count.
+const POLL_EVERY: Duration = Duration::from_millis(50);
 
 /// How the fresh process marks its report on standard error.
 const MARK: &str = "a step hangs:\n";
 
-/// Steps before the one that hangs that a report shows.
+/// How many steps a report shows before the step that hangs.
 const SHOWN: usize = 10;
 
 /// The execution that runs.
@@ -28,8 +29,8 @@ struct Running {
     vocabulary: Vocabulary,
     /// Its choices, up to the one that runs.
     choices: Vec<Choice>,
-    /// How often the watcher has seen this step; `None` between steps.
-    looks: Option<u32>,
+    /// How many of the watchdog's polls fell into the current step; `None` between steps.
+    polls: Option<u32>,
 }
 
 #[derive(Clone, Default)]
@@ -41,24 +42,25 @@ impl Shared {
     }
 }
 
-/// Watches until it is dropped.
-pub(super) struct Hangs {
+/// A watchdog for steps that never return. Dropping it ends its thread.
+pub(super) struct HangWatchdog {
     running: Shared,
     _watching: Sender<()>,
 }
 
-impl Hangs {
-    /// Starts to watch. A test shares its process, and nodes that are processes have a limit of their own: neither is watched.
+impl HangWatchdog {
+    /// Starts the watchdog, except in a test, whose process it must not end, and for nodes that are
+    /// processes, which have their own time limit.
     pub(super) fn watch(arguments: &Arguments, session: &Session<'_>, target: &Target) -> Self {
         let (running, (watching, dropped)) = (Shared::default(), mpsc::channel());
         let shared = running.clone();
         let name = target.name;
         let Arguments { hang_after, json, fresh, .. } = *arguments;
         let watch = move || {
-            while dropped.recv_timeout(LOOK_EVERY) == Err(RecvTimeoutError::Timeout) {
+            while dropped.recv_timeout(POLL_EVERY) == Err(RecvTimeoutError::Timeout) {
                 let mut running = shared.lock();
-                running.looks = running.looks.map(|looks| looks + 1);
-                if running.looks.is_some_and(|looks| LOOK_EVERY * looks > hang_after) {
+                running.polls = running.polls.map(|polls| polls + 1);
+                if running.polls.is_some_and(|polls| POLL_EVERY * polls > hang_after) {
                     let report = running.report(name, hang_after, json);
                     if fresh.is_some() {
                         let _ = write!(io::stderr(), "{MARK}{report}");
@@ -74,23 +76,23 @@ impl Hangs {
         Self { running, _watching: watching }
     }
 
-    /// The target, whose steps are watched.
+    /// Wraps the target, so that the watchdog sees its steps.
     pub(super) fn watched(&self, target: &Target) -> Target {
         let running = self.running.clone();
         target.wrapped(move |run| {
             running.lock().vocabulary.clone_from(run.vocabulary());
             let shared = running.clone();
-            let pulse = Rc::new(move || {
-                shared.lock().looks = Some(0);
+            let heartbeat = Rc::new(move || {
+                shared.lock().polls = Some(0);
                 false
             });
-            Ok(Box::new(Watched { run, running: running.clone(), pulse }))
+            Ok(Box::new(Watched { run, running: running.clone(), heartbeat }))
         })
     }
 }
 
-/// The report of a hang in what a fresh process wrote to standard error.
-pub(super) fn told_in(errors: &str) -> Option<&str> {
+/// Extracts the report of a hang from a fresh process's standard error.
+pub(super) fn report_in(errors: &str) -> Option<&str> {
     errors.split_once(MARK).map(|(_, report)| report)
 }
 
@@ -123,8 +125,8 @@ impl Running {
 struct Watched {
     run: Box<dyn Run>,
     running: Shared,
-    /// A checker calls it during a long search, which is no hang.
-    pulse: Check,
+    /// A checker calls this during a long search, so that the search does not count as a hang.
+    heartbeat: Check,
 }
 
 impl Run for Watched {
@@ -133,20 +135,20 @@ impl Run for Watched {
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
         let mut running = self.running.lock();
         running.choices.clear();
-        running.looks = Some(0);
+        running.polls = Some(0);
         drop(running);
         self.run.reset(seed, watch, report);
-        self.running.lock().looks = None;
+        self.running.lock().polls = None;
     }
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
         let mut running = self.running.lock();
         running.choices.push(choice);
-        running.looks = Some(0);
+        running.polls = Some(0);
         drop(running);
-        cancel::during(&self.pulse, || self.run.step(choice, report));
+        cancel::during(&self.heartbeat, || self.run.step(choice, report));
         let mut running = self.running.lock();
-        running.looks = None;
+        running.polls = None;
         if report.effect != Effect::Applied {
             running.choices.pop();
         }

@@ -1,4 +1,5 @@
-//! `check`, or `doctor`: whether a target is deterministic, in this process and in a fresh one, and what it asks the system for.
+//! `check`, or `doctor`: checks that a target is deterministic, in this process and in a fresh one, and lists
+//! its calls to the operating system.
 
 mod calls;
 mod fresh;
@@ -12,7 +13,7 @@ use crate::exit::{DIVERGED, Error, OK};
 use crate::session::Session;
 use crate::{numbers, resolve};
 use clap::Args;
-use hangs::Hangs;
+use hangs::HangWatchdog;
 use misrule_engine::{Difference, Schedules};
 use misrule_files::spec::{attached, evaluated};
 use misrule_interpose::{Asked, record, recorded};
@@ -82,7 +83,7 @@ impl Arguments {
     }
 }
 
-/// Says now and then how far a slow check is.
+/// Prints the progress of a slow check at intervals.
 struct Progress {
     stopwatch: Stopwatch,
     next: Duration,
@@ -97,8 +98,8 @@ impl Progress {
         Self { stopwatch: Stopwatch::start(), next: Self::EVERY, done: 0, executions }
     }
 
-    /// One more schedule is done.
-    fn tell(&mut self, session: &mut Session<'_>) {
+    /// Counts a finished schedule, and prints a progress line if one is due.
+    fn advance(&mut self, session: &mut Session<'_>) {
         self.done += 1;
         if self.stopwatch.elapsed() >= self.next {
             self.next = self.stopwatch.elapsed() + Self::EVERY;
@@ -106,7 +107,7 @@ impl Progress {
                 "{} of {} schedules run twice; a new process runs them next",
                 self.done, self.executions
             );
-            // The verdict does not depend on it.
+            // A progress line that cannot be written must not change the verdict.
             let _ =
                 if session.rewrite { session.err.rewrite(&line) } else { writeln!(session.err, "{line}") };
         }
@@ -114,19 +115,19 @@ impl Progress {
 }
 
 /// A place where two executions differ.
-struct Differs {
+struct Divergence {
     between: &'static str,
     found: Difference,
     /// The nondeterministic calls that nodes had made by then, latest first.
     suspects: Vec<Asked>,
-    /// The likely cause, if there are none.
+    /// The likely cause, if there are no suspects.
     hint: String,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let target = session.target_or_only(arguments.target.as_deref())?;
     let spec = arguments.spec.read(session)?;
-    let hangs = Hangs::watch(arguments, session, target);
+    let hangs = HangWatchdog::watch(arguments, session, target);
     let target = &hangs.watched(&attached(target, spec.as_ref(), &[])?);
     let settings = resolve::settings(target, &arguments.set)?;
     let contract = resolve::contract(target.contract, arguments.contract.as_deref())?;
@@ -153,7 +154,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let mut progress = Progress::start(executions);
     let checked = schedules.check(&mut *one, &mut *other, executions, &mut |first| {
         error = first.violation.as_ref().and_then(|violation| evaluated(spec.as_ref(), violation).err());
-        progress.tell(session);
+        progress.advance(session);
         error.is_none()
     });
     let asked = recorded();
@@ -174,7 +175,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         } else {
             sources::hint(&found.first, &found.second).to_owned()
         };
-        Differs { between, found, suspects, hint }
+        Divergence { between, found, suspects, hint }
     });
     drop(hangs);
     report(arguments, session, target, digest.as_deref(), &asked, differs.as_ref())
@@ -190,12 +191,12 @@ fn report(
     target: &Target,
     digest: Option<&str>,
     asked: &[Asked],
-    differs: Option<&Differs>,
+    differs: Option<&Divergence>,
 ) -> Result<u8, Error> {
     let processes = 1 + u8::from(session.program.is_some());
     let verdict = if differs.is_some() { "diverged" } else { "pass" };
     if arguments.json {
-        let difference = differs.map(|Differs { between, found, suspects, hint }| {
+        let difference = differs.map(|Divergence { between, found, suspects, hint }| {
             json!({
                 "between": between,
                 "execution": found.execution,
@@ -219,7 +220,7 @@ fn report(
         });
         write_json(session, &object)?;
     } else {
-        if let Some(Differs { between, found, suspects, hint }) = differs {
+        if let Some(Divergence { between, found, suspects, hint }) = differs {
             writeln!(session.out, "{between} differ in {}", sources::place(found))?;
             writeln!(session.out, "\nlikely cause")?;
             sources::print_causes(session, suspects, hint)?;

@@ -1,4 +1,4 @@
-//! What a target asks the system for, and what to do about it.
+//! Sources of nondeterminism: a target's calls to the operating system, with advice on each.
 
 use crate::exit::Error;
 use crate::session::Session;
@@ -40,7 +40,7 @@ pub(super) fn json(asked: &Asked) -> Value {
     })
 }
 
-/// Prints a line or two for each place that asks for something.
+/// Prints each call site, with its count and advice.
 pub(super) fn print(session: &mut Session<'_>, asked: &[Asked]) -> Result<(), Error> {
     if !IS_ACTIVE {
         writeln!(
@@ -117,7 +117,7 @@ pub(super) fn hint(first: &str, second: &str) -> &'static str {
     }
 }
 
-/// The number that a word is, in decimal or hexadecimal digits.
+/// Parses a decimal or hexadecimal number.
 fn number(word: &str) -> Option<u64> {
     match word.strip_prefix("0x") {
         Some(digits) => u64::from_str_radix(digits, 16).ok(),

@@ -7,8 +7,8 @@ use misrule_world::{
 /// At most this many values are offered for a bounded argument.
 const VALUES_MAX: u32 = 8;
 
-/// The enabled choices: what the protocol does first, then clients, then faults. Crashes inside a call and clock jumps are
-/// left out, since they have too many variants: write them into the saved schedule.
+/// The enabled choices: the protocol's steps first, then clients, then faults. Crashes inside a call and
+/// clock jumps are left out, since they have too many variants. Users can write them into the saved schedule.
 pub(super) fn offered(enabled: &Enabled) -> Vec<Choice> {
     let messages = messages(enabled);
     let mut all: Vec<Choice> = messages.iter().copied().map(Choice::Deliver).collect();
@@ -34,7 +34,7 @@ fn messages(enabled: &Enabled) -> Vec<MessageId> {
     links.flat_map(next).collect()
 }
 
-/// What clients may ask a running node.
+/// The requests and retries that clients may send to a running node.
 fn requests(node: NodeId, enabled: &Enabled) -> Vec<Choice> {
     let mut all: Vec<Choice> =
         bits(enabled.clients_waiting).map(|client| Choice::Retry { node, client }).collect();
@@ -69,7 +69,7 @@ fn arguments(argument: Argument, node: NodeId, enabled: &Enabled) -> Vec<u32> {
     }
 }
 
-/// Faults at a node and on the links from it, and what ends them.
+/// Faults at a node and on its outgoing links, and the choices that end them.
 fn faults(node: NodeId, enabled: &Enabled) -> Vec<Choice> {
     let mut all = Vec::new();
     if enabled.may_crash(node) {

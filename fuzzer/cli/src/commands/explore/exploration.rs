@@ -101,7 +101,7 @@ impl Explored for Exploration {
         if step >= self.replay.trace.steps.len() {
             return None;
         }
-        // Back into a recovery means back to where it began.
+        // Going back to a step of the liveness phase returns to the start of that phase.
         let step = step.min(self.replay.steps() as usize);
         if step < self.replay.choices.len() {
             self.go(self.replay.choices[..step].to_vec());
@@ -131,7 +131,7 @@ impl Explored for Exploration {
         let expect = violation.zip(self.replay.fingerprint());
         let expect = match expect {
             None => Expectation::Pass,
-            // That is no failure of the target.
+            // An error of the mapping or of the simulation is not a failure of the target.
             Some((violation, _)) if observe::error_of(violation).is_some() => Expectation::None,
             Some((violation, fingerprint)) => schedules::expects(&violation.property, fingerprint),
         };

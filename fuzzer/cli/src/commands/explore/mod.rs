@@ -2,7 +2,7 @@
 
 mod choices;
 mod exploration;
-mod of_model;
+mod model_path;
 
 use super::model::{Chosen, Instance};
 use super::{SpecFlags, write_json};
@@ -16,7 +16,7 @@ use misrule_files::commands::check_consent;
 use misrule_files::spec::Given;
 use misrule_report::{Failure, Step, live_data, live_page};
 use misrule_world::Setup;
-use of_model::OfModel;
+use model_path::ModelPath;
 use serde_json::json;
 use std::hash::{BuildHasher, RandomState};
 use std::net::{Ipv4Addr, TcpListener};
@@ -77,7 +77,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         if arguments.spec.given() != Given::default() {
             return Err(Error::Usage("--spec follows a target, and --model explores none".to_owned()));
         }
-        Box::new(OfModel::start(Chosen::find(session, arguments.start.as_deref(), &arguments.instance)?)?)
+        Box::new(ModelPath::start(Chosen::find(session, arguments.start.as_deref(), &arguments.instance)?)?)
     } else if arguments.instance.size.is_some() {
         return Err(Error::Usage("--size needs --model".to_owned()));
     } else {
@@ -87,8 +87,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, arguments.port)).map_err(|error| {
         Error::Usage(format!("port {}: {error}; choose another with --port, or 0 for any", arguments.port))
     })?;
-    let door = Door { host: listener.local_addr()?.to_string(), token: token() };
-    let url = format!("http://{}/{}/", door.host, door.token);
+    let access = AccessCheck { host: listener.local_addr()?.to_string(), token: token() };
+    let url = format!("http://{}/{}/", access.host, access.token);
     if arguments.json {
         write_json(session, &json!({ "url": url }))?;
     } else {
@@ -98,7 +98,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     // The target stays on this thread; connection threads forward their requests to it.
     let (ask, asked) = mpsc::channel::<(Request, mpsc::Sender<Response>)>();
     http::serve(listener, move |request| {
-        door.refusal(&request).unwrap_or_else(|| {
+        access.refusal(&request).unwrap_or_else(|| {
             let (reply, answer) = mpsc::channel();
             let sent = ask.send((request, reply)).ok();
             let gone = || Response::text("503 Service Unavailable", "misrule explore has ended.\n");
@@ -144,12 +144,12 @@ fn open(arguments: &Arguments, session: &mut Session<'_>) -> Result<Exploration,
 }
 
 /// Admits only requests that have the token and come from this page on this machine.
-struct Door {
+struct AccessCheck {
     host: String,
     token: String,
 }
 
-impl Door {
+impl AccessCheck {
     /// The response that refuses a request, if any. The token stops cross-site requests, and the host check stops DNS
     /// rebinding.
     fn refusal(&self, request: &Request) -> Option<Response> {
@@ -173,7 +173,8 @@ fn token() -> String {
     format!("{:016x}{:016x}", half(), half())
 }
 
-/// The page, the schedule so far, or what a click does: `12` goes back to step 12, `12 3` then takes choice 3, counted from 0.
+/// Serves the page, the schedule so far, or a click. The body `12` goes back to step 12, and `12 3` then also
+/// takes choice 3, counted from 0.
 fn answer(explored: &mut dyn Explored, request: &Request) -> Response {
     match (&*request.method, request.path.rsplit('/').next()) {
         ("GET", Some("")) => {

@@ -7,7 +7,8 @@ use misrule_history::specifications::Named;
 use misrule_history::{History, Limits, Order, Value, read};
 use misrule_world::{TraceStep, Vocabulary, histories};
 
-/// A target logs its transactions like this, as events of a history: a call of a client carries only numbers.
+/// The prefix of log lines that hold events of a history. Targets log their transactions, because a client's
+/// call carries only numbers.
 const LOGGED: &str = "history: ";
 
 /// The history as EDN. Notes on standard error say how to check it.

@@ -145,13 +145,13 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let out = word(&out);
         writeln!(session.out, "file={file} out={out} steps={steps} verdict={}", checked.verdict)?;
     } else {
-        // Nothing else, so that another program can read it.
+        // Print no summary line, so that another program can read the output.
         write!(session.out, "{text}")?;
     }
     Ok(OK)
 }
 
-/// The function that a test calls, checked: it becomes code.
+/// Validates `--function`, since its value is pasted into the generated test.
 fn function(arguments: &Arguments) -> Result<Option<String>, Error> {
     let Some(path) = &arguments.function else { return Ok(None) };
     if arguments.format != Format::Test {

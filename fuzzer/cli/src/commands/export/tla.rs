@@ -1,4 +1,5 @@
-//! `export --as tla`: a directory in which TLC can confirm what the schedule's specification said.
+//! `export --as tla`: writes a directory in which TLC can confirm the verdict of the schedule's
+//! specification.
 
 use super::Arguments;
 use crate::commands::{word, write_json};

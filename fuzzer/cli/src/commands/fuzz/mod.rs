@@ -42,7 +42,8 @@ pub(super) struct Arguments {
     /// Search strategy; `misrule list` shows all [default: mixed]
     #[arg(long, visible_alias = "strategy", value_name = "NAME", help_heading = SEARCH)]
     guidance: Option<String>,
-    /// Coverage signals, e.g. `pairs,trace`; `none` for none; `adaptive` lets finer ones join [default: depends on the strategy]
+    /// Coverage signals, e.g. `pairs,trace`; `none` for none; `adaptive` adds finer ones over time [default:
+    /// depends on the strategy]
     #[arg(long, value_name = "NAMES", help_heading = SEARCH)]
     lens: Option<String>,
     /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
@@ -87,13 +88,13 @@ pub(super) struct Arguments {
     /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW, and `action` a step's action; can be repeated
     #[arg(long, value_name = "NAME", help_heading = SPECIFICATION)]
     view: Vec<String>,
-    /// Pass though a PROPERTY of --spec has liveness, which no execution can break
+    /// Pass even if a PROPERTY of --spec has a liveness part, which misrule cannot check in an execution
     #[arg(long, help_heading = SPECIFICATION)]
     skip_liveness: bool,
-    /// Keep failures as found
+    /// Do not minimize failures
     #[arg(long, help_heading = SEARCH)]
     no_minimize: bool,
-    /// Keep failures as found, and write no report or page for them
+    /// Do not minimize failures, and write no report or page for them
     #[arg(long, help_heading = SEARCH)]
     no_explain: bool,
     /// When to compare the implementation with the model and with --spec [default: always; sampled with --spec, --until or --goal]
@@ -113,7 +114,8 @@ pub(super) struct Arguments {
     strict: bool,
     #[command(flatten)]
     workers: WorkerFlags,
-    /// Tasks in a generation, and so the most workers that can help. Changing it changes the results
+    /// Number of tasks that can run in parallel, which limits the useful workers. Changing it changes the
+    /// results
     #[arg(long, value_name = "N", default_value_t = Options::default().shards, value_parser = clap::value_parser!(u32).range(1..=4096))]
     #[arg(help_heading = WORKERS)]
     shards: u32,
@@ -273,7 +275,7 @@ pub(super) fn print(session: &mut Session<'_>, finished: &Finished<'_>) -> Resul
     print_with(session, finished, [])
 }
 
-/// The same, with more fields in the object of `--json`.
+/// Like [`print()`], with more fields in the object of `--json`.
 pub(super) fn print_with<const N: usize>(
     session: &mut Session<'_>,
     finished: &Finished<'_>,
@@ -282,7 +284,7 @@ pub(super) fn print_with<const N: usize>(
     for problem in &finished.problems {
         session.warn(problem)?;
     }
-    let summary = summary::Done(finished);
+    let summary = summary::CampaignSummary(finished);
     if finished.plan.options.audience == Audience::Json {
         let mut object = summary.as_json();
         for (name, value) in more {

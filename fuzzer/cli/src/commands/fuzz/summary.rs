@@ -1,4 +1,4 @@
-//! What a campaign counted, in words and as JSON.
+//! The summary of a campaign, as text and as JSON.
 
 use super::varied;
 use crate::build;
@@ -19,9 +19,9 @@ use serde_json::{Map, Value, json};
 use std::fmt::Write;
 
 /// The summary of a campaign that has ended.
-pub(super) struct Done<'a>(pub(super) &'a Finished<'a>);
+pub(super) struct CampaignSummary<'a>(pub(super) &'a Finished<'a>);
 
-/// The share of followed steps that the model walked; none where it followed no step.
+/// The share of the compared steps that the model could follow; `None` if no step was compared.
 fn walked_share(summary: &Summary) -> Option<f64> {
     let tally = &summary.tally;
     (tally.steps_followed > 0).then(|| ratio(tally.steps_walked, tally.steps_followed))
@@ -32,7 +32,7 @@ fn ratio(part: u64, whole: u64) -> f64 {
     part as f64 / whole as f64
 }
 
-/// Cells of all lenses over time: executions, steps, seconds and cells of each sample.
+/// Coverage over time: the executions, steps, seconds and coverage points (of all lenses) of each sample.
 fn coverage(summary: &Summary) -> Value {
     let sample = |sample: &Sample| {
         let cells: u64 = sample.cells.iter().map(|(_, cells)| cells).sum();
@@ -41,7 +41,7 @@ fn coverage(summary: &Summary) -> Value {
     summary.samples.iter().map(sample).collect()
 }
 
-/// What each mutator was worth.
+/// The cost and the yield of each mutator.
 fn mutators(summary: &Summary) -> Value {
     let all = summary.mutators.iter().map(|m| {
         json!({ "name": m.name, "executions": m.executions, "steps": m.steps, "new_cells": m.new_cells, "failures": m.failures })
@@ -49,7 +49,7 @@ fn mutators(summary: &Summary) -> Value {
     all.collect()
 }
 
-/// What clients did.
+/// The counts of client operations.
 fn calls(summary: &Summary) -> Value {
     let calls = summary.calls;
     json!({
@@ -62,7 +62,7 @@ fn calls(summary: &Summary) -> Value {
     })
 }
 
-/// What was counted of recoveries.
+/// The counts of liveness phases, by outcome.
 fn recovery(plan: &Plan<'_>, summary: &Summary) -> Value {
     json!({
         "when": plan.options.recovery.word(),
@@ -74,7 +74,7 @@ fn recovery(plan: &Plan<'_>, summary: &Summary) -> Value {
     })
 }
 
-/// What was counted of recoveries, a line for people; nothing where there was none.
+/// The line on liveness phases; empty if there was none.
 fn recovery_words(summary: &Summary) -> String {
     let recovery = summary.recovery;
     if recovery.executions == 0 {
@@ -97,7 +97,7 @@ fn recovery_words(summary: &Summary) -> String {
     )
 }
 
-/// How far nodes that are processes are deterministic, a line for people; nothing where nodes are none.
+/// The line on how deterministic the nodes' processes were; empty if no process repeated a step.
 fn repeats_words(summary: &Summary) -> String {
     let repeats = summary.tally.repeats;
     if repeats.steps == 0 {
@@ -109,7 +109,7 @@ fn repeats_words(summary: &Summary) -> String {
     format!("repeats    {same} of {steps} steps that a node repeated had the same result: {class}\n")
 }
 
-/// What clients did, a line for people; nothing where nobody asked.
+/// The line on client operations; empty if there was none.
 fn call_words(summary: &Summary) -> String {
     let calls = summary.calls;
     if calls.asked == 0 {
@@ -126,7 +126,7 @@ fn call_words(summary: &Summary) -> String {
     )
 }
 
-/// What nodes that are processes have counted, in lines for people.
+/// The lines on requests, time and inexact replays, for nodes that are processes.
 fn traffic_words(traffic: &Traffic) -> String {
     let one = |it: &Requests| format!("{} {} of {}", it.name, grouped(it.succeeded), grouped(it.asked));
     let requests: Vec<String> = traffic.requests.iter().map(one).collect();
@@ -152,7 +152,7 @@ fn traffic_words(traffic: &Traffic) -> String {
     out
 }
 
-impl Done<'_> {
+impl CampaignSummary<'_> {
     /// The object of `--json`.
     pub(super) fn as_json(&self) -> Value {
         let plan = &self.0.plan;
@@ -238,7 +238,7 @@ impl Done<'_> {
             inexact.iter().map(|(why, count)| json!({ "name": why, "executions": count })).collect();
     }
 
-    /// What became of `--corpus`.
+    /// The JSON field for `--corpus`.
     fn corpus(&self) -> Option<Value> {
         let seeds = self.0.outcome.summary.seeds;
         let growth = &self.0.growth;
@@ -254,7 +254,7 @@ impl Done<'_> {
         }))
     }
 
-    /// The same, a line for people.
+    /// The line for `--corpus`.
     fn corpus_words(&self) -> Option<String> {
         let SeedCounts { replayed, repaired, points, .. } = self.0.outcome.summary.seeds;
         let added = self.0.growth.added;
@@ -282,7 +282,7 @@ impl Done<'_> {
         Some(object.into())
     }
 
-    /// What became of `--goal`.
+    /// The JSON field for `--goal`.
     fn goal(&self) -> Option<Value> {
         let ((name, executions), witness) = (self.0.goal()?, self.0.witness.as_ref());
         Some(json!({
@@ -294,7 +294,7 @@ impl Done<'_> {
         }))
     }
 
-    /// The goals that were reached, those that were not, and what became of `--goal`.
+    /// The lines on reached and unreached goals, and on `--goal`.
     fn goal_words(&self, program: &str) -> String {
         let mut out = String::new();
         let reached = self.0.outcome.summary.tally.sometimes.iter().filter(|(_, count)| *count > 0);
@@ -370,7 +370,7 @@ impl Done<'_> {
         out
     }
 
-    /// The end of what people read; the last line is for programs.
+    /// The summary as text. Its last line is for programs.
     pub(super) fn in_words(&self, program: &str) -> String {
         let summary = &self.0.outcome.summary;
         let tally = &summary.tally;
@@ -423,7 +423,7 @@ impl Done<'_> {
         }
         out.push_str(&recovery_words(summary));
         out.push_str(&(call_words(summary) + &traffic_words(&self.0.traffic) + &repeats_words(summary)));
-        // A single one has just been shown, unless the campaign was resumed.
+        // A single failure has just been printed in full, unless the campaign was resumed.
         if self.0.saved.len() > 1 || self.0.saved.iter().any(|saved| saved.text.is_empty()) {
             out.extend(self.0.saved.iter().map(failure_words));
         }

@@ -1,18 +1,19 @@
-//! Tells when a verdict depends on a convention that the file does not state. Each hint comes from a second check.
+//! Hints that a verdict depends on a convention that the file does not state. Each hint comes from a second
+//! check.
 
-use super::spec::{Found, Spec};
+use super::spec::{CheckResult, Spec};
 use super::{Arguments, Budget};
 use misrule_history::jepsen::{self, Format, Recorded};
 use misrule_history::workloads;
 use misrule_history::{History, Outcome, Value, Verdict};
 use misrule_host::files::quoted;
 
-/// The hints. Afterward the history may say something else.
+/// Returns the hints. The second checks may modify the history, so report on it first.
 pub(super) fn find(
     arguments: &Arguments,
     spec: &Spec,
     recorded: &mut Recorded<'_>,
-    found: &Found,
+    found: &CheckResult,
     budget: &Budget,
 ) -> Vec<String> {
     if let Some(anomaly) = &found.excused {
@@ -63,7 +64,7 @@ pub(super) fn find(
     hints
 }
 
-/// What Jepsen accepts of a set, and why a verdict is unknown.
+/// Hints on anomalies of a set that Jepsen accepts, and on why a verdict is unknown.
 fn of_reads(reads: &workloads::Checked, recorded: &Recorded<'_>) -> Vec<String> {
     let mut hints = Vec::new();
     for anomaly in &reads.excused {
@@ -81,7 +82,7 @@ const AS_JEPSEN: &str = "in misrule's format, a `cas` that fails without an `err
 const AS_MISRULE: &str = "the file has fields of Jepsen, where `fail` only means that an operation did not happen. If a `cas` \
                           that fails without an `error` found another value, the history fails: add --format misrule";
 
-/// The first value that an operation finds in a register before anybody has asked to write it there.
+/// The first value that is read from a register before any write of it was invoked.
 fn first_seen(history: &History) -> Option<&Value> {
     let mut written = std::collections::BTreeSet::new();
     for operation in history.operations() {

@@ -1,16 +1,15 @@
-//! `history`: whether what clients saw is allowed.
+//! `history`: checks a recorded history of client operations.
 
-mod doubts;
 mod hints;
 mod report;
 mod spec;
+mod warnings;
 
 use crate::clock::Stopwatch;
 use crate::exit::{Error, FOUND, OK, UNKNOWN};
 use crate::numbers;
 use crate::session::Session;
 use clap::{Args, ValueEnum};
-use doubts::Reading;
 use misrule_history::jepsen::{self, Format, Recorded};
 use misrule_history::{History, Limits, Misfit, Value, Verdict};
 use misrule_host::files::read_text_up_to;
@@ -20,6 +19,7 @@ use report::Report;
 use spec::Spec;
 use std::path::PathBuf;
 use std::time::Duration;
+use warnings::Reading;
 
 /// Checks that a history of client operations is linearizable, or that its transactions are isolated
 ///
@@ -90,7 +90,7 @@ pub(super) struct Arguments {
 enum FormatName {
     /// misrule's JSON lines: a cas that fails without an error found another value
     Misrule,
-    /// Jepsen's events in JSON, as an array or as lines: what fails did not happen
+    /// Jepsen's events in JSON, as an array or as lines: a failed operation did not happen
     Json,
     /// Jepsen's history.edn
     Edn,
@@ -139,7 +139,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     })
 }
 
-/// The steps for each check, and the time for all.
+/// The step limit of each check, and the time limit of all checks together.
 struct Budget {
     steps: u64,
     time: Duration,
@@ -147,7 +147,7 @@ struct Budget {
 }
 
 impl Budget {
-    /// For a check of the history as it might also be read.
+    /// A smaller budget, for checking another interpretation of the history.
     fn for_second_check(&self, history: &History) -> Self {
         Self { steps: self.steps.min(1_000_000 + 100 * history.operations().len() as u64), ..*self }
     }

@@ -1,6 +1,6 @@
 //! The result of `history`, as text and as JSON.
 
-use super::spec::{Found, Spec};
+use super::spec::{CheckResult, Spec};
 use crate::commands::{word, write_json};
 use crate::exit::Error;
 use crate::session::Session;
@@ -22,7 +22,7 @@ pub(super) struct Report<'a> {
     pub(super) file: &'a str,
     pub(super) spec: &'a Spec,
     pub(super) recorded: &'a Recorded<'a>,
-    pub(super) found: &'a Found,
+    pub(super) found: &'a CheckResult,
 }
 
 impl Report<'_> {
@@ -77,7 +77,7 @@ impl Report<'_> {
         })
     }
 
-    /// With the fields of a transaction's anomaly, so that one reader of the JSON serves both.
+    /// Uses the same fields as a transaction's anomaly, so that one JSON reader handles both.
     fn wrong_read(&self, anomaly: &workloads::Anomaly) -> Json {
         json!({
             "name": anomaly.name,

@@ -48,8 +48,8 @@ pub(super) struct Spec {
     is_strict: bool,
 }
 
-/// What a check found.
-pub(super) struct Found {
+/// The result of a check.
+pub(super) struct CheckResult {
     pub(super) verdict: Verdict,
     pub(super) partitions: usize,
     pub(super) steps: u64,
@@ -62,8 +62,8 @@ pub(super) struct Found {
     pub(super) reads: Option<workloads::Checked>,
 }
 
-impl Found {
-    /// Takes the verdict back.
+impl CheckResult {
+    /// Changes the verdict to unknown, and drops its evidence.
     pub(super) fn withdraw(&mut self) {
         self.verdict = Verdict::Unknown;
         self.explanation = None;
@@ -147,7 +147,7 @@ impl Spec {
         Self { initial: initial.clone(), ..self.clone() }
     }
 
-    pub(super) fn check(&self, history: &History, budget: &Budget) -> Result<Found, Misfit> {
+    pub(super) fn check(&self, history: &History, budget: &Budget) -> Result<CheckResult, Misfit> {
         let order = self.order;
         let cell = |cell: Cell| {
             budget.limit(|limits| cell.starting_at(&self.initial).check_history(history, order, limits))
@@ -164,7 +164,7 @@ impl Spec {
             Type::Transactions(kind) => return self.find_anomalies(kind, history, budget),
             Type::Workload(ref workload) => return self.check_reads(workload, history, budget),
         }?;
-        Ok(Found {
+        Ok(CheckResult {
             verdict: checked.verdict,
             partitions: checked.partitions,
             steps: checked.steps,
@@ -175,14 +175,14 @@ impl Spec {
         })
     }
 
-    fn find_anomalies(&self, kind: Kind, history: &History, budget: &Budget) -> Result<Found, Misfit> {
+    fn find_anomalies(&self, kind: Kind, history: &History, budget: &Budget) -> Result<CheckResult, Misfit> {
         let transactions::Checked { mut verdict, mut anomalies, unexplained: mut excused, steps, .. } =
             budget.limit(|limits| transactions::check(history, kind, &self.models, limits))?;
         if let Some(anomaly) = excused.take_if(|_| self.is_strict) {
             anomalies.insert(0, anomaly);
             verdict = Verdict::Fail;
         }
-        Ok(Found {
+        Ok(CheckResult {
             verdict,
             partitions: 1,
             steps,
@@ -193,13 +193,18 @@ impl Spec {
         })
     }
 
-    fn check_reads(&self, workload: &Workload, history: &History, budget: &Budget) -> Result<Found, Misfit> {
+    fn check_reads(
+        &self,
+        workload: &Workload,
+        history: &History,
+        budget: &Budget,
+    ) -> Result<CheckResult, Misfit> {
         let mut checked = budget.limit(|limits| workloads::check(history, workload, limits))?;
         if self.is_strict && !checked.excused.is_empty() {
             checked.anomalies.append(&mut checked.excused);
             checked.verdict = Verdict::Fail;
         }
-        Ok(Found {
+        Ok(CheckResult {
             verdict: checked.verdict,
             partitions: checked.partitions,
             steps: checked.steps,

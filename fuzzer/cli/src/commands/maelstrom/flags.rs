@@ -80,10 +80,10 @@ pub(super) struct Test {
     /// Print the nodes' standard error in the steady execution
     #[arg(long)]
     pub(super) log_stderr: bool,
-    /// Print its messages between nodes when they are sent
+    /// Print the messages between nodes in the steady execution when they are sent
     #[arg(long)]
     pub(super) log_net_send: bool,
-    /// Print them when they arrive
+    /// Print the messages between nodes in the steady execution when they arrive
     #[arg(long)]
     pub(super) log_net_recv: bool,
     #[command(flatten)]
@@ -99,7 +99,7 @@ pub(super) struct Own {
     /// Random seed: a number or a commit hash [default: random, printed]
     #[arg(long, value_parser = numbers::seed)]
     pub(super) seed: Option<u64>,
-    /// Setting of the workload, over what the other flags say; can be repeated
+    /// Setting of the workload; overrides the other flags; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
     pub(super) set: Vec<(String, String)>,
     /// Worker processes [default: one for each core]
@@ -142,7 +142,7 @@ pub(super) struct Ignored {
 }
 
 impl Ignored {
-    /// A line for each one that is given.
+    /// A note for each ignored flag that was given.
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
         const LOCAL: &str = "nodes are local processes";
         let all = [

@@ -24,14 +24,14 @@ fn has_setting(target: &Target, name: &str) -> bool {
     target.settings.iter().any(|setting| setting.name == name)
 }
 
-/// What a command line of Maelstrom means here.
+/// The translation of a Maelstrom command line.
 #[derive(Debug)]
 pub(super) struct Translation {
     /// The command `fuzz` with its arguments.
     pub(super) words: Vec<String>,
     /// The steady execution, if there is one.
     pub(super) pace: Option<Pace>,
-    /// What means something else here, or nothing.
+    /// Notes on flags that misrule ignores or interprets differently.
     pub(super) notes: Vec<String>,
 }
 
@@ -108,7 +108,7 @@ fn nodes_and_clients(flags: &Test, names: &[String], notes: &mut Vec<String>) ->
         ("nodes", names.len().to_string()),
         ("clients", clients.to_string()),
     ];
-    // Maelstrom gives each client a node of its own then, and programs rely on that.
+    // With no more clients than nodes, Maelstrom gives each client its own node, and programs rely on that.
     set.extend((clients <= names.len() as u64).then(|| ("overlap", "off".to_owned())));
     set
 }

@@ -167,7 +167,8 @@ impl Chosen {
         })
     }
 
-    /// A defect in a built-in model is misrule's. One in a target's model is bad input.
+    /// Runs `work` on the model. A defect in a built-in model is an internal error; one in a target's model
+    /// is bad input.
     fn run<T>(&self, work: impl FnOnce() -> Result<T, ModelError>) -> Result<T, Error> {
         let is_ours = matches!(self, Self::BuiltIn { .. });
         let result = if is_ours { work() } else { guarded(self.name(), work)? };

@@ -73,13 +73,13 @@ struct TlaFlags {
     /// Its TLC configuration [default: the file's name with `.cfg`]
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// A state without a successor is no failure
+    /// Do not fail on a state without a successor
     #[arg(long)]
     no_deadlock: bool,
     /// Check only the parts of properties that are an initial predicate, `[]P` or `[][A]_v`
     #[arg(long)]
     skip_liveness: bool,
-    /// Follow these JSON lines, with the file as their mapping
+    /// Check this recorded trace of JSON lines; the TLA+ file is its mapping
     #[arg(long, value_name = "FILE", conflicts_with_all = ["simulate", "seed", "workers", "memory", "trust", "states_max"])]
     trace: Option<PathBuf>,
     /// Check N random behaviors instead of all states

@@ -75,12 +75,12 @@ impl Kind {
 }
 
 /// Names that a crate cannot have: keywords, crates that are always there, and directories of cargo.
-const TAKEN: &str = "abstract alloc as async await become box break const continue core crate do dyn else enum extern \
+const RESERVED: &str = "abstract alloc as async await become box break const continue core crate do dyn else enum extern \
                      false final fn for gen if impl in let loop macro match mod move mut override priv proc_macro pub \
                      ref return self static std struct super test trait true try type typeof unsafe unsized use virtual \
                      where while yield build deps examples incremental";
 
-/// Functions in the templates, where the target's function gets the name of the project.
+/// Functions of the templates. The target's function is named after the project, so these names would clash.
 const FUNCTIONS: [&str; 3] = ["main", "replicated", "target"];
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
@@ -117,7 +117,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(OK)
 }
 
-/// Creates the directory with what `fill` writes into it, or nothing.
+/// Creates the directory and lets `fill` write into it. After an error, nothing is left behind.
 fn create(
     arguments: &Arguments,
     session: &Session<'_>,
@@ -147,7 +147,7 @@ fn write(path: &Path, text: &str) -> Result<(), Error> {
     written.map_err(|error| Error::Write(format!("cannot write {}: {error}", path.display())))
 }
 
-/// The name of the crate, if it can be one.
+/// The crate's name, which is the last part of the path. Fails if a crate cannot have that name.
 fn name(folder: &Path) -> Result<&str, Error> {
     let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let wrong =
@@ -158,7 +158,7 @@ fn name(folder: &Path) -> Result<&str, Error> {
     if !name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '_') {
         return wrong("use lowercase letters, digits, `-` and `_`");
     }
-    if TAKEN.split(' ').any(|taken| taken == name) {
+    if RESERVED.split(' ').any(|taken| taken == name) {
         return wrong("Rust uses this word");
     }
     if FUNCTIONS.contains(&name) {

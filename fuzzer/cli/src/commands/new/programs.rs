@@ -6,7 +6,7 @@ use crate::exit::Error;
 use std::path::Path;
 
 pub(super) struct Project {
-    /// The one in its `misrule.toml`.
+    /// The campaign in the project's `misrule.toml`.
     pub(super) campaign: &'static str,
     files: &'static [(&'static str, &'static str)],
     /// The steps of its CI job that install what nodes need.

@@ -121,7 +121,8 @@ fn step(name: &str, when: &str, url: Option<&str>, script: &str) -> String {
     format!("      - name: {name}\n{when}{env}        run: |\n          {script}\n")
 }
 
-/// Where CI finds a clone, as a YAML value, and the clone's commit. The user sets what is not known as a variable.
+/// The URL from which CI fetches a clone, as a YAML value, and the clone's commit. An unknown value becomes a
+/// repository variable that the user sets.
 fn remote(clone: Option<&PathBuf>) -> (String, String) {
     let git = |arguments: &[&str]| {
         let clone = clone.filter(|clone| clone.join(".git").exists())?;

@@ -131,13 +131,13 @@ fn dependency(line: &str, project: &str, source: &Source, folder: &Path) -> Resu
     }
     if key == "misrule" {
         let comment = "# The feature \"redis\" adds `fuzz --join`, and \"lab\" adds experiments.";
-        return Ok(format!("{comment}\n{key} = {}", lean(&value)));
+        return Ok(format!("{comment}\n{key} = {}", without_default_features(&value)));
     }
     Ok(format!("{key} = {value}"))
 }
 
 /// A dependency without its default features.
-fn lean(table: &str) -> String {
+fn without_default_features(table: &str) -> String {
     format!("{}, default-features = false }}", table.trim_end_matches([' ', '}']))
 }
 

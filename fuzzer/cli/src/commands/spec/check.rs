@@ -18,7 +18,7 @@ const LINES: [&[&str]; 6] =
     [&["kind", "node", "name", "during", "up"], &["got"], &["sent"], &["answers"], &["events"], &["now"]];
 
 /// The result, ready to print.
-struct Told<'a> {
+struct Summary<'a> {
     arguments: &'a Check,
     target: &'a Target,
     executions: &'a [Vec<Recorded>],
@@ -47,18 +47,18 @@ pub(super) fn run(arguments: &Check, session: &mut Session<'_>) -> Result<u8, Er
         Err(error) => (Tested::default(), Some(read.error(&error))),
     };
     let samples = if arguments.no_samples { Vec::new() } else { falsify::samples(&executions) };
-    let told = Told { arguments, target, executions: &executions, samples, tested, error };
+    let summary = Summary { arguments, target, executions: &executions, samples, tested, error };
     if arguments.json {
-        write_json(session, &told.as_json())?;
+        write_json(session, &summary.as_json())?;
     } else {
-        told.write(session)?;
+        summary.write(session)?;
     }
     // The samples are printed in any case, so the error is not returned.
-    if let Some(error) = &told.error {
+    if let Some(error) = &summary.error {
         session.out.flush()?;
         writeln!(session.err, "error: {error}")?;
     }
-    Ok(told.outcome().1)
+    Ok(summary.outcome().1)
 }
 
 /// The records of random executions, with all fields.
@@ -115,7 +115,7 @@ fn explained(stop: &Stop) -> (&'static str, String) {
     }
 }
 
-impl Told<'_> {
+impl Summary<'_> {
     fn outcome(&self) -> (&'static str, u8) {
         if let Some(error) = &self.error {
             ("error", error.code())

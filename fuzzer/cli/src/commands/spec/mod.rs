@@ -19,7 +19,7 @@ pub(super) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Prints sample steps, and lists the false steps that a mapping accepts
+    /// Prints sample steps, and lists the falsified steps that a mapping accepts
     ///
     /// Follows random executions with the mapping. Then it falsifies one step at a time: it drops a message
     /// or event, adds one from a nearby step of that node, or changes a field to the next larger or smaller
@@ -56,7 +56,7 @@ struct Check {
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "300")]
     #[arg(help_heading = BUDGET)]
     steps: u32,
-    /// False steps of each kind
+    /// Falsified steps of each kind
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "20")]
     #[arg(help_heading = BUDGET)]
     tries: u32,
@@ -91,7 +91,7 @@ pub(super) fn run(_: &Arguments, _: &mut Session<'_>) -> Result<u8, Error> {
     Err(missing())
 }
 
-/// What a command says that needs the feature.
+/// The error of a command that needs the feature `tla`.
 #[cfg(not(feature = "tla"))]
 pub(super) fn missing() -> Error {
     Error::Usage(misrule_files::spec::NEEDS_FEATURE.to_owned())

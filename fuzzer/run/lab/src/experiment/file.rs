@@ -1,19 +1,19 @@
 //! Reads experiment files.
 
-use super::place::{Source, Table};
 use super::spec::Specification;
+use super::table::{Source, Table};
 use super::{Arm, Budget, Bug, Experiment, Options};
 use misrule_host::exit::Error;
 use misrule_host::{clock, numbers};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// Words for how long strong random needs.
+/// The difficulty tiers of bugs: how long a strong random search needs to find one.
 pub(crate) const TIERS: [&str; 3] = ["seconds", "minutes", "beyond"];
 
-/// Fewer campaigns a cell than this tell nothing.
+/// The fewest campaigns per cell from which anything can be concluded.
 const CAMPAIGNS_MIN: u64 = 2;
-/// More are no experiment but a mistake.
+/// More campaigns per cell than this are taken for a mistake.
 const CAMPAIGNS_MAX: u64 = 10_000;
 
 const TOP: [&str; 9] =
@@ -57,16 +57,16 @@ const ARM: [&str; 14] = [
     "spec-only",
 ];
 
-/// An experiment with the text that it was read from, to say where something is wrong.
+/// An experiment with its source text, from which errors get their line and column.
 pub(crate) struct File {
-    /// As the user named it.
+    /// The path as the user gave it.
     pub(crate) name: String,
     text: String,
     pub(crate) experiment: Experiment,
 }
 
 impl File {
-    /// An error about something that stands there.
+    /// An error at a byte range of the file.
     pub(crate) fn error(&self, at: &Range<usize>, text: &str) -> Error {
         Source { name: &self.name, text: &self.text }.error(at, text)
     }
@@ -101,8 +101,8 @@ fn experiment(top: &Table<'_>) -> Result<Experiment, Error> {
         let text = format!("there is no [[{what}]]: nothing to {why}, no cell");
         return Err(top.source.error(&(0..0), &text));
     };
-    different("bug", bugs.iter().map(|bug| (&bug.name, &bug.at)), top)?;
-    different("arm", arms.iter().map(|arm| (&arm.name, &arm.at)), top)?;
+    check_unique("bug", bugs.iter().map(|bug| (&bug.name, &bug.at)), top)?;
+    check_unique("arm", arms.iter().map(|arm| (&arm.name, &arm.at)), top)?;
     let against = top.text("against")?.unwrap_or_else(|| first.name.clone());
     if let (false, Some(value)) = (arms.iter().any(|arm| arm.name == against), top.get("against")) {
         let known: Vec<&str> = arms.iter().map(|arm| arm.name.as_str()).collect();
@@ -214,7 +214,8 @@ fn environment(table: &Table<'_>) -> Result<BTreeMap<String, String>, Error> {
     Ok(variables.into_iter().collect())
 }
 
-/// One arm for each combination of what stands in lists; these words become part of its name.
+/// Expands an `[[arm]]` table into one arm for each combination of its lists' values, which become part of
+/// the arm's name.
 fn arm(table: &Table<'_>) -> Result<Vec<Arm>, Error> {
     table.must_have("guidance", "an arm needs a search strategy")?;
     let (guidances, several) = table.texts("guidance")?.unwrap_or_default();
@@ -266,8 +267,8 @@ fn options(table: &Table<'_>) -> Result<Options, Error> {
     })
 }
 
-/// Refuses two of one name.
-fn different<'a>(
+/// Refuses duplicate names.
+fn check_unique<'a>(
     what: &str,
     names: impl Iterator<Item = (&'a String, &'a Range<usize>)>,
     top: &Table<'_>,

@@ -1,4 +1,4 @@
-//! Where an experiment ran, and whether its file was committed before.
+//! Records the machine on which an experiment ran, and whether its file had been committed.
 
 use super::Experiment;
 use misrule_host::build;
@@ -14,7 +14,8 @@ pub(crate) struct Record {
     pub(crate) start: String,
     pub(crate) command: String,
     pub(crate) file: String,
-    /// What git says of the file: `committed`, `changed since its commit`, `not committed`, `not in a git repository`.
+    /// The file's state in git: `committed`, `changed since its commit`, `not committed` or `not in a git
+    /// repository`.
     pub(crate) file_state: String,
     /// The commit that last changed the file.
     pub(crate) file_commit: Option<String>,
@@ -27,12 +28,12 @@ pub(crate) struct Record {
     pub(crate) machine: String,
     pub(crate) kernel: String,
     pub(crate) load: Option<f64>,
-    /// What was asked for, defaults filled in.
+    /// The experiment, with defaults filled in.
     pub(crate) experiment: Experiment,
 }
 
 impl Record {
-    /// What is known before the first campaign.
+    /// Records the environment before the first campaign.
     pub(crate) fn now(
         experiment: &Experiment,
         file: &Path,
@@ -82,12 +83,12 @@ fn parse_cores(list: &str) -> Vec<usize> {
     ranges.flatten().collect()
 }
 
-/// Whether there is a program that binds others to cores.
+/// Whether `taskset` is available to pin campaigns to cores.
 pub(crate) fn can_pin() -> bool {
     Command::new("taskset").arg("--version").output().is_ok_and(|output| output.status.success())
 }
 
-/// How many processes want to run, over the last minute.
+/// The load average over the last minute.
 pub(crate) fn load() -> Option<f64> {
     first_line("/proc/loadavg")?.split(' ').next()?.parse().ok()
 }
@@ -102,7 +103,7 @@ fn first_line(path: &str) -> Option<String> {
     Some(fs::read_to_string(path).ok()?.lines().next()?.trim().to_owned())
 }
 
-/// What git says of a file.
+/// A file's state in git, and the commit that last changed it.
 fn committed(file: &Path) -> (String, Option<String>) {
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let git = |words: &[&str]| {

@@ -1,15 +1,15 @@
-//! Experiments: bugs by search strategies, N campaigns each, all rows in one file.
+//! Experiments: each search strategy runs N campaigns on each bug, and each campaign adds a row to one file.
 //!
-//! `file` reads what a person wrote, `place` says where it is wrong, and `spec` reads its TLA+. `row` is
-//! what is known of a campaign afterwards. `folder` holds rows and what was registered; `machine` tells where
-//! it ran.
+//! `file` reads the experiment file, `table` gives typed access to its TOML, and `spec` reads its TLA+
+//! specifications. `row` is the result of a campaign. `directory` stores rows and registrations, and
+//! `machine` records the environment.
 
+pub(crate) mod directory;
 pub(crate) mod file;
-pub(crate) mod folder;
 pub(crate) mod machine;
-mod place;
 pub(crate) mod row;
 pub(crate) mod spec;
+mod table;
 
 use misrule_models::stable_hash;
 use misrule_world::mix;
@@ -23,7 +23,7 @@ use std::time::Duration;
 /// An experiment as its file has it, defaults filled in.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Experiment {
-    /// What it is to answer.
+    /// The question that the experiment should answer.
     pub(crate) question: String,
     /// The seeds of all campaigns come from it.
     pub(crate) seed: u64,
@@ -35,7 +35,7 @@ pub(crate) struct Experiment {
     pub(crate) arms: Vec<Arm>,
 }
 
-/// What is looked for.
+/// A bug to search for: a target with its settings and a budget.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Bug {
     pub(crate) name: String,
@@ -52,7 +52,7 @@ pub(crate) struct Bug {
     /// Properties, checkers or fingerprints that show the bug. If empty, any failure does.
     pub(crate) until: Vec<String>,
     pub(crate) budget: Budget,
-    /// How long strong random needs: a word of the ladder.
+    /// How long a strong random search needs: one of [`file::TIERS`].
     pub(crate) tier: Option<String>,
     #[serde(flatten)]
     pub(crate) options: Options,
@@ -73,9 +73,9 @@ pub(crate) struct Arm {
     /// An operator of the specification that guides the search.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) view: Option<String>,
-    /// Instead of the bug's.
+    /// Overrides the bug's contract.
     pub(crate) contract: Option<String>,
-    /// Instead of the bug's.
+    /// Each of these overrides the bug's option.
     #[serde(flatten)]
     pub(crate) options: Options,
     /// Its position in the file.
@@ -109,7 +109,7 @@ pub(crate) enum Budget {
     Executions(u64),
 }
 
-/// One bug looked for in one way.
+/// One bug with one arm: a cell of the experiment's design.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cell<'a> {
     pub(crate) bug: &'a Bug,
@@ -117,18 +117,19 @@ pub(crate) struct Cell<'a> {
 }
 
 impl Experiment {
-    /// Every bug by every arm.
+    /// Every combination of a bug and an arm.
     pub(crate) fn cells(&self) -> Vec<Cell<'_>> {
         let arms = |bug| self.arms.iter().map(move |arm| Cell { bug, arm });
         self.bugs.iter().flat_map(arms).collect()
     }
 
-    /// How an arm looks on charts: its place among the arms.
+    /// The index of an arm's style in charts, which is its position among the arms.
     pub(crate) fn look(&self, arm: &Arm) -> usize {
         self.arms.iter().position(|known| known.name == arm.name).unwrap_or(0)
     }
 
-    /// What is registered before the first run: a hash of question, seed, campaigns, bugs, budgets, arms and specifications.
+    /// The hash that is registered before the first run. It covers the question, seed, campaigns, bugs,
+    /// budgets, arms and specifications.
     pub(crate) fn registration(&self) -> String {
         let text = serde_json::to_string(self).unwrap_or_default();
         format!("{:016x}", stable_hash(&text))
@@ -154,11 +155,11 @@ impl<'a> Cell<'a> {
     /// The seed of its campaign with that number. Arms have different seeds, so that they are independent.
     pub(crate) fn seed(&self, experiment: u64, campaign: u32) -> u64 {
         let cell = stable_hash(&(&self.bug.name, &self.arm.name));
-        // 32 bits: any program can read it.
+        // Keep 32 bits, so that any program can read the seed exactly.
         mix(mix(experiment ^ cell).wrapping_add(u64::from(campaign))) >> 32
     }
 
-    /// What `fuzz` is asked, but for specification, seed, budget and directory.
+    /// The command line of `fuzz`, without the specification, seed, budget and directory.
     pub(crate) fn words(&self) -> Vec<String> {
         let Cell { bug, arm } = self;
         let mut words =
@@ -185,14 +186,14 @@ impl<'a> Cell<'a> {
         for name in &bug.until {
             words.extend(["--until".to_owned(), name.clone()]);
         }
-        // One process, so that it can measure its CPU time.
+        // Without workers the campaign is one process, which can measure its own CPU time.
         words.extend(["--workers", "0", "--no-minimize", "--stop-after", "1"].map(str::to_owned));
         words
     }
 }
 
 impl Budget {
-    /// As options of `fuzz`. That counts only wall time, which is the same on an idle core.
+    /// The budget as flags of `fuzz`. `fuzz` counts only wall time, which equals CPU time on an idle core.
     pub(crate) fn words(self) -> [String; 2] {
         match self {
             Self::Milliseconds(time) | Self::CpuMilliseconds(time) => {
@@ -210,7 +211,7 @@ impl Budget {
         }
     }
 
-    /// For people.
+    /// The budget as text, with its unit.
     pub(crate) fn shown(self) -> String {
         match self {
             Self::Milliseconds(time) if time % 1000 == 0 => format!("{} s", time / 1000),

@@ -1,4 +1,4 @@
-//! What is known of a campaign once it has ended.
+//! The result of one campaign.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum End {
-    /// With the bug, within the budget.
+    /// It found the bug within the budget.
     Found,
-    /// With its budget, and without the bug.
+    /// It used up its budget without finding the bug.
     Censored,
     /// It died. Reports count it as a miss that cost its budget.
     #[default]
@@ -17,7 +17,7 @@ pub(crate) enum End {
 }
 
 impl End {
-    /// How many of the rows ended so.
+    /// The number of rows with this outcome.
     pub(crate) fn count<'r>(self, rows: impl IntoIterator<Item = &'r Row>) -> usize {
         rows.into_iter().filter(|row| row.end == self).count()
     }
@@ -26,7 +26,7 @@ impl End {
 /// A campaign: one line of `results.jsonl`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Row {
-    /// Hash of what was registered when it ran.
+    /// The hash of the experiment as it was registered when the campaign ran.
     pub(crate) registration: String,
     pub(crate) bug: String,
     pub(crate) arm: String,
@@ -45,26 +45,26 @@ pub(crate) struct Row {
     pub(crate) cpu_seconds: Option<f64>,
     pub(crate) executions: u64,
     pub(crate) steps: u64,
-    /// Steps that were spent on returning to cells, all in all. `rows.csv` does not have them.
+    /// The total steps spent on returning to states. `rows.csv` does not have them.
     pub(crate) steps_returning: Option<u64>,
     pub(crate) property: Option<String>,
     pub(crate) fingerprint: Option<String>,
-    /// Length of the execution that found it.
+    /// The length of the execution that found the bug.
     pub(crate) steps_execution: Option<u64>,
     /// Different failures that are not the bug. `rows.csv` does not have them.
     pub(crate) others: Option<u64>,
-    /// Cells of each lens at the end.
+    /// The coverage points of each lens at the end.
     pub(crate) cells: BTreeMap<String, u64>,
-    /// Executions, steps, seconds and cells of all lenses together, over time.
+    /// Samples over time: executions, steps, seconds, and the coverage points of all lenses together.
     pub(crate) coverage: Vec<(u64, u64, f64, u64)>,
     pub(crate) target: String,
     pub(crate) target_version: String,
     pub(crate) build: String,
     pub(crate) contract: String,
     pub(crate) lens: Vec<String>,
-    /// The core to which it was bound; none where it was not.
+    /// The core to which the campaign was pinned, if any.
     pub(crate) core: Option<usize>,
-    /// Processes that wanted to run when it began, as the system counts them.
+    /// The load average when the campaign began.
     pub(crate) load: Option<f64>,
     pub(crate) start: String,
     /// The command that runs it again.

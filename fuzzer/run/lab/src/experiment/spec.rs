@@ -1,6 +1,6 @@
 //! The TLA+ specifications of an experiment. They are read once: the registration covers their content, and campaigns get a copy.
 
-use super::place::Table;
+use super::table::Table;
 use super::{Cell, Experiment};
 use misrule_files::spec::{Given, Spec};
 use misrule_host::exit::Error;
@@ -27,7 +27,7 @@ impl PartialEq for Specification {
 }
 
 impl Specification {
-    /// What the keys `spec`, `spec-config` and `spec-only` of a table say.
+    /// Reads the keys `spec`, `spec-config` and `spec-only` of a table.
     pub(super) fn of(table: &Table<'_>) -> Result<Option<Self>, Error> {
         let only = table.get("spec-only").map(|value| {
             value.get_ref().as_bool().ok_or_else(|| table.wrong(value, "`spec-only` must be true or false"))

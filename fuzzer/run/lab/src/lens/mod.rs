@@ -10,9 +10,9 @@ use misrule_report::terminal::{clean, grouped, table};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
 use std::path::PathBuf;
-use verdict::Checked;
+use verdict::Assessment;
 
-/// Columns of the table of cells over time, in steps.
+/// The step counts at which the table shows coverage, with their column headings.
 const COLUMNS: [(u64, &str); 5] =
     [(1_000, "1k"), (10_000, "10k"), (100_000, "100k"), (1_000_000, "1M"), (10_000_000, "10M")];
 
@@ -42,19 +42,19 @@ pub struct Arguments {
 pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let read = |shown: &PathBuf| {
         let record = Record::read(&session.at(shown), shown)?;
-        Ok(Told::of(shown.display().to_string(), record))
+        Ok(RunReport::of(shown.display().to_string(), record))
     };
-    let runs = arguments.runs.iter().map(read).collect::<Result<Vec<Told>, Error>>()?;
+    let runs = arguments.runs.iter().map(read).collect::<Result<Vec<RunReport>, Error>>()?;
     if arguments.json {
-        let runs: Vec<Value> = runs.iter().map(Told::as_json).collect();
+        let runs: Vec<Value> = runs.iter().map(RunReport::as_json).collect();
         write_json(session, &json!({ "command": "lens", "runs": runs }))?;
         return Ok(OK);
     }
-    for told in &runs {
-        write!(session.out, "{}", told.in_words())?;
+    for report in &runs {
+        write!(session.out, "{}", report.in_words())?;
     }
     let lenses = runs.iter().flat_map(|run| &run.lenses);
-    let count = |word: &str| lenses.clone().filter(|lens| lens.checked.verdict.word() == word).count();
+    let count = |word: &str| lenses.clone().filter(|lens| lens.assessment.verdict.word() == word).count();
     writeln!(
         session.out,
         "runs={} lenses={} fit={} too_fine={} too_coarse={} never={} unknown={}",
@@ -69,31 +69,31 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     Ok(OK)
 }
 
-/// A lens of a run.
-struct LensTold {
+/// The report on one lens of a run.
+struct LensReport {
     name: String,
     keys_beyond: u64,
-    checked: Checked,
-    facets: Vec<(Facet, Checked)>,
+    assessment: Assessment,
+    facets: Vec<(Facet, Assessment)>,
 }
 
-/// A run.
-struct Told {
+/// The report on one run.
+struct RunReport {
     shown: String,
     record: Record,
-    lenses: Vec<LensTold>,
+    lenses: Vec<LensReport>,
 }
 
-impl Told {
+impl RunReport {
     fn of(shown: String, record: Record) -> Self {
         let lens = |(position, name): (usize, &String)| {
             let own = record.facets.iter().filter(|facet| usize::from(facet.lens) == position);
-            let facets: Vec<(Facet, Checked)> =
+            let facets: Vec<(Facet, Assessment)> =
                 own.map(|facet| (facet.clone(), verdict::facet(&record, facet))).collect();
-            LensTold {
+            LensReport {
                 name: name.clone(),
                 keys_beyond: record.run.keys_beyond[position],
-                checked: verdict::lens(&record, position),
+                assessment: verdict::lens(&record, position),
                 facets,
             }
         };
@@ -101,7 +101,8 @@ impl Told {
         Self { shown, record, lenses }
     }
 
-    /// Transitions of the model that were never taken; none can be told where it followed no step.
+    /// The model's transitions that were never taken. Empty if the model followed no step, since nothing is
+    /// known then.
     fn transitions_never(&self) -> Vec<&str> {
         let run = &self.record.run;
         let followed = run.steps_followed > 0;
@@ -120,7 +121,7 @@ impl Told {
             "executions": run.executions,
             "executions_entering": run.executions_entering,
             "steps": run.steps,
-            "lenses": self.lenses.iter().map(LensTold::as_json).collect::<Vec<_>>(),
+            "lenses": self.lenses.iter().map(LensReport::as_json).collect::<Vec<_>>(),
             "steps_followed": run.steps_followed,
             "transitions": transitions,
             "transitions_never": self.transitions_never(),
@@ -143,7 +144,7 @@ impl Told {
             self.table(&mut out);
         }
         for lens in &self.lenses {
-            let verdict = lens.checked.verdict;
+            let verdict = lens.assessment.verdict;
             let _ = writeln!(out, "{:<10} {}: {}", verdict.word(), clean(&lens.name), verdict.reason());
             if lens.keys_beyond > 0 {
                 let beyond = grouped(lens.keys_beyond);
@@ -173,7 +174,8 @@ impl Told {
         }
     }
 
-    /// A row for each facet: cells over time, and executions for each cell.
+    /// Writes a row for each facet, with its coverage over time and its executions per coverage point, and a
+    /// legend.
     fn table(&self, out: &mut String) {
         let steps = self.record.run.steps;
         let columns: Vec<(u64, &str)> = COLUMNS.into_iter().filter(|(at, _)| *at < steps).collect();
@@ -181,12 +183,12 @@ impl Told {
         rows[0].extend(columns.iter().map(|(_, name)| (*name).to_owned()));
         rows[0].extend(["cells", "90 % by", "growth", "once", "median", "max"].map(str::to_owned));
         for lens in &self.lenses {
-            for (facet, checked) in &lens.facets {
+            for (facet, assessment) in &lens.facets {
                 let mut row = vec![clean(&lens.name), facet.number.to_string()];
-                row.extend(columns.iter().map(|(at, _)| grouped(checked.cells_at(*at))));
-                row.push(grouped(checked.cells()));
-                row.push(checked.steps_until(90).map_or_else(|| "-".to_owned(), grouped));
-                row.push(checked.growth.map_or_else(|| "-".to_owned(), |power| format!("{power:.2}")));
+                row.extend(columns.iter().map(|(at, _)| grouped(assessment.points_at(*at))));
+                row.push(grouped(assessment.points()));
+                row.push(assessment.steps_until(90).map_or_else(|| "-".to_owned(), grouped));
+                row.push(assessment.growth.map_or_else(|| "-".to_owned(), |power| format!("{power:.2}")));
                 row.push(grouped(facet.executions.first().copied().unwrap_or(0)));
                 row.extend([grouped(facet.median), grouped(facet.max)]);
                 rows.push(row);
@@ -201,10 +203,10 @@ impl Told {
     }
 }
 
-impl LensTold {
+impl LensReport {
     fn as_json(&self) -> Value {
-        let facet = |(facet, checked): &(Facet, Checked)| {
-            let mut value = as_json(checked);
+        let facet = |(facet, assessment): &(Facet, Assessment)| {
+            let mut value = as_json(assessment);
             value["facet"] = facet.number.into();
             value["name"] = facet.number.to_string().into();
             value["once"] = facet.executions.first().copied().unwrap_or(0).into();
@@ -213,7 +215,7 @@ impl LensTold {
             value["executions"] = json!(facet.executions);
             value
         };
-        let mut value = as_json(&self.checked);
+        let mut value = as_json(&self.assessment);
         value["lens"] = self.name.as_str().into();
         value["keys_beyond"] = self.keys_beyond.into();
         value["facets"] = self.facets.iter().map(facet).collect();
@@ -221,22 +223,22 @@ impl LensTold {
     }
 }
 
-/// What a lens and a facet have in common.
-fn as_json(checked: &Checked) -> Value {
+/// The JSON fields that a lens and a facet have in common.
+fn as_json(assessment: &Assessment) -> Value {
     json!({
-        "cells": checked.cells(),
-        "steps_half": checked.steps_until(50),
-        "steps_most": checked.steps_until(90),
-        "growth": checked.growth,
-        "over_time": checked.over_time,
-        "verdict": checked.verdict.word(),
-        "reason": checked.verdict.reason(),
+        "cells": assessment.points(),
+        "steps_half": assessment.steps_until(50),
+        "steps_most": assessment.steps_until(90),
+        "growth": assessment.growth,
+        "over_time": assessment.over_time,
+        "verdict": assessment.verdict.word(),
+        "reason": assessment.verdict.reason(),
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Record, Told};
+    use super::{Record, RunReport};
     use misrule_world::Rng;
 
     const FILE: &str = concat!(
@@ -251,15 +253,15 @@ mod tests {
         "\n",
     );
 
-    fn told(text: &str) -> bool {
+    fn report(text: &str) -> bool {
         let Ok(record) = Record::parse(text) else { return false };
-        let told = Told::of("r".to_owned(), record);
-        !told.in_words().is_empty() && told.as_json().is_object()
+        let report = RunReport::of("r".to_owned(), record);
+        !report.in_words().is_empty() && report.as_json().is_object()
     }
 
     #[test]
-    fn a_damaged_file_is_told_or_refused() {
-        assert!(told(FILE));
+    fn a_damaged_file_is_reported_or_refused() {
+        assert!(report(FILE));
         let mut rng = Rng::new(1);
         let mut accepted = 0;
         for _ in 0..5_000 {
@@ -271,10 +273,10 @@ mod tests {
                     ["0", "7", "4294967295", "18446744073709551615", "-1", "1e308", "", ",", "\"", "\n"];
                 text.replace_range(at..end, numbers[rng.below(numbers.len() as u32) as usize]);
             }
-            accepted += u32::from(told(&text));
+            accepted += u32::from(report(&text));
         }
         assert!(accepted > 100, "{accepted}");
         // Wider than a formatter can pad.
-        assert!(told(&FILE.replace("pairs@impl", &"x".repeat(70_000))));
+        assert!(report(&FILE.replace("pairs@impl", &"x".repeat(70_000))));
     }
 }

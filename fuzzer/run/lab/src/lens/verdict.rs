@@ -2,27 +2,30 @@
 
 use misrule_files::lenses::{Facet, Record};
 
-/// A lens of more cells guides nothing: about 5,000 was the limit in the trials that `frontier` comes from.
-pub(crate) const CELLS_FINE: u64 = 5_000;
-/// Shorter runs do not tell whether a lens saturates.
-pub(crate) const STEPS_TO_TELL: u64 = 1_000_000;
-/// Cells that grow with the steps to this power or a higher one grow almost linearly. Ours, not measured.
+/// A lens with more coverage points gives no guidance. The limit was about 5,000 in the trials that led to
+/// `frontier`.
+pub(crate) const POINTS_MAX: u64 = 5_000;
+/// Shorter runs do not show whether a lens saturates.
+pub(crate) const STEPS_MIN: u64 = 1_000_000;
+/// Coverage grows almost linearly if its growth exponent is at least this. The threshold was chosen, not
+/// measured.
 pub(crate) const GROWTH_LINEAR: f64 = 0.75;
-/// Growth is taken over the last steps of a run: from this part of all steps to the end.
+/// Growth is measured from this share of a run's steps to its end.
 const GROWTH_FROM: f64 = 0.25;
 
-/// What is said of a lens, or of a facet of it.
+/// The verdict on a lens, or on one of its facets.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Verdict {
-    /// It made no key.
+    /// It produced no coverage point.
     Never,
-    /// It has more than [`CELLS_FINE`] cells: this many.
+    /// It has this many coverage points, which is more than [`POINTS_MAX`].
     Many(u64),
-    /// Its cells still grow almost linearly: the power.
+    /// Its coverage still grows almost linearly, with this exponent.
     Growing(f64),
-    /// Half of its keys were each seen by half of the executions that lenses looked at, so that they tell few executions apart: the median.
+    /// Half of its points were each reached by half of the measured executions, so it distinguishes few
+    /// executions. Holds the median number of executions per point.
     Coarse(u64),
-    /// The run is shorter than [`STEPS_TO_TELL`], or has too few executions.
+    /// The run is shorter than [`STEPS_MIN`], or has too few executions.
     NotEnough,
     /// Neither too coarse nor too fine.
     Fits,
@@ -44,7 +47,7 @@ impl Verdict {
     pub(crate) fn reason(self) -> String {
         match self {
             Self::Never => "it made no key".to_owned(),
-            Self::Many(cells) => format!("{cells} cells, more than {CELLS_FINE}"),
+            Self::Many(cells) => format!("{cells} cells, more than {POINTS_MAX}"),
             Self::Growing(power) => {
                 format!("still growing: its cells go with the steps to the power of {power:.2}")
             }
@@ -54,54 +57,54 @@ impl Verdict {
                 )
             }
             Self::NotEnough => {
-                format!("not enough to tell: it takes {STEPS_TO_TELL} steps in several executions")
+                format!("not enough to tell: it takes {STEPS_MIN} steps in several executions")
             }
             Self::Fits => "it saturates, and its keys tell executions apart".to_owned(),
         }
     }
 }
 
-/// What a run tells of a facet, or of all facets of a lens together.
+/// The measurements and the verdict for one facet, or for all facets of a lens together.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Checked {
-    /// Steps and cells over time.
+pub(crate) struct Assessment {
+    /// Samples of steps and coverage points.
     pub(crate) over_time: Vec<(u64, u64)>,
-    /// The power of the steps with which cells grow at the end; none where it cannot be told.
+    /// The growth exponent at the end of the run; `None` if there is no early sample to compare with.
     pub(crate) growth: Option<f64>,
     pub(crate) verdict: Verdict,
 }
 
-impl Checked {
-    /// Cells at the end.
-    pub(crate) fn cells(&self) -> u64 {
+impl Assessment {
+    /// The coverage points at the end.
+    pub(crate) fn points(&self) -> u64 {
         self.over_time.last().map_or(0, |(_, cells)| *cells)
     }
 
-    /// Cells after this many steps.
-    pub(crate) fn cells_at(&self, steps: u64) -> u64 {
+    /// The coverage points after this many steps.
+    pub(crate) fn points_at(&self, steps: u64) -> u64 {
         self.over_time.iter().rev().find(|(at, _)| *at <= steps).map_or(0, |(_, cells)| *cells)
     }
 
-    /// The steps by which this percentage of the cells were there.
+    /// The steps until this percentage of the final coverage was reached.
     pub(crate) fn steps_until(&self, percent: u64) -> Option<u64> {
-        let cells = self.cells();
+        let cells = self.points();
         let reached = |(_, now): &&(u64, u64)| *now > 0 && *now * 100 >= cells * percent;
         self.over_time.iter().find(reached).map(|(steps, _)| *steps)
     }
 }
 
 /// Checks one facet.
-pub(crate) fn facet(record: &Record, facet: &Facet) -> Checked {
+pub(crate) fn facet(record: &Record, facet: &Facet) -> Assessment {
     inspect(record, &|lens, number| (lens, number) == (facet.lens, facet.number), &[facet])
 }
 
-/// Checks the facets of a lens together. It is too coarse where each facet is.
-pub(crate) fn lens(record: &Record, lens: usize) -> Checked {
+/// Checks the facets of a lens together. The lens is too coarse only if every facet is.
+pub(crate) fn lens(record: &Record, lens: usize) -> Assessment {
     let facets: Vec<&Facet> = record.facets.iter().filter(|facet| usize::from(facet.lens) == lens).collect();
     inspect(record, &|position, _| usize::from(position) == lens, &facets)
 }
 
-fn inspect(record: &Record, counts: &dyn Fn(u8, u8) -> bool, facets: &[&Facet]) -> Checked {
+fn inspect(record: &Record, counts: &dyn Fn(u8, u8) -> bool, facets: &[&Facet]) -> Assessment {
     let over_time: Vec<(u64, u64)> = record
         .samples
         .iter()
@@ -115,8 +118,8 @@ fn inspect(record: &Record, counts: &dyn Fn(u8, u8) -> bool, facets: &[&Facet]) 
     let coarse = |facet: &&Facet| facet.median.saturating_mul(2) >= record.run.executions_entering;
     let verdict = match growth {
         _ if cells == 0 => Verdict::Never,
-        _ if cells > CELLS_FINE => Verdict::Many(cells),
-        _ if steps < STEPS_TO_TELL => Verdict::NotEnough,
+        _ if cells > POINTS_MAX => Verdict::Many(cells),
+        _ if steps < STEPS_MIN => Verdict::NotEnough,
         None => Verdict::NotEnough,
         Some(power) if power >= GROWTH_LINEAR => Verdict::Growing(power),
         Some(_) if facets.iter().all(coarse) => {
@@ -124,10 +127,11 @@ fn inspect(record: &Record, counts: &dyn Fn(u8, u8) -> bool, facets: &[&Facet]) 
         }
         Some(_) => Verdict::Fits,
     };
-    Checked { over_time, growth, verdict }
+    Assessment { over_time, growth, verdict }
 }
 
-/// The power of the steps with which cells grow at the end: 0 where there are no new ones, 1 where they are linear.
+/// The exponent of coverage over steps at the end of a run: 0 if coverage is flat, and 1 if it grows
+/// linearly.
 #[expect(clippy::cast_precision_loss, reason = "far below 2^52 steps and cells")]
 fn growth(over_time: &[(u64, u64)]) -> Option<f64> {
     let (steps, cells) = *over_time.last()?;
@@ -171,18 +175,24 @@ mod tests {
             // With the square root of the steps.
             (&[(1_000, 1), (500_000, 500), (2_000_000, 1_000)][..], 1, "fits"),
         ] {
-            let checked = lens(&run(over_time, median), 0);
-            assert_eq!(checked.verdict.word(), word, "{over_time:?} {median}");
-            assert!(!checked.verdict.reason().is_empty());
+            let assessment = lens(&run(over_time, median), 0);
+            assert_eq!(assessment.verdict.word(), word, "{over_time:?} {median}");
+            assert!(!assessment.verdict.reason().is_empty());
         }
     }
 
     #[test]
     fn growth_is_the_power_of_the_steps() {
-        let checked = lens(&run(&[(1_000, 1), (500_000, 500), (2_000_000, 2_000)], 1), 0);
-        assert_eq!(checked.verdict, Verdict::Growing(checked.growth.unwrap()));
-        assert!((checked.growth.unwrap() - 1.0).abs() < 1e-9);
-        assert_eq!((checked.steps_until(25), checked.steps_until(26)), (Some(500_000), Some(2_000_000)));
-        assert_eq!((checked.cells_at(999), checked.cells_at(499_999), checked.cells()), (0, 1, 2_000));
+        let assessment = lens(&run(&[(1_000, 1), (500_000, 500), (2_000_000, 2_000)], 1), 0);
+        assert_eq!(assessment.verdict, Verdict::Growing(assessment.growth.unwrap()));
+        assert!((assessment.growth.unwrap() - 1.0).abs() < 1e-9);
+        assert_eq!(
+            (assessment.steps_until(25), assessment.steps_until(26)),
+            (Some(500_000), Some(2_000_000))
+        );
+        assert_eq!(
+            (assessment.points_at(999), assessment.points_at(499_999), assessment.points()),
+            (0, 1, 2_000)
+        );
     }
 }

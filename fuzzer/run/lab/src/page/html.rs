@@ -1,5 +1,6 @@
-//! An experiment as one self-contained HTML file: no network, no script, data escaped, light and dark, prints. Bugs
-//! come first, coverage after: what guides is never the measure of success.
+//! Renders an experiment as one self-contained, printable HTML file, with light and dark themes. The page
+//! uses no network or script, and all data is escaped. Bugs come before coverage, because coverage guides the
+//! search and so cannot measure its success.
 
 use super::{Experiment, MISSING, Table, Verdict, VerdictKind};
 use misrule_report::chart::{self, Chart};

@@ -9,19 +9,19 @@ use misrule_report::chart::Chart;
 /// An experiment as its page shows it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Experiment {
-    /// What it was to answer.
+    /// The question that the experiment should answer.
     pub(crate) question: String,
-    /// What makes it worth less, a sentence each.
+    /// Caveats about the results, a sentence each.
     pub(crate) notices: Vec<String>,
     /// Tables over all bugs, which come first.
     pub(crate) summary: Vec<Table>,
     /// One for each comparison.
     pub(crate) verdicts: Vec<Verdict>,
-    /// Curves of the share that has not been found yet.
+    /// Survival curves: the share of campaigns that have not yet found a bug.
     pub(crate) survival: Vec<Chart>,
     /// Tables about bugs, then about everything else.
     pub(crate) tables: Vec<Table>,
-    /// Cells over time.
+    /// Coverage over time.
     pub(crate) coverage: Vec<Chart>,
     /// Names and values: machine, builds, registration.
     pub(crate) environment: Vec<(String, String)>,
@@ -29,12 +29,12 @@ pub(crate) struct Experiment {
     pub(crate) commands: Vec<(String, String)>,
 }
 
-/// What a comparison says.
+/// The outcome of comparing an arm with the baseline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum VerdictKind {
-    /// The first one is sooner.
+    /// The arm finds the bug sooner.
     Sooner,
-    /// The first one is later.
+    /// The arm finds the bug later.
     Later,
     /// Not enough to tell.
     Unknown,
@@ -57,9 +57,9 @@ impl VerdictKind {
 /// A comparison in a sentence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Verdict {
-    /// What it says.
+    /// The outcome.
     pub(crate) kind: VerdictKind,
-    /// What was compared.
+    /// The name of the bug.
     pub(crate) about: String,
     /// The sentence.
     pub(crate) text: String,
@@ -68,13 +68,13 @@ pub(crate) struct Verdict {
 /// A table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Table {
-    /// What it shows.
+    /// The heading above the table.
     pub(crate) title: String,
     /// How to read it.
     pub(crate) caption: String,
-    /// Heads of columns.
+    /// The column headings.
     pub(crate) columns: Vec<String>,
-    /// Rows, as long as the heads. A row is faint where a cell of it is [`MISSING`].
+    /// The rows, with one value per column. A row that contains [`MISSING`] is dimmed.
     pub(crate) rows: Vec<Vec<String>>,
     /// This many columns at the left are words; the others are numbers.
     pub(crate) words: usize,

@@ -1,4 +1,4 @@
-//! Cells over time: the middle of a cell's campaigns.
+//! Charts of the median coverage over time, for each bug and arm.
 
 use super::figures::CellFigures;
 use crate::experiment::Experiment;
@@ -6,10 +6,10 @@ use crate::experiment::row::{End, Row};
 use misrule_report::chart::{Chart, Curve, CurvePoint, Vertical};
 use std::collections::BTreeMap;
 
-/// Points of a curve, at times that grow by a constant factor.
+/// The number of points on a curve. Their times grow by a constant factor.
 const POINTS: i32 = 40;
 
-/// Fewer campaigns than this have no middle.
+/// The fewest campaigns for which a median is drawn.
 const CAMPAIGNS_MIN: usize = 3;
 
 /// One chart for each bug and set of lenses: counts of different lenses cannot be compared.
@@ -49,20 +49,20 @@ pub(super) fn charts(experiment: &Experiment, cells: &[CellFigures<'_>]) -> Vec<
         .collect()
 }
 
-/// Median and quartiles of the campaigns that still ran then.
+/// At each time, the median and quartiles of coverage among the campaigns that were still running.
 fn points(rows: &[&Row]) -> Vec<CurvePoint> {
-    let told: Vec<&&Row> =
+    let completed: Vec<&&Row> =
         rows.iter().filter(|row| row.end != End::Lost && !row.coverage.is_empty()).collect();
-    let first = told.iter().map(|row| row.coverage[0].2).fold(f64::INFINITY, f64::min);
-    let last = told.iter().map(|row| row.seconds).fold(0.0, f64::max);
-    if told.len() < CAMPAIGNS_MIN || first <= 0.0 || last <= first {
+    let first = completed.iter().map(|row| row.coverage[0].2).fold(f64::INFINITY, f64::min);
+    let last = completed.iter().map(|row| row.seconds).fold(0.0, f64::max);
+    if completed.len() < CAMPAIGNS_MIN || first <= 0.0 || last <= first {
         return Vec::new();
     }
     let factor = last / first;
     let at = |point: i32| {
         let time = first * factor.powf(f64::from(point) / f64::from(POINTS));
-        let running = told.iter().filter(|row| row.seconds >= time * (1.0 - 1e-9));
-        let mut values: Vec<f64> = running.map(|row| cells_at(row, time)).collect();
+        let running = completed.iter().filter(|row| row.seconds >= time * (1.0 - 1e-9));
+        let mut values: Vec<f64> = running.map(|row| coverage_at(row, time)).collect();
         values.sort_by(f64::total_cmp);
         let quarter = |quarters: usize| values[quarters * (values.len() - 1) / 4];
         (values.len() >= CAMPAIGNS_MIN).then(|| CurvePoint {
@@ -76,7 +76,7 @@ fn points(rows: &[&Row]) -> Vec<CurvePoint> {
 }
 
 #[expect(clippy::cast_precision_loss, reason = "far below 2^52 cells")]
-fn cells_at(row: &Row, time: f64) -> f64 {
+fn coverage_at(row: &Row, time: f64) -> f64 {
     let sample = row.coverage.iter().rev().find(|(_, _, seconds, _)| *seconds <= time);
     sample.map_or(0.0, |(.., cells)| *cells as f64)
 }

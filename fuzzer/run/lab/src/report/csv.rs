@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 /// Named values, in order.
 pub(crate) type Named = Vec<(&'static str, Value)>;
 
-/// A number, or nothing where it is infinite or none.
+/// A JSON number, or null if the value is infinite or NaN.
 pub(super) fn number(value: f64) -> Value {
     json!(value.is_finite().then_some(value))
 }

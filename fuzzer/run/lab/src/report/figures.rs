@@ -1,4 +1,4 @@
-//! What rows add up to: figures of each cell, and of each comparison.
+//! The statistics of each cell and of each comparison.
 
 use crate::experiment::row::{End, Row};
 use crate::experiment::{Budget, Cell, Experiment};
@@ -7,7 +7,7 @@ use crate::statistics::{
     median, median_interval, restricted_mean, wilson,
 };
 
-/// Groups of fewer campaigns are not tested: the distribution of the test holds for many.
+/// Groups of fewer campaigns are not tested, because the log-rank test is a large-sample approximation.
 pub(crate) const CAMPAIGNS_TO_TEST: usize = 10;
 
 /// A cell with its rows.
@@ -20,22 +20,22 @@ pub(crate) struct CellFigures<'a> {
     pub(crate) times: Vec<Time>,
 }
 
-/// One arm against the one that all are compared with, on one bug.
+/// One arm against the baseline, on one bug.
 pub(crate) struct Comparison<'a> {
     pub(crate) first: &'a CellFigures<'a>,
     pub(crate) second: &'a CellFigures<'a>,
     pub(crate) effect: Effect,
     pub(crate) test: LogRank,
-    /// `test.p`, corrected over all comparisons that can be tested; none for this one.
+    /// `test.p`, corrected over all comparisons that can be tested; `None` if this one cannot.
     pub(crate) corrected: Option<f64>,
-    /// How many times sooner the first one is, by restricted means; none where one of them has not run.
+    /// How many times sooner the arm is, by restricted means; `None` if the arm or the baseline has not run.
     pub(crate) sooner: Option<(f64, Interval)>,
-    /// How many campaigns a side would show the difference that was seen.
+    /// How many campaigns per arm would confirm the observed difference.
     pub(crate) needed: Option<u64>,
 }
 
 impl Budget {
-    /// The figure of a row that the budget is about. A lost campaign costs the whole budget.
+    /// The cost of a row in the budget's unit. A lost campaign costs the whole budget.
     #[expect(clippy::cast_precision_loss, reason = "far below 2^52 executions")]
     pub(crate) fn measured(self, row: &Row) -> f64 {
         match self {
@@ -45,7 +45,7 @@ impl Budget {
         }
     }
 
-    /// Where campaigns that found nothing are censored.
+    /// The time at which campaigns that found nothing are censored.
     #[expect(clippy::cast_precision_loss, reason = "far below 2^52 executions")]
     pub(crate) fn horizon(self) -> f64 {
         match self {
@@ -91,7 +91,8 @@ impl CellFigures<'_> {
         restricted_mean(&self.times, self.cell.bug.budget.horizon())
     }
 
-    /// The median of another figure of the same campaigns; censored where they are. `None` if fewer than half found the bug.
+    /// The median of another figure, in which misses count as censored. `None` if fewer than half of the
+    /// campaigns found the bug.
     pub(crate) fn median_of(&self, figure: impl Fn(&Row) -> Option<f64>) -> Option<f64> {
         self.median()?;
         let times: Vec<Time> = self.rows.iter().filter_map(|row| Some(time(row, figure(row)?))).collect();
@@ -99,7 +100,8 @@ impl CellFigures<'_> {
     }
 }
 
-/// What a row says of the time until the bug is found. Leaving out lost campaigns would favor an arm that dies.
+/// A row's time until the bug. A lost campaign is censored, since leaving it out would favor an arm that
+/// dies.
 fn time(row: &Row, value: f64) -> Time {
     Time { value, found: row.end == End::Found }
 }
@@ -116,7 +118,7 @@ pub(crate) fn cells<'a>(experiment: &'a Experiment, rows: &'a [Row]) -> Vec<Cell
     experiment.cells().into_iter().map(figures).collect()
 }
 
-/// Every arm against the one that all are compared with, bug by bug.
+/// Compares every arm with the baseline, bug by bug.
 pub(crate) fn comparisons<'a>(experiment: &Experiment, cells: &'a [CellFigures<'a>]) -> Vec<Comparison<'a>> {
     let mut pairs = Vec::new();
     for second in cells.iter().filter(|cell| cell.cell.arm.name == experiment.against) {
@@ -161,7 +163,7 @@ fn compare<'a>(
         test,
         corrected,
         sooner,
-        // As many as there are did not show it, whatever the formula says.
+        // The estimate matters only if the existing campaigns were too few, so it must exceed their number.
         needed: needed.map(|needed| needed.max(first.times.len().max(second.times.len()) as u64 + 1)),
         first,
         second,

@@ -11,7 +11,7 @@ mod rows;
 mod source;
 mod verdict;
 
-use crate::experiment::folder::ExperimentFolder;
+use crate::experiment::directory::ExperimentDirectory;
 use crate::experiment::row::{End, overruns};
 use crate::page::{VerdictKind, experiment_page};
 use crate::report::results::{Results, with_results};
@@ -96,7 +96,7 @@ fn read(arguments: &Arguments, session: &mut Session<'_>) -> Result<(Source, Pat
             "--experiment is for a CSV file; a directory records its experiment".to_owned(),
         ));
     }
-    Ok((Source::of_folder(&ExperimentFolder { path, shown: shown.clone() })?, shown.clone()))
+    Ok((Source::of_directory(&ExperimentDirectory { path, shown: shown.clone() })?, shown.clone()))
 }
 
 /// The command that writes the same page.
@@ -110,8 +110,8 @@ fn command(arguments: &Arguments, session: &Session<'_>) -> String {
 }
 
 /// Writes the report of an experiment that has just ended.
-pub(crate) fn write_all(folder: &ExperimentFolder, session: &Session<'_>) -> Result<(), Error> {
-    let source = Source::of_folder(folder)?;
+pub(crate) fn write_all(folder: &ExperimentDirectory, session: &Session<'_>) -> Result<(), Error> {
+    let source = Source::of_directory(folder)?;
     let command = command(&Arguments { path: folder.shown.clone(), ..Arguments::default() }, session);
     with_results(&source, &source.experiment.against, |results| write_files(results, &folder.path, &command))
 }
@@ -227,7 +227,7 @@ mod tests {
         std::iter::once(record.to_string()).chain(rows).collect()
     }
 
-    fn told(lines: &[String]) -> bool {
+    fn is_reported(lines: &[String]) -> bool {
         let Ok(record) = serde_json::from_str::<Record>(&lines[0]) else { return false };
         let rows: Result<Vec<Row>, _> = lines[1..].iter().map(|line| serde_json::from_str(line)).collect();
         let Ok(rows) = rows else { return false };
@@ -240,9 +240,9 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_folder_is_told_or_refused() {
+    fn a_damaged_folder_is_reported_or_refused() {
         let lines = folder();
-        assert!(told(&lines));
+        assert!(is_reported(&lines));
         let mut rng = Rng::new(1);
         let mut accepted = 0;
         for _ in 0..1_000 {
@@ -253,7 +253,7 @@ mod tests {
             let at = digits[rng.below(digits.len() as u32) as usize];
             let numbers = ["0", "4294967295", "18446744073709551615", "-1", "1e308", "0.0", "null"];
             lines[line].replace_range(at..=at, numbers[rng.below(numbers.len() as u32) as usize]);
-            accepted += u32::from(told(&lines));
+            accepted += u32::from(is_reported(&lines));
         }
         assert!(accepted > 100, "{accepted}");
     }

@@ -15,10 +15,10 @@ use misrule_report::chart::{Chart, Curve, CurvePoint, Vertical};
 use misrule_report::terminal::grouped;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What an experiment's rows add up to.
+/// All statistics of an experiment.
 pub(crate) struct Results<'a> {
     pub(crate) source: &'a Source,
-    /// That of the source, with the baseline that was asked for.
+    /// The source's experiment, with the requested baseline.
     pub(crate) experiment: &'a Experiment,
     pub(crate) rows: &'a [Row],
     pub(crate) cells: &'a [CellFigures<'a>],
@@ -27,7 +27,8 @@ pub(crate) struct Results<'a> {
     pub(crate) rates: Rates<'a>,
 }
 
-/// The figures against the arm `against`, given to `then`, since they borrow from each other.
+/// Computes the results with `against` as the baseline, and passes them to `then`. They cannot be returned,
+/// because their parts borrow from each other.
 pub(crate) fn with_results<T>(source: &Source, against: &str, then: impl FnOnce(&Results<'_>) -> T) -> T {
     let experiment = &Experiment { against: against.to_owned(), ..source.experiment.clone() };
     let rows = &source.rows;
@@ -73,7 +74,7 @@ impl Results<'_> {
         Some(&self.source.experiment.against).filter(|arm| **arm != self.experiment.against)
     }
 
-    /// What makes the results worth less.
+    /// Caveats about the results.
     pub(crate) fn notices(&self) -> Vec<String> {
         let mut notices = Vec::new();
         if let Some(first) = self.source.records.first().filter(|first| first.file_state != "committed") {
@@ -267,7 +268,7 @@ impl Results<'_> {
         }
     }
 
-    /// What rows without a record say of their environment.
+    /// The environment as far as the rows show it, for a source without records.
     fn origin(&self) -> Vec<(String, String)> {
         vec![
             ("registered".to_owned(), list(self.rows.iter().map(|row| row.registration.clone()).collect())),

@@ -1,8 +1,8 @@
-//! What a report is made of: an experiment's directory, or its rows as CSV together with its file.
+//! The input of a report: an experiment's directory, or a CSV file of rows together with the experiment file.
 
 use super::rows;
+use crate::experiment::directory::{ENVIRONMENT, ExperimentDirectory};
 use crate::experiment::file::File;
-use crate::experiment::folder::{ENVIRONMENT, ExperimentFolder};
 use crate::experiment::machine::Record;
 use crate::experiment::row::Row;
 use crate::experiment::{Experiment, spec};
@@ -21,7 +21,7 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    pub(super) fn of_folder(folder: &ExperimentFolder) -> Result<Self, Error> {
+    pub(super) fn of_directory(folder: &ExperimentDirectory) -> Result<Self, Error> {
         let records = folder.records()?;
         let Some(Record { experiment, registration, .. }) = records.last().cloned() else {
             let place = folder.shown.join(ENVIRONMENT);

@@ -10,7 +10,7 @@ use misrule_report::terminal::grouped;
 const NEEDED_MAX: u64 = 10_000;
 
 impl Comparison<'_> {
-    /// What it says.
+    /// The outcome of the comparison.
     pub(crate) fn kind(&self) -> VerdictKind {
         if self.first.times.len() < 2 || self.second.times.len() < 2 {
             return VerdictKind::Missing;
@@ -22,7 +22,7 @@ impl Comparison<'_> {
         }
     }
 
-    /// What it says, in a sentence.
+    /// The outcome, with a sentence that explains it.
     pub(crate) fn verdict(&self) -> Verdict {
         let kind = self.kind();
         let first = self.first;
@@ -49,7 +49,7 @@ impl Comparison<'_> {
         Verdict { kind, about: first.cell.bug.name.clone(), text }
     }
 
-    /// Why it does not tell, and what would.
+    /// Explains why there is no verdict, and how to get one.
     fn unknown(&self) -> String {
         let first = self.first;
         let second = self.second;
@@ -123,7 +123,7 @@ pub(crate) fn median(cell: &CellFigures<'_>) -> String {
     cell.median().map_or_else(|| format!("over {}", short(cell.cell.bug.budget.horizon())), short)
 }
 
-/// Three digits.
+/// Formats a number with three significant digits.
 pub(crate) fn short(value: f64) -> String {
     if !value.is_finite() {
         return "-".to_owned();
@@ -134,7 +134,7 @@ pub(crate) fn short(value: f64) -> String {
     format!("{value:.behind$}")
 }
 
-/// A probability: two digits that count.
+/// Formats a p-value: with three decimals, or in scientific notation below 0.001.
 pub(crate) fn probability(p: f64) -> String {
     if p < 1e-3 { format!("{p:.0e}") } else { format!("{p:.3}") }
 }

@@ -17,10 +17,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
-/// A campaign with a budget of time is killed when it takes this much longer, and half of its budget.
+/// A campaign with a time budget is killed after 1.5 times its budget plus this grace period.
 const GRACE: Duration = Duration::from_secs(30);
-/// One with a budget of CPU time gives up if it gets less than one part in this many of a core.
-const CORE_SHARED_BY: u32 = 20;
+/// A campaign with a CPU budget gives up after this many times its budget in wall time.
+const WALL_TIME_FACTOR: u32 = 20;
 /// A campaign with a budget of executions is killed after this time.
 const TIME_MAX: Duration = Duration::from_hours(1);
 /// The unit in which Linux counts the CPU time of another process.
@@ -43,18 +43,18 @@ pub(crate) struct Running<'a> {
     stopwatch: Stopwatch,
     start: String,
     load: Option<f64>,
-    /// Whether it was told that its CPU time is over.
+    /// Whether the campaign was interrupted because its CPU budget ran out.
     is_spent: bool,
-    /// Its CPU time at the last look. A process that crashes does not say how much it had.
+    /// Its CPU time at the last sample. A process that crashes does not report its own.
     cpu_time: Option<Duration>,
-    /// The wall time of the next look.
-    next_look: Duration,
+    /// The wall time at which its CPU time is sampled next.
+    next_sample: Duration,
     /// The row of its first attempt, if that has crashed.
     crashed: Option<Row>,
 }
 
 impl<'a> Running<'a> {
-    /// Starts it in `folder`, which is its own and where it finds no corpus.
+    /// Starts the campaign in a directory of its own, where it finds no corpus.
     pub(crate) fn start(planned: Planned<'a>, core: Option<usize>, folder: PathBuf) -> io::Result<Self> {
         let start = clock::utc(clock::since_1970());
         let load = machine::load();
@@ -68,7 +68,7 @@ impl<'a> Running<'a> {
             load,
             is_spent: false,
             cpu_time: None,
-            next_look: Duration::ZERO,
+            next_sample: Duration::ZERO,
             crashed: None,
         })
     }
@@ -89,10 +89,10 @@ impl<'a> Running<'a> {
         let budget = self.planned.cell.cell.bug.budget;
         let limit = in_wall_time(budget).time().map_or(TIME_MAX, |time| time + time / 2 + GRACE);
         let elapsed = self.stopwatch.elapsed();
-        if elapsed >= self.next_look {
+        if elapsed >= self.next_sample {
             self.cpu_time = self.cpu_time.max(clock::cpu_time_of(self.child.id()));
             // So the time of a crash or of the budget's end is off by at most 1%, or one tick.
-            self.next_look = elapsed + elapsed / 100;
+            self.next_sample = elapsed + elapsed / 100;
         }
         match self.child.try_wait()? {
             Some(status) if is_crash(status) && !self.is_spent => {
@@ -114,7 +114,7 @@ impl<'a> Running<'a> {
         if self.child.try_wait()?.is_some() {
             return Ok(Some(self.explain_crash(crashed)));
         }
-        // By then it is far past the execution that crashed.
+        // By now the second attempt is far past the execution that crashed.
         if self.stopwatch.elapsed() > 4 * Duration::from_secs_f64(crashed.seconds) + GRACE {
             self.stop();
             return Ok(Some(crashed));
@@ -122,8 +122,8 @@ impl<'a> Running<'a> {
         Ok(None)
     }
 
-    /// The target may have ended the process, which would be a find. Only a supervisor can tell, and the same seed
-    /// gives its worker the same executions.
+    /// Repeats a crashed campaign with a worker. If the target killed the process, that is a find, but only a
+    /// supervisor can detect it. The same seed gives the worker the same executions.
     fn repeat_with_worker(&mut self) -> io::Result<()> {
         let words = with_worker(words(&self.planned, true));
         self.child = spawn(&self.planned, &words, self.core, &self.folder)?;
@@ -131,23 +131,25 @@ impl<'a> Running<'a> {
         Ok(())
     }
 
-    /// Makes a find of the first attempt's row, at that attempt's time, if the second one blames the target.
+    /// If the second attempt blames the target, turns the first attempt's row into a find at the time of its
+    /// crash.
     fn explain_crash(&self, crashed: Row) -> Row {
         let stdout = fs::read(self.folder.join("stdout")).unwrap_or_default();
-        let mut said: Value = serde_json::from_slice(&stdout).unwrap_or_default();
-        let mut failures = said["failures"].as_array().into_iter().flatten();
+        let mut summary: Value = serde_json::from_slice(&stdout).unwrap_or_default();
+        let mut failures = summary["failures"].as_array().into_iter().flatten();
         let Some(mut failure) = failures.find(|it| it["checker"] == "process").cloned() else {
             return crashed;
         };
         failure["seconds_found"] = crashed.seconds.into();
         failure["cpu_seconds_found"] = self.cpu_time.map(|time| time.max(TICK).as_secs_f64()).into();
         // The first attempt never got to any later failure.
-        said["failures"] = vec![failure].into();
-        let row = checked(&self.planned, &said, true, crashed.clone());
+        summary["failures"] = vec![failure].into();
+        let row = row_from_summary(&self.planned, &summary, true, crashed.clone());
         if row.end == End::Found || row.overran { row } else { crashed }
     }
 
-    /// CPU time is counted from outside, so that it works for older programs too.
+    /// Interrupts the campaign once its CPU budget is spent. The runner measures that time itself, so that it
+    /// works for older programs too.
     fn end_if_spent(&mut self, budget: Budget) {
         let Budget::CpuMilliseconds(time) = budget else { return };
         if !self.is_spent && self.cpu_time >= Some(Duration::from_millis(time)) && self.can_be_interrupted() {
@@ -165,7 +167,7 @@ impl<'a> Running<'a> {
         run.exists() && !names.any(|name| name.is_pending())
     }
 
-    /// Ends it; there is no row.
+    /// Kills the campaign without producing a row.
     pub(crate) fn stop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
@@ -173,7 +175,7 @@ impl<'a> Running<'a> {
 
     fn ended(&self, status: ExitStatus, registration: &str) -> Row {
         let read = |name: &str| fs::read(self.folder.join(name)).unwrap_or_default();
-        let said: Result<Value, _> = serde_json::from_slice(&read("stdout"));
+        let summary: Result<Value, _> = serde_json::from_slice(&read("stdout"));
         let is_regular = match status.code().and_then(|code| u8::try_from(code).ok()) {
             Some(exit::INTERRUPTED) => self.is_spent,
             code => matches!(code, Some(exit::OK | exit::FOUND | exit::UNKNOWN)),
@@ -181,10 +183,14 @@ impl<'a> Running<'a> {
         let deadline = in_wall_time(self.planned.cell.cell.bug.budget).time();
         let is_late = self.is_spent || deadline.is_some_and(|time| self.stopwatch.elapsed() >= time);
         let reason = || format!("{status}: {}", last_line(&read("stderr")));
-        match said {
-            Ok(said) if is_regular && said["executions"].is_u64() => {
-                let row =
-                    checked(&self.planned, &said, self.is_spent, self.lost(registration, String::new()));
+        match summary {
+            Ok(summary) if is_regular && summary["executions"].is_u64() => {
+                let row = row_from_summary(
+                    &self.planned,
+                    &summary,
+                    self.is_spent,
+                    self.lost(registration, String::new()),
+                );
                 // On a busy machine, its wall time can end before its CPU time.
                 if row.end == End::Lost && is_late { self.as_overrun(row) } else { row }
             }
@@ -208,7 +214,7 @@ impl<'a> Running<'a> {
         censored(self.planned.cell.cell.bug.budget, Row { overran: true, ..row })
     }
 
-    /// The row of a campaign that says nothing.
+    /// The row of a campaign that printed no summary.
     fn lost(&self, registration: &str, reason: String) -> Row {
         let cell = self.planned.cell;
         let planned = &self.planned;
@@ -269,18 +275,19 @@ fn spawn(planned: &Planned<'_>, words: &[String], core: Option<usize>, folder: &
     command.spawn()
 }
 
-/// The budget that the campaign itself watches. It also ends one whose experiment was killed.
+/// The budget that the campaign enforces itself. It also ends a campaign whose runner was killed.
 fn in_wall_time(budget: Budget) -> Budget {
     match budget {
         Budget::CpuMilliseconds(time) => {
             // A busy disk can hold up a short campaign for many times its budget.
-            Budget::Milliseconds(time.saturating_mul(CORE_SHARED_BY.into()).max(GRACE.as_millis() as u64))
+            Budget::Milliseconds(time.saturating_mul(WALL_TIME_FACTOR.into()).max(GRACE.as_millis() as u64))
         }
         other => other,
     }
 }
 
-/// What `fuzz` is asked, but for the specification and the directory. `is_watched` if we count its CPU time.
+/// The command line of `fuzz`, without the specification and the directory. `is_watched` means that the
+/// runner enforces a CPU budget.
 fn words(planned: &Planned<'_>, is_watched: bool) -> Vec<String> {
     let budget = planned.cell.cell.bug.budget;
     let mut words = planned.cell.words.clone();
@@ -311,10 +318,11 @@ fn censored(budget: Budget, row: Row) -> Row {
     }
 }
 
-/// The row of a campaign that said what it saw; `row` has what does not depend on that.
+/// Completes `row` from the campaign's JSON summary.
 ///
-/// If we ended it, it `is_spent`. Its own count may be lower: that lacks the last image of its snapshots.
-fn checked(planned: &Planned<'_>, said: &Value, is_spent: bool, row: Row) -> Row {
+/// `is_spent` means that the runner stopped the campaign at its CPU budget. The summary's CPU time may then
+/// be lower, because it lacks the time of the last snapshot image.
+fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row: Row) -> Row {
     let bug = planned.cell.cell.bug;
     let number = |value: &Value| value.as_u64().unwrap_or_default();
     let is_bug = |failure: &&Value| {
@@ -324,13 +332,13 @@ fn checked(planned: &Planned<'_>, said: &Value, is_spent: bool, row: Row) -> Row
         // The same fields as for `fuzz --until`, which ends the campaign.
         bug.until.is_empty() || ["checker", "property", "fingerprint"].into_iter().any(named)
     };
-    let failures = said["failures"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let failures = summary["failures"].as_array().map(Vec::as_slice).unwrap_or_default();
     let counts_cpu = matches!(bug.budget, Budget::CpuMilliseconds(_));
     let [seconds, seconds_found] =
         if counts_cpu { ["cpu_seconds", "cpu_seconds_found"] } else { ["seconds", "seconds_found"] };
-    let spent = said[seconds].as_f64().unwrap_or_default();
+    let spent = summary[seconds].as_f64().unwrap_or_default();
     // Samples of coverage have only wall time.
-    let pace = said["seconds"].as_f64().filter(|wall| *wall > 0.0).map_or(1.0, |wall| spent / wall);
+    let pace = summary["seconds"].as_f64().filter(|wall| *wall > 0.0).map_or(1.0, |wall| spent / wall);
     let within = |failure: &&Value| match bug.budget {
         Budget::Milliseconds(time) | Budget::CpuMilliseconds(time) => failure[seconds_found]
             .as_f64()
@@ -338,8 +346,8 @@ fn checked(planned: &Planned<'_>, said: &Value, is_spent: bool, row: Row) -> Row
         Budget::Executions(count) => number(&failure["execution_found"]) <= count,
     };
     let found = failures.iter().find(|failure| is_bug(failure) && within(failure));
-    let cells = said["cells"].as_object().into_iter().flatten();
-    let coverage = said["coverage"].as_array().into_iter().flatten();
+    let cells = summary["cells"].as_object().into_iter().flatten();
+    let coverage = summary["coverage"].as_array().into_iter().flatten();
     let sample = |sample: &Value| {
         (
             number(&sample[0]),
@@ -352,17 +360,17 @@ fn checked(planned: &Planned<'_>, said: &Value, is_spent: bool, row: Row) -> Row
         reason: None,
         end: End::Censored,
         seconds: spent,
-        cpu_seconds: said["cpu_seconds"].as_f64(),
-        executions: number(&said["executions"]),
-        steps: number(&said["steps"]),
-        steps_returning: Some(number(&said["steps_returning"])),
+        cpu_seconds: summary["cpu_seconds"].as_f64(),
+        executions: number(&summary["executions"]),
+        steps: number(&summary["steps"]),
+        steps_returning: Some(number(&summary["steps_returning"])),
         others: Some(failures.iter().filter(|failure| !is_bug(failure)).count() as u64),
         cells: cells.map(|(lens, count)| (lens.clone(), number(count))).collect(),
         coverage: coverage.map(sample).collect(),
         ..row
     };
     let Some(found) = found else {
-        let is_over = is_spent || said["exhausted"] == true;
+        let is_over = is_spent || summary["exhausted"] == true;
         let overran = failures.iter().any(|failure| is_bug(&failure));
         let reason = overran.then(|| "it found the bug after its budget".to_owned());
         return match bug.budget {

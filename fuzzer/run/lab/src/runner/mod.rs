@@ -1,16 +1,16 @@
 //! The command `experiment`: compares search strategies over many campaigns.
 //!
 //! `probe` resolves each cell by asking the program that will run it. `pool` runs campaigns as child
-//! processes, and `child` is one of them. `told` is what the command prints.
+//! processes, and `child` is one of them. `summary` prints the result.
 
 mod child;
 mod pool;
 mod probe;
-mod told;
+mod summary;
 
 use crate::experiment::Cell;
+use crate::experiment::directory::ExperimentDirectory;
 use crate::experiment::file::{File, TIERS};
-use crate::experiment::folder::ExperimentFolder;
 use crate::experiment::machine::{self, Record};
 use crate::experiment::row::{End, Row};
 use crate::experiment::spec;
@@ -26,9 +26,9 @@ use pool::Pool;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use told::{Told, counts, shown_time};
+use summary::{Summary, counts, shown_time};
 
-/// Between two progress lines on a terminal, where the line is rewritten, and elsewhere.
+/// The time between two progress lines: on a terminal, where the line is rewritten, and elsewhere.
 const REWRITE_EVERY: Duration = Duration::from_millis(500);
 const LINE_EVERY: Duration = Duration::from_secs(30);
 
@@ -74,7 +74,7 @@ pub struct Arguments {
     /// Campaigns to run in parallel, at most one per core [default: one per core]
     #[arg(long, value_name = "N", value_parser = numbers::amount::<usize>)]
     workers: Option<usize>,
-    /// Print the cells, the campaigns and their maximum CPU time, and run nothing
+    /// Print the bugs and arms, the campaigns and their maximum CPU time, and run nothing
     #[arg(long)]
     dry_run: bool,
     /// Print one JSON object
@@ -115,24 +115,25 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     let taken = if arguments.dry_run { None } else { Some(folder.take()?) };
     let before = folder.rows()?;
     folder.check(&name, &file.experiment, &before)?;
-    let mut told =
-        Told { arguments, file: &file, cells: &resolved, record: &record, folder: &folder, rows: before };
-    told.warn(session)?;
+    let mut summary =
+        Summary { arguments, file: &file, cells: &resolved, record: &record, folder: &folder, rows: before };
+    summary.warn(session)?;
     let mut verdict = "planned";
     if !arguments.dry_run {
         folder.add_record(&record)?;
-        verdict = if execute(&mut told, session, &workers, &scratch.0)? { "complete" } else { "interrupted" };
+        verdict =
+            if execute(&mut summary, session, &workers, &scratch.0)? { "complete" } else { "interrupted" };
     }
     if verdict == "complete" {
         crate::report::write_all(&folder, session)?;
     }
     if arguments.json {
-        write_json(session, &told.as_json(verdict))?;
+        write_json(session, &summary.as_json(verdict))?;
     } else {
-        told.write(session, verdict)?;
+        summary.write(session, verdict)?;
     }
     drop(taken);
-    let lost = told.rows.iter().any(|row| row.end == End::Lost);
+    let lost = summary.rows.iter().any(|row| row.end == End::Lost);
     Ok(match verdict {
         "interrupted" => INTERRUPTED,
         "complete" if lost => UNKNOWN,
@@ -140,7 +141,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     })
 }
 
-/// A directory for what children write, removed at the end.
+/// A directory for the output of child processes, removed at the end.
 struct Scratch(PathBuf);
 
 impl Scratch {
@@ -157,16 +158,16 @@ impl Drop for Scratch {
     }
 }
 
-fn folder(arguments: &Arguments, session: &Session<'_>) -> Result<ExperimentFolder, Error> {
+fn folder(arguments: &Arguments, session: &Session<'_>) -> Result<ExperimentDirectory, Error> {
     let shown = match (&arguments.out, arguments.file.file_stem()) {
         (Some(out), _) => out.clone(),
         (None, Some(stem)) => Path::new("runs").join("experiment").join(stem),
         (None, None) => return Err(Error::Usage(format!("{} is not a file", arguments.file.display()))),
     };
-    Ok(ExperimentFolder { path: session.at(&shown), shown })
+    Ok(ExperimentDirectory { path: session.at(&shown), shown })
 }
 
-/// The cells that are asked for. Those whose program has not been built are left out: they are shown as missing.
+/// The selected cells. A cell whose program has not been built is left out, and reports show it as missing.
 fn cells<'a>(
     arguments: &Arguments,
     file: &'a File,
@@ -208,7 +209,7 @@ fn workers(arguments: &Arguments) -> Result<Vec<Option<usize>>, Error> {
     Ok(cores.into_iter().take(count).map(|core| pin.then_some(core)).collect())
 }
 
-/// The command that resumes it.
+/// The command that resumes the experiment.
 fn command(arguments: &Arguments, session: &Session<'_>) -> String {
     let mut words = vec![session.name.clone(), "experiment".to_owned()];
     words.push(arguments.file.display().to_string());
@@ -223,18 +224,18 @@ fn command(arguments: &Arguments, session: &Session<'_>) -> String {
     words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
 }
 
-/// Runs what has no row yet; returns whether all of it ran.
+/// Runs the campaigns that have no row yet. Returns whether all of them ran.
 fn execute(
-    told: &mut Told<'_>,
+    summary: &mut Summary<'_>,
     session: &mut Session<'_>,
     cores: &[Option<usize>],
     scratch: &Path,
 ) -> Result<bool, Error> {
-    let experiment = &told.file.experiment;
-    let planned = pool::plan(told.cells, experiment.seed, experiment.campaigns, &told.rows);
+    let experiment = &summary.file.experiment;
+    let planned = pool::plan(summary.cells, experiment.seed, experiment.campaigns, &summary.rows);
     let total = planned.len();
-    let pool = Pool { cores, scratch, folder: told.folder, registration: &told.record.registration };
-    let quiet = told.arguments.quiet;
+    let pool = Pool { cores, scratch, folder: summary.folder, registration: &summary.record.registration };
+    let quiet = summary.arguments.quiet;
     let workers = cores.len() as u32;
     let every = if session.rewrite { REWRITE_EVERY } else { LINE_EVERY };
     let stopwatch = Stopwatch::start();
@@ -263,6 +264,6 @@ fn execute(
     if session.rewrite && !quiet {
         session.err.rewrite("")?;
     }
-    told.rows.append(&mut ended);
+    summary.rows.append(&mut ended);
     Ok(complete)
 }

@@ -1,7 +1,7 @@
 //! Runs campaigns, one on each core.
 
 use super::child::{Planned, Running};
-use crate::experiment::folder::ExperimentFolder;
+use crate::experiment::directory::ExperimentDirectory;
 use crate::experiment::row::{End, Row};
 use misrule_host::exit::Error;
 use misrule_host::{clock, interrupt};
@@ -9,11 +9,12 @@ use std::collections::{BTreeSet, VecDeque};
 use std::path::Path;
 use std::time::Duration;
 
-/// Between two looks at the children.
-const LOOK_EVERY: Duration = Duration::from_millis(5);
+/// The time between two polls of the child processes.
+const POLL_EVERY: Duration = Duration::from_millis(5);
 
-/// Told of a campaign's row, or of nothing now and then, and of the campaigns that wait.
-type Ended<'e> = dyn FnMut(Option<&Row>, &[Planned<'_>]) -> Result<(), Error> + 'e;
+/// A progress callback. It gets the row of a campaign that has just ended, if any, and the campaigns that
+/// have not started.
+type OnProgress<'e> = dyn FnMut(Option<&Row>, &[Planned<'_>]) -> Result<(), Error> + 'e;
 
 /// All campaigns that have no row yet, in the order in which they run: the first one of every cell, then the second one,
 /// so that the machine's noise falls on all cells alike. Each round begins with another cell.
@@ -40,21 +41,21 @@ pub(crate) fn plan<'a>(
 
 /// Where campaigns run.
 pub(crate) struct Pool<'a> {
-    /// The cores, one for each worker; none where campaigns cannot be bound.
+    /// The core of each worker; `None` if campaigns cannot be pinned.
     pub(crate) cores: &'a [Option<usize>],
     /// Each worker has a directory in it.
     pub(crate) scratch: &'a Path,
-    pub(crate) folder: &'a ExperimentFolder,
+    pub(crate) folder: &'a ExperimentDirectory,
     pub(crate) registration: &'a str,
 }
 
 impl Pool<'_> {
-    /// Runs the campaigns and appends a row for each that ended. `ended` is told of each row and how many are left, and of
-    /// nothing now and then. Returns whether all have run; on an interrupt those that were running leave no row.
+    /// Runs the campaigns, and appends a row for each. Calls `ended` with each row, and with `None` after
+    /// each poll. Returns whether all campaigns ran. After an interrupt, the running ones leave no row.
     pub(crate) fn run(
         &self,
         mut planned: VecDeque<Planned<'_>>,
-        ended: &mut Ended<'_>,
+        ended: &mut OnProgress<'_>,
     ) -> Result<bool, Error> {
         let mut slots: Vec<Option<Running<'_>>> = self.cores.iter().map(|_| None).collect();
         let result = self.drive(&mut planned, &mut slots, ended);
@@ -68,7 +69,7 @@ impl Pool<'_> {
         &self,
         planned: &mut VecDeque<Planned<'p>>,
         slots: &mut [Option<Running<'p>>],
-        ended: &mut Ended<'_>,
+        ended: &mut OnProgress<'_>,
     ) -> Result<bool, Error> {
         let problem = |error: std::io::Error| {
             Error::Internal(format!("a campaign cannot be run: {error}")).caused_by(&error)
@@ -82,9 +83,10 @@ impl Pool<'_> {
                     Some(running) => running.poll(self.registration).map_err(problem)?,
                     None => None,
                 };
-                // Ctrl-C reaches the children too, perhaps before us; what they say then is no result.
+                // Ctrl-C may reach a child before this process. Wait for it, so that the child is not
+                // recorded as lost.
                 if row.as_ref().is_some_and(|row| row.end == End::Lost) {
-                    clock::pause(LOOK_EVERY * 10);
+                    clock::pause(POLL_EVERY * 10);
                 }
                 if interrupt::requested() {
                     return Ok(false);
@@ -105,7 +107,7 @@ impl Pool<'_> {
                 return Ok(true);
             }
             ended(None, planned.make_contiguous())?;
-            clock::pause(LOOK_EVERY);
+            clock::pause(POLL_EVERY);
         }
     }
 }

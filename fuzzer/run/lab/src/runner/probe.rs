@@ -1,5 +1,5 @@
-//! Resolves each cell before anything runs, by asking the program that will run it for a campaign of one execution: what
-//! it refuses is refused here, with the place in the file.
+//! Resolves each cell before the experiment starts, by running a campaign of one execution with the cell's
+//! program. An error of that program is reported with its position in the experiment file.
 
 use crate::experiment::Cell;
 use crate::experiment::file::File;
@@ -15,7 +15,7 @@ use std::process::{Command, ExitStatus, Stdio};
 pub(crate) struct Resolved<'a> {
     pub(crate) cell: Cell<'a>,
     pub(crate) program: PathBuf,
-    /// The words of the cell, with `--no-explain` if the program has that flag.
+    /// The cell's command line, with `--no-explain` if the program has that flag.
     pub(crate) words: Vec<String>,
     pub(crate) spec: Flags,
     pub(crate) target_version: String,
@@ -70,9 +70,9 @@ fn one<'a>(
     if is_crash(output.status) {
         output = ask(&with_worker(words.clone()))?;
     }
-    let said: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
-    if said["target_version"].is_null() {
-        let text = said["error"].as_str().map_or_else(|| last_line(&output.stderr), str::to_owned);
+    let summary: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+    if summary["target_version"].is_null() {
+        let text = summary["error"].as_str().map_or_else(|| last_line(&output.stderr), str::to_owned);
         if output.status.code() == Some(UNWRITTEN.into()) {
             return Err(Error::Write(text));
         }
@@ -80,7 +80,7 @@ fn one<'a>(
         let at = if of_arm { &arm.at } else { &bug.at };
         return Err(file.error(at, &format!("bug `{}`, arm `{}`: {text}", bug.name, arm.name)));
     }
-    let text = |field: &str| said[field].as_str().unwrap_or_default().to_owned();
+    let text = |field: &str| summary[field].as_str().unwrap_or_default().to_owned();
     let target_version = text("target_version");
     if let Some(wanted) = bug.version.as_ref().filter(|wanted| **wanted != target_version) {
         let text =
@@ -88,7 +88,7 @@ fn one<'a>(
         return Err(file.error(&bug.at, &text));
     }
     let lens =
-        said["lens"].as_array().into_iter().flatten().filter_map(|lens| lens.as_str().map(str::to_owned));
+        summary["lens"].as_array().into_iter().flatten().filter_map(|lens| lens.as_str().map(str::to_owned));
     let lens = lens.collect();
     let build = text("build");
     let contract = text("contract");
@@ -102,7 +102,7 @@ pub(super) fn is_crash(status: ExitStatus) -> bool {
     status.signal().is_some_and(|signal| !KILLS.contains(&signal))
 }
 
-/// The same words of `fuzz`, but with the target in a worker process.
+/// Changes a command line of `fuzz` to run the target in a worker process.
 pub(super) fn with_worker(mut words: Vec<String>) -> Vec<String> {
     let flag = words.iter().position(|word| word == "--workers").expect("a cell names its workers");
     "1".clone_into(&mut words[flag + 1]);

@@ -1,4 +1,4 @@
-//! How often one is faster than the other.
+//! The effect size A12: how often a campaign of one group is faster than one of the other.
 
 use super::normal::Z;
 use super::time::{Interval, Time, real};
@@ -13,9 +13,9 @@ pub struct Effect {
     pub interval: Interval,
 }
 
-/// Vargha and Delaney's A: "A critique and improvement of the CL common language effect size statistics", Journal of
-/// Educational and Behavioral Statistics 25 (2000); here above one half where the *first* group is faster, which is
-/// smaller times. Not a number, with the interval from 0 to 1, where a group is empty.
+/// Vargha and Delaney's A: "A critique and improvement of the CL common language effect size statistics",
+/// Journal of Educational and Behavioral Statistics 25 (2000). Here it is above one half if the *first* group
+/// has the smaller times. If a group is empty, the value is NaN and the interval is from 0 to 1.
 ///
 /// A censored time is above each time at which something was found, and two censored ones tie. That is exact where all
 /// were censored at one budget, which is how campaigns are compared here. With several budgets it would not be.
@@ -68,8 +68,8 @@ fn solve(seen: f64, end: f64, first: usize, second: usize) -> f64 {
     f64::midpoint(near, far)
 }
 
-/// The variance of the measure where it is `a`: that of Hanley and `McNeil` (1982), both groups replaced by their mean size
-/// where that is not their product.
+/// The variance of the measure if its true value is `a`, by Hanley and `McNeil` (1982). In the numerator,
+/// both group sizes are replaced by their mean.
 fn variance(a: f64, m: f64, n: f64) -> f64 {
     let mean = f64::midpoint(m, n) - 1.0;
     a * (1.0 - a) * (1.0 + mean * ((1.0 - a) / (2.0 - a) + a / (1.0 + a))) / (m * n)

@@ -1,4 +1,4 @@
-//! The share that has not yet been found, over time.
+//! Kaplan-Meier survival curves: the share of campaigns that have not yet found the bug, over time.
 
 use super::normal::Z;
 use super::time::{Interval, Time, real, rows};
@@ -12,16 +12,17 @@ pub struct Point {
     pub survival: f64,
     /// Its pointwise 95 % interval.
     pub band: Interval,
-    /// How many had found nothing just before.
+    /// The number of campaigns that were still searching just before this time.
     pub at_risk: usize,
 }
 
 /// The survival curve: Kaplan and Meier, "Nonparametric estimation from incomplete observations", JASA 53 (1958). One
 /// point for each time at which something was found; before the first one it is 1.
 ///
-/// The band is pointwise, on the scale of log(-log): Greenwood's variance transformed as by Kalbfleisch and Prentice,
-/// "The statistical analysis of violation time data" (1980), section 1.4; what lifelines calls exponential Greenwood. Where
-/// nothing survives that scale ends: there the band is from 0 to the upper end of the step before (1 at the first).
+/// The band is pointwise, on the log(-log) scale: Greenwood's variance, transformed as in Kalbfleisch and
+/// Prentice, "The statistical analysis of failure time data" (1980), section 1.4. lifelines calls it
+/// exponential Greenwood. That scale is undefined at a survival of 0, so there the band runs from 0 to the
+/// previous step's upper end (1 at the first step).
 pub fn survival(times: &[Time]) -> Vec<Point> {
     let mut survival = 1.0;
     let mut greenwood = 0.0;
@@ -47,7 +48,7 @@ pub fn survival(times: &[Time]) -> Vec<Point> {
         .collect()
 }
 
-/// The first time by which at least half was found, as the survival curve has it; none where the curve stays above.
+/// The first time at which the survival curve is at most one half; `None` if it stays above.
 pub fn median(times: &[Time]) -> Option<f64> {
     first_below_half(&survival(times), |point| point.survival)
 }
@@ -61,7 +62,7 @@ pub fn median_interval(times: &[Time]) -> Interval {
 }
 
 fn first_below_half(curve: &[Point], of: impl Fn(&Point) -> f64) -> Option<f64> {
-    // Products of fractions that are one half in exact numbers may end a little above it.
+    // Rounding may leave a product that is exactly one half slightly above it.
     curve.iter().find(|point| of(point) <= 0.5 + 1e-12).map(|point| point.time)
 }
 

@@ -1,4 +1,4 @@
-//! Whether two groups differ.
+//! The log-rank test of whether two groups differ.
 
 use super::normal::chi_square_above;
 use super::time::{Time, real};
@@ -8,16 +8,17 @@ use super::time::{Time, real};
 pub struct LogRank {
     /// The statistic: chi-square with one degree of freedom where the groups do not differ.
     pub statistic: f64,
-    /// The probability of such a difference or a larger one between groups that do not differ; both directions.
+    /// The two-sided p-value.
     pub p: f64,
-    /// How often the first group finds for each time that the second one does: the ratio of found to expected finds. Above
-    /// 1 the first one is faster. Not a number where one group expects none, infinite where the second one found none.
+    /// The ratio of observed to expected finds in the first group, divided by that in the second. Above 1,
+    /// the first group is faster. NaN if a group expects no find, and infinite if the second group has none.
     pub hazard_ratio: f64,
 }
 
-/// The log-rank test with the hypergeometric variance: Mantel, "Evaluation of survival data and two new rank order
-/// statistics", Cancer Chemotherapy Reports 50 (1966). Where nothing can be told, statistic 0 and p 1. The chi-square
-/// distribution holds for many; with less than some ten in a group p is a rough figure.
+/// The log-rank test with the hypergeometric variance: Mantel, "Evaluation of survival data and two new rank
+/// order statistics", Cancer Chemotherapy Reports 50 (1966). If the variance is 0, the statistic is 0 and p
+/// is 1. The chi-square distribution is a large-sample approximation, so p is rough for groups below about
+/// ten.
 pub fn log_rank(first: &[Time], second: &[Time]) -> LogRank {
     let mut all: Vec<(Time, bool)> = Vec::with_capacity(first.len() + second.len());
     all.extend(first.iter().map(|time| (*time, true)));

@@ -1,6 +1,6 @@
 //! The normal distribution.
 
-/// What a normal value exceeds with a probability of 2.5 %.
+/// The 97.5th percentile of the standard normal distribution.
 pub(crate) const Z: f64 = 1.959_963_984_540_054;
 
 /// Below this the series of the error function is used, above it the continued fraction.
@@ -32,11 +32,11 @@ pub(crate) fn above(z: f64) -> f64 {
     if z < 0.0 { 1.0 - tail } else { tail }
 }
 
-/// What a normal value exceeds with probability `p`, which is above 0 and at most one half.
+/// The value that a standard normal variable exceeds with probability `p`, which must be in (0, 0.5].
 pub(crate) fn exceeded_with(p: f64) -> f64 {
     let mut low = 0.0;
     let mut high = 40.0;
-    // Halving 40 gets below the distance of two numbers.
+    // 64 bisections exhaust the precision of an `f64`.
     for _ in 0..64 {
         let middle = f64::midpoint(low, high);
         if above(middle) > p {

@@ -1,18 +1,20 @@
-//! How many would be needed.
+//! Power analysis: how many campaigns a comparison needs.
 
 use super::normal::exceeded_with;
 
 /// A difference is called significant when p is below this.
 pub const SIGNIFICANT: f64 = 0.05;
 
-/// The chance with which a difference that exists should be seen.
+/// The desired probability of detecting a real difference.
 pub const POWER: f64 = 0.8;
 
-/// How many are needed in each of two groups of one size, so that a log-rank test at `level` (two-sided) sees a
-/// difference of this hazard ratio with the chance [`POWER`], when these shares of the groups find something: Freedman,
-/// "Tables of the number of patients required in clinical trials using the logrank test", Statistics in Medicine 1
-/// (1982). None where no number is enough: a ratio of 1, nothing found, or no number at all. An infinite ratio is one
-/// where the second group finds nothing.
+/// The campaigns per group with which a two-sided log-rank test at `level` detects this hazard ratio with
+/// probability [`POWER`]. `found_first` and `found_second` are the shares of campaigns that find the bug. See
+/// Freedman, "Tables of the number of patients required in clinical trials using the logrank test",
+/// Statistics in Medicine 1 (1982).
+///
+/// Returns `None` if no number is enough: the ratio is 1 or NaN, or nothing is found. An infinite ratio means
+/// that the second group finds nothing.
 pub fn campaigns_needed(hazard_ratio: f64, found_first: f64, found_second: f64, level: f64) -> Option<u64> {
     let ratio = if hazard_ratio < 1.0 { 1.0 / hazard_ratio } else { hazard_ratio };
     let found = found_first + found_second;

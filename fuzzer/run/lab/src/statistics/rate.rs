@@ -8,9 +8,9 @@ const RESAMPLES: usize = 2_000;
 /// The campaigns of two arms on one bug. Their times are costs in any one unit.
 #[derive(Clone, Copy, Debug)]
 pub struct Stratum<'a> {
-    /// Those of the arm that is compared.
+    /// The campaigns of the arm that is compared.
     pub first: &'a [Time],
-    /// Those of the baseline.
+    /// The campaigns of the baseline.
     pub second: &'a [Time],
 }
 

@@ -14,13 +14,13 @@ pub struct RestrictedMean {
 }
 
 impl RestrictedMean {
-    /// Its 95 % interval after the normal distribution, not below 0.
+    /// The 95 % interval by the normal approximation, clamped at 0.
     pub fn interval(self) -> Interval {
         let half = Z * self.standard_error;
         Interval { low: (self.mean - half).max(0.0), high: self.mean + half }
     }
 
-    /// How many times `other` this mean is, with the 95 % interval after the delta method on the scale of logarithms.
+    /// This mean divided by `other`, with a 95 % interval by the delta method on the log scale.
     pub fn ratio(self, other: Self) -> (f64, Interval) {
         let ratio = self.mean / other.mean;
         let half = Z * (self.standard_error / self.mean).hypot(other.standard_error / other.mean);
@@ -28,16 +28,16 @@ impl RestrictedMean {
     }
 }
 
-/// The restricted mean time: the area below the survival curve until `horizon`, with the standard error of Greenwood.
-/// Royston and Parmar, "Restricted mean survival time", BMC Medical Research Methodology 13:152 (2013). A horizon at or
-/// below the shortest budget lets no censored campaign be guessed at.
+/// The restricted mean time: the area under the survival curve up to `horizon`, with Greenwood's standard
+/// error. See Royston and Parmar, "Restricted mean survival time", BMC Medical Research Methodology 13:152
+/// (2013). With a horizon at or below the shortest budget, no censored campaign is extrapolated.
 pub fn restricted_mean(times: &[Time], horizon: f64) -> RestrictedMean {
     let curve = survival(times);
     let steps: Vec<_> = curve.iter().zip(rows(times)).filter(|(point, _)| point.time < horizon).collect();
     let mut area = 0.0;
     let mut variance = 0.0;
     let mut until = horizon;
-    // From the end: the error of a step is on the whole area behind it.
+    // Sum from the end, because the error of a step affects the whole area after it.
     for (point, row) in steps.iter().rev() {
         area += point.survival * (until - point.time);
         until = point.time;

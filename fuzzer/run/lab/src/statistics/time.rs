@@ -1,7 +1,7 @@
 //! Times and intervals.
 
-/// How long something took, or how long it was waited for in vain. In any unit, the same for all that is compared;
-/// finite and not negative.
+/// The time until a find, or until the search stopped without one. It is finite and not negative, and all
+/// times in a comparison have the same unit.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Time {
     /// The time.
@@ -31,16 +31,17 @@ pub struct Interval {
     pub high: f64,
 }
 
-/// What happened at one time, in a group.
+/// The finds of a group at one time.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Row {
     pub(crate) time: f64,
-    /// How many had found nothing just before.
+    /// The number of campaigns that were still searching just before this time.
     pub(crate) at_risk: usize,
     pub(crate) found: usize,
 }
 
-/// One row for each different time at which something was found. Who is censored at a time is still at risk then.
+/// One row for each distinct time of a find. A campaign that is censored at that time still counts as at
+/// risk.
 pub(crate) fn rows(times: &[Time]) -> Vec<Row> {
     let mut sorted = times.to_vec();
     sorted.sort_by(|a, b| a.value.total_cmp(&b.value));

@@ -1,6 +1,6 @@
 //! The result of a check, for people and for programs.
 
-use super::watch::Cut;
+use super::watch::StopReason;
 use crate::commands::word;
 use crate::exit::{Error, FOUND, OK, UNKNOWN};
 use crate::session::Session;
@@ -9,7 +9,7 @@ use misrule_report::terminal::clean;
 use misrule_tla::{Broken, Counterexample, Explored, Limits, Obstacle, Spec, Stage};
 use serde_json::{Map, Value, json};
 
-/// These stand among the invariants. No TLA+ definition can have such a name.
+/// These two are listed among the invariants. No TLA+ definition can have such a name.
 const NO_DEADLOCK: &str = "no-deadlock";
 const ASSERTIONS: &str = "no-failed-assert";
 const TEMPORAL: &str = "temporal";
@@ -23,17 +23,17 @@ pub(super) struct Checked<'a> {
     pub found: Explored,
     pub limits: Limits,
     pub is_simulation: bool,
-    pub cut: Option<Cut>,
+    pub stop_reason: Option<StopReason>,
 }
 
-/// Something that the configuration asks for.
+/// An invariant, property or postcondition that is checked.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Demand<'a> {
+struct Requirement<'a> {
     kind: &'static str,
     name: &'a str,
 }
 
-impl<'a> Demand<'a> {
+impl<'a> Requirement<'a> {
     fn always(name: &'a str) -> Self {
         Self { kind: Kind::Always.name(), name }
     }
@@ -68,7 +68,7 @@ impl Checked<'_> {
         self.found.states == 0 && self.found.counterexample.is_none() && needs_states
     }
 
-    /// In steps, as for Rust models. TLC counts states.
+    /// The depth in steps, as for Rust models. TLC counts states.
     fn depth(&self) -> u64 {
         self.found.depth.saturating_sub(1)
     }
@@ -76,19 +76,19 @@ impl Checked<'_> {
     /// The limit at which the search has left states out.
     fn bound(&self) -> Option<&'static str> {
         let Explored { complete, exited, counterexample, .. } = &self.found;
-        (!complete && !exited && counterexample.is_none()).then_some(match self.cut {
-            Some(Cut::Memory(_)) => "memory",
-            Some(Cut::Interrupt) => "interrupt",
+        (!complete && !exited && counterexample.is_none()).then_some(match self.stop_reason {
+            Some(StopReason::Memory(_)) => "memory",
+            Some(StopReason::Interrupt) => "interrupt",
             None => Bound::States.name(),
         })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        let stop = match (self.cut, self.bound()) {
-            (Some(Cut::Memory(mib)), _) => {
+        let stop = match (self.stop_reason, self.bound()) {
+            (Some(StopReason::Memory(mib)), _) => {
                 Some(format!("the check stopped at {mib} MiB; raise --memory, or try --simulate"))
             }
-            (Some(Cut::Interrupt), _) => Some("the check was interrupted".to_owned()),
+            (Some(StopReason::Interrupt), _) => Some("the check was interrupted".to_owned()),
             (None, Some(bound)) => {
                 Some(format!("states beyond the limit of {bound} were left out; raise --states-max"))
             }
@@ -108,34 +108,40 @@ impl Checked<'_> {
             .found
             .is_vacuous
             .then_some("liveness holds only because no fair behavior stays within the constraints");
-        let hollow = empty.into_iter().chain(vacuous).map(str::to_owned);
+        let vacuity = empty.into_iter().chain(vacuous).map(str::to_owned);
         let cautions = self.spec.cautions(&self.limits).into_iter().filter(|_| self.outcome().1 == OK);
-        stop.into_iter().chain(unchecked).chain(hollow).chain(cautions).collect()
+        stop.into_iter().chain(unchecked).chain(vacuity).chain(cautions).collect()
     }
 
-    fn demands(&self) -> Vec<Demand<'_>> {
+    fn requirements(&self) -> Vec<Requirement<'_>> {
         let config = self.spec.config();
         let invariants = self.spec.invariants().iter().map(String::as_str);
-        let always = invariants.chain(self.limits.deadlock.then_some(NO_DEADLOCK)).map(Demand::always);
-        let properties = config.properties.iter().map(|name| Demand { kind: TEMPORAL, name: &name.text });
+        let always = invariants.chain(self.limits.deadlock.then_some(NO_DEADLOCK)).map(Requirement::always);
+        let properties =
+            config.properties.iter().map(|name| Requirement { kind: TEMPORAL, name: &name.text });
         let postconditions =
-            config.postconditions.iter().map(|name| Demand { kind: FINALLY, name: &name.text });
-        let mut demands: Vec<_> = always.chain(properties).chain(postconditions).collect();
-        let broken = self.found.counterexample.as_ref().map(|found| Demand::of(&found.broken));
-        demands.extend(broken.filter(|broken| !demands.contains(broken)));
-        demands
+            config.postconditions.iter().map(|name| Requirement { kind: FINALLY, name: &name.text });
+        let mut requirements: Vec<_> = always.chain(properties).chain(postconditions).collect();
+        let broken = self.found.counterexample.as_ref().map(|found| Requirement::of(&found.broken));
+        requirements.extend(broken.filter(|broken| !requirements.contains(broken)));
+        requirements
     }
 
-    /// Its verdict, and the behavior that violates it. The check ends at the first violation.
-    fn verdict(&self, demand: Demand<'_>) -> (&'static str, Option<&Counterexample>) {
+    /// The verdict on a requirement, and the behavior that violates it. The check ends at the first
+    /// violation.
+    fn verdict(&self, requirement: Requirement<'_>) -> (&'static str, Option<&Counterexample>) {
         let Explored { complete, exited, counterexample, unchecked, .. } = &self.found;
         let is_open = counterexample.as_ref().is_some_and(|found| match found.broken {
-            Broken::Postcondition(_) => demand.kind == FINALLY,
-            _ => demand.kind != Kind::Always.name(),
+            Broken::Postcondition(_) => requirement.kind == FINALLY,
+            _ => requirement.kind != Kind::Always.name(),
         });
         match counterexample {
-            Some(found) if Demand::of(&found.broken) == demand => (Verdict::Violated.name(), Some(found)),
-            _ if demand.kind == TEMPORAL && unchecked.iter().any(|property| property.name == demand.name) => {
+            Some(found) if Requirement::of(&found.broken) == requirement => {
+                (Verdict::Violated.name(), Some(found))
+            }
+            _ if requirement.kind == TEMPORAL
+                && unchecked.iter().any(|property| property.name == requirement.name) =>
+            {
                 ("skipped", None)
             }
             _ if is_open || self.is_empty() || !(*complete || *exited) => (Verdict::Undecided.name(), None),
@@ -174,9 +180,9 @@ impl Checked<'_> {
         if found.obstacle.is_some() { found.behavior.len().saturating_sub(LAST_STATES) } else { 0 }
     }
 
-    fn demand_as_json(&self, demand: Demand<'_>) -> Value {
-        let (verdict, found) = self.verdict(demand);
-        let mut object = json!({ "name": demand.name, "kind": demand.kind, "verdict": verdict, "path": [], "behavior": [] });
+    fn requirement_as_json(&self, requirement: Requirement<'_>) -> Value {
+        let (verdict, found) = self.verdict(requirement);
+        let mut object = json!({ "name": requirement.name, "kind": requirement.kind, "verdict": verdict, "path": [], "behavior": [] });
         let Some(found) = found else { return object };
         let first = Self::first_shown(found);
         let state = |place: usize| {
@@ -204,8 +210,10 @@ impl Checked<'_> {
     pub(super) fn as_json(&self) -> Value {
         let labels = self.spec.labels().iter().zip(&self.found.taken).filter(|(label, _)| !label.deviation);
         let actions = labels.map(|(label, taken)| json!({ "name": label.name, "taken": taken }));
-        let (skipped, checked): (Vec<_>, Vec<_>) =
-            self.demands().into_iter().partition(|demand| self.verdict(*demand).0 == "skipped");
+        let (skipped, checked): (Vec<_>, Vec<_>) = self
+            .requirements()
+            .into_iter()
+            .partition(|requirement| self.verdict(*requirement).0 == "skipped");
         json!({
             "model": self.name,
             "size": null,
@@ -215,8 +223,8 @@ impl Checked<'_> {
             "depth": self.depth(),
             "behaviors": self.is_simulation.then_some(self.found.initial),
             "bound": self.bound(),
-            "properties": checked.into_iter().map(|demand| self.demand_as_json(demand)).collect::<Vec<_>>(),
-            "skipped": skipped.iter().map(|demand| demand.name).collect::<Vec<_>>(),
+            "properties": checked.into_iter().map(|requirement| self.requirement_as_json(requirement)).collect::<Vec<_>>(),
+            "skipped": skipped.iter().map(|requirement| requirement.name).collect::<Vec<_>>(),
             "actions": actions.collect::<Vec<_>>(),
             "never_taken": self.found.never_taken,
             "notes": self.spec.notes().iter().cloned().chain(self.warnings()).collect::<Vec<_>>(),
@@ -224,9 +232,9 @@ impl Checked<'_> {
     }
 
     pub(super) fn write(&self, session: &mut Session<'_>) -> Result<(), Error> {
-        for demand in self.demands() {
-            let (verdict, found) = self.verdict(demand);
-            writeln!(session.out, "{:<9} {:<32} {verdict}", demand.kind, demand.name)?;
+        for requirement in self.requirements() {
+            let (verdict, found) = self.verdict(requirement);
+            writeln!(session.out, "{:<9} {:<32} {verdict}", requirement.kind, requirement.name)?;
             found.into_iter().try_for_each(|found| self.write_behavior(found, session))?;
         }
         let (verdict, code) = self.outcome();

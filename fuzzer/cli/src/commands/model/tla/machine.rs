@@ -10,14 +10,15 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// A specification gets a file as one value, which takes a few times this.
+/// The largest file that a specification can read. It becomes one value, which takes a few times its size in
+/// memory.
 const BYTES_MAX: u64 = 1 << 30;
 
 pub(super) struct Machine {
     directory: PathBuf,
     is_trusted: bool,
     since: Stopwatch,
-    /// All workers must get the same text, also from a pipe.
+    /// Caches the files that were read: all workers must get the same text, even from a pipe.
     texts: Mutex<BTreeMap<String, Arc<str>>>,
 }
 
@@ -35,7 +36,8 @@ impl Machine {
         self.texts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// An effect may change any file.
+    /// Refuses a side effect without `--trust`. Otherwise clears the cache, since the effect may change any
+    /// file.
     fn allow(&self, effect: &str) -> Result<(), String> {
         if !self.is_trusted {
             return Err(format!("the specification would {effect}; pass --trust to allow that"));
@@ -87,7 +89,7 @@ impl Outside for Machine {
         self.allow(&format!("run {program}"))?;
         let mut child = Command::new(program);
         child.args(arguments).envs(variables.iter().cloned()).stdin(Stdio::null());
-        // Empty, it stands for the working directory.
+        // `directory` is empty for the working directory, and an empty path is invalid here.
         child.current_dir(self.directory.join("."));
         let output = child.output().map_err(|error| format!("cannot run {program}: {error}"))?;
         let [out, err] =

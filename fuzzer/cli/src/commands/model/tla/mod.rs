@@ -15,7 +15,7 @@ use misrule_tla::{Limits, Setup, Simulation, Spec};
 use std::num::NonZero;
 use std::path::Path;
 use std::sync::Arc;
-use watch::{Cut, Watcher};
+use watch::{StopReason, Watcher};
 
 /// The steps of a simulated behavior, as in TLC.
 const DEPTH: u32 = 100;
@@ -48,10 +48,11 @@ pub(super) fn run(check: &Check, name: &str, session: &mut Session<'_>) -> Resul
         workers: flags.workers.map_or_else(cores, usize::from),
     };
     let mut watcher = Watcher::new(flags.memory);
-    let found = spec.explore_watched(&limits, &mut |progress| watcher.goes_on(progress, session));
-    let cut = watcher.finish(session)?;
+    let found = spec.explore_watched(&limits, &mut |progress| watcher.should_continue(progress, session));
+    let stop_reason = watcher.finish(session)?;
     let found = found.map_err(|error| read.error(&error))?;
-    let checked = Checked { name, spec: &spec, found, limits, is_simulation: simulation.is_some(), cut };
+    let checked =
+        Checked { name, spec: &spec, found, limits, is_simulation: simulation.is_some(), stop_reason };
     for warning in checked.warnings() {
         session.warn(&clean(&warning))?;
     }
@@ -60,6 +61,6 @@ pub(super) fn run(check: &Check, name: &str, session: &mut Session<'_>) -> Resul
     } else {
         checked.write(session)?;
     }
-    let is_interrupted = cut == Some(Cut::Interrupt) && checked.found.counterexample.is_none();
+    let is_interrupted = stop_reason == Some(StopReason::Interrupt) && checked.found.counterexample.is_none();
     Ok(if is_interrupted { INTERRUPTED } else { checked.outcome().1 })
 }

@@ -16,7 +16,8 @@ use std::path::Path;
 use std::rc::Rc;
 
 const LINE_MAX: u64 = 16 << 20;
-/// A file whose lines do not end in the byte of `\n` is decoded whole.
+/// The size limit of a trace that must be decoded at once, because its lines do not end in the single byte
+/// `\n`.
 const WHOLE_MAX: u64 = 1 << 30;
 
 /// How far the specification has followed.
@@ -71,8 +72,8 @@ fn follow(trace: &mut Trace, mut reader: impl BufRead, path: &Path) -> Result<Fo
     Ok(Followed { steps, stop: None })
 }
 
-/// Why a trace that was followed to its end is still no pass.
-fn doubt(spec: &Spec, trace: &Trace, skips_liveness: bool) -> Option<String> {
+/// The reason, if any, why a trace that was followed to its end still does not pass.
+fn why_unknown(spec: &Spec, trace: &Trace, skips_liveness: bool) -> Option<String> {
     let unchecked = spec.unfollowed_properties();
     if !trace.taken().is_empty() && trace.taken().iter().all(|count| *count == 0) {
         Some(
@@ -103,7 +104,7 @@ pub(super) fn run(check: &Check, files: &Files, path: &Path, session: &mut Sessi
             ("fail", FOUND, Some(at(&refusal.to_string())))
         }
         Some(Stop::Inconclusive(why)) => ("unknown", UNKNOWN, Some(at(&why))),
-        None => doubt(&spec, &trace, check.tla.skip_liveness)
+        None => why_unknown(&spec, &trace, check.tla.skip_liveness)
             .map_or(("pass", OK, None), |why| ("unknown", UNKNOWN, Some(why))),
     };
     let counts = |deviation: bool| {

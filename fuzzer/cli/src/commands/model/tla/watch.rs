@@ -1,4 +1,4 @@
-//! Shows how a search goes, and stops it at Ctrl-C or when memory runs out.
+//! Shows the progress of a model check, and stops it at Ctrl-C or when memory runs out.
 
 use crate::exit::Error;
 use crate::session::Session;
@@ -14,7 +14,7 @@ const PRINT_EVERY: Duration = Duration::from_secs(30);
 
 /// Why a search was stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Cut {
+pub(super) enum StopReason {
     /// At this many MiB.
     Memory(u64),
     Interrupt,
@@ -26,10 +26,10 @@ pub(super) struct Watcher {
     since: Stopwatch,
     measured: Option<Duration>,
     shown: Duration,
-    cut: Option<Cut>,
+    stop_reason: Option<StopReason>,
 }
 
-/// A line `NAME: N kB` of a file of Linux, in MiB.
+/// Reads a line `NAME: N kB` from a file in /proc, and returns the value in MiB.
 fn mib(file: &str, name: &str) -> Option<u64> {
     let text = std::fs::read_to_string(file).ok()?;
     let value = text.lines().find_map(|line| line.strip_prefix(name))?;
@@ -51,19 +51,19 @@ impl Watcher {
             since: Stopwatch::start(),
             measured: None,
             shown: Duration::ZERO,
-            cut: None,
+            stop_reason: None,
         }
     }
 
-    pub(super) fn goes_on(&mut self, progress: &Progress, session: &mut Session<'_>) -> bool {
+    pub(super) fn should_continue(&mut self, progress: &Progress, session: &mut Session<'_>) -> bool {
         let now = self.since.elapsed();
-        if self.cut.is_some() || self.measured.is_some_and(|last| now < last + MEASURE_EVERY) {
-            return self.cut.is_none();
+        if self.stop_reason.is_some() || self.measured.is_some_and(|last| now < last + MEASURE_EVERY) {
+            return self.stop_reason.is_none();
         }
         self.measured = Some(now);
         let used = mib("/proc/self/status", "VmRSS:").unwrap_or(0);
-        let full = self.limit.filter(|limit| used >= *limit).map(Cut::Memory);
-        self.cut = interrupt::requested().then_some(Cut::Interrupt).or(full);
+        let full = self.limit.filter(|limit| used >= *limit).map(StopReason::Memory);
+        self.stop_reason = interrupt::requested().then_some(StopReason::Interrupt).or(full);
         if now >= self.shown + if session.rewrite { REWRITE_EVERY } else { PRINT_EVERY } {
             self.shown = now;
             let [states, queue, used] = [progress.states, progress.queue, used].map(grouped);
@@ -72,16 +72,16 @@ impl Watcher {
                 "{} s: {states} states, {queue} in the queue, depth {depth}, {used} MiB",
                 now.as_secs()
             );
-            // The search matters more than its progress.
+            // A progress line that cannot be written must not stop the search.
             _ = if session.rewrite { session.err.rewrite(&line) } else { writeln!(session.err, "{line}") };
         }
-        self.cut.is_none()
+        self.stop_reason.is_none()
     }
 
-    pub(super) fn finish(self, session: &mut Session<'_>) -> Result<Option<Cut>, Error> {
+    pub(super) fn finish(self, session: &mut Session<'_>) -> Result<Option<StopReason>, Error> {
         if session.rewrite && !self.shown.is_zero() {
             session.err.rewrite("")?;
         }
-        Ok(self.cut)
+        Ok(self.stop_reason)
     }
 }

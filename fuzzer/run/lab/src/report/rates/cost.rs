@@ -1,4 +1,4 @@
-//! What each campaign of a cell has cost, also one that could not say so.
+//! The cost of each campaign of a cell, with an estimate for campaigns that reported none.
 
 use crate::experiment::Budget;
 use crate::experiment::row::{End, Row};

@@ -1,9 +1,9 @@
-//! What an experiment tells at its end.
+//! The warnings and the summary that `experiment` prints.
 
 use super::probe::Resolved;
 use super::{Arguments, pool};
+use crate::experiment::directory::ExperimentDirectory;
 use crate::experiment::file::File;
-use crate::experiment::folder::ExperimentFolder;
 use crate::experiment::machine::Record;
 use crate::experiment::row::{End, Row, overruns};
 use misrule_host::exit::Error;
@@ -30,18 +30,18 @@ fn hours(time: Duration) -> f64 {
     time.as_secs_f64() / 3600.0
 }
 
-/// What there is to tell.
-pub(super) struct Told<'a> {
+/// The state of an experiment, ready to print.
+pub(super) struct Summary<'a> {
     pub(super) arguments: &'a Arguments,
     pub(super) file: &'a File,
     pub(super) cells: &'a [Resolved<'a>],
     pub(super) record: &'a Record,
-    pub(super) folder: &'a ExperimentFolder,
+    pub(super) folder: &'a ExperimentDirectory,
     pub(super) rows: Vec<Row>,
 }
 
-impl Told<'_> {
-    /// What makes results worth less.
+impl Summary<'_> {
+    /// Warns of conditions that weaken the results.
     pub(super) fn warn(&self, session: &mut Session<'_>) -> Result<(), Error> {
         if self.record.file_state != "committed" {
             let name = &self.file.name;
@@ -68,7 +68,8 @@ impl Told<'_> {
         self.rows.iter().filter(|row| cell.cell.has(row))
     }
 
-    /// Campaigns that have no row, with the most time that they take; whether all have a budget of time.
+    /// The number of campaigns without a row, the sum of their time budgets, and whether all have a time
+    /// budget.
     fn left(&self) -> (usize, Duration, bool) {
         let experiment = &self.file.experiment;
         let planned = pool::plan(self.cells, experiment.seed, experiment.campaigns, &self.rows);

@@ -1,4 +1,4 @@
-//! A model alone, action by action.
+//! Steps through a model without a target, one action at a time.
 
 use super::{Explored, PICK};
 use crate::commands::model::Chosen;
@@ -8,13 +8,13 @@ use misrule_report::{Failure, Field, Step};
 use std::fmt::Write;
 
 /// The actions picked so far, by their positions among those that were offered.
-pub(super) struct OfModel {
+pub(super) struct ModelPath {
     model: Chosen,
     picks: Vec<usize>,
     path: Path,
 }
 
-impl OfModel {
+impl ModelPath {
     pub(super) fn start(model: Chosen) -> Result<Self, Error> {
         let path = model.path(&[])?.unwrap_or_default();
         Ok(Self { model, picks: Vec::new(), path })
@@ -27,7 +27,7 @@ impl OfModel {
     }
 }
 
-impl Explored for OfModel {
+impl Explored for ModelPath {
     fn back(&mut self, step: usize) -> Option<()> {
         let picks = self.picks.get(..step)?.to_vec();
         self.go(picks)

@@ -1,6 +1,6 @@
 //! Looks for signs that a verdict comes from how the file was read, before it is reported.
 
-use super::spec::{Found, Spec};
+use super::spec::{CheckResult, Spec};
 use super::{Arguments, Budget, input};
 use crate::exit::Error;
 use misrule_history::jepsen::{self, Format, Recorded};
@@ -32,9 +32,9 @@ impl Reading<'_> {
         Err(input(self.file, self.recorded.position(operation.invoked, "value"), &text))
     }
 
-    /// The warnings. A failure becomes unknown if the file's own times deny it. So does a pass in which nothing
-    /// succeeded, or none of the reads.
-    pub(super) fn review(&self, found: &mut Found) -> Result<Vec<String>, Error> {
+    /// Returns warnings about the verdict, and may change it to unknown: a failure if the history passes in
+    /// the order of its timestamps, and a pass if no operation or no read succeeded.
+    pub(super) fn review(&self, found: &mut CheckResult) -> Result<Vec<String>, Error> {
         let history = &self.recorded.history;
         let mut warnings = Vec::new();
         let successes = history.operations().iter().filter(|it| matches!(it.outcome, Outcome::Ok(_))).count();
@@ -105,7 +105,8 @@ impl Reading<'_> {
         self.spec.check(history, &self.budget.for_second_check(history)).ok().map(|found| found.verdict)
     }
 
-    /// The verdict with `--independent`, if that is missing and the values allow it.
+    /// The verdict that `--independent` would give, if the flag is absent and the values can be split into
+    /// pairs.
     fn verdict_as_pairs(&self) -> Option<Verdict> {
         let operations = self.recorded.history.operations();
         if self.spec.has_anomalies() || operations.iter().any(|operation| operation.key.is_some()) {

@@ -1,4 +1,4 @@
-//! The directory of an experiment: rows, and what was registered. Both only grow.
+//! The directory of an experiment, with two append-only files: its rows and its registrations.
 
 use super::Experiment;
 use super::machine::Record;
@@ -13,19 +13,19 @@ use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
-/// Rows, one a line.
+/// The file with one row per line.
 pub(crate) const RESULTS: &str = "results.jsonl";
-/// What each invocation registered and where it ran, one a line.
+/// The file with one line per invocation: the registered experiment and the machine.
 pub(crate) const ENVIRONMENT: &str = "environment.jsonl";
 
 /// The directory of an experiment.
-pub(crate) struct ExperimentFolder {
+pub(crate) struct ExperimentDirectory {
     /// As shown to people.
     pub(crate) shown: PathBuf,
     pub(crate) path: PathBuf,
 }
 
-impl ExperimentFolder {
+impl ExperimentDirectory {
     /// All rows so far, in the order in which campaigns ended.
     pub(crate) fn rows(&self) -> Result<Vec<Row>, Error> {
         let rows: Vec<(usize, Row)> = self.read(RESULTS)?;
@@ -60,7 +60,8 @@ impl ExperimentFolder {
         }
     }
 
-    /// Refuses results of anything that `experiment`, read from the file `name`, does not extend.
+    /// Refuses a directory that holds the results of an experiment which `experiment` does not extend. `name`
+    /// is the experiment's file.
     pub(crate) fn check(&self, name: &str, experiment: &Experiment, rows: &[Row]) -> Result<(), Error> {
         let shown = self.shown.display();
         let text = match self.records()?.last() {
@@ -85,7 +86,8 @@ impl ExperimentFolder {
         self.append(ENVIRONMENT, record)
     }
 
-    /// The lines of a file with their numbers. A last line without end was being written when the program was killed; it does not count.
+    /// Parses the lines of a file, and returns them with their numbers. A last line without a newline is
+    /// ignored: the program was killed while writing it.
     fn read<T: DeserializeOwned>(&self, name: &str) -> Result<Vec<(usize, T)>, Error> {
         let bytes = match fs::read(self.path.join(name)) {
             Ok(bytes) => bytes,
@@ -125,7 +127,7 @@ impl ExperimentFolder {
     }
 }
 
-/// Removes a last line without end. The whole file is read only where there is one.
+/// Removes a last line that has no newline. Only then is the whole file read.
 fn cut_torn_line(path: &Path) -> std::io::Result<()> {
     let mut file = match OpenOptions::new().read(true).write(true).open(path) {
         Ok(file) => file,
@@ -145,8 +147,8 @@ fn cut_torn_line(path: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// What keeps `new` from being an extension of `old`; none where it is one. More campaigns, more bugs and more arms
-/// extend; whatever was there before stays as it was.
+/// The reason why `new` does not extend `old`, if there is one. An extension may add campaigns, bugs and
+/// arms, and must change nothing else.
 fn contradiction(old: &Experiment, new: &Experiment) -> Option<String> {
     if new.campaigns < old.campaigns {
         return Some(format!("`campaigns` was {} and is {}", old.campaigns, new.campaigns));
