@@ -145,7 +145,7 @@ fn explore(
     }
     result.map_err(|violation| {
         Error::Input(format!(
-            "{}: the workload fails without any crash of ours ({}: {}); a workload must pass",
+            "{}: the workload fails without any injected crash ({}: {}); a workload must pass",
             loaded.path, violation.property, violation.message
         ))
     })

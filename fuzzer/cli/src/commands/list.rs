@@ -78,7 +78,7 @@ fn guidance(out: &mut String) {
     };
     table("strategies (--guidance NAME)", &mut STRATEGIES.iter().map(|s| (s.name, s.about)));
     table("variants of `frontier`", &mut VARIANTS.iter().map(|s| (s.name, s.about)));
-    table("facets of targets with a lens `pairs`, joined by + to a lens", &mut FACETS.iter().copied());
+    table("facets of targets with a lens `pairs`, which + combines into a lens", &mut FACETS.iter().copied());
     table("signals of every target, besides its lenses (--lens NAMES)", &mut SIGNALS.iter().copied());
     out.push('\n');
 }
@@ -134,7 +134,7 @@ fn predicates(target: &Target, out: &mut String) {
     if !names.is_empty() {
         let _ = writeln!(
             out,
-            "\npredicates by class (--lens predicates:NAME+CLASS+not-NAME:N; up to N of them make a cell)"
+            "\npredicates by class (--lens predicates:NAME+CLASS+not-NAME:N; up to N of them make a coverage point)"
         );
     }
     names.sort_by_key(|predicate| predicate.class);

@@ -46,7 +46,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if let Some(why) = &status.ended {
         writeln!(session.out, "\nEnded: {why}.")?;
     } else if !running {
-        writeln!(session.out, "\nNot running: its last sign is {} old.", watch::duration(age.as_secs_f64()))?;
+        writeln!(
+            session.out,
+            "\nNot running: its last update is {} old.",
+            watch::duration(age.as_secs_f64())
+        )?;
     }
     if let Ok(read) = progress::read_samples(&path) {
         // Only the first entry is the answer. The others are warnings, which were printed above.

@@ -33,7 +33,7 @@ fn a_workload_must_exist_belong_to_the_target_and_pass() {
     let failing = workloads(&sandbox);
     sandbox.write("other.schedule", &failing.replace("target toy", "target canary"));
     for (line, code, says) in [
-        ("toy --schedule failing.schedule", 65, "the workload fails without any crash of ours"),
+        ("toy --schedule failing.schedule", 65, "the workload fails without any injected crash"),
         ("toy --schedule none.schedule", 65, "none.schedule: "),
         ("toy --schedule other.schedule", 65, "other.schedule:2:8: unknown target `canary`"),
         ("tou --schedule failing.schedule", 64, "did you mean `toy`?"),

@@ -190,3 +190,10 @@ fn coverage_is_told_over_time() {
     }
     assert_eq!(samples[0][0], 100, "the first task");
 }
+
+#[test]
+fn the_summary_labels_its_coverage() {
+    let out = Sandbox::new().run("fuzz toy --set safe=on --seed 1 --executions 5 --lens trace").out;
+    assert!(out.contains("\ncoverage   trace"), "{out}");
+    assert!(!out.contains("cells"), "{out}");
+}

@@ -35,7 +35,7 @@ fn status_tells_whether_a_campaign_runs() {
     file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
     let ran = sandbox.run("status .");
     assert_eq!(ran.last("running"), "false");
-    assert!(ran.out.contains("\nNot running: its last sign is "), "{}", ran.out);
+    assert!(ran.out.contains("\nNot running: its last update is "), "{}", ran.out);
     let json = sandbox.run("status . --json").json();
     assert_eq!((&json["running"], &json["cells"]), (&false.into(), &60.into()));
 }

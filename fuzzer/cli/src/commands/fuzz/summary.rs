@@ -348,7 +348,7 @@ impl CampaignSummary<'_> {
         let mut out = String::new();
         let returning = match summary.steps_returning {
             0 => String::new(),
-            steps => format!(", {} returning to cells", grouped(steps)),
+            steps => format!(", {} returning to states", grouped(steps)),
         };
         let _ = writeln!(
             out,
@@ -382,7 +382,7 @@ impl CampaignSummary<'_> {
         if !cells.is_empty() {
             let _ = writeln!(
                 out,
-                "cells      {}; {} kept",
+                "coverage   {}; {} kept",
                 cells.join(", "),
                 counted(summary.kept as u64, "schedule")
             );

@@ -98,7 +98,7 @@ fn experiment(top: &Table<'_>) -> Result<Experiment, Error> {
     }
     let (Some(_), Some(first)) = (bugs.first(), arms.first()) else {
         let (what, why) = if bugs.is_empty() { ("bug", "look for") } else { ("arm", "compare") };
-        let text = format!("there is no [[{what}]]: nothing to {why}, no cell");
+        let text = format!("there is no [[{what}]]: nothing to {why}");
         return Err(top.source.error(&(0..0), &text));
     };
     check_unique("bug", bugs.iter().map(|bug| (&bug.name, &bug.at)), top)?;
@@ -115,10 +115,12 @@ fn experiment(top: &Table<'_>) -> Result<Experiment, Error> {
 /// Campaigns of each cell.
 fn campaigns(top: &Table<'_>) -> Result<u32, Error> {
     let Some((count, value)) = top.count("campaigns")? else {
-        return Err(top.source.error(&top.at, "`campaigns` is missing: how many each cell has"));
+        return Err(top
+            .source
+            .error(&top.at, "`campaigns` is missing: how many to run for each bug and arm"));
     };
     if count < CAMPAIGNS_MIN {
-        let text = format!("`campaigns` is {count}: a cell needs at least {CAMPAIGNS_MIN}");
+        let text = format!("`campaigns` is {count}: each bug and arm needs at least {CAMPAIGNS_MIN}");
         return Err(top.wrong(value, &text));
     }
     if count > CAMPAIGNS_MAX {
@@ -321,7 +323,11 @@ mod tests {
                 "campagins = 20",
                 "x.toml:3:1: unknown key `campagins` (did you mean `campaigns`?)",
             ),
-            ("campaigns = 20", "campaigns = 1", "x.toml:3:13: `campaigns` is 1: a cell needs at least 2"),
+            (
+                "campaigns = 20",
+                "campaigns = 1",
+                "x.toml:3:13: `campaigns` is 1: each bug and arm needs at least 2",
+            ),
             ("campaigns = 20", "campaigns = -2", "x.toml:3:13: `campaigns`: must be a whole number"),
             ("campaigns = 20\n", "", "x.toml:1:1: `campaigns` is missing"),
             ("budget = \"20s\"", "budget = \"0s\"", "x.toml:4:10: `budget` is zero"),
@@ -343,7 +349,7 @@ mod tests {
             (
                 "[\"pairs\", \"waiting\"]",
                 "[]",
-                "x.toml:15:8: `lens` is an empty list: there would be no cell",
+                "x.toml:15:8: `lens` is an empty list: give at least one value",
             ),
             ("guidance = \"random\"\n", "", "x.toml:10:1: `guidance` is missing"),
             ("seed = 1", "seed = \"x\"", "x.toml:2:8: `seed`: `x` is not a seed"),

@@ -81,7 +81,7 @@ impl<'a> Table<'a> {
             return Ok(Some((vec![self.one_text(key, value)?], false)));
         };
         if list.is_empty() {
-            return Err(self.wrong(value, &format!("`{key}` is an empty list: there would be no cell")));
+            return Err(self.wrong(value, &format!("`{key}` is an empty list: give at least one value")));
         }
         let texts = list.iter().map(|value| self.one_text(key, value)).collect::<Result<_, _>>()?;
         Ok(Some((texts, true)))

@@ -16,6 +16,16 @@ use verdict::Assessment;
 const COLUMNS: [(u64, &str); 5] =
     [(1_000, "1k"), (10_000, "10k"), (100_000, "100k"), (1_000_000, "1M"), (10_000_000, "10M")];
 
+/// Explains the columns of the table.
+const LEGEND: &str = "
+1k, 10k, ...  coverage points after that many steps
+points        coverage points at the end
+90 % by       steps until 90 % of the points were reached
+growth        how fast coverage grew at the end: 0 is flat, 1 is linear
+once          points that only one execution reached
+median, max   executions that reached a point
+";
+
 /// Shows whether the lenses of a run were too coarse or too fine, and what the run never reached
 ///
 /// A lens (a coverage signal) is too fine if it has more than 5,000 coverage points, or if coverage still grows almost linearly
@@ -148,7 +158,7 @@ impl RunReport {
             let _ = writeln!(out, "{:<10} {}: {}", verdict.word(), clean(&lens.name), verdict.reason());
             if lens.keys_beyond > 0 {
                 let beyond = grouped(lens.keys_beyond);
-                let _ = writeln!(out, "{:<10} it was full: keys were left out {beyond} times", "");
+                let _ = writeln!(out, "{:<10} it was full: coverage points were dropped {beyond} times", "");
             }
         }
         if !run.transitions.is_empty() {
@@ -163,7 +173,7 @@ impl RunReport {
         let never = self.transitions_never();
         let all = run.transitions.len();
         match (run.steps_followed, never.len()) {
-            (0, _) => "it followed no step, so that nothing is known of its transitions".to_owned(),
+            (0, _) => "it followed no step, so nothing is known of its transitions".to_owned(),
             (_, 0) => format!("each of its {all} transitions was taken"),
             (followed, count) => format!(
                 "{} of {all} transitions were taken in the {} steps that it followed; never: {}",
@@ -181,7 +191,7 @@ impl RunReport {
         let columns: Vec<(u64, &str)> = COLUMNS.into_iter().filter(|(at, _)| *at < steps).collect();
         let mut rows = vec![vec!["lens".to_owned(), "facet".to_owned()]];
         rows[0].extend(columns.iter().map(|(_, name)| (*name).to_owned()));
-        rows[0].extend(["cells", "90 % by", "growth", "once", "median", "max"].map(str::to_owned));
+        rows[0].extend(["points", "90 % by", "growth", "once", "median", "max"].map(str::to_owned));
         for lens in &self.lenses {
             for (facet, assessment) in &lens.facets {
                 let mut row = vec![clean(&lens.name), facet.number.to_string()];
@@ -194,11 +204,9 @@ impl RunReport {
                 rows.push(row);
             }
         }
-        out.push_str(
-            "\ncells after so many steps, the steps by which 90 % were there, the power of the steps with which they\n\
-             grow at the end; cells that one execution entered, and executions that entered a cell (median, most)\n\n",
-        );
+        out.push_str("\nCoverage points of each lens:\n\n");
         out.push_str(&table(&rows, 2));
+        out.push_str(LEGEND);
         out.push('\n');
     }
 }
@@ -257,6 +265,17 @@ mod tests {
         let Ok(record) = Record::parse(text) else { return false };
         let report = RunReport::of("r".to_owned(), record);
         !report.in_words().is_empty() && report.as_json().is_object()
+    }
+
+    #[test]
+    fn the_legend_explains_the_columns() {
+        let text = RunReport::of("r".to_owned(), Record::parse(FILE).unwrap()).in_words();
+        let header = text.lines().find(|line| line.starts_with("lens ")).unwrap();
+        for column in ["1k", "points", "90 % by", "growth", "once", "median"] {
+            assert!(header.contains(column), "{column}: {text}");
+            assert!(text.lines().any(|line| line.starts_with(column)), "{column}: {text}");
+        }
+        assert!(!text.contains("cell"), "{text}");
     }
 
     #[test]

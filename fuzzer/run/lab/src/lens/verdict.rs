@@ -46,20 +46,20 @@ impl Verdict {
     /// The reason, for people.
     pub(crate) fn reason(self) -> String {
         match self {
-            Self::Never => "it made no key".to_owned(),
-            Self::Many(cells) => format!("{cells} cells, more than {POINTS_MAX}"),
+            Self::Never => "it produced no coverage point".to_owned(),
+            Self::Many(cells) => format!("{cells} coverage points, more than {POINTS_MAX}"),
             Self::Growing(power) => {
-                format!("still growing: its cells go with the steps to the power of {power:.2}")
+                format!("still growing: its coverage has a growth exponent of {power:.2}")
             }
             Self::Coarse(median) => {
                 format!(
-                    "half of its keys were each seen by {median} executions or more: at least half of all"
+                    "half of its coverage points were each reached by {median} or more executions, which is at least half of those measured"
                 )
             }
             Self::NotEnough => {
                 format!("not enough to tell: it takes {STEPS_MIN} steps in several executions")
             }
-            Self::Fits => "it saturates, and its keys tell executions apart".to_owned(),
+            Self::Fits => "its coverage levels off, and distinguishes executions".to_owned(),
         }
     }
 }

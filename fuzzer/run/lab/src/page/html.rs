@@ -22,8 +22,7 @@ pub(crate) fn experiment_page(experiment: &Experiment) -> String {
     verdicts(&experiment.verdicts, &mut out);
     charts(
         "How long it takes",
-        "Each curve is the share of campaigns that have not found the bug yet: lower is sooner. Bands hold 95 % at each \
-         point; charts of more than four curves have none, and the tables have the intervals. A mark is where \
+        "Each curve is the share of campaigns that have not found the bug yet: lower is sooner. Bands are pointwise 95 % intervals; charts of more than four curves have none, and the tables have the intervals. A mark is where \
          campaigns ended with their budget.",
         &experiment.survival,
         &mut out,
@@ -33,8 +32,8 @@ pub(crate) fn experiment_page(experiment: &Experiment) -> String {
     }
     charts(
         "Coverage",
-        "Cells over time tell what a lens has seen, not what was found. Each curve is the median of the campaigns that \
-         still ran then, with their quartiles where a chart has no more than four curves.",
+        "Coverage counts the states that a lens distinguished, not bugs. Each curve is the median of the campaigns that \
+         were still running, with their quartiles where a chart has no more than four curves.",
         &experiment.coverage,
         &mut out,
     );
@@ -48,7 +47,7 @@ fn verdicts(verdicts: &[Verdict], out: &mut String) {
     if verdicts.is_empty() {
         return;
     }
-    out.push_str("<h2>What was found out</h2>\n<ul class=\"verdicts\">\n");
+    out.push_str("<h2>Verdict on each bug</h2>\n<ul class=\"verdicts\">\n");
     for verdict in verdicts {
         let (class, mark) = match verdict.kind {
             VerdictKind::Sooner => ("sooner", "&#9650;"),
@@ -171,7 +170,7 @@ mod tests {
         let page = experiment_page(&whole());
         let place = |text: &str| page.find(text).unwrap_or_else(|| panic!("no {text}"));
         let order = [
-            "What was found out",
+            "Verdict on each bug",
             "How long it takes",
             "<table>",
             ">Coverage<",

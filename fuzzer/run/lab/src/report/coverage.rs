@@ -39,7 +39,7 @@ pub(super) fn charts(experiment: &Experiment, cells: &[CellFigures<'_>]) -> Vec<
         .into_iter()
         .map(|((bug, lenses), curves)| Chart {
             title: bugs[bug - 1].to_owned(),
-            caption: format!("cells of {}", lenses.join(" and ")),
+            caption: format!("coverage points of {}", lenses.join(" and ")),
             horizontal: "seconds of wall time".to_owned(),
             horizontal_end: end(&curves),
             vertical: Vertical::Count,

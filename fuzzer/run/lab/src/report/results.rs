@@ -173,8 +173,7 @@ impl Results<'_> {
         };
         Table {
             title: "Bugs".to_owned(),
-            caption: "Times are in the unit of the budget. Intervals are for 95 %; of the share Wilson's, of the median \
-                      Brookmeyer and Crowley's; the mean is that of the smaller of time and budget, with its standard error."
+            caption: "Times are in the unit of the budget. The 95 % intervals are Wilson's for the share, and Brookmeyer and Crowley's for the median. The mean caps each time at the budget, and is shown with its standard error."
                 .to_owned(),
             columns: heads.map(str::to_owned).to_vec(),
             rows: self.cells.iter().map(row).collect(),
@@ -211,7 +210,7 @@ impl Results<'_> {
             title: "Comparisons".to_owned(),
             caption: format!(
                 "Every arm against `{}`. Times sooner: ratio of the means in the budget. A12: \
-                 chance that a campaign of the arm is faster. p: log-rank test; corrected after Holm over all rows.",
+                 chance that a campaign of the arm is faster. p: log-rank test; corrected by Holm's method over all rows.",
                 self.experiment.against
             ),
             columns: heads.map(str::to_owned).to_vec(),
@@ -230,7 +229,7 @@ impl Results<'_> {
             "CPU s",
             "steps/s",
             "returning",
-            "cells at the end",
+            "final coverage",
             "others",
         ];
         let row = |cell: &CellFigures<'_>| {
@@ -259,7 +258,7 @@ impl Results<'_> {
         Table {
             title: "Effort and coverage".to_owned(),
             caption: "Medians until the bug was found: a dash where fewer than half of the campaigns found it. Returning: share \
-                      of the steps that were spent on returning to cells. Others: campaigns that met failures which are \
+                      of the steps that were spent on returning to states. Others: campaigns that met failures which are \
                       not the bug."
                 .to_owned(),
             columns: heads.map(str::to_owned).to_vec(),
@@ -312,7 +311,7 @@ impl Results<'_> {
                     if last.pinned { "each bound to a core" } else { "not bound to cores" }
                 ),
             ),
-            ("load", format!("{mean:.1} in the mean, {highest:.1} at the most, when campaigns began")),
+            ("load", format!("mean {mean:.1}, highest {highest:.1}, when campaigns began")),
         ]
         .map(|(name, value)| (name.to_owned(), value))
         .to_vec()

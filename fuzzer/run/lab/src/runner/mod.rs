@@ -34,8 +34,7 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 
 /// Runs the campaigns of an experiment file, and appends one row per campaign to DIR/results.jsonl
 ///
-/// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. Cells (one bug and one
-/// arm) take turns. Finished campaigns are not run again, so the same command resumes after Ctrl-C. You can add campaigns,
+/// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. The pairs of bug and arm take turns. Finished campaigns are not run again, so the same command resumes after Ctrl-C. You can add campaigns,
 /// bugs and arms to the file; any other change needs a new directory. At the end it writes the files of `report`.
 /// Exits with 2 if campaigns were lost.
 ///
@@ -186,11 +185,11 @@ fn cells<'a>(
     missing.sort();
     missing.dedup();
     for program in missing {
-        session.warn(&format!("there is no program {program}: the cells that need it are left out"))?;
+        session.warn(&format!("there is no program {program}: the campaigns that need it are left out"))?;
     }
     cells.retain(|cell| absent(cell).is_none());
     if cells.is_empty() {
-        return Err(Error::Usage("no program of any cell is there".to_owned()));
+        return Err(Error::Usage("none of the experiment's programs exists".to_owned()));
     }
     Ok(cells)
 }

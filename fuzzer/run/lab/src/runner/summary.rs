@@ -140,7 +140,7 @@ impl Summary<'_> {
         write!(session.out, "{}", table(&rows, rows[0].len()))?;
         let (left, time, known) = self.left();
         if left > 0 {
-            let more = if known { "at most" } else { "without the cells whose budget is in executions" };
+            let more = if known { "at most" } else { "without the campaigns whose budget is in executions" };
             let cpu = hours(time);
             let wall = hours(time / record.workers as u32);
             writeln!(

@@ -67,8 +67,9 @@ impl Rates<'_> {
         let all = cells.clone().count();
         let notice = |(cost, unit): (Cost, &str)| {
             let lacking = cells.clone().filter(|cell| cost.times(cell).is_none()).count();
-            let text =
-                format!("Rates per {unit} leave out {lacking} of {all} cells, whose rows have no {unit}s.");
+            let text = format!(
+                "Rates per {unit} leave out {lacking} of {all} pairs of bug and arm, whose rows have no {unit}s."
+            );
             (lacking > 0).then_some(text)
         };
         [(Cost::CpuSeconds, "CPU second"), (Cost::Steps, "step")].into_iter().filter_map(notice).collect()
