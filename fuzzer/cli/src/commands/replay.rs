@@ -237,10 +237,14 @@ fn trace(
         write!(session.out, "{}", shown::violation(violation))?;
     }
     let detail = if arguments.full { Detail::Full } else { Detail::Short };
-    if arguments.log {
-        write!(session.out, "{}", log_lines(steps))?;
-    } else {
+    if arguments.full || !arguments.log {
         session.out.styled(&terminal::steps(steps, violates, detail, session.style))?;
+    }
+    if arguments.log {
+        if arguments.full {
+            writeln!(session.out, "\nlog")?;
+        }
+        write!(session.out, "{}", log_lines(steps))?;
     }
     if let Some(last) = steps.last().filter(|_| arguments.until.is_some()) {
         writeln!(session.out, "\nviews after step {}", last.number)?;

@@ -170,3 +170,14 @@ fn check_names_the_first_difference() {
     let difference = &object["difference"];
     assert!(difference["first"] != difference["second"] && difference["step"].is_u64(), "{object}");
 }
+
+#[test]
+fn log_and_full_both_take_effect() {
+    let sandbox = Sandbox::new();
+    let path = sandbox.found();
+    let full = sandbox.run(&format!("replay {path} --full")).out;
+    let both = sandbox.run(&format!("replay {path} --log --full")).out;
+    let (steps, log) = both.split_once("\nlog\n").unwrap();
+    assert_eq!(steps, full.rsplit_once("\nfile=").unwrap().0);
+    assert!(log.contains("n2  counted 1"), "{both}");
+}
