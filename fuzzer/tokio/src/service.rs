@@ -165,7 +165,7 @@ impl Service {
             clients
         });
         let specification = clients.is_some().then_some(Named::KeyValue);
-        let target = target(name, move |setup| {
+        let mut target = target(name, move |setup| {
             if !setup.contract.connections {
                 let text = "a tokio service needs connections: leave out what changes the contract `tcp`";
                 return Err(SetupError(text.to_owned()));
@@ -181,6 +181,8 @@ impl Service {
         .lenses(if is_guided { &[REPORTED] } else { &[] })
         .properties(&[("service-runs", "The service does not end with an error unless its disk fails.")])
         .controls(&[Control::Disk, Control::Draws]);
+        // A service needs the contract `tcp`, under which no choice drops or duplicates a message.
+        target.controls.retain(|control| !matches!(control, Control::Drop | Control::Duplicate));
         match specification {
             Some(specification) => target.specification(specification),
             None => target,

@@ -4,6 +4,7 @@
 
 mod answers;
 mod cases;
+mod controls;
 #[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
 mod differential;
 mod http;
