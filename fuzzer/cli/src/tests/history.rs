@@ -111,3 +111,16 @@ fn bad_histories_exit_with_65_and_a_position() {
     let ran = sandbox.run("history x.jsonl --spec regster");
     assert!(ran.code == 64 && ran.err.contains("(did you mean `register`?)"), "{ran:?}");
 }
+
+#[test]
+fn both_counts_of_an_explanation_cover_the_same_keys() {
+    let sandbox = Sandbox::new();
+    let text = "0 :invoke :write [1 5]\n0 :ok :write [1 5]\n\
+                0 :invoke :write [2 6]\n0 :ok :write [2 6]\n\
+                0 :invoke :read [2 nil]\n0 :ok :read [2 7]\n";
+    sandbox.write("history.txt", text);
+    let ran = sandbox.run("history history.txt --spec register --independent");
+    assert!(ran.out.starts_with("1 of 2 operations of key 2 can be explained:\n"), "{ran:?}");
+    let ran = sandbox.run("history history.txt --spec register --independent --sequential");
+    assert!(ran.out.starts_with("2 of 3 operations can be explained:\n"), "{ran:?}");
+}

@@ -6,7 +6,7 @@ use crate::exit::Error;
 use crate::session::Session;
 use misrule_history::jepsen::Recorded;
 use misrule_history::transactions::Anomaly;
-use misrule_history::{Explanation, Operation, Value, workloads};
+use misrule_history::{Explanation, Operation, Order, Value, workloads};
 use misrule_report::terminal;
 use serde_json::{Value as Json, json};
 use std::time::Duration;
@@ -138,8 +138,10 @@ impl Report<'_> {
 
     fn write_explanation(&self, explanation: &Explanation, session: &mut Session<'_>) -> Result<(), Error> {
         let count = explanation.order.len();
-        let of = self.operations().len();
-        let key = explanation.key.as_ref().map_or_else(String::new, |key| format!(" of key {key}"));
+        // Linearizability is checked key by key, but a sequential order spans all keys.
+        let key = explanation.key.as_ref().filter(|_| self.spec.order == Order::RealTime);
+        let of = self.operations().iter().filter(|it| key.is_none() || it.key.as_ref() == key).count();
+        let key = key.map_or_else(String::new, |key| format!(" of key {key}"));
         writeln!(session.out, "{count} of {of} operations{} can be explained:\n", terminal::clean(&key))?;
         let left_out = count.saturating_sub(SHOWN_MAX);
         if left_out > 0 {

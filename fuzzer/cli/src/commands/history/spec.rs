@@ -43,7 +43,7 @@ pub(super) struct Spec {
     pub(super) name: &'static str,
     kind: Type,
     pub(super) initial: Value,
-    order: Order,
+    pub(super) order: Order,
     models: Vec<Model>,
     is_strict: bool,
 }
