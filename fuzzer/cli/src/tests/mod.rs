@@ -23,6 +23,8 @@ mod recovery;
 mod regress;
 mod repair;
 mod replay;
+#[cfg(feature = "lab")]
+mod report;
 mod resolve;
 mod rules;
 #[cfg(feature = "tla")]

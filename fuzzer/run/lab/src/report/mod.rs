@@ -13,7 +13,7 @@ mod verdict;
 
 use crate::experiment::directory::ExperimentDirectory;
 use crate::experiment::row::{End, overruns};
-use crate::page::{VerdictKind, experiment_page};
+use crate::page::{Table, VerdictKind, experiment_page};
 use crate::report::results::{Results, with_results};
 use clap::Args;
 use misrule_host::exit::{Error, OK};
@@ -165,14 +165,14 @@ fn in_words(results: &Results<'_>, session: &mut Session<'_>, path: &str) -> Res
     for overall in &results.overall {
         writeln!(session.out, "{:<18}  {}", "all bugs", clean(&overall.sentence()))?;
     }
-    for shown in [results.rates.difficulty_table(), results.rates.table()] {
-        let mut lines = vec![shown.columns];
-        lines.extend(shown.rows.iter().map(|row| row.iter().map(|text| clean(text)).collect()));
-        write!(session.out, "\n{}\n\n{}", shown.caption, table(&lines, shown.words))?;
-    }
+    write_table(results.rates.difficulty_table(), session)?;
+    write_table(results.rates.subgroup_table(), session)?;
     for notice in results.notices() {
         writeln!(session.out, "\n{}", clean(&notice))?;
     }
+    // The details can fill several screens, so the result comes last, where a terminal still shows it.
+    writeln!(session.out, "\nResult over all bugs")?;
+    write_table(results.rates.overall_table(), session)?;
     let count = |kind: VerdictKind| results.comparisons.iter().filter(|c| c.kind() == kind).count();
     writeln!(
         session.out,
@@ -188,6 +188,12 @@ fn in_words(results: &Results<'_>, session: &mut Session<'_>, path: &str) -> Res
         End::Lost.count(results.rows)
     )?;
     Ok(())
+}
+
+fn write_table(shown: Table, session: &mut Session<'_>) -> Result<(), Error> {
+    let mut lines = vec![shown.columns];
+    lines.extend(shown.rows.iter().map(|row| row.iter().map(|text| clean(text)).collect()));
+    Ok(write!(session.out, "\n{}\n\n{}", shown.caption, table(&lines, shown.words))?)
 }
 
 /// A verdict as one line.

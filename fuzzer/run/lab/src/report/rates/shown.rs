@@ -13,6 +13,21 @@ const BUGS_MIN: usize = 5;
 impl Rates<'_> {
     /// Each arm on each group of bugs.
     pub(crate) fn table(&self) -> Table {
+        self.table_of(|_| true)
+    }
+
+    /// Each arm on all bugs together.
+    pub(crate) fn overall_table(&self) -> Table {
+        self.table_of(|group| matches!(group, Group::All))
+    }
+
+    /// Each arm on the hard bugs, on the easy bugs, and on each target.
+    pub(crate) fn subgroup_table(&self) -> Table {
+        let caption = "Rates by group of bugs, in the same units as the result below.".to_owned();
+        Table { caption, ..self.table_of(|group| !matches!(group, Group::All)) }
+    }
+
+    fn table_of(&self, includes: impl Fn(Group<'_>) -> bool) -> Table {
         let row = |rate: &Rate<'_>| {
             let shown = |ratio| if rate.arm == self.against { "1".to_owned() } else { in_words(ratio) };
             vec![
@@ -34,7 +49,7 @@ impl Rates<'_> {
                 self.against
             ),
             columns: columns.map(str::to_owned).to_vec(),
-            rows: self.lines.iter().map(row).collect(),
+            rows: self.lines.iter().filter(|rate| includes(rate.group)).map(row).collect(),
             words: 2,
         }
     }

@@ -1,0 +1,18 @@
+//! `report`: the layout of its text.
+
+use super::Sandbox;
+
+#[test]
+fn the_rates_over_all_bugs_come_last() {
+    let sandbox = Sandbox::new();
+    let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '9s'\n\
+                [[bug]]\ntarget = 't'\n[[arm]]\nguidance = ['a', 'b']";
+    let rows = "bug,arm,campaign,end,seconds,executions,steps\nt,a,1,found,1,1,1\nt,b,1,found,2,2,2\n";
+    sandbox.write("x.toml", plan);
+    sandbox.write("x.csv", rows);
+    let out = sandbox.run("report x.csv").out;
+    let (details, result) = out.split_once("\nResult over all bugs\n").unwrap();
+    assert!(details.contains("\nin t ") && details.contains("campaigns are missing"), "{out}");
+    let first_words: Vec<&str> = result.lines().filter_map(|line| line.split_whitespace().next()).collect();
+    assert!(first_words.ends_with(&["bugs", "all", "all", "comparisons=1"]), "{out}");
+}
