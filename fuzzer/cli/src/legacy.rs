@@ -81,7 +81,8 @@ fn flag_of_fuzz(
             };
             if let Some(new) = renamed::property(old).filter(|new| declared(new) && !declared(old)) {
                 session.warn(&format!(
-                    "`{old}` is now `{new}`. A stricter property may fail first; `--set without=PROPERTY` turns it off"
+                    "`{old}` is now `{new}`. A stricter property may fail first; `--set \
+                     without=PROPERTY` turns it off"
                 ))?;
                 return Ok(Some(vec!["--until", new]));
             }

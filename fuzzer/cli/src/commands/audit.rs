@@ -46,7 +46,8 @@ pub(super) struct Arguments {
     #[arg(
         long,
         value_name = "WORDS",
-        default_value = "immediate,explicit-sync,ordered,torn-prefix,reorder-writes,fsync-keeps,posix-min,fsyncgate",
+        default_value = "immediate,explicit-sync,ordered,torn-prefix,reorder-writes,\
+                         fsync-keeps,posix-min,fsyncgate",
         help_heading = TARGET
     )]
     disks: String,
@@ -258,7 +259,8 @@ impl Summary<'_> {
         let steps: u64 = self.audit.steps.iter().sum();
         writeln!(
             session.out,
-            "\ntarget={} verdict={} failures={failures} findings={failures} contracts={} executions={of} steps={steps}",
+            "\ntarget={} verdict={} failures={failures} findings={failures} contracts={} executions={of} \
+             steps={steps}",
             word(self.target.name),
             self.verdict,
             self.setups.len(),

@@ -104,7 +104,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let unused = survey.unused.len();
         writeln!(
             session.out,
-            "schedules={schedules} points={points} lost={lost} unused={unused} failing={failing} seconds={seconds:.1}"
+            "schedules={schedules} points={points} lost={lost} unused={unused} failing={failing} \
+             seconds={seconds:.1}"
         )?;
     }
     Ok(match (unwritten, &survey.unused[..]) {
@@ -193,11 +194,26 @@ fn in_words(session: &mut Session<'_>, reach: &Reach) -> Result<(), Error> {
 fn as_json(survey: &Survey, minimized: Option<&Minimized>, seconds: f64) -> Value {
     let group = |reach: &Reach| {
         let Group { target, settings, contract, spec, varied } = &reach.group;
-        let lens = |(name, points, recorded): &(String, usize, usize)| json!({ "name": name, "points": points, "recorded": recorded, "lost": lost_of(reach, name) });
-        let loss = |it: &Loss| json!({ "lens": it.lens, "file": it.file.display().to_string(), "line": it.line, "goal": it.goal });
+        let lens = |(name, points, recorded): &(String, usize, usize)| {
+            json!({
+                "name": name,
+                "points": points,
+                "recorded": recorded,
+                "lost": lost_of(reach, name),
+            })
+        };
+        let loss = |it: &Loss| {
+            json!({
+                "lens": it.lens,
+                "file": it.file.display().to_string(),
+                "line": it.line,
+                "goal": it.goal,
+            })
+        };
+        let settings: Map<_, _> = settings.iter().map(|(name, value)| (name.clone(), json!(value))).collect();
         json!({
             "target": target,
-            "settings": settings.iter().map(|(name, value)| (name.clone(), json!(value))).collect::<Map<_, _>>(),
+            "settings": settings,
             "contract": contract,
             "spec": spec,
             "varied": varied,

@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 /// The schedule gets a comment that says what it shows. Say there why it happens, as soon as you know.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Examples:\n  misrule keep 63b7d7bb --comment 'n3 accepts a late AcceptSync and drops a decided entry.'\n  \
+    after_help = "Examples:\n  misrule keep 63b7d7bb --comment 'n3 accepts a late AcceptSync and drops a \
+                  decided entry.'\n  \
                   misrule keep runs/omnipaxos/latest/failures/0001-* --name late-accept-sync"
 )]
 pub(super) struct Arguments {

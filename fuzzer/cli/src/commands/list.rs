@@ -134,7 +134,8 @@ fn predicates(target: &Target, out: &mut String) {
     if !names.is_empty() {
         let _ = writeln!(
             out,
-            "\npredicates by class (--lens predicates:NAME+CLASS+not-NAME:N; up to N of them make a coverage point)"
+            "\npredicates by class (--lens predicates:NAME+CLASS+not-NAME:N; up to N of them make a \
+             coverage point)"
         );
     }
     names.sort_by_key(|predicate| predicate.class);

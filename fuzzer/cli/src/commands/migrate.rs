@@ -86,11 +86,13 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let count = |wanted: Outcome| results.iter().filter(|(outcome, _)| *outcome == wanted).count();
     let counts = OUTCOMES.iter().rev().map(|(outcome, name, _)| (*name, count(*outcome)));
     if arguments.json {
+        let outcomes: serde_json::Map<_, _> =
+            counts.map(|(name, count)| (name.to_owned(), count.into())).collect();
         let object = json!({
             "format": FORMAT,
             "dry_run": arguments.dry_run,
             "schedules": results.len(),
-            "outcomes": counts.map(|(name, count)| (name.to_owned(), count.into())).collect::<serde_json::Map<_, _>>(),
+            "outcomes": outcomes,
             "results": results.iter().map(|(_, result)| result).collect::<Vec<_>>(),
         });
         write_json(session, &object)?;

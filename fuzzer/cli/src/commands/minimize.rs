@@ -248,8 +248,8 @@ fn ends_process(
     } else {
         writeln!(
             session.out,
-            "file={} out={} verdict=fail steps_before={before} steps_minimized={steps} executions={executions} \
-             minimal={minimal}",
+            "file={} out={} verdict=fail steps_before={before} steps_minimized={steps} \
+             executions={executions} minimal={minimal}",
             word(&loaded.path),
             word(&out.display().to_string())
         )?;
@@ -303,7 +303,8 @@ impl Summary<'_> {
         }
         writeln!(
             session.out,
-            "\nfile={} out={} verdict={} fingerprint={} steps_before={} steps_minimized={} executions={} minimal={}",
+            "\nfile={} out={} verdict={} fingerprint={} steps_before={} steps_minimized={} \
+             executions={} minimal={}",
             word(self.file),
             word(self.out),
             self.verdict(),

@@ -25,7 +25,8 @@ use std::time::Duration;
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule regress\n  misrule regress corpus/kv --junit target/junit.xml\n  \
-                  misrule regress --repair\n  misrule regress --repair --update   # then review the changes with git diff"
+                  misrule regress --repair\n  misrule regress --repair --update   # then review the \
+                  changes with git diff"
 )]
 pub(super) struct Arguments {
     /// Directory with schedules, at any depth; or one schedule
@@ -115,7 +116,13 @@ fn counts(tested: &[Tested]) -> BTreeMap<&'static str, u64> {
 fn as_json(tested: &[Tested], seconds: f64) -> Value {
     let results = tested.iter().map(|tested| {
         let Tested { file, outcome, text, seconds, diff, .. } = tested;
-        json!({ "file": file, "outcome": outcome.word_and_code().0, "text": text, "seconds": seconds, "diff": diff })
+        json!({
+            "file": file,
+            "outcome": outcome.word_and_code().0,
+            "text": text,
+            "seconds": seconds,
+            "diff": diff,
+        })
     });
     json!({
         "schedules": tested.len(),

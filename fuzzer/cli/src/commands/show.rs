@@ -64,7 +64,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             "steps": replay.steps(),
             "shown": count,
             "verdict": checked.verdict,
-            "violation": violation.map(|it| json!({ "step": last, "property": it.property, "message": it.message })),
+            "violation": violation.map(|it| json!({
+                "step": last,
+                "property": it.property,
+                "message": it.message,
+            })),
             "trace": steps.iter().map(Step::json).collect::<Value>(),
         });
         return write_json(session, &object).map(|()| OK);

@@ -26,7 +26,11 @@ impl Sandbox {
     }
 
     fn grown(&self, seed: u64, directory: &str) -> serde_json::Value {
-        let ran = self.on(FIXED, &format!("fuzz lock --strategy frontier --lens shape,trace --seed {seed} --steps 2000 --corpus {directory} --json"));
+        let line = format!(
+            "fuzz lock --strategy frontier --lens shape,trace --seed {seed} --steps 2000 \
+             --corpus {directory} --json"
+        );
+        let ran = self.on(FIXED, &line);
         assert_eq!(ran.code, 0, "{ran:?}");
         ran.json()
     }

@@ -104,7 +104,8 @@ fn a_lock_has_one_holder() {
 
 #[test]
 fn a_transaction_on_registers_is_atomic() {
-    let text = "0 :invoke :txn [[:write :x 1] [:write :y 1]]\n1 :invoke :txn [[:read :x nil] [:read :y nil]]\n\
+    let text = "0 :invoke :txn [[:write :x 1] [:write :y 1]]\n\
+                1 :invoke :txn [[:read :x nil] [:read :y nil]]\n\
                 1 :ok :txn [[:read :x 1] [:read :y Y]]";
     expect(&text.replace('Y', "1"), "multi-register", 0, "");
     expect(&text.replace('Y', "0"), "multi-register --initial 0", 1, "");
@@ -168,8 +169,10 @@ fn a_register_may_hold_pairs() {
 
 #[test]
 fn a_failure_that_the_times_deny_is_unknown() {
-    let text = "{:process 1 :type :invoke :f :read :time 30}\n{:process 1 :type :ok :f :read :value 1 :time 40}\n\
-                {:process 0 :type :invoke :f :write :value 1 :time 10}\n{:process 0 :type :ok :f :write :time 20}";
+    let text = "{:process 1 :type :invoke :f :read :time 30}\n\
+                {:process 1 :type :ok :f :read :value 1 :time 40}\n\
+                {:process 0 :type :invoke :f :write :value 1 :time 10}\n\
+                {:process 0 :type :ok :f :write :time 20}";
     expect(text, "register", 2, "`time` goes backward in line 3");
     expect(
         &text.replace(":value 1 :time 40", ":value 2 :time 40"),
@@ -209,7 +212,8 @@ fn a_history_without_results_does_not_pass_silently() {
 
 #[test]
 fn a_sequential_check_blames_the_operation_that_does_not_fit() {
-    let text = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1\n0 :invoke :read nil\n0 :ok :read 9";
+    let text = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1\n\
+                0 :invoke :read nil\n0 :ok :read 9";
     let told = check(text, "register --sequential --json").json();
     assert_eq!(told["explanation"]["misplaced"]["operation"], "process 0: read -> 9");
 }

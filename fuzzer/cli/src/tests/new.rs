@@ -94,7 +94,8 @@ fn the_ci_file_fetches_the_commit_that_the_clone_had() {
     };
     let commit = "git -c user.name=x -c user.email=x -c commit.gpgsign=false commit -qam x";
     shell(&format!(
-        "git init -q \"it's\"; cd it*; mkdir -p fuzzer/cli; echo then >fuzzer/cli/Cargo.toml; git add .; {commit}"
+        "git init -q \"it's\"; cd it*; mkdir -p fuzzer/cli; echo then >fuzzer/cli/Cargo.toml; git \
+         add .; {commit}"
     ));
     assert_eq!(sandbox.run("new project --misrule it's").code, 0);
     assert_eq!(sandbox.run("new nodes --kind process --misrule it's").code, 0);

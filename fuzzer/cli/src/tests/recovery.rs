@@ -67,7 +67,8 @@ fn a_perpetual_partition_is_unknown() {
             STALLS.replace("recover 1,2", "recover 2"),
             "unknown",
             2,
-            "a perpetual partition refutes nothing: the core 2 leaves out 1 nodes, and at most 0 may stay away",
+            "a perpetual partition refutes nothing: the core 2 leaves out 1 nodes, and at most 0 \
+             may stay away",
         ),
         ("no promise", without("set promises=on\n"), "unknown", 2, "toy promises no progress"),
     ] {

@@ -45,8 +45,8 @@ fn each_outcome_is_told_in_one_line() {
         assert!(line.starts_with(&format!("corpus/toy/{file}")) && line.contains(text), "{line}");
     }
     assert!(lines[1].contains("; from step 5 on, 1 of 5 choices did not fit"), "{}", lines[1]);
-    let summary = "schedules=8 diverged=1 drifted=1 fails_as_recorded=1 fails_otherwise=2 passes_as_recorded=1 \
-                   passes_now=1 unreadable=1 seconds=";
+    let summary = "schedules=8 diverged=1 drifted=1 fails_as_recorded=1 fails_otherwise=2 \
+                   passes_as_recorded=1 passes_now=1 unreadable=1 seconds=";
     assert!(lines.len() == 7 && lines[6].starts_with(summary), "{ran:?}");
     let object = sandbox.run("regress corpus/toy --json").json();
     assert_eq!((&object["schedules"], &object["outcomes"]["passes-now"]), (&8.into(), &1.into()), "{object}");

@@ -60,7 +60,8 @@ fn a_check_counts_states_and_says_what_it_left_out() {
 #[test]
 fn a_module_and_its_configuration_may_be_saved_in_any_way() {
     let sandbox = Sandbox::new();
-    let module = "---- MODULE Word ----\nCONSTANT Given\nVARIABLE w\nInit == w = \"café\"\nNext == w' = w\nOther == w # Given\n====\n";
+    let module = "---- MODULE Word ----\nCONSTANT Given\nVARIABLE w\nInit == w = \"café\"\n\
+                  Next == w' = w\nOther == w # Given\n====\n";
     let config = "CONSTANT Given = \"café\"\nINIT Init NEXT Next INVARIANT Other\n";
     for (name, text) in [("Word.tla", module), ("Word.cfg", config)] {
         for (how, file) in saved_in_many_ways(text) {

@@ -73,7 +73,8 @@ fn flags_describe_a_bank() {
 
 #[test]
 fn what_jepsen_accepts_of_a_set_is_a_warning() {
-    let stale = "0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read #{}\n0 :invoke :read nil\n0 :ok :read #{1}";
+    let stale = "0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read #{}\n\
+                 0 :invoke :read nil\n0 :ok :read #{1}";
     expect(stale, "set-full", 0, "line 4: stale: a read lacks 1");
     expect(stale, "set-full --strict", 1, "");
     let told = check(stale, "set-full --json").json();

@@ -229,9 +229,9 @@ fn a_deadlock_names_tasks_and_what_they_wait_for() {
     let deadlock = executor.deadlock(may_wait).unwrap();
     assert_eq!(
         deadlock.to_string(),
-        "left waits for a channel or a lock; right waits for a channel or a lock; \
-         never waits, and nothing can wake it; joins waits for the end of never; holder waits for a oneshot value; \
-         gave-up waits, and nothing can wake it"
+        "left waits for a channel or a lock; right waits for a channel or a lock; never waits, and \
+         nothing can wake it; joins waits for the end of never; holder waits for a oneshot value; gave-up \
+         waits, and nothing can wake it"
     );
     assert_eq!(executor.deadlock(|_| true), None, "all may wait");
     assert_eq!(executor.deadlock(|task| task != "served"), None, "a timer is pending");

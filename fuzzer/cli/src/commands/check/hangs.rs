@@ -116,7 +116,11 @@ impl Running {
         let mut out = vec![format!("FAILED  execution-ends: {what} has not ended after {seconds} s\n")];
         let numbered = (1..).zip(&lines).skip(step.saturating_sub(SHOWN + 1));
         out.extend(numbered.map(|(number, line): (u32, _)| format!("{number:>6}  {line}")));
-        out.push("\nA node loops or blocks. `fuzz` saves a schedule that hangs; for slow steps, raise --hang-after.".to_owned());
+        out.push(
+            "\nA node loops or blocks. `fuzz` saves a schedule that hangs; for slow steps, raise \
+             --hang-after."
+                .to_owned(),
+        );
         out.push(format!("target={} verdict=fail property=execution-ends step={step}", word(target)));
         out.join("\n")
     }

@@ -96,7 +96,8 @@ pub(super) fn print_causes(session: &mut Session<'_>, suspects: &[Asked], hint: 
 /// The likely cause of a difference that no call explains.
 pub(super) fn hint(first: &str, second: &str) -> &'static str {
     if first == second {
-        return "only the first executions of a process differ: look for a `static` that is set once, such as a `OnceLock`";
+        return "only the first executions of a process differ: look for a `static` that is set once, such \
+                as a `OnceLock`";
     }
     let numbers = |line: &str| {
         let words = line.split(|c: char| !c.is_ascii_alphanumeric());
@@ -105,14 +106,16 @@ pub(super) fn hint(first: &str, second: &str) -> &'static str {
     let differing = numbers(first).into_iter().zip(numbers(second)).find(|(first, second)| first != second);
     match differing {
         Some((first, second)) if is_address(first) && is_address(second) => {
-            "an address in memory: look for `{:p}`, `as *const` and `as usize`, and for code that hashes or sorts pointers"
+            "an address in memory: look for `{:p}`, `as *const` and `as usize`, and for code that hashes \
+             or sorts pointers"
         }
         Some((first, second)) if first < second && !is_address(second) => {
-            "a number that grows from one execution to the next: look for a `static` or a `thread_local!` that counts"
+            "a number that grows from one execution to the next: look for a `static` or a \
+             `thread_local!` that counts"
         }
         _ => {
-            "no call accounts for it: look for a `static` or a `thread_local!` that outlives an execution, and for addresses \
-             that are hashed or compared"
+            "no call accounts for it: look for a `static` or a `thread_local!` that outlives an \
+             execution, and for addresses that are hashed or compared"
         }
     }
 }

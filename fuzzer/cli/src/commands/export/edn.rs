@@ -61,7 +61,8 @@ pub(super) fn text(
 /// Whether the transactions are on lists.
 fn appends(history: &History) -> bool {
     fn has_append(value: &Value) -> bool {
-        matches!(value, Value::List(parts) if parts.first() == Some(&"append".into()) || parts.iter().any(has_append))
+        let Value::List(parts) = value else { return false };
+        parts.first() == Some(&"append".into()) || parts.iter().any(has_append)
     }
     history.operations().iter().any(|operation| has_append(&operation.argument))
 }

@@ -26,15 +26,17 @@ use std::time::Duration;
 #[command(group(ArgGroup::new("served").args(["web", "metrics"]).multiple(true)))]
 // Each flag needs a heading. `help::COMMON_OF_FUZZ` names those that `-h` shows.
 #[command(after_long_help = "Examples:\n  misrule fuzz omnipaxos\n  \
-                  misrule fuzz omnipaxos --contract fifo --set trim=off --time 10m --stop-after 0\n  \
-                  misrule fuzz broadcast --set node=\"python3 broadcast.py\" --set nodes=5\n  \
-                  misrule fuzz two-phase-commit --strategy random --seed $(git rev-parse HEAD) --steps 1e8 --json\n  \
-                  misrule fuzz two-phase-commit --spec TwoPhaseCommitMap.tla --view Progress\n  \
-                  misrule fuzz raft --vary all --corpus seeds/raft --time 8h --stop-after 0\n  \
-                  misrule fuzz --resume runs/omnipaxos/latest --time 16h\n  \
-                  misrule fuzz nightly --time 1h\n\n\
-                  Named campaigns are tables in misrule.toml, beside corpus/. Keys are the flags; the command line wins:\n  \
-                  [nightly]\n  target = \"omnipaxos\"\n  time = \"8h\"\n  set = [\"trim=off\", \"nodes=5\"]")]
+    misrule fuzz omnipaxos --contract fifo --set trim=off --time 10m --stop-after 0\n  \
+    misrule fuzz broadcast --set node=\"python3 broadcast.py\" --set nodes=5\n  \
+    misrule fuzz two-phase-commit --strategy random --seed $(git rev-parse HEAD) --steps 1e8 --json\n  \
+    misrule fuzz two-phase-commit --spec TwoPhaseCommitMap.tla --view Progress\n  \
+    misrule fuzz raft --vary all --corpus seeds/raft --time 8h --stop-after 0\n  \
+    misrule fuzz --resume runs/omnipaxos/latest --time 16h\n  \
+    misrule fuzz nightly --time 1h\n\n\
+    Named campaigns are tables in misrule.toml, beside corpus/. Keys are the \
+    flags; the command line wins:\n  \
+    [nightly]\n  target = \"omnipaxos\"\n  time = \"8h\"\n  \
+    set = [\"trim=off\", \"nodes=5\"]")]
 pub(super) struct Arguments {
     /// The target, or a campaign of misrule.toml; optional if only one target is registered
     #[arg(help_heading = TARGET)]
@@ -102,11 +104,13 @@ pub(super) struct Arguments {
     #[arg(help_heading = SPECIFICATION)]
     conformance: Option<Conformance>,
     /// When to end an execution without faults and check that the nodes make progress
-    #[arg(long, value_name = "WHEN", default_value = "sampled", value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
+    #[arg(long, value_name = "WHEN", default_value = "sampled")]
+    #[arg(value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
     #[arg(help_heading = SEARCH)]
     recovery: RecoveryWhen,
     /// Whether the search returns to a state by a snapshot or by a replay; `compare` does both. Results stay the same
-    #[arg(long, value_name = "USE", default_value = "on", value_parser = one_of(&SnapshotUse::ALL), ignore_case = true)]
+    #[arg(long, value_name = "USE", default_value = "on")]
+    #[arg(value_parser = one_of(&SnapshotUse::ALL), ignore_case = true)]
     #[arg(help_heading = WORKERS)]
     snapshots: SnapshotUse,
     /// Exit with 2 instead of 0 if the campaign missed something, e.g. a goal or a fault
@@ -116,7 +120,8 @@ pub(super) struct Arguments {
     workers: WorkerFlags,
     /// Number of tasks that can run in parallel, which limits the useful workers. Changing it changes the
     /// results
-    #[arg(long, value_name = "N", default_value_t = Options::default().shards, value_parser = clap::value_parser!(u32).range(1..=4096))]
+    #[arg(long, value_name = "N", default_value_t = Options::default().shards)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=4096))]
     #[arg(help_heading = WORKERS)]
     shards: u32,
     /// Coverage corpus: start from the schedules in DIR, and add those that reach new coverage. Any build may have written them
@@ -132,7 +137,8 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "URL", help_heading = WORKERS)]
     join: Option<String>,
     /// Serve the campaign's page while it runs; without an address, at a free port of this machine
-    #[arg(long, value_name = "ADDRESS", num_args = 0..=1, require_equals = true, default_missing_value = "127.0.0.1:0")]
+    #[arg(long, value_name = "ADDRESS", num_args = 0..=1)]
+    #[arg(require_equals = true, default_missing_value = "127.0.0.1:0")]
     #[arg(help_heading = OUTPUT)]
     web: Option<String>,
     /// Serve metrics for Prometheus, e.g. at 127.0.0.1:9184
@@ -188,7 +194,8 @@ pub(crate) struct WorkerFlags {
     #[arg(help_heading = WORKERS)]
     workers: Option<usize>,
     /// Memory limit of a worker, e.g. 512M or 4G; a bare number is MiB
-    #[arg(long, value_name = "SIZE", default_value_t = Limits::default().memory, value_parser = numbers::memory)]
+    #[arg(long, value_name = "SIZE", default_value_t = Limits::default().memory)]
+    #[arg(value_parser = numbers::memory)]
     #[arg(help_heading = WORKERS)]
     memory: u64,
     /// Report a hang if a worker shows no progress for TIME

@@ -44,7 +44,13 @@ fn coverage(summary: &Summary) -> Value {
 /// The cost and the yield of each mutator.
 fn mutators(summary: &Summary) -> Value {
     let all = summary.mutators.iter().map(|m| {
-        json!({ "name": m.name, "executions": m.executions, "steps": m.steps, "new_cells": m.new_cells, "failures": m.failures })
+        json!({
+            "name": m.name,
+            "executions": m.executions,
+            "steps": m.steps,
+            "new_cells": m.new_cells,
+            "failures": m.failures,
+        })
     });
     all.collect()
 }
@@ -261,7 +267,8 @@ impl CampaignSummary<'_> {
         let [replayed, repaired, points, added] = [replayed, repaired, points, added].map(grouped);
         let directory = clean(&self.0.plan.options.corpus.as_ref()?.display().to_string());
         Some(format!(
-            "seeds      {replayed} replayed, {repaired} of them repaired or cut; {points} points; {added} added to {directory}\n"
+            "seeds      {replayed} replayed, {repaired} of them repaired or cut; {points} points; {added} \
+             added to {directory}\n"
         ))
     }
 
@@ -329,7 +336,10 @@ impl CampaignSummary<'_> {
             SYMPTOMS.contains(&record.property.as_str()) && !needs_a_fault
         });
         (is_from_n1 && may_be_why).then(|| {
-            format!("hint       if the program expects a node n0, use `--set names=n0` or `{program} maelstrom test --node-count N`\n")
+            format!(
+                "hint       if the program expects a node n0, use `--set names=n0` or `{program} \
+                 maelstrom test --node-count N`\n"
+            )
         })
     }
 
@@ -445,8 +455,8 @@ impl CampaignSummary<'_> {
             count => format!(" inconclusive={count}"),
         };
         format!(
-            "\ntarget={} verdict={} failures={failures} executions={} steps={} seconds={:.3} seed={} corpus_digest={} run={} \
-             findings={failures}{inconclusive}\n",
+            "\ntarget={} verdict={} failures={failures} executions={} steps={} seconds={:.3} seed={} \
+             corpus_digest={} run={} findings={failures}{inconclusive}\n",
             word(plan.target.name),
             self.0.verdict.word_and_code().0,
             summary.executions,

@@ -57,7 +57,8 @@ pub(super) fn find(
     }
     if has_failed && !is_ours && jepsen::ignore_nil_reads(history) && flips(spec, history) {
         hints.push(
-            "Knossos accepts a read of nil in any state, and then this failure goes away: add --ignore-nil-reads"
+            "Knossos accepts a read of nil in any state, and then this failure goes away: add \
+             --ignore-nil-reads"
                 .to_owned(),
         );
     }
@@ -77,10 +78,12 @@ fn of_reads(reads: &workloads::Checked, recorded: &Recorded<'_>) -> Vec<String> 
     hints
 }
 
-const AS_JEPSEN: &str = "in misrule's format, a `cas` that fails without an `error` found another value. If `fail` only means \
-                         that it did not happen, as in Jepsen, the history passes: add --format json";
-const AS_MISRULE: &str = "the file has fields of Jepsen, where `fail` only means that an operation did not happen. If a `cas` \
-                          that fails without an `error` found another value, the history fails: add --format misrule";
+const AS_JEPSEN: &str = "in misrule's format, a `cas` that fails without an `error` found another value. \
+                         If `fail` only means that it did not happen, as in Jepsen, the history passes: \
+                         add --format json";
+const AS_MISRULE: &str = "the file has fields of Jepsen, where `fail` only means that an operation did \
+                          not happen. If a `cas` that fails without an `error` found another value, the \
+                          history fails: add --format misrule";
 
 /// The first value that is read from a register before any write of it was invoked.
 fn first_seen(history: &History) -> Option<&Value> {

@@ -59,7 +59,11 @@ impl Report<'_> {
 
     fn operation(&self, at: usize) -> Json {
         let operation = &self.operations()[at];
-        json!({ "invoked": operation.invoked, "returned": operation.returned, "operation": operation.to_string() })
+        json!({
+            "invoked": operation.invoked,
+            "returned": operation.returned,
+            "operation": operation.to_string(),
+        })
     }
 
     fn anomaly(&self, anomaly: &Anomaly) -> Json {

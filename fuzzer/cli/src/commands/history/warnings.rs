@@ -70,7 +70,8 @@ impl Reading<'_> {
         if !skipped.fields.is_empty() {
             let names: Vec<String> = skipped.fields.iter().map(|name| format!("`{name}`")).collect();
             warnings.push(format!(
-                "these fields were skipped: {}; an object belongs in `key`, an argument or a result in `value`",
+                "these fields were skipped: {}; an object belongs in `key`, an argument or a \
+                 result in `value`",
                 names.join(", ")
             ));
         }
@@ -79,7 +80,8 @@ impl Reading<'_> {
                 Some(Verdict::Fail) => "the history fails in the order of its times too",
                 Some(Verdict::Pass) => {
                     found.withdraw();
-                    "the history fails in the order of the file, and passes in that of its times: sort the events"
+                    "the history fails in the order of the file, and passes in that of its times: \
+                     sort the events"
                 }
                 _ => "the failure is true only if the file has its events in real-time order",
             };

@@ -13,10 +13,10 @@ use std::path::PathBuf;
 /// wall clock. Then `fuzz` searches for --time-limit. Jepsen's flags for SSH and its log are accepted and ignored.
 #[derive(Debug, Args)]
 #[command(args_override_self = true)]
-#[command(
-    after_help = "Examples:\n  misrule maelstrom test -w echo --bin ./node --node-count 1 --time-limit 10\n  \
-                  misrule maelstrom test -w lin-kv --bin raft.py --concurrency 2n --nemesis partition -- --verbose"
-)]
+#[command(after_help = "Examples:\n  misrule maelstrom test -w echo --bin ./node --node-count 1 \
+                  --time-limit 10\n  \
+                  misrule maelstrom test -w lin-kv --bin raft.py --concurrency 2n --nemesis \
+                  partition -- --verbose")]
 pub(super) struct Test {
     /// The workload; `misrule list` shows all
     #[arg(short, long, value_name = "NAME", default_value = "lin-kv")]
@@ -42,16 +42,19 @@ pub(super) struct Test {
     #[arg(long, value_name = "N", default_value = "1n", value_parser = concurrency)]
     pub(super) concurrency: Concurrency,
     /// Seconds of steady requests, and of the search
-    #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = value_parser!(u64).range(1..=86_400))]
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    #[arg(value_parser = value_parser!(u64).range(1..=86_400))]
     pub(super) time_limit: u64,
     /// Search this many times as long
-    #[arg(long = "test-count", value_name = "N", default_value_t = 1, value_parser = value_parser!(u64).range(1..=10_000))]
+    #[arg(long = "test-count", value_name = "N", default_value_t = 1)]
+    #[arg(value_parser = value_parser!(u64).range(1..=10_000))]
     pub(super) repeats: u64,
     /// Requests per second in the steady execution
     #[arg(long, default_value_t = 5.0, value_parser = rate)]
     pub(super) rate: f64,
     /// Mean delay of a message
-    #[arg(long, value_name = "MILLIS", default_value_t = 0, value_parser = value_parser!(u64).range(..=60_000))]
+    #[arg(long, value_name = "MILLIS", default_value_t = 0)]
+    #[arg(value_parser = value_parser!(u64).range(..=60_000))]
     pub(super) latency: u64,
     /// Distribution of that delay
     #[arg(long, value_name = "TYPE", default_value = "constant")]

@@ -19,7 +19,8 @@ use translate::Translation;
 /// Takes Maelstrom's command line: put `misrule` in front of `maelstrom test ...`
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
-                  misrule maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --rate 10 --nemesis partition")]
+                        misrule maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 \
+                        --rate 10 --nemesis partition")]
 pub(super) struct Arguments {
     #[command(subcommand)]
     command: Command,

@@ -95,7 +95,8 @@ fn what_means_something_else_here_gets_one_line() {
 #[test]
 fn bad_values_are_refused() {
     let lines = "--rate=-1 --rate=NaN --concurrency=0 --concurrency=n --concurrency=2x --availability=1.5 \
-                 --availability=0/0 --nemesis=kill --node-count=0 --time-limit=0 --latency-dist=normal --speed=1";
+                 --availability=0/0 --nemesis=kill --node-count=0 --time-limit=0 \
+                 --latency-dist=normal --speed=1";
     for flag in lines.split_whitespace() {
         assert!(Line::try_parse_from(["test", "--bin", "node", flag]).is_err(), "{flag}");
     }

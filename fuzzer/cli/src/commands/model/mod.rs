@@ -80,7 +80,8 @@ struct TlaFlags {
     #[arg(long)]
     skip_liveness: bool,
     /// Check this recorded trace of JSON lines; the TLA+ file is its mapping
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["simulate", "seed", "workers", "memory", "trust", "states_max"])]
+    #[arg(long, value_name = "FILE")]
+    #[arg(conflicts_with_all = ["simulate", "seed", "workers", "memory", "trust", "states_max"])]
     trace: Option<PathBuf>,
     /// Check N random behaviors instead of all states
     #[arg(long, value_name = "N", value_parser = numbers::some_count, conflicts_with = "states_max")]

@@ -75,10 +75,11 @@ impl Kind {
 }
 
 /// Names that a crate cannot have: keywords, crates that are always there, and directories of cargo.
-const RESERVED: &str = "abstract alloc as async await become box break const continue core crate do dyn else enum extern \
-                     false final fn for gen if impl in let loop macro match mod move mut override priv proc_macro pub \
-                     ref return self static std struct super test trait true try type typeof unsafe unsized use virtual \
-                     where while yield build deps examples incremental";
+const RESERVED: &str = "abstract alloc as async await become box break const continue core crate do dyn \
+                        else enum extern false final fn for gen if impl in let loop macro match mod move \
+                        mut override priv proc_macro pub ref return self static std struct super test \
+                        trait true try type typeof unsafe unsized use virtual where while yield build \
+                        deps examples incremental";
 
 /// Functions of the templates. The target's function is named after the project, so these names would clash.
 const FUNCTIONS: [&str; 3] = ["main", "replicated", "target"];

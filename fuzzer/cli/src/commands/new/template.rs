@@ -42,15 +42,32 @@ macro_rules! template {
 
 pub(super) const LIBRARY: Template =
     template!("ping-pong": "src/main.rs", "tests/corpus.rs", "corpus/ping-pong/lost-ping.schedule");
-pub(super) const REPLICATED_LOG: Template = template!("raft-register": "src/main.rs", "tests/corpus.rs", "corpus/raft-register/write-is-answered.schedule");
+pub(super) const REPLICATED_LOG: Template = template!(
+    "raft-register":
+    "src/main.rs",
+    "tests/corpus.rs",
+    "corpus/raft-register/write-is-answered.schedule"
+);
 pub(super) const MODEL: Template =
     template!("token-lock": "src/main.rs", "tests/corpus.rs", "corpus/token-lock/one-round.schedule");
 pub(super) const TOKIO: Template = template!(
-    "tokio-register": "src/main.rs", "src/service.rs", "tests/corpus.rs", "corpus/tokio-register/write-is-read.schedule"
+    "tokio-register":
+    "src/main.rs",
+    "src/service.rs",
+    "tests/corpus.rs",
+    "corpus/tokio-register/write-is-read.schedule"
 );
 pub(super) const TONIC: Template = template!(
-    "tonic-register": "build.rs", "proto/register.proto", "src/lib.rs", "src/store.rs", "src/bin/tonic-register-server.rs",
-    "src/main.rs", "tests/corpus.rs", "tests/it/main.rs", "corpus/tonic-register/read-after-restart.schedule"
+    "tonic-register":
+    "build.rs",
+    "proto/register.proto",
+    "src/lib.rs",
+    "src/store.rs",
+    "src/bin/tonic-register-server.rs",
+    "src/main.rs",
+    "tests/corpus.rs",
+    "tests/it/main.rs",
+    "corpus/tonic-register/read-after-restart.schedule"
 );
 
 impl Template {
@@ -66,7 +83,8 @@ impl Template {
         let mut ignored = "/runs\n/seeds\n/target\n".to_owned();
         if let Source::Clone(clone) = source {
             let config = format!(
-                "# For this machine only. Projects of one clone share what they compile.\n[build]\nbuild-dir = {}\n",
+                "# For this machine only. Projects of one clone share what they compile.\n[build]\n\
+                 build-dir = {}\n",
                 json!(clone.join("target").to_string_lossy())
             );
             write(&folder.join(".cargo/config.toml"), &config)?;

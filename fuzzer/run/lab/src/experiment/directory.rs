@@ -67,8 +67,10 @@ impl ExperimentDirectory {
         let text = match self.records()?.last() {
             Some(last) => contradiction(&last.experiment, experiment).map(|text| {
                 let hash = &last.registration;
-                format!("{text}; {shown} holds results of what was registered as {hash}, which may only be extended by \
-                         campaigns, bugs and arms")
+                format!(
+                    "{text}; {shown} holds results of what was registered as {hash}, which may only \
+                     be extended by campaigns, bugs and arms"
+                )
             }),
             None if rows.is_empty() => None,
             None => Some(format!("{shown} holds results, and nothing says of which experiment")),

@@ -131,7 +131,8 @@ mod tests {
     use crate::experiment::file::File;
 
     const CLEAN: &str = "question = \"q\"\nseed = 1\ncampaigns = 20\nexecutions = 1500000\n\
-        [[bug]]\ntarget = \"toy\"\nbudget = \"5400s\"\n[[bug]]\ntarget = \"other\"\n[[arm]]\nguidance = \"random\"\n";
+                         [[bug]]\ntarget = \"toy\"\nbudget = \"5400s\"\n[[bug]]\ntarget = \"other\"\n\
+                         [[arm]]\nguidance = \"random\"\n";
 
     fn registration(text: String) -> Result<String, String> {
         let file = File::read("x.toml", text).map_err(|error| error.to_string())?;

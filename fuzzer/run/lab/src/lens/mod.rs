@@ -250,8 +250,10 @@ mod tests {
     use misrule_world::Rng;
 
     const FILE: &str = concat!(
-        r#"{"type":"run","format":1,"target":"t","guidance":"g","lens":["pairs@impl"],"keys_beyond":[0],"executions":9,"#,
-        r#""executions_entering":9,"steps":2000000,"steps_followed":7,"transitions":[["crash",0],["vote",3]]}"#,
+        r#"{"type":"run","format":1,"target":"t","guidance":"g","lens":["pairs@impl"],"#,
+        r#""keys_beyond":[0],"executions":9,"#,
+        r#""executions_entering":9,"steps":2000000,"steps_followed":7,"#,
+        r#""transitions":[["crash",0],["vote",3]]}"#,
         "\n",
         r#"{"type":"sample","executions":1,"steps":90,"seconds":0.1,"cells":[[0,0,2],[0,1,1]]}"#,
         "\n",

@@ -53,7 +53,8 @@ impl Verdict {
             }
             Self::Coarse(median) => {
                 format!(
-                    "half of its coverage points were each reached by {median} or more executions, which is at least half of those measured"
+                    "half of its coverage points were each reached by {median} or more executions, which \
+                     is at least half of those measured"
                 )
             }
             Self::NotEnough => {

@@ -22,8 +22,9 @@ pub(crate) fn experiment_page(experiment: &Experiment) -> String {
     verdicts(&experiment.verdicts, &mut out);
     charts(
         "How long it takes",
-        "Each curve is the share of campaigns that have not found the bug yet: lower is sooner. Bands are pointwise 95 % intervals; charts of more than four curves have none, and the tables have the intervals. A mark is where \
-         campaigns ended with their budget.",
+        "Each curve is the share of campaigns that have not found the bug yet: lower is sooner. Bands are \
+         pointwise 95 % intervals; charts of more than four curves have none, and the tables have the \
+         intervals. A mark is where campaigns ended with their budget.",
         &experiment.survival,
         &mut out,
     );
@@ -32,8 +33,9 @@ pub(crate) fn experiment_page(experiment: &Experiment) -> String {
     }
     charts(
         "Coverage",
-        "Coverage counts the states that a lens distinguished, not bugs. Each curve is the median of the campaigns that \
-         were still running, with their quartiles where a chart has no more than four curves.",
+        "Coverage counts the states that a lens distinguished, not bugs. Each curve is the median of the \
+         campaigns that were still running, with their quartiles where a chart has no more \
+         than four curves.",
         &experiment.coverage,
         &mut out,
     );

@@ -51,8 +51,9 @@ impl Overall<'_> {
         let [mean, least, most] = factors.map(short);
         let doubt = if (low..=high).contains(&1.0) { ", which may be chance" } else { "" };
         format!(
-            "`{arm}` against `{against}`: {mean} [{least}, {most}] times {word} in the geometric mean of {bugs} bugs{doubt}; \
-             {first} of its campaigns and {second} of the other's found nothing and count as their budget."
+            "`{arm}` against `{against}`: {mean} [{least}, {most}] times {word} in the geometric mean of \
+             {bugs} bugs{doubt}; {first} of its campaigns and {second} of the other's found nothing and \
+             count as their budget."
         )
     }
 
@@ -79,7 +80,9 @@ pub(crate) fn table(overall: &[Overall<'_>]) -> Option<Table> {
     };
     (!overall.is_empty()).then(|| Table {
         title: "All bugs together".to_owned(),
-        caption: "Geometric means with 95 % intervals, bootstrapped over bugs. A campaign that found nothing counts as its budget.".to_owned(),
+        caption: "Geometric means with 95 % intervals, bootstrapped over bugs. A campaign that found \
+                  nothing counts as its budget."
+            .to_owned(),
         columns: ["arm", "against", "bugs", "times sooner", "found nothing"].map(str::to_owned).to_vec(),
         rows: overall.iter().map(row).collect(),
         words: 2,
@@ -97,7 +100,8 @@ mod tests {
     /// `pct` finds the first `found` of six bugs in 5 s. `random` finds nothing in 20 s.
     fn sentences(found: usize) -> Vec<String> {
         let bugs = ["a", "b", "c", "d", "e", "f"];
-        let head = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '20s'\n[[arm]]\nguidance = ['random', 'pct']\n";
+        let head = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '20s'\n[[arm]]\n\
+                    guidance = ['random', 'pct']\n";
         let text = head.to_owned() + &bugs.map(|bug| format!("[[bug]]\ntarget = '{bug}'\n")).concat();
         let experiment = File::read("x", text).unwrap().experiment;
         let mut rows = Vec::new();
@@ -122,8 +126,9 @@ mod tests {
 
     #[test]
     fn only_found_bugs_count_and_four_are_too_few() {
-        let expected = "`pct` against `random`: 4.00 [4.00, 4.00] times sooner in the geometric mean of 5 bugs; \
-                        0 of its campaigns and 10 of the other's found nothing and count as their budget.";
+        let expected = "`pct` against `random`: 4.00 [4.00, 4.00] times sooner in the geometric mean of 5 \
+                        bugs; 0 of its campaigns and 10 of the other's found nothing and count as \
+                        their budget.";
         assert_eq!(sentences(5), [expected]);
         assert!(sentences(4).is_empty());
     }

@@ -108,7 +108,8 @@ impl Results<'_> {
         let overran = overruns(self.rows);
         if lost + overran > 0 {
             notices.push(format!(
-                "Of {} campaigns, {overran} overran and {lost} were lost. Each counts as a miss that cost its budget.",
+                "Of {} campaigns, {overran} overran and {lost} were lost. Each counts as a miss that \
+                 cost its budget.",
                 self.rows.len()
             ));
         }
@@ -173,7 +174,9 @@ impl Results<'_> {
         };
         Table {
             title: "Bugs".to_owned(),
-            caption: "Times are in the unit of the budget. The 95 % intervals are Wilson's for the share, and Brookmeyer and Crowley's for the median. The mean caps each time at the budget, and is shown with its standard error."
+            caption: "Times are in the unit of the budget. The 95 % intervals are Wilson's for the share, \
+                      and Brookmeyer and Crowley's for the median. The mean caps each time at the budget, \
+                      and is shown with its standard error."
                 .to_owned(),
             columns: heads.map(str::to_owned).to_vec(),
             rows: self.cells.iter().map(row).collect(),
@@ -209,8 +212,9 @@ impl Results<'_> {
         Table {
             title: "Comparisons".to_owned(),
             caption: format!(
-                "Every arm against `{}`. Times sooner: ratio of the means in the budget. A12: \
-                 chance that a campaign of the arm is faster. p: log-rank test; corrected by Holm's method over all rows.",
+                "Every arm against `{}`. Times sooner: ratio of the means in the budget. A12: chance that \
+                 a campaign of the arm is faster. p: log-rank test; corrected by Holm's method \
+                 over all rows.",
                 self.experiment.against
             ),
             columns: heads.map(str::to_owned).to_vec(),
@@ -257,9 +261,9 @@ impl Results<'_> {
         };
         Table {
             title: "Effort and coverage".to_owned(),
-            caption: "Medians until the bug was found: a dash where fewer than half of the campaigns found it. Returning: share \
-                      of the steps that were spent on returning to states. Others: campaigns that met failures which are \
-                      not the bug."
+            caption: "Medians until the bug was found: a dash where fewer than half of the campaigns \
+                      found it. Returning: share of the steps that were spent on returning to states. \
+                      Others: campaigns that met failures which are not the bug."
                 .to_owned(),
             columns: heads.map(str::to_owned).to_vec(),
             rows: self.cells.iter().map(row).collect(),

@@ -67,7 +67,8 @@ impl Comparison<'_> {
                 )
             }
             Some(needed) => format!(
-                "they look alike: to tell a difference as small as the one seen, about {} campaigns a side would be needed",
+                "they look alike: to tell a difference as small as the one seen, about {} campaigns a \
+                 side would be needed",
                 grouped(needed)
             ),
             None => "no difference was seen, so that no number of campaigns would show one".to_owned(),
@@ -75,7 +76,8 @@ impl Comparison<'_> {
         if self.corrected.is_none() {
             let medians = self.medians();
             return format!(
-                "{sizes} are too few for a test ({medians}); at least {CAMPAIGNS_TO_TEST} a side, and {needed}"
+                "{sizes} are too few for a test ({medians}); at least {CAMPAIGNS_TO_TEST} a \
+                 side, and {needed}"
             );
         }
         format!("{}; {}; {needed}", self.medians(), self.test_words())
@@ -148,8 +150,9 @@ mod tests {
     use crate::page::VerdictKind;
     use crate::report::figures::{cells, comparisons};
 
-    const FILE: &str = "question = \"q\"\nseed = 1\ncampaigns = 20\nbudget = \"20s\"\n[[bug]]\ntarget = \"b\"\n\
-        [[arm]]\nguidance = \"random\"\n[[arm]]\nguidance = \"frontier\"\n";
+    const FILE: &str = "question = \"q\"\nseed = 1\ncampaigns = 20\nbudget = \"20s\"\n[[bug]]\n\
+                        target = \"b\"\n\
+                        [[arm]]\nguidance = \"random\"\n[[arm]]\nguidance = \"frontier\"\n";
 
     /// Campaigns of both arms: `None` is censored.
     fn verdict(random: &[Option<f64>], frontier: &[Option<f64>]) -> (VerdictKind, String) {
@@ -178,7 +181,9 @@ mod tests {
     fn a_clear_difference_is_told() {
         let (kind, text) = verdict(&around(8.0), &around(1.0));
         assert_eq!(kind, VerdictKind::Sooner);
-        assert!(text.starts_with("`frontier` finds it sooner than `random`: median 0.950 s against 7.60 s (8.00 times shorter); A12 1.00 ["), "{text}");
+        let start = "`frontier` finds it sooner than `random`: median 0.950 s against 7.60 s (8.00 times \
+                     shorter); A12 1.00 [";
+        assert!(text.starts_with(start), "{text}");
         let (kind, text) = verdict(&around(1.0), &[None; 20]);
         assert_eq!(kind, VerdictKind::Later);
         assert!(text.contains("median over 20.0 s against 0.950 s (at least 21.1 times longer)"), "{text}");

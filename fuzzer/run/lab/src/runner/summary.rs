@@ -47,7 +47,8 @@ impl Summary<'_> {
             let name = &self.file.name;
             let state = &self.record.file_state;
             session.warn(&format!(
-                "{name} is {state}, so this experiment is not preregistered; commit the file before the first run"
+                "{name} is {state}, so this experiment is not preregistered; commit the file before \
+                 the first run"
             ))?;
         }
         if !self.record.pinned {
@@ -166,8 +167,8 @@ impl Summary<'_> {
         let count = |end: End| end.count(&self.rows);
         writeln!(
             session.out,
-            "\nexperiment={} verdict={verdict} cells={} campaigns={} left={left} found={} censored={} lost={} \
-             registration={} out={}",
+            "\nexperiment={} verdict={verdict} cells={} campaigns={} left={left} found={} censored={} \
+             lost={} registration={} out={}",
             word(&self.file.name),
             self.cells.len(),
             self.rows.len(),

@@ -59,7 +59,11 @@ macro_rules! on {
                 include!(concat!(stringify!($case), ".rs"));
             })*
 
-            pub(super) async fn server(case: &str, host: &'static str, [meets, port]: [u16; 2]) -> io::Result<()> {
+            pub(super) async fn server(
+                case: &str,
+                host: &'static str,
+                [meets, port]: [u16; 2],
+            ) -> io::Result<()> {
                 let (line, _) = TcpListener::bind((host, meets)).await?.accept().await?;
                 line.set_nodelay(true)?;
                 let env = Env { host, port, line, directory: PathBuf::new() };
@@ -70,7 +74,12 @@ macro_rules! on {
             }
 
             /// What the client has seen, and what is right.
-            pub(super) async fn client(case: &str, host: &'static str, [meets, port]: [u16; 2], directory: PathBuf) -> [String; 2] {
+            pub(super) async fn client(
+                case: &str,
+                host: &'static str,
+                [meets, port]: [u16; 2],
+                directory: PathBuf,
+            ) -> [String; 2] {
                 let line = TcpStream::connect((host, meets)).await.unwrap();
                 line.set_nodelay(true).unwrap();
                 let env = Env { host, port, line, directory };
@@ -100,8 +109,8 @@ macro_rules! cases {
 }
 
 cases!(
-    abort_ready_task answer_survives_reset folders full_send_buffer local_address loopback_is_private sleep_zero_loop
-    udp_connected write_to_closed_peer yield_loop
+    abort_ready_task answer_survives_reset folders full_send_buffer local_address loopback_is_private
+    sleep_zero_loop udp_connected write_to_closed_peer yield_loop
 );
 
 #[cfg(target_os = "linux")]

@@ -11,5 +11,7 @@ pub(super) async fn client(mut env: Env) -> io::Result<String> {
     let first = show(stream.write(b"x").await);
     env.meet().await?;
     env.meet().await?;
-    Ok(format!("first {first}, later {}, read {}", show(stream.write(b"x").await), show(stream.read(&mut [0]).await)))
+    let later = show(stream.write(b"x").await);
+    let read = show(stream.read(&mut [0]).await);
+    Ok(format!("first {first}, later {later}, read {read}"))
 }

@@ -182,7 +182,13 @@ impl Checked<'_> {
 
     fn requirement_as_json(&self, requirement: Requirement<'_>) -> Value {
         let (verdict, found) = self.verdict(requirement);
-        let mut object = json!({ "name": requirement.name, "kind": requirement.kind, "verdict": verdict, "path": [], "behavior": [] });
+        let mut object = json!({
+            "name": requirement.name,
+            "kind": requirement.kind,
+            "verdict": verdict,
+            "path": [],
+            "behavior": [],
+        });
         let Some(found) = found else { return object };
         let first = Self::first_shown(found);
         let state = |place: usize| {
@@ -223,7 +229,7 @@ impl Checked<'_> {
             "depth": self.depth(),
             "behaviors": self.is_simulation.then_some(self.found.initial),
             "bound": self.bound(),
-            "properties": checked.into_iter().map(|requirement| self.requirement_as_json(requirement)).collect::<Vec<_>>(),
+            "properties": checked.into_iter().map(|it| self.requirement_as_json(it)).collect::<Vec<_>>(),
             "skipped": skipped.iter().map(|requirement| requirement.name).collect::<Vec<_>>(),
             "actions": actions.collect::<Vec<_>>(),
             "never_taken": self.found.never_taken,

@@ -44,7 +44,8 @@ impl Rates<'_> {
         Table {
             title: "Rates".to_owned(),
             caption: format!(
-                "Finds per CPU second and per step, as multiples of those of `{}`, with 95 % intervals over bugs.\n\
+                "Finds per CPU second and per step, as multiples of those of `{}`, with 95 % \
+                 intervals over bugs.\n\
                  An interval with * rests on fewer than {BUGS_MIN} bugs, and is too narrow.",
                 self.against
             ),
@@ -83,7 +84,8 @@ impl Rates<'_> {
         let notice = |(cost, unit): (Cost, &str)| {
             let lacking = cells.clone().filter(|cell| cost.times(cell).is_none()).count();
             let text = format!(
-                "Rates per {unit} leave out {lacking} of {all} pairs of bug and arm, whose rows have no {unit}s."
+                "Rates per {unit} leave out {lacking} of {all} pairs of bug and arm, whose rows \
+                 have no {unit}s."
             );
             (lacking > 0).then_some(text)
         };

@@ -7,7 +7,8 @@ use misrule_world::Rng;
 const ROWS: &str = "bug,arm,campaign,end,seconds,executions,steps\nt,a,1,found,0.5,3,40\nt,a,2,lost,7,0,0\n";
 
 fn experiment() -> Experiment {
-    let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '9s'\n[[bug]]\ntarget = 't'\n[[arm]]\nguidance = 'a'";
+    let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '9s'\n[[bug]]\ntarget = 't'\n[[arm]]\n\
+                guidance = 'a'";
     File::read("x", plan.to_owned()).unwrap().experiment
 }
 
