@@ -1,4 +1,12 @@
 //! The planted bugs: mistakes that a user of the crate can make in the storage.
+//!
+//! Their only hook is [`Bug::split_atomic_write`]. Leave it out if you copy this adapter.
+
+use crate::value::Value;
+use omnipaxos::storage::StorageOp;
+
+/// Operations that reach the disk together.
+type AtomicWrite = Vec<StorageOp<Value>>;
 
 /// A planted bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,7 +22,8 @@ pub(crate) const BUGS: [(Bug, &str, &str); 2] = [
     (
         Bug::TruncationSyncedFirst,
         "truncation-synced-first",
-        "A server that takes over a leader's log syncs the truncation before it writes the entries that follow.",
+        "A server that takes over a leader's log syncs the truncation before it writes the entries that \
+         follow.",
     ),
     // https://github.com/apache/zookeeper/pull/2028
     (
@@ -28,5 +37,27 @@ impl Bug {
     /// The bug of that name; none for every other word.
     pub(crate) fn named(name: &str) -> Self {
         BUGS.iter().find(|(_, known, _)| *known == name).map_or(Self::None, |(bug, ..)| *bug)
+    }
+
+    /// Breaks up an atomic write. Returns the writes to sync first, and leaves the rest in `operations`.
+    pub(crate) fn split_atomic_write(self, operations: &mut AtomicWrite) -> Vec<AtomicWrite> {
+        let mut early = Vec::new();
+        match self {
+            Self::None => {}
+            Self::TruncationSyncedFirst => {
+                let truncations = operations.iter().filter_map(|operation| match operation {
+                    StorageOp::AppendOnPrefix(from, _) => Some(StorageOp::AppendOnPrefix(*from, Vec::new())),
+                    _ => None,
+                });
+                early.push(truncations.collect());
+            }
+            Self::RoundSyncedBeforeLog => {
+                let sets_round = |operation: &_| matches!(operation, StorageOp::SetAcceptedRound(_));
+                while let Some(at) = operations.iter().position(sets_round) {
+                    early.push(operations.drain(..=at).collect());
+                }
+            }
+        }
+        early
     }
 }

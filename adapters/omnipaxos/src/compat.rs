@@ -1,6 +1,5 @@
 //! The parts of omnipaxos's interface that tend to change between releases. These fit 0.2.3 and 0.2.4.
 
-use crate::bugs::Bug;
 use crate::image::Operation;
 use crate::store::Store;
 use crate::value::{Value, Values};
@@ -13,7 +12,7 @@ use omnipaxos::storage::{StopSign, Storage, StorageResult};
 
 mod release {
     use super::{AcceptSync, Ballot, Message, OmniPaxos, PaxosMsg, Promise, ServerConfig};
-    use super::{Bug, Operation, Store, Value};
+    use super::{Operation, Store, Value};
     use omnipaxos::storage::{StorageOp, StorageResult};
 
     /// The model follows these releases: their protocol is the same.
@@ -63,26 +62,21 @@ mod release {
         }
     }
 
-    /// For a bug: stores only the truncation that these operations begin with.
-    pub(super) fn truncate(store: &mut Store, operations: &[StorageOp<Value>]) -> StorageResult<()> {
+    /// Writes the operations as one record, and syncs it.
+    pub(super) fn write(store: &mut Store, operations: Vec<StorageOp<Value>>) -> StorageResult<()> {
         for operation in operations {
-            if let StorageOp::AppendOnPrefix(from, _) = operation {
-                store.stage_write(*from, &[])?;
-            }
+            stage(store, operation)?;
         }
         store.commit()
     }
 
-    pub(super) fn stage(store: &mut Store, operation: StorageOp<Value>) -> StorageResult<()> {
+    fn stage(store: &mut Store, operation: StorageOp<Value>) -> StorageResult<()> {
         match operation {
             StorageOp::AppendEntry(entry) => return store.stage_append(&[entry]),
             StorageOp::AppendEntries(entries) => return store.stage_append(&entries),
             StorageOp::AppendOnPrefix(from, entries) => return store.stage_write(from, &entries),
             StorageOp::SetPromise(ballot) => store.stage(Operation::Promise(ballot)),
             StorageOp::SetDecidedIndex(index) => store.stage(Operation::Decided(index)),
-            StorageOp::SetAcceptedRound(ballot) if store.bug == Bug::RoundSyncedBeforeLog => {
-                return store.write(Operation::AcceptedRound(ballot));
-            }
             StorageOp::SetAcceptedRound(ballot) => store.stage(Operation::AcceptedRound(ballot)),
             StorageOp::SetCompactedIdx(index) => store.stage(Operation::Compacted(index)),
             StorageOp::Trim(index) => store.stage(Operation::Trim(index)),
@@ -100,15 +94,12 @@ pub(crate) use release::{finish, index, promise_sync, take_messages};
 impl Storage<Value> for Store {
     fn write_atomically(
         &mut self,
-        operations: Vec<omnipaxos::storage::StorageOp<Value>>,
+        mut operations: Vec<omnipaxos::storage::StorageOp<Value>>,
     ) -> StorageResult<()> {
-        if self.bug == Bug::TruncationSyncedFirst {
-            release::truncate(self, &operations)?;
+        for early in self.bug.split_atomic_write(&mut operations) {
+            release::write(self, early)?;
         }
-        for operation in operations {
-            release::stage(self, operation)?;
-        }
-        self.commit()
+        release::write(self, operations)
     }
 
     fn append_entry(&mut self, entry: Value) -> StorageResult<Appended> {

@@ -36,6 +36,7 @@
 //! assert_eq!(run.enabled().waiting, 2, "two requests for votes are on their way");
 //! ```
 
+mod bugs;
 mod command;
 mod image;
 mod machine;
@@ -110,7 +111,7 @@ pub fn openraft() -> Target {
     .costly_steps()
     .description("openraft: Raft as tokio tasks, on an executor whose order is chosen")
     .setting(Setting::integer("nodes", 3, 7, 3, "voters in the cluster"))
-    .bugs(&store::BUGS.map(|(_, name, sentence)| (name, sentence)))
+    .bugs(&bugs::BUGS.map(|(_, name, sentence)| (name, sentence)))
     .specification(Named::KeyValue)
     .properties(&[
         replica::CONTRACT_OF_STORAGE,

@@ -4,7 +4,7 @@
 use crate::image::{CONFIGURATION_JOINT, Change, SNAPSHOT_INSTALLED, lock};
 use crate::members::Members;
 use crate::registers::Registers;
-use crate::store::{Bug, Store};
+use crate::store::Store;
 use crate::types::{Entry, LogId, SnapshotMeta, StoredMembership};
 use misrule_world::DiskError;
 use openraft::{EntryPayload, LogIdOptionExt};
@@ -60,7 +60,7 @@ impl Machine {
                 if membership.get_joint_config().len() > 1 {
                     lock(&self.store.image).done |= CONFIGURATION_JOINT;
                 }
-                if entry.log_id.index == 0 || self.store.bug != Bug::MembershipForgotten {
+                if !self.store.bug.skips_membership(entry.log_id) {
                     self.membership = StoredMembership::new(Some(entry.log_id), membership);
                 }
             }
@@ -90,7 +90,7 @@ impl Machine {
         let data = postcard::to_allocvec(&self.registers).expect("registers have an encoding");
         // The library builds snapshots in a task of their own, so a leader's may have come first.
         let is_stale = meta.last_log_id < lock(&self.store.image).in_snapshot();
-        if !is_stale || self.store.bug == Bug::BuiltSnapshotReplacesNewer {
+        if !is_stale || self.store.bug.stores_stale_snapshot() {
             self.keep(Change::Snapshot(meta.clone(), data.clone()))?;
         }
         Ok(data)

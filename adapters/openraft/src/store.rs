@@ -3,6 +3,7 @@
 //! A write is one record of the disk's log. With late flushes it waits for a local step that syncs the disk, and openraft
 //! hears then that it is durable; else the disk is synced at once.
 
+use crate::bugs::Bug;
 use crate::image::{Change, SharedImage, Waiter, lock};
 use crate::types::{Entry, LogFlushed, LogId, Types, Vote, completed};
 use misrule_executor::{OneshotReceiver, oneshot};
@@ -14,88 +15,6 @@ use std::ops::{Bound, RangeBounds};
 /// The setting that makes flushes late.
 pub(crate) fn flush() -> Setting {
     Setting::words("flush", vec!["now", "late"], "now", "when writes are synced: at once, or in a local step")
-}
-
-/// A bug that a user may write: in the storage, in the state machine, or in what answers clients.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Bug {
-    #[default]
-    None,
-    EarlyFlush,
-    VoteNotSynced,
-    FlushForgotten,
-    FlushDropped,
-    LocalRead,
-    MembershipForgotten,
-    BuiltSnapshotReplacesNewer,
-    SnapshotIdReused,
-    SnapshotIndexBeforeData,
-    TransferStopsElections,
-    InstallKeepsOldMembers,
-    SnapshotFailsWrites,
-    SnapshotAcknowledgesWrites,
-}
-
-/// The bugs that can be planted: name, and what is wrong.
-pub(crate) const BUGS: [(Bug, &str, &str); 13] = [
-    (Bug::EarlyFlush, "early-flush", "entries are reported as durable before the disk is synced"),
-    (Bug::VoteNotSynced, "vote-not-synced", "a vote is reported as saved before the disk is synced"),
-    (Bug::FlushForgotten, "flush-forgotten", "nobody is told of a flush in which entries were cut off"),
-    (Bug::FlushDropped, "flush-dropped", "who waits for a flush in which entries were cut off is dropped"),
-    (
-        Bug::MembershipForgotten,
-        "membership-forgotten",
-        "the state machine keeps the membership that the cluster started with, and snapshots say that one",
-    ),
-    (Bug::LocalRead, "local-read", "reads are answered without asking the library whether the node leads"),
-    // https://github.com/prisma-risk/tsoracle/pull/426
-    (
-        Bug::BuiltSnapshotReplacesNewer,
-        "built-snapshot-replaces-newer",
-        "a snapshot that took long to build is stored over a leader's newer one",
-    ),
-    // https://github.com/camunda/camunda/issues/8381, adapted
-    (
-        Bug::SnapshotIdReused,
-        "snapshot-id-reused",
-        "all snapshots of a term have the same id, so a follower joins parts of two",
-    ),
-    // https://github.com/cubefs/cubefs/issues/3160
-    (
-        Bug::SnapshotIndexBeforeData,
-        "snapshot-index-before-data",
-        "the index of a leader's snapshot is stored before its data",
-    ),
-    // https://github.com/seaweedfs/seaweedfs/issues/6067, adapted
-    (
-        Bug::TransferStopsElections,
-        "transfer-stops-elections",
-        "a node does not campaign while it receives a snapshot, nor after a transfer that broke off",
-    ),
-    // https://github.com/apache/ratis/pull/253, adapted
-    (
-        Bug::InstallKeepsOldMembers,
-        "install-keeps-old-members",
-        "the state machine ignores the membership of a leader's snapshot, so its own next snapshot has an older one",
-    ),
-    // https://github.com/databendlabs/openraft/pull/2100, adapted
-    (
-        Bug::SnapshotFailsWrites,
-        "snapshot-fails-writes",
-        "a former leader reports its waiting writes as failed once a leader's snapshot covers them",
-    ),
-    // https://github.com/scylladb/scylladb/issues/10695, adapted
-    (
-        Bug::SnapshotAcknowledgesWrites,
-        "snapshot-acknowledges-writes",
-        "a former leader acknowledges its waiting puts once a leader's snapshot covers their indexes",
-    ),
-];
-
-impl Bug {
-    pub(crate) fn named(name: &str) -> Self {
-        BUGS.iter().find(|(_, known, _)| *known == name).map_or(Self::None, |(bug, ..)| *bug)
-    }
 }
 
 /// A node's log and vote.
@@ -119,14 +38,7 @@ impl Store {
             let mut image = lock(&self.image);
             (image.has_truncated, image.sync(), std::mem::take(&mut image.waiters))
         };
-        if has_truncated && self.bug == Bug::FlushForgotten {
-            // What is never dropped is never told of.
-            lock(&self.image).forgotten.extend(waiters);
-            return result;
-        }
-        if has_truncated && self.bug == Bug::FlushDropped {
-            return result;
-        }
+        let waiters = self.bug.after_sync(&self.image, has_truncated, waiters);
         // Whoever is told may run at once: nothing is locked here.
         for waiter in waiters {
             match waiter {
@@ -142,6 +54,7 @@ impl Store {
     }
 
     fn wait(&self, waiter: Waiter) {
+        let waiter = self.bug.before_wait(waiter);
         lock(&self.image).waiters.push(waiter);
         if !self.flushes_late {
             // The waiter hears how it went.
@@ -177,23 +90,13 @@ impl Store {
     pub(crate) fn write_vote(&self, vote: Vote) -> Result<OneshotReceiver<Result<(), DiskError>>, DiskError> {
         self.write(Change::Vote(vote))?;
         let (sender, receiver) = oneshot();
-        if self.bug == Bug::VoteNotSynced {
-            drop(sender.send(Ok(())));
-            self.wait(Waiter::Nobody);
-        } else {
-            self.wait(Waiter::Vote(sender));
-        }
+        self.wait(Waiter::Vote(sender));
         Ok(receiver)
     }
 
     pub(crate) fn write_entries(&self, entries: Vec<Entry>, callback: LogFlushed) -> Result<(), DiskError> {
         self.write(Change::Append(entries))?;
-        if self.bug == Bug::EarlyFlush {
-            completed(callback, Ok(()));
-            self.wait(Waiter::Nobody);
-        } else {
-            self.wait(Waiter::Log(callback));
-        }
+        self.wait(Waiter::Log(callback));
         Ok(())
     }
 

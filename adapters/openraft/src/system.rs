@@ -1,12 +1,13 @@
 //! openraft as a system of the world.
 
+use crate::bugs::Bug;
 use crate::image::{Image, SharedImage, lock};
 use crate::machine::Machine;
 use crate::message::{Body, KINDS, Wire};
 use crate::network::Network;
 use crate::node::{HEARTBEAT_MS, Node, Outcomes};
 use crate::post::SharedPost;
-use crate::store::{Bug, Store};
+use crate::store::Store;
 use crate::types::number;
 use crate::view::View;
 use crate::workload::{PICK, SEED, vocabulary, workload};

@@ -1,6 +1,7 @@
 //! What a node keeps on its disk, as it stands in memory: hard state, configuration, snapshot and log with
 //! running prefix hashes. Every change of it is a record on the disk.
 
+use crate::bugs::Bug;
 use crate::compat;
 use crate::machine::{Machine, chain};
 use crate::message::node;
@@ -32,7 +33,7 @@ pub(crate) struct Image {
     hashes: Vec<u64>,
     /// What a crash leaves.
     pub(crate) durable: Durable,
-    bug: Option<&'static str>,
+    bug: Bug,
     /// Messages that wait for a sync.
     pub(crate) held: Vec<Message>,
     pub(crate) step: StepLog,
@@ -88,7 +89,7 @@ fn messages<M: protobuf::Message>(bytes: &[u8]) -> Option<Vec<M>> {
 
 impl Image {
     /// The image of an empty disk.
-    pub(crate) fn new(conf: Configuration, bug: Option<&'static str>) -> Self {
+    pub(crate) fn new(conf: Configuration, bug: Bug) -> Self {
         Self { conf: (conf, 0), bug, ..Self::default() }
     }
 
@@ -147,13 +148,11 @@ impl Image {
     fn append(&mut self, entries: &[Entry]) {
         let Some(before) = entries.first().map(|entry| entry.index.saturating_sub(1)) else { return };
         let from = before.saturating_sub(self.base()) as usize;
-        let behind = from + entries.len();
-        let keeps_tail = self.bug == Some("tail-kept") && behind < self.entries.len();
-        let tail = if keeps_tail { self.entries.split_off(behind) } else { Vec::new() };
+        let entries = self.bug.before_append(&self.entries, from, entries);
         self.entries.truncate(from);
         self.hashes.truncate(before as usize);
         self.durable.length = self.durable.length.min(before);
-        for entry in entries.iter().chain(&tail) {
+        for entry in entries.iter() {
             self.hashes.push(chain(self.hashes.last().copied().unwrap_or(0), entry));
             self.entries.push(entry.clone());
         }
@@ -178,7 +177,7 @@ impl Image {
             *hash = machine.hash;
         }
         self.base.clone_from(snapshot);
-        if self.bug != Some("snapshot-leaves-commit-behind") {
+        if !self.bug.skips_snapshot_commit() {
             self.hard.commit = self.hard.commit.max(index);
         }
         if self.hard.term < term {
@@ -196,13 +195,8 @@ impl Image {
         match *tag {
             ENTRIES => self.apply(Change::Entries(&messages(bytes)?)),
             HARD => {
-                let mut hard: HardState = messages(bytes)?.pop()?;
-                match self.bug {
-                    Some("vote-forgotten") => hard.vote = 0,
-                    Some("commit-forgotten") => hard.commit = self.base(),
-                    _ => {}
-                }
-                self.apply(Change::Hard(&hard));
+                self.apply(Change::Hard(&messages(bytes)?.pop()?));
+                self.bug.after_hard_state_read(self.base(), &mut self.hard);
             }
             SNAPSHOT => self.apply(Change::Snapshot(&messages(bytes)?.pop()?)),
             RESTORE => self.apply(Change::Restore(&messages(bytes)?.pop()?)),

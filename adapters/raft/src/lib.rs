@@ -31,6 +31,7 @@
 
 #![cfg_attr(not(feature = "since-0-6"), allow(dead_code, reason = "older releases have fewer settings"))]
 
+mod bugs;
 mod compat;
 mod datum;
 mod extras;
@@ -52,83 +53,12 @@ mod tests;
 mod view;
 mod workload;
 
+pub use bugs::{BUGS, Bug};
+
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Batches, Control, NodeId, Recovery, Setting, Settings, System, Target};
-
-/// The planted bugs: mistakes that a user of the crate can make in the code around it, each one switch at one
-/// place.
-pub const BUGS: [(&str, &str); 19] = [
-    (
-        "vote-not-synced",
-        "Term and vote are written before they are told, but synced only with the next entries.",
-    ),
-    ("vote-forgotten", "The vote is left out of the hard state on the disk."),
-    (
-        "commit-forgotten",
-        "The commit index is left out of the hard state on the disk, although it is applied.",
-    ),
-    ("entries-not-synced", "Entries are acknowledged when they are written, and synced with the next tick."),
-    ("apply-before-commit", "A leader applies entries as soon as it has written them."),
-    ("reject-lost", "The sign that a vote is refused is lost on the way."),
-    ("tail-kept", "Entries that replace others leave in the storage what stands behind them."),
-    ("read-unconfirmed", "A node answers reads from what it has applied, without asking anybody."),
-    // https://github.com/etcd-io/etcd/issues/20418
-    (
-        "read-asked-again",
-        "A read that a client asks again looks as it did before, and a late answer to an older heartbeat confirms it.",
-    ),
-    // https://github.com/tikv/tikv/pull/7995
-    (
-        "reads-share-an-index",
-        "A leader answers all waiting reads with the index of the first one that is confirmed.",
-    ),
-    (
-        "read-numbers-reused",
-        "A node matches confirmations to reads by a counter that starts again at a restart. A late one \
-         confirms a new read.",
-    ),
-    (
-        "snapshot-releases-reads",
-        "A follower that installs a snapshot answers all confirmed reads, even those that wait for a later index.",
-    ),
-    // https://github.com/tikv/tikv/issues/15035
-    (
-        "lease-forgotten-at-restart",
-        "A leader reads under a lease, but a follower that restarts votes at once (check-quorum=on, with a clock).",
-    ),
-    // https://github.com/databendlabs/openraft/pull/1749
-    (
-        "lease-outlives-transfer",
-        "A leader reads under a lease even after it has told its successor to campaign (check-quorum=on, with a clock).",
-    ),
-    // https://github.com/tikv/raft-rs/issues/234
-    (
-        "lease-after-aborted-transfer",
-        "A leader that gives up a transfer renews its lease, although its successor may still campaign (check-quorum=on, with a clock).",
-    ),
-    // https://github.com/ArcadeData/arcadedb/pull/6159, adapted
-    (
-        "read-before-reload",
-        "A node that restarts from a snapshot answers reads before it has loaded the keys (apply=later).",
-    ),
-    // https://github.com/nexi-lab/nexus/pull/4215
-    (
-        "snapshot-leaves-commit-behind",
-        "A stored snapshot does not raise the commit index. After a crash before the next hard state, the node cannot start (an ordered disk).",
-    ),
-    // https://github.com/etcd-io/etcd/pull/8455, adapted
-    (
-        "commit-written-before-entries",
-        "The hard state is written before the entries. After a crash in between, its commit index covers those that were to be replaced (an ordered disk).",
-    ),
-    // https://github.com/eBay/NuRaft/pull/407, adapted
-    (
-        "apply-overtakes-snapshot",
-        "A follower takes a snapshot of committed entries that it has yet to apply, and may load it after it has applied later ones (apply=later).",
-    ),
-];
 
 /// Rounds of a recovery between two ticks: a heartbeat is there and back within two.
 const TICK_ROUNDS: u32 = 3;
@@ -189,7 +119,7 @@ pub fn raft() -> Target {
         "raft of tikv: a replicated key-value service on its log, with snapshots and changes of membership",
     )
     .setting(Setting::integer("nodes", 3, 7, 3, "nodes in the cluster: 3, 5 or 7"))
-    .bugs(&BUGS)
+    .bugs(&BUGS.map(|(_, name, sentence)| (name, sentence)))
     .specification(Named::KeyValue)
     .properties(&node::PROPERTIES)
     .properties(&[("reads-never-stale", "A read sees every write that was acknowledged before it began.")])
@@ -244,7 +174,8 @@ fn settings() -> Vec<Setting> {
         Setting::switch(
             "leaver-steps-down",
             true,
-            "whether a leader that votes no more steps down; the crate lets it go on, panics, and reads what is stale",
+            "whether a leader that votes no more steps down; the crate lets it go on, panics, and reads \
+             what is stale",
         ),
         Setting::words(
             "apply",
@@ -256,7 +187,8 @@ fn settings() -> Vec<Setting> {
             "flush",
             compat::FLUSHES.to_vec(),
             "at-once",
-            "whether the disk is synced by a step of its own; always-later in cases too in which the crate panics",
+            "whether the disk is synced by a step of its own; always-later in cases too in which the crate \
+             panics",
         ),
         Setting::words(
             "sync",

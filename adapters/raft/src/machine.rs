@@ -66,7 +66,7 @@ pub(crate) struct Machine {
     /// Index of the last entry that was applied, and the hash of all that were.
     pub(crate) index: u64,
     pub(crate) hash: u64,
-    keys: [u16; KEYS_MAX],
+    pub(crate) keys: [u16; KEYS_MAX],
     /// For each client the number of its last call, and the answer: 0 for nothing, 1 for no, 2 for yes.
     clients: [(u32, u8); CLIENTS_MAX],
 }
@@ -91,11 +91,6 @@ impl Machine {
     /// The machine as the kit compares it.
     pub(crate) fn applied(&self) -> Applied {
         Applied::new(self.index, &(self.hash, self.keys)).sessions(&self.clients)
-    }
-
-    /// For a bug: the machine before its keys are loaded.
-    pub(crate) fn without_keys(self) -> Self {
-        Self { keys: [0; KEYS_MAX], ..self }
     }
 
     /// The answer to a call that has taken effect here.

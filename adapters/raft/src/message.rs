@@ -8,9 +8,9 @@ use std::ops::Deref;
 use std::rc::Rc;
 
 /// The kinds of messages, in the crate's order. Some a node tells only itself: on a link they are an error.
-pub(crate) const KINDS: &str = "Hup Beat Propose Append AppendResponse RequestVote RequestVoteResponse Snapshot \
-    Heartbeat HeartbeatResponse Unreachable SnapStatus CheckQuorum TransferLeader TimeoutNow ReadIndex \
-    ReadIndexResponse RequestPreVote RequestPreVoteResponse";
+pub(crate) const KINDS: &str = "Hup Beat Propose Append AppendResponse RequestVote RequestVoteResponse \
+    Snapshot Heartbeat HeartbeatResponse Unreachable SnapStatus CheckQuorum TransferLeader TimeoutNow \
+    ReadIndex ReadIndexResponse RequestPreVote RequestPreVoteResponse";
 
 /// A message on its way. The crate's own type is large; this one moves and clones at little cost.
 #[derive(Clone)]

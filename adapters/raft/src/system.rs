@@ -1,5 +1,6 @@
 //! The crate as a system of the world: the public interface, driven as a user would.
 
+use crate::bugs::Bug;
 use crate::image::Image;
 use crate::machine::Machine;
 use crate::message::{KINDS, Wire};
@@ -95,7 +96,7 @@ impl Raft {
             },
             syncs_all: settings.word("sync") == "always",
             leaver_steps_down: settings.is_on("leaver-steps-down"),
-            bug: crate::BUGS.map(|(name, _)| name).into_iter().find(|name| *name == settings.word("bug")),
+            bug: Bug::named(settings.word("bug")),
         };
         let batches = Batches::new(setup, &mut vocabulary);
         let restarts = vec![Cell::new(0); usize::from(nodes)];
@@ -126,10 +127,7 @@ impl System for Raft {
         let mut readable = Some(());
         cx.disk().read(|record| readable = readable.and_then(|()| image.replay(record)))?;
         readable.ok_or_else(|| BootError("a disk record cannot be read".to_owned()))?;
-        if self.options.bug == Some("commit-written-before-entries") {
-            // The crate would refuse to start with a commit index beyond the log.
-            image.hard.commit = image.hard.commit.min(image.last());
-        }
+        self.options.bug.after_replay(image.last(), &mut image.hard);
         image.synced();
         let mut machine = Machine::read(&image.base.data).unwrap_or_default();
         let mut applied = image.base();

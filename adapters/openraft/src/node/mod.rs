@@ -5,7 +5,8 @@ mod client;
 use crate::image::lock;
 use crate::message::{Body, Wire};
 use crate::post::SharedPost;
-use crate::store::{Bug, Store};
+use crate::storage::bugs;
+use crate::store::Store;
 use crate::types::{Raft, Vote};
 use crate::workload::PICK;
 pub(crate) use client::Outcomes;
@@ -94,9 +95,7 @@ impl Node {
             self.heard = self.executor.enter(|| post.take_in(wire));
             return;
         }
-        if let (Bug::TransferStopsElections, Body::Install(part)) = (self.store.bug, &wire.body) {
-            self.raft.runtime_config().elect(part.done);
-        }
+        bugs::before_request(self.store.bug, &self.raft, &wire.body);
         let raft = self.raft.clone();
         let post = self.post.clone();
         self.call(ANSWERS, async move {

@@ -5,7 +5,7 @@
 //! crate confirms an index (its `read_index`), and the node answers once it has applied that. What the crate
 //! refuses or loses is asked again by the client; a call that comes twice takes effect once.
 
-use super::Node;
+use super::{Node, bugs};
 use crate::compat;
 use crate::machine::{Command, number};
 use crate::message::Wire;
@@ -46,26 +46,17 @@ impl Node {
     /// starts, so the bytes also name its incarnation.
     fn read(&mut self, key: u8, call: Call, cx: &Context<Wire>) {
         self.wait(call, Some(key));
-        if self.options.bug == Some("read-unconfirmed") {
-            self.confirmed.push((0, number(call)));
-            return;
-        }
-        if self.has_lease() {
-            self.confirmed.push((self.raft.raft.raft_log.committed, number(call)));
+        if bugs::intercepts_read(self, call) {
             return;
         }
         self.asked += 1;
-        if self.options.bug == Some("read-numbers-reused") {
-            self.reads.push(number(call));
-        }
         let mut context = number(call).to_le_bytes().to_vec();
         context.push(cx.me());
-        if self.options.bug != Some("read-asked-again") {
-            if self.incarnation > 0 {
-                context.extend(self.incarnation.to_le_bytes());
-            }
-            context.extend(self.asked.to_le_bytes());
+        if self.incarnation > 0 {
+            context.extend(self.incarnation.to_le_bytes());
         }
+        context.extend(self.asked.to_le_bytes());
+        bugs::before_read_index(self, &mut context);
         self.watch_reads(|node| node.raft.read_index(context));
     }
 

@@ -2,16 +2,17 @@
 
 mod audit;
 mod batch;
+mod bugs;
 mod client;
-mod lease;
 #[cfg(feature = "since-0-6")]
 mod since_0_6;
 #[cfg(not(feature = "since-0-6"))]
 mod until_0_5;
 
+use crate::bugs::Bug;
 use crate::compat;
 use crate::image::{Change, SharedImage};
-use crate::machine::{Machine, number};
+use crate::machine::Machine;
 use crate::message::{Wire, node};
 use crate::steps::Turn;
 use crate::store::Store;
@@ -62,7 +63,7 @@ pub(crate) struct Options {
     /// Whether a leader that does not vote any more steps down.
     pub(crate) leaver_steps_down: bool,
     /// The planted bug.
-    pub(crate) bug: Option<&'static str>,
+    pub(crate) bug: Bug,
 }
 
 /// A running node.
@@ -87,16 +88,10 @@ pub(crate) struct Node {
     pub(crate) asked: u32,
     /// Tells these reads from those before a restart; 0 for the first start.
     pub(crate) incarnation: u32,
-    /// For a bug: the call of each of these reads.
-    pub(crate) reads: Vec<u32>,
     /// The term in which the node asked for votes since a leader told it to; 0 for none.
     transfer_term: u64,
     audit: audit::Audit,
-    lease: lease::Lease,
-    /// For a bug: whether the keys of the snapshot that the node started with are yet to be loaded.
-    is_loading: bool,
-    /// For a bug: a leader's snapshot that the next [`REPORT`] loads.
-    to_load: Option<Machine>,
+    bugs: bugs::State,
     /// What it has done since it started: the bits of [`State::done`].
     pub(crate) done: u8,
     /// Whether the node does nothing any more: its disk refused an operation.
@@ -105,9 +100,7 @@ pub(crate) struct Node {
 
 impl Node {
     pub(crate) fn new(raft: RawNode<Store>, image: SharedImage, machine: Machine, options: Options) -> Self {
-        let lease = lease::Lease::new(&image.borrow().hard);
-        let is_loading =
-            options.bug == Some("read-before-reload") && options.applies_later && machine.index > 0;
+        let bugs = bugs::State::new(options, &image.borrow().hard, &machine);
         Self {
             raft,
             image,
@@ -121,12 +114,9 @@ impl Node {
             confirmed: Vec::new(),
             asked: 0,
             incarnation: 0,
-            reads: Vec::new(),
             transfer_term: 0,
             audit: audit::Audit::default(),
-            lease,
-            is_loading,
-            to_load: None,
+            bugs,
             done: 0,
             halted: false,
         }
@@ -169,32 +159,22 @@ impl Node {
 
     /// The machine that clients are answered from.
     pub(crate) fn served(&self) -> Machine {
-        if self.is_loading { self.machine.without_keys() } else { self.machine }
+        bugs::served_machine(self).unwrap_or(self.machine)
     }
 
     /// One tick of the crate's clock.
     pub(crate) fn tick(&mut self) {
-        if self.options.bug == Some("entries-not-synced") {
-            self.halted |= self.raft.mut_store().sync().is_err();
-        }
-        self.end_lease();
+        bugs::before_tick(self);
         self.audited_tick();
     }
 
     /// Hands a message to the crate. What it refuses of it, it says, and nothing has changed then.
     pub(crate) fn step(&mut self, mut message: Message) {
-        let kind = message.msg_type;
-        let term = self.raft.raft.term;
-        if self.options.bug == Some("reject-lost") {
-            message.reject &= kind != MessageType::MsgRequestVoteResponse;
-        }
-        if kind == MessageType::MsgRequestVote && self.may_owe_lease() {
+        if bugs::intercepts_message(self, &mut message) {
             return;
         }
-        let is_current_snapshot = kind == MessageType::MsgSnapshot && message.term == term;
-        if is_current_snapshot && self.options.bug == Some("apply-overtakes-snapshot") {
-            self.take_shortcut(message.get_snapshot());
-        }
+        let kind = message.msg_type;
+        let term = self.raft.raft.term;
         self.audited_step(message);
         if kind == MessageType::MsgTimeoutNow && self.raft.raft.term > term {
             self.transfer_term = self.raft.raft.term;
@@ -217,12 +197,10 @@ impl Node {
                 break;
             }
         }
-        if self.raft.mut_store().has_work() || self.to_load.is_some() {
+        if self.raft.mut_store().has_work() {
             cx.enable_local(REPORT);
         }
-        if self.is_loading {
-            cx.enable_local(APPLY);
-        }
+        bugs::enable_local_steps(self, cx);
         self.draw_timeout(cx);
         self.answer(cx);
     }
@@ -263,27 +241,23 @@ impl Node {
         if has_snapshot {
             self.install(snapshot)?;
         }
-        let is_hard_first = self.options.bug == Some("commit-written-before-entries");
-        if let Some(hard) = hard.filter(|_| is_hard_first) {
-            self.raft.mut_store().write(Change::Hard(hard))?;
-        }
+        let has_changes = has_snapshot || !entries.is_empty() || hard.is_some();
+        let hard = bugs::before_entries_write(self, hard)?;
         if !entries.is_empty() {
             self.raft.mut_store().write(Change::Entries(entries))?;
         }
-        if let Some(hard) = hard.filter(|_| !is_hard_first) {
+        if let Some(hard) = hard {
             self.raft.mut_store().write(Change::Hard(hard))?;
         }
-        Ok(has_snapshot || !entries.is_empty() || hard.is_some())
+        Ok(has_changes)
     }
 
     /// Syncs what was written, these entries among it, where the crate or the settings ask for that.
     pub(crate) fn sync(&mut self, entries: &[Entry], must_sync: bool) -> Result<(), DiskError> {
-        let late = if entries.is_empty() { "vote-not-synced" } else { "entries-not-synced" };
-        if self.options.bug == Some("apply-before-commit") && self.raft.raft.state == StateRole::Leader {
-            self.to_apply.extend(entries.iter().cloned());
+        if bugs::intercepts_sync(self, entries) {
+            return Ok(());
         }
-        let is_due = must_sync || self.options.syncs_all;
-        if is_due && self.options.bug != Some(late) { self.raft.mut_store().sync() } else { Ok(()) }
+        if must_sync || self.options.syncs_all { self.raft.mut_store().sync() } else { Ok(()) }
     }
 
     /// Applies what is committed, or leaves it to local steps.
@@ -296,14 +270,14 @@ impl Node {
 
     /// Applies one entry as a step of its own.
     pub(crate) fn apply_later(&mut self, cx: &mut Context<Wire>) {
-        if !std::mem::take(&mut self.is_loading) {
+        if !bugs::intercepts_apply(self) {
             self.halted |= self.apply_next().is_err();
         }
         self.offer_apply(cx);
     }
 
     fn offer_apply(&self, cx: &mut Context<Wire>) {
-        if !self.to_apply.is_empty() || self.is_loading {
+        if !self.to_apply.is_empty() {
             cx.enable_local(APPLY);
         }
     }
@@ -385,34 +359,14 @@ impl Node {
         // The bytes are those of another node of this very program.
         self.machine = Machine::read(&snapshot.data).unwrap_or_default();
         self.to_apply.clear();
-        if self.options.bug == Some("snapshot-releases-reads") {
-            for (index, _) in &mut self.confirmed {
-                *index = self.machine.index;
-            }
-        }
+        bugs::after_install(self);
         self.done |= SNAPSHOT_INSTALLED;
         Ok(())
     }
 
-    /// For a bug: the crate ignores a snapshot of committed entries, but it is ahead of what is applied.
-    fn take_shortcut(&mut self, snapshot: &Snapshot) {
-        let unapplied = self.machine.index + 1..=self.raft.raft.raft_log.committed;
-        if unapplied.contains(&snapshot.get_metadata().index) {
-            self.to_load = Machine::read(&snapshot.data);
-        }
-    }
-
-    /// For a bug: loads that snapshot. The crate hands out no entry twice, so the position in the log stays.
-    fn load(&mut self) {
-        let Some(mut machine) = self.to_load.take() else { return };
-        machine.index = self.machine.index;
-        machine.hash = self.machine.hash;
-        self.machine = machine;
-    }
-
     /// Tells the crate that snapshots are on their way; what becomes of them it finds out itself.
     pub(crate) fn report_snapshots(&mut self) {
-        self.load();
+        bugs::before_report(self);
         if self.batch.is_none() && self.raft.mut_store().lacks_snapshot.as_ref().is_some_and(Cell::take) {
             self.halted |= self.compact().is_err();
         }
@@ -427,9 +381,7 @@ impl Node {
 
     pub(crate) fn send(&mut self, messages: Vec<Message>, cx: &mut Context<Wire>) {
         for message in messages {
-            if message.msg_type == MessageType::MsgTimeoutNow {
-                self.suspend_lease();
-            }
+            bugs::before_send(self, &message);
             if message.msg_type == MessageType::MsgSnapshot {
                 self.sent_snapshots.push(message.to);
                 cx.enable_local(REPORT);
@@ -440,15 +392,10 @@ impl Node {
 
     /// A read that the crate has confirmed is answered once the index is applied.
     pub(crate) fn confirm(&mut self, index: u64, context: &[u8]) {
-        self.renew_lease(context);
-        if self.options.bug == Some("reads-share-an-index") && self.raft.raft.state == StateRole::Leader {
-            self.confirmed.extend(self.waiting.iter().map(|(call, _)| (index, number(*call))));
+        if bugs::intercepts_confirmation(self, index, context) {
+            return;
         }
-        if self.options.bug == Some("read-numbers-reused") {
-            let asked = context.last_chunk().map_or(0, |asked| u32::from_le_bytes(*asked) as usize);
-            let call = asked.checked_sub(1).and_then(|at| self.reads.get(at));
-            self.confirmed.extend(call.map(|call| (index, *call)));
-        } else if let Some(call) = context.first_chunk() {
+        if let Some(call) = context.first_chunk() {
             self.confirmed.push((index, u32::from_le_bytes(*call)));
         }
     }

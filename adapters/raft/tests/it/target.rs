@@ -163,7 +163,7 @@ const FOUND: [(&str, u64, &str); 8] = [
 #[test]
 fn no_bug_is_without_a_test() {
     let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
-    for (bug, _) in BUGS {
+    for (_, bug, _) in BUGS {
         let is_here = FOUND.iter().any(|(found, ..)| *found == bug);
         assert_ne!(is_here, planted.join(format!("{bug}.schedule")).exists(), "{bug}");
     }

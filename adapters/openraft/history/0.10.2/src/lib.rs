@@ -10,6 +10,8 @@
 //! Some timer always runs, so only a recovery shows tasks that wait for each other. Of a membership with more than two
 //! sets of voters, the checks know the first and the last.
 
+#[path = "../../../src/bugs.rs"]
+mod bugs;
 #[path = "../../../src/command.rs"]
 mod command;
 #[expect(dead_code, reason = "only the model of 0.9 reads the journal")]
@@ -59,7 +61,7 @@ use system::Openraft;
 /// Rounds between two ticks in a recovery: a request is answered by then, with a flush and slow work on its way.
 const TICK_ROUNDS: u32 = 6;
 
-/// How many of the first bugs in `store::BUGS` this release has. The others are planted in files that it does not share.
+/// How many of the first bugs in `bugs::BUGS` this release has. The others are planted in files that it does not share.
 const SHARED_BUGS: usize = 6;
 
 /// The target `openraft`.
@@ -79,7 +81,7 @@ pub fn openraft() -> Target {
         Ok((system, checker))
     })
     .description("openraft 0.10: Raft as tasks, on an executor whose order is chosen")
-    .bugs(&store::BUGS.map(|(_, name, sentence)| (name, sentence))[..SHARED_BUGS])
+    .bugs(&bugs::BUGS.map(|(_, name, sentence)| (name, sentence))[..SHARED_BUGS])
     .specification(Named::KeyValue)
     .properties(&[replica::CONTRACT_OF_STORAGE, replica::NODE_RUNS])
     .contract("reorder+loss+dup,explicit-sync")

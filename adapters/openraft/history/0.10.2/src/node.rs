@@ -1,6 +1,6 @@
 //! A running node: the library's tasks on an executor of their own.
 
-#[path = "../../../src/node/client.rs"]
+#[path = "../../../src/node/client/mod.rs"]
 mod client;
 
 use crate::machine::Machine;

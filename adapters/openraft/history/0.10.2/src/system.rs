@@ -1,5 +1,6 @@
 //! openraft as a system of the world.
 
+use crate::bugs::Bug;
 use crate::image::{Image, lock};
 use crate::machine::Machine;
 use crate::message::{KINDS, Wire};
@@ -8,7 +9,7 @@ use crate::node::{Node, Outcomes, Raft, TICK};
 use crate::post::SharedPost;
 use crate::runtime::READINGS;
 use crate::storage::{Manner, Paced};
-use crate::store::{Bug, Store};
+use crate::store::Store;
 use crate::types::number;
 use crate::view::View;
 use crate::workload::{PICK, SEED, vocabulary, workload};

@@ -4,6 +4,7 @@ use super::{
     APPLIED, AUTO_LEAVE, BACKS_OFF, CHECK_QUORUM, COMMIT_BY_VOTE, GROUPS, HEARTBEATS, PERSISTED, PROMPT,
     READS,
 };
+use crate::bugs::Bug;
 use crate::image::Image;
 use crate::machine::Machine;
 use crate::node::{Flush, Node, Options};
@@ -16,7 +17,7 @@ use std::rc::Rc;
 
 /// A new leader of three nodes, in term 1.
 fn leader(heartbeat_tick: usize) -> Node {
-    let image = Rc::new(RefCell::new(Image::new(Configuration::of_voters(3), None)));
+    let image = Rc::new(RefCell::new(Image::new(Configuration::of_voters(3), Bug::None)));
     let store = Store {
         image: Rc::clone(&image),
         shown: None,
@@ -32,7 +33,7 @@ fn leader(heartbeat_tick: usize) -> Node {
         flush: Flush::AtOnce,
         syncs_all: true,
         leaver_steps_down: true,
-        bug: None,
+        bug: Bug::None,
     };
     let mut node =
         Node::new(crate::compat::open(&config, store, 3).unwrap(), image, Machine::default(), options);

@@ -1,11 +1,12 @@
 //! The storage interfaces of openraft 0.9, over [`Store`] and [`Machine`].
 
+pub(crate) mod bugs;
+
 use crate::image::{Change, lock};
 use crate::machine::Machine;
-use crate::registers::Registers;
-use crate::store::{Bug, Store};
+use crate::store::Store;
 use crate::types::{Entry, LogFlushed, LogId, SnapshotMeta, StorageError, StoredMembership, Types, Vote};
-use misrule_executor::{oneshot, sleep};
+use misrule_executor::oneshot;
 use misrule_world::DiskError;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{
@@ -14,10 +15,6 @@ use openraft::{
 use std::fmt::Debug;
 use std::io::Cursor;
 use std::ops::RangeBounds;
-use std::time::Duration;
-
-/// For bugs: how long it takes to write the data of a snapshot.
-const WRITING: Duration = Duration::from_millis(50);
 
 fn failed(error: DiskError) -> StorageError {
     StorageIOError::write(AnyError::error(error)).into()
@@ -40,14 +37,6 @@ impl Store {
             receiver
         };
         receiver.await.map_err(|error| StorageIOError::write_logs(AnyError::error(error)).into())
-    }
-
-    /// For a bug: stores a snapshot's metadata with the data of the one before.
-    fn keep_meta(&self, meta: &SnapshotMeta) -> Result<(), DiskError> {
-        let old = lock(&self.image).snapshot.as_ref().map(|(_, data)| data.clone());
-        let empty = || postcard::to_allocvec(&Registers::default()).expect("registers have an encoding");
-        self.write(Change::Snapshot(meta.clone(), old.unwrap_or_else(empty)))?;
-        self.flush()
     }
 }
 
@@ -141,18 +130,11 @@ impl RaftStateMachine<Types> for Machine {
         snapshot: Box<Cursor<Vec<u8>>>,
     ) -> Result<(), StorageError> {
         let data = snapshot.into_inner();
-        if self.store.bug == Bug::SnapshotIndexBeforeData {
-            self.store.keep_meta(meta).map_err(|error| snapshot_failed(meta, error))?;
-            sleep(WRITING).await;
-        }
+        let bug_state = bugs::before_install(self, meta).await?;
         let change = Change::Install(meta.clone(), data.clone());
         self.keep_received(meta, change).map_err(|error| snapshot_failed(meta, error))?;
-        let members = (self.store.bug == Bug::InstallKeepsOldMembers).then(|| self.membership.clone());
         let restored = self.restore(meta, &data);
-        if let Some(members) = members {
-            self.membership = members;
-            self.publish();
-        }
+        bugs::after_install(self, bug_state);
         restored.ok_or_else(|| {
             let error = AnyError::error("a snapshot of another length than the sender's");
             StorageIOError::read_snapshot(Some(meta.signature()), error).into()
@@ -167,18 +149,13 @@ impl RaftStateMachine<Types> for Machine {
 
 impl RaftSnapshotBuilder<Types> for Machine {
     async fn build_snapshot(&mut self) -> Result<Snapshot<Types>, StorageError> {
-        if self.store.bug == Bug::BuiltSnapshotReplacesNewer {
-            sleep(WRITING).await;
-        }
-        let name = |last: LogId| match self.store.bug {
-            Bug::SnapshotIdReused => last.leader_id.to_string(),
-            _ => last.to_string(),
-        };
+        bugs::before_build(self.store.bug).await;
         let meta = SnapshotMeta {
             last_log_id: self.applied,
             last_membership: self.membership.clone(),
-            snapshot_id: self.applied.map_or_else(|| "empty".to_owned(), name),
+            snapshot_id: self.applied.map_or_else(|| "empty".to_owned(), |last| last.to_string()),
         };
+        let meta = bugs::after_build(self.store.bug, meta);
         let data = self.keep_own(&meta).map_err(|error| snapshot_failed(&meta, error))?;
         Ok(Snapshot { meta, snapshot: Box::new(Cursor::new(data)) })
     }

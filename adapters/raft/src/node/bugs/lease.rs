@@ -3,13 +3,10 @@
 //! A lease begins when the crate confirms a read that was asked since the leader's last tick, and ends with the next
 //! tick. With `check-quorum`, the followers that confirmed it refuse votes for longer than that.
 
-use super::Node;
+use crate::bugs::Bug;
+use crate::node::Node;
 use raft::StateRole;
 use raft::eraftpb::HardState;
-
-const LEASE_AT_RESTART: &str = "lease-forgotten-at-restart";
-const LEASE_AT_TRANSFER: &str = "lease-outlives-transfer";
-const LEASE_AT_ABORT: &str = "lease-after-aborted-transfer";
 
 /// What a node knows of leases.
 #[derive(Default)]
@@ -33,7 +30,7 @@ impl Lease {
 }
 
 impl Node {
-    fn leads(&self) -> bool {
+    pub(super) fn leads(&self) -> bool {
         self.raft.raft.state == StateRole::Leader
     }
 
@@ -41,39 +38,39 @@ impl Node {
     pub(super) fn renew_lease(&mut self, context: &[u8]) {
         let raft = &self.raft.raft;
         let may_renew = match self.options.bug {
-            Some(LEASE_AT_RESTART) => self.lease.handed_over != raft.term,
-            Some(LEASE_AT_TRANSFER) => true,
-            Some(LEASE_AT_ABORT) => raft.lead_transferee.is_none(),
+            Bug::LeaseForgottenAtRestart => self.bugs.lease.handed_over != raft.term,
+            Bug::LeaseOutlivesTransfer => true,
+            Bug::LeaseAfterAbortedTransfer => raft.lead_transferee.is_none(),
             _ => return,
         };
         let asked = context.last_chunk().map_or(0, |asked| u32::from_le_bytes(*asked));
-        if may_renew && self.leads() && asked > self.lease.asked_before {
-            self.lease.term = raft.term;
+        if may_renew && self.leads() && asked > self.bugs.lease.asked_before {
+            self.bugs.lease.term = raft.term;
         }
     }
 
     pub(super) fn has_lease(&self) -> bool {
-        self.lease.term == self.raft.raft.term && self.leads()
+        self.bugs.lease.term == self.raft.raft.term && self.leads()
     }
 
     /// A tick has passed.
     pub(super) fn end_lease(&mut self) {
-        self.lease.ticks += 1;
-        self.lease.asked_before = self.asked;
-        self.lease.term = 0;
+        self.bugs.lease.ticks += 1;
+        self.bugs.lease.asked_before = self.asked;
+        self.bugs.lease.term = 0;
     }
 
     /// Followers vote for a successor at any time, so a transfer voids the lease.
     pub(super) fn suspend_lease(&mut self) {
-        self.lease.handed_over = self.raft.raft.term;
-        if self.options.bug != Some(LEASE_AT_TRANSFER) {
-            self.lease.term = 0;
+        self.bugs.lease.handed_over = self.raft.raft.term;
+        if self.options.bug != Bug::LeaseOutlivesTransfer {
+            self.bugs.lease.term = 0;
         }
     }
 
     /// Whether a lease that the node confirmed before its restart may still run.
     pub(super) fn may_owe_lease(&self) -> bool {
-        let waits = matches!(self.options.bug, Some(LEASE_AT_TRANSFER | LEASE_AT_ABORT));
-        waits && self.lease.has_restarted && self.lease.ticks < self.options.shortest
+        let waits = matches!(self.options.bug, Bug::LeaseOutlivesTransfer | Bug::LeaseAfterAbortedTransfer);
+        waits && self.bugs.lease.has_restarted && self.bugs.lease.ticks < self.options.shortest
     }
 }

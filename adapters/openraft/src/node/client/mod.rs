@@ -5,11 +5,12 @@
 //! answers; a read once the node has applied what it is to have seen. Errors are told to nobody, since a call
 //! that came twice may have taken effect: of a call that comes twice the registers know.
 
+mod bugs;
+
 use super::{Node, elect, read_floor};
 use crate::command::{Action, Command};
 use crate::image::{Image, lock};
 use crate::message::Wire;
-use crate::store::Bug;
 use crate::types::Vote;
 use misrule_world::{Answer, Call, Context, Keyed};
 use openraft::{ChangeMembers, EmptyNode, LogIdOptionExt};
@@ -21,8 +22,8 @@ enum Outcome {
     Answer(Answer),
     /// A read of this key is allowed once so many entries are applied.
     Read(u8, u64),
-    /// For a bug: an unanswered write made the log this long. The library never answers if a snapshot covers it.
-    Proposed(u64),
+    /// Only planted bugs use this.
+    Guess(bugs::Guess),
 }
 
 /// Outcomes that clients have not heard of.
@@ -44,12 +45,6 @@ impl Outcomes {
 
     fn tell(&self, call: Call, outcome: Outcome) {
         lock(&self.open).push((call, outcome));
-    }
-
-    /// For a bug: the library has answered a write.
-    fn forget_proposal(&self, call: Call) {
-        lock(&self.open)
-            .retain(|&(known, outcome)| known != call || !matches!(outcome, Outcome::Proposed(_)));
     }
 
     /// How many entries are to be applied, at the least, before a read is answered that is asked now. That
@@ -102,30 +97,20 @@ impl Node {
             command.call.zip(answer).map(|(call, answer)| outcomes.tell(call, Outcome::Answer(answer)))
         };
         if answers().is_none() {
-            let is_tracked = match self.store.bug {
-                Bug::SnapshotFailsWrites => self.is_leader(),
-                Bug::SnapshotAcknowledgesWrites => self.is_leader() && command.action == Action::Put,
-                _ => false,
-            };
-            let tracked = command.call.filter(|_| is_tracked).map(|call| (call, self.outcomes.clone()));
-            if let Some((call, outcomes)) = &tracked {
-                outcomes.tell(*call, Outcome::Proposed(lock(&self.store.image).length() + 1));
-            }
+            let bug_state = bugs::before_write(self, command);
             self.call("write", async move {
                 if raft.client_write(command).await.is_ok() {
                     answers();
                 }
-                if let Some((call, outcomes)) = tracked {
-                    outcomes.forget_proposal(call);
-                }
+                bugs::after_write(bug_state);
             });
         }
     }
 
     fn read(&mut self, key: u8, call: Option<Call>) {
         let Some(call) = call else { return };
-        if self.store.bug == Bug::LocalRead {
-            return self.outcomes.tell(call, Outcome::Read(key, 0));
+        if bugs::intercepts_read(self, call, key) {
+            return;
         }
         let raft = self.raft.clone();
         let outcomes = self.outcomes.clone();
@@ -149,9 +134,8 @@ impl Node {
                 Outcome::Answer(answer) => answer,
                 Outcome::Read(_, upto) if image.applied.next_index() < upto => return true,
                 Outcome::Read(key, _) => image.registers.get(key),
-                Outcome::Proposed(length) if image.purged.next_index() < length => return true,
-                Outcome::Proposed(_) if self.store.bug == Bug::SnapshotFailsWrites => Answer::Failed,
-                Outcome::Proposed(_) => Answer::Nothing,
+                Outcome::Guess(guess) if !guess.is_due(&image) => return true,
+                Outcome::Guess(guess) => guess.answer,
             };
             cx.answer(call, answer);
             false
