@@ -14,7 +14,7 @@ fn entries(entries: &[Entry]) -> Datum {
     Datum::sequence(entries.iter().map(entry).map(Datum::record))
 }
 
-/// A snapshot's last entry stands in `index` and `log_term`.
+/// For a snapshot, `index` and `log_term` name its last entry.
 pub(crate) fn message(message: &Wire) -> Datum {
     let snapshot = message.get_snapshot().get_metadata();
     let is_snapshot = message.msg_type == MessageType::MsgSnapshot;
@@ -32,7 +32,7 @@ pub(crate) fn message(message: &Wire) -> Datum {
     ])
 }
 
-/// `log` has the entries behind the snapshot, which ends at `base`.
+/// `log` has the entries after the snapshot, which ends at `base`.
 pub(crate) fn view(view: &View) -> Datum {
     let state = &view.state;
     let image = view.image.borrow();

@@ -20,7 +20,7 @@ const SWITCHES: [(&str, &str); 11] = [
     ("keeps-applied", "whether a node starts with its committed entries applied, and tells the crate so"),
 ];
 
-/// Adds their settings.
+/// Adds a setting for each of the [`SWITCHES`].
 pub(crate) fn declare(target: Target) -> Target {
     let offered = SWITCHES.into_iter().filter(|_| cfg!(feature = "since-0-6"));
     offered.fold(target, |target, (name, help)| {
@@ -28,7 +28,7 @@ pub(crate) fn declare(target: Target) -> Target {
     })
 }
 
-/// Whether one of them is on.
+/// Whether one of the [`SWITCHES`] is on.
 pub(crate) fn is_on(settings: &Settings, name: &str) -> bool {
     debug_assert!(SWITCHES.iter().any(|(known, _)| *known == name), "no switch {name}");
     settings.has(name, "on")
@@ -44,9 +44,9 @@ pub(crate) fn configure(mut config: raft::Config, settings: &Settings) -> raft::
         config.max_committed_size_per_ready = 2 * ENTRY_BYTES;
     }
     if is_on(settings, "uncommitted-limit") {
-        // At one node no command fits, and the crate must take one at a time all the same.
+        // At n1 no command fits the limit, and the crate must still accept one at a time.
         config.max_uncommitted_size = if config.id == 1 { 1 } else { 2 * ENTRY_BYTES };
-        // The crate refuses a larger one.
+        // The crate refuses a message limit above the limit of uncommitted bytes.
         config.max_size_per_msg = config.max_uncommitted_size;
     }
     if is_on(settings, "priorities") {
@@ -57,11 +57,11 @@ pub(crate) fn configure(mut config: raft::Config, settings: &Settings) -> raft::
     config
 }
 
-/// Makes the call that an operator asks for. Returns false if it is none of these.
+/// Makes the call that an operator requests. Returns false if this module does not know the operation.
 #[cfg(feature = "since-0-6")]
-pub(crate) fn call(node: &mut raft::RawNode<impl raft::Storage>, asked: &str, argument: u32) -> bool {
+pub(crate) fn call(node: &mut raft::RawNode<impl raft::Storage>, operation: &str, argument: u32) -> bool {
     let peer = u64::from(argument) + 1;
-    match asked {
+    match operation {
         // The crate lets even a learner campaign, and leaves this check to its user.
         "campaign" => drop(node.raft.promotable().then(|| node.campaign())),
         "ping" => node.ping(),
@@ -82,7 +82,8 @@ pub(crate) fn call(node: &mut raft::RawNode<impl raft::Storage>, asked: &str, ar
                 node.raft.prs().iter().map(|(id, _)| (*id, group_of(*id))).collect();
             node.raft.assign_commit_groups(&groups);
         }
-        // Its heartbeats look like plain ones, so their answers must not confirm it.
+        // The heartbeats of a read without a context look like plain ones, so their replies must not confirm
+        // the read.
         "empty-read" if node.raft.state == raft::StateRole::Leader => node.read_index(Vec::new()),
         "empty-read" => {}
         "ask-snapshot" => drop(node.request_snapshot()),
@@ -97,10 +98,10 @@ pub(crate) fn group_of(id: u64) -> u64 {
     id % 2 + 1
 }
 
-/// Tells the crate that the entries are there which it had to wait for.
+/// Tells the crate that the entries that it has been waiting for are available.
 #[cfg(feature = "since-0-6")]
 pub(crate) fn fetch(node: &mut raft::RawNode<crate::store::Store>) {
-    // Without the list, the store answers at once.
+    // While `fetches` is `None`, the store returns entries at once.
     let Some(fetches) = node.mut_store().fetches.take() else { return };
     for context in fetches.take() {
         node.on_entries_fetched(context);

@@ -1,5 +1,5 @@
-//! What a node keeps on its disk, as it stands in memory: hard state, configuration, snapshot and log with
-//! running prefix hashes. Every change of it is a record on the disk.
+//! The in-memory image of a node's persistent state: hard state, configuration, snapshot, and the log with
+//! running prefix hashes. Each change is one record on the disk.
 
 use crate::bugs::Bug;
 use crate::compat;
@@ -16,22 +16,22 @@ use std::rc::Rc;
 /// An image that a node, its storage and its view share, so that nothing is copied to look at it.
 pub(crate) type SharedImage = Rc<RefCell<Image>>;
 
-/// What a node keeps on its disk.
+/// A node's persistent state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Image {
     pub(crate) hard: HardState,
-    /// Where the log begins: what entries up to an index have made.
+    /// The snapshot at which the log begins.
     pub(crate) base: Snapshot,
     /// The state in that snapshot.
     pub(crate) base_state: Option<Applied>,
-    /// The configuration, as it was written last, and the index of the entry that made it.
+    /// The latest stored configuration, and the index of its entry.
     pub(crate) conf: (Configuration, u64),
-    /// The entries behind the snapshot, oldest first.
+    /// The entries after the snapshot, oldest first.
     pub(crate) entries: Vec<Entry>,
-    /// For each index from 1 on the hash of the log up to and with it; 0 where it is not known, since a
-    /// snapshot came.
+    /// The hash of each prefix of the log, from index 1. It is 0 for entries that the node has received only
+    /// as part of a snapshot.
     hashes: Vec<u64>,
-    /// What a crash leaves.
+    /// The state that is sure to survive a crash.
     pub(crate) durable: Durable,
     bug: Bug,
     /// Messages that wait for a sync.
@@ -42,14 +42,14 @@ pub(crate) struct Image {
 /// One change of an image, and one record on the disk.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Change<'a> {
-    /// These entries, which replace what stands at their indices and behind.
+    /// Entries that replace the log from their first index on.
     Entries(&'a [Entry]),
     /// Term, vote and commit.
     Hard(&'a HardState),
-    /// What entries up to an index have made, in place of them. Without data it is only the configuration
-    /// that they have made.
+    /// A snapshot that replaces the entries up to its index. Without data, it only records the configuration
+    /// at that index.
     Snapshot(&'a Snapshot),
-    /// A leader's snapshot in place of the whole log, even of entries that would fit behind it.
+    /// A leader's snapshot that replaces the whole log, even entries that could follow it.
     Restore(&'a Snapshot),
 }
 
@@ -59,7 +59,7 @@ const SNAPSHOT: u8 = 3;
 const RESTORE: u8 = 4;
 
 impl Change<'_> {
-    /// A tag, and messages of the crate, each behind its length.
+    /// Encodes the change as a tag and length-prefixed protobuf messages.
     pub(crate) fn record(self) -> Vec<u8> {
         fn bytes<M: protobuf::Message>(tag: u8, messages: &[M]) -> Vec<u8> {
             let mut bytes = Vec::with_capacity(1 + 32 * messages.len());
@@ -111,7 +111,7 @@ impl Image {
         }
     }
 
-    /// The hash of the log up to and with `index`; 0 where it is not known, and beyond the log.
+    /// The hash of the log up to and including `index`; 0 if it is unknown or beyond the log.
     pub(crate) fn hash(&self, index: u64) -> u64 {
         (index as usize).checked_sub(1).and_then(|at| self.hashes.get(at)).copied().unwrap_or(0)
     }
@@ -123,7 +123,7 @@ impl Image {
         self.entries.iter().take_while(move |entry| entry.index <= self.hard.commit && is_settled(entry))
     }
 
-    /// What was written is on the disk.
+    /// Marks all writes as durable.
     pub(crate) fn synced(&mut self) {
         let hard = &self.hard;
         let length = self.last();
@@ -158,7 +158,7 @@ impl Image {
         }
     }
 
-    /// Entries behind the snapshot stay where it is one of this very log.
+    /// Lets the log begin at a snapshot. Later entries stay only if the log has the snapshot's last entry.
     fn rebase(&mut self, snapshot: &Snapshot) {
         let index = snapshot.get_metadata().index;
         let term = snapshot.get_metadata().term;

@@ -1,18 +1,17 @@
 //! The crate `raft` of tikv as a target: nodes over a simulated disk, driven through the public interface as
 //! a user would, in the order that the crate's documentation prescribes.
 //!
-//! A node's disk has a log of records: entries and hard state, each a record of its own, entries first. They
-//! are synced before anything that depends on them is told. The commit index that a leader learns after the
-//! sync is written and synced with whatever comes next, since the crate asks for no more.
+//! A node's disk has a log of records. The node writes entries and then the hard state, each as one record,
+//! and syncs them before it sends anything that depends on them. A commit index that a leader learns after
+//! the sync is synced with the next write, since the crate asks for no more.
 //!
 //! The crate draws election timeouts at random. Here they are draws of the schedule.
 //!
-//! What lives where: `system` sets up the cluster, and `node` drives the crate. `workload`, `node::client`
-//! and `machine` are the service on the log; `image` and `store` are the disk. `view` and `replica` are what
-//! checkers and lenses see, `own` and `node::audit` what only this target promises.
-//! `mapping` tells the model what happened,
-//! for which `steps` takes notes. `compat` is what differs between releases, and `extras` the crate's
-//! optional features.
+//! `system` sets up the cluster, and `node` drives the crate. `workload`, `node::client` and `machine` are
+//! the service on the log; `image` and `store` are the storage. `view` and `replica` show a node to checkers
+//! and lenses, and `invariants` and `node::audit` check this target's own properties. `mapping` translates
+//! steps into the model's actions, with the details that `steps` records. `compat` hides the differences
+//! between releases, `extras` has the crate's optional features, and `bugs` the planted bugs.
 //!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
@@ -36,6 +35,7 @@ mod compat;
 mod datum;
 mod extras;
 mod image;
+mod invariants;
 #[cfg(feature = "since-0-6")]
 mod logger;
 mod machine;
@@ -43,7 +43,6 @@ mod machine;
 mod mapping;
 mod message;
 mod node;
-mod own;
 mod replica;
 mod steps;
 mod store;
@@ -60,7 +59,7 @@ use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Batches, Control, NodeId, Recovery, Setting, Settings, System, Target};
 
-/// Rounds of a recovery between two ticks: a heartbeat is there and back within two.
+/// Rounds between two ticks in the liveness phase. A heartbeat's round trip takes at most two.
 const TICK_ROUNDS: u32 = 3;
 
 /// The progress that the cluster promises with these settings.
@@ -85,12 +84,12 @@ fn recovery(settings: &Settings) -> Option<Recovery> {
     policy.may_stay_down = 0;
     // A new member refuses a snapshot from before it joined.
     let catches_up = !settings.is_on("snapshots") || extras::is_on(settings, "fresh-snapshots");
-    // A node that returns with a higher term tells the leader of it only with one of these.
+    // A node that returns with a higher term reports that term to the leader only with one of these options.
     let is_heard = settings.is_on("pre-vote") || settings.is_on("check-quorum");
     (catches_up && is_heard).then_some(policy)
 }
 
-fn is_modelled(settings: &Settings) -> bool {
+fn is_modeled(settings: &Settings) -> bool {
     let shows_writes = !Batches::are_on(settings) || settings.word("flush") == "at-once";
     cfg!(feature = "since-0-6") && shows_writes && !extras::is_on(settings, "group-commit")
 }
@@ -100,7 +99,7 @@ pub fn raft() -> Target {
     let target = replicated("raft", |setup| {
         let system = system::Raft::new(setup)?;
         let settings = &setup.settings;
-        let mut checker = Replication::new(setup)?.with(own::Own::new(settings));
+        let mut checker = Replication::new(setup)?.with(invariants::Invariants::new(settings));
         if settings.is_on("history") {
             let clients = Linearizable::new(system.vocabulary(), Cell::key_value());
             checker = checker.hears(clients);
@@ -109,7 +108,7 @@ pub fn raft() -> Target {
             checker = checker.recovers(policy);
         }
         #[cfg(feature = "since-0-6")]
-        if is_modelled(settings) {
+        if is_modeled(settings) {
             checker = checker.follows(setup, mapping::model(setup)?, mapping::Steps::new(setup))?;
         }
         Ok((system, checker))
@@ -125,7 +124,7 @@ pub fn raft() -> Target {
     .properties(&[("reads-never-stale", "A read sees every write that was acknowledged before it began.")])
     .contract("reorder,explicit-sync")
     .lenses(&LENSES_AT_MODEL)
-    .modelled(is_modelled)
+    .modelled(is_modeled)
     .controls(&[Control::Draws]);
     extras::declare(settings().into_iter().fold(target, Target::setting))
         .batches()
@@ -147,7 +146,7 @@ pub fn raft() -> Target {
         .survives_contracts(&["ordered"])
 }
 
-/// The settings, but for the nodes and the bug.
+/// The settings other than `nodes` and `bug`.
 fn settings() -> Vec<Setting> {
     vec![
         // The crate's default is 20; a small number lets short schedules reach an election.

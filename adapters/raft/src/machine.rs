@@ -1,5 +1,4 @@
-//! The state machine of a node: keys and values, and what each client was answered last; and the commands
-//! that change it, as they stand in entries.
+//! A node's state machine, with its keys and client sessions, and the commands in the log that change it.
 
 use misrule_checks::Applied;
 use misrule_world::{Answer, Call, Keyed, mix};
@@ -13,7 +12,7 @@ pub(crate) const CLIENTS_MAX: usize = 8;
 /// A command of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Command {
-    /// Whether it sets the key only if that has the value to compare with.
+    /// Whether the command is a compare-and-set.
     pub(crate) compares: bool,
     /// Its argument, a [`Keyed`].
     pub(crate) argument: u32,
@@ -60,10 +59,10 @@ pub(crate) fn chain(before: u64, entry: &Entry) -> u64 {
     })
 }
 
-/// What entries up to an index have made of an empty machine.
+/// The state that results from applying the log up to an index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Machine {
-    /// Index of the last entry that was applied, and the hash of all that were.
+    /// The index of the last applied entry, and the hash of all applied entries.
     pub(crate) index: u64,
     pub(crate) hash: u64,
     pub(crate) keys: [u16; KEYS_MAX],
@@ -88,7 +87,7 @@ impl Machine {
         *last = (call.number(), u8::from(compares) + u8::from(compares && sets));
     }
 
-    /// The machine as the kit compares it.
+    /// The state in the form that `misrule_checks` compares between nodes.
     pub(crate) fn applied(&self) -> Applied {
         Applied::new(self.index, &(self.hash, self.keys)).sessions(&self.clients)
     }

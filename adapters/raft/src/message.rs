@@ -1,4 +1,4 @@
-//! Messages on their way, as the world and people see them.
+//! Messages in flight, and how traces show them.
 
 use crate::machine::Command;
 use misrule_models::NodeId;
@@ -7,7 +7,7 @@ use std::fmt;
 use std::ops::Deref;
 use std::rc::Rc;
 
-/// The kinds of messages, in the crate's order. Some a node tells only itself: on a link they are an error.
+/// The kinds of messages, in the crate's order. Some are local to a node, and are an error on a link.
 pub(crate) const KINDS: &str = "Hup Beat Propose Append AppendResponse RequestVote RequestVoteResponse \
     Snapshot Heartbeat HeartbeatResponse Unreachable SnapStatus CheckQuorum TransferLeader TimeoutNow \
     ReadIndex ReadIndexResponse RequestPreVote RequestPreVoteResponse";
@@ -24,13 +24,13 @@ impl Deref for Wire {
     }
 }
 
-/// The node of a number of the crate's, which count from 1; `None` for 0.
+/// Converts the crate's node ID, which counts from 1. Returns `None` for 0.
 pub(crate) fn node(number: u64) -> Option<NodeId> {
     number.checked_sub(1).map(|node| node as NodeId)
 }
 
 impl fmt::Debug for Wire {
-    /// The content only: whoever shows a message shows sender and receiver. Numbers that are 0 are left out.
+    /// Shows only the content, because traces add sender and receiver. Numbers that are 0 are left out.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(KINDS.split(' ').nth(self.msg_type as usize).unwrap_or_default())?;
         let snapshot = self.get_snapshot().get_metadata();

@@ -1,4 +1,4 @@
-//! A node as the kit for replicated logs sees it.
+//! Describes a node to the checkers for replicated logs in `misrule_checks`.
 
 use crate::message::{Wire, node};
 use crate::system::Raft;
@@ -25,7 +25,7 @@ impl Replicated for Raft {
             vote: node(state.vote),
             log_term: image.term(state.last).unwrap_or(0),
             length: state.last,
-            // What a node has applied it takes for committed.
+            // A node that applies an entry treats it as committed.
             commit: state.commit.max(state.applied),
             members: state.conf.members(),
             electable: state.electable,

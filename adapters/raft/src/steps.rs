@@ -1,5 +1,5 @@
-//! What a node did in its last step that nobody sees from outside. One step may apply several changes of the
-//! configuration, and take and confirm several reads: the mapping tells the model of each.
+//! Records the events of a node's last step that its view does not show. One step may apply several
+//! configuration changes, and accept and confirm several reads. The mapping needs each of them.
 
 use misrule_world::mix;
 use raft::eraftpb::Message;
@@ -8,28 +8,28 @@ use raft::eraftpb::Message;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StepLog {
     /// Changes of the configuration that it applied.
-    pub(crate) turns: Vec<Turn>,
+    pub(crate) conf_changes: Vec<AppliedConfChange>,
     /// How often it synced its disk.
     pub(crate) syncs: u32,
     /// How many messages it began to hold back until a sync.
     pub(crate) held: usize,
     /// The messages that it added to a batch.
     pub(crate) batched: Vec<Message>,
-    /// How many of its first messages earlier steps had added to the batch that it ended.
+    /// If the step ended a batch: how many of its first messages come from earlier steps.
     pub(crate) unbatched: usize,
     pub(crate) reads: Vec<ReadStep>,
-    /// The term in which the node led when its reads were looked at last, and those that waited then, oldest first.
+    /// The leader's term at the last call of [`Self::read`], and the reads that waited then, oldest first.
     waiting: (u64, Vec<u32>),
 }
 
 /// How far a node was when it applied a change of the configuration.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Turn {
+pub(crate) struct AppliedConfChange {
     /// Index of the change.
     pub(crate) index: u64,
     /// Index of the last entry of the log.
     pub(crate) last: u64,
-    /// What was known to be committed before it took effect, and right after.
+    /// The commit index before and right after the change took effect.
     pub(crate) commit: (u64, u64),
     /// How often the disk had been synced in this step.
     pub(crate) syncs: u32,
@@ -42,14 +42,13 @@ pub(crate) struct Turn {
 pub(crate) struct ReadStep {
     /// The number of its context.
     pub(crate) number: u32,
-    /// The index that it was confirmed with; `None` where it was taken.
+    /// The confirmed read index, or `None` if this records that the leader accepted the read.
     pub(crate) confirmed: Option<u64>,
     /// How many changes of the configuration the node had applied in this step by then.
-    pub(crate) turns: usize,
+    pub(crate) conf_changes: usize,
 }
 
-/// The number of a read's context; 0 for none. Contexts of one execution have different numbers, but by a chance of one in
-/// 2^31 for two of them.
+/// A hash of a read's context; 0 for an empty one. Two contexts collide with a chance of one in 2^31.
 pub(crate) fn number_of(context: &[u8]) -> u32 {
     let hash = context.iter().fold(0, |hash: u64, byte| mix(hash.rotate_left(7) ^ u64::from(*byte)));
     if context.is_empty() { 0 } else { hash as u32 | 1 }
@@ -58,15 +57,15 @@ pub(crate) fn number_of(context: &[u8]) -> u32 {
 impl StepLog {
     /// A new step.
     pub(crate) fn begin(&mut self) {
-        self.turns.clear();
+        self.conf_changes.clear();
         self.reads.clear();
         self.batched.clear();
         self.unbatched = 0;
         (self.syncs, self.held) = (0, 0);
     }
 
-    /// A node that leads in this term has confirmed reads, and these wait now. A read that did not wait before was taken by
-    /// the same call.
+    /// Records the reads that the leader of `term` has just confirmed, and those that still wait. A read that
+    /// was not waiting before is first recorded as accepted.
     pub(crate) fn read<'a>(
         &mut self,
         term: u64,
@@ -77,16 +76,16 @@ impl StepLog {
         if self.waiting.0 != term {
             known.clear();
         }
-        let turns = self.turns.len();
+        let conf_changes = self.conf_changes.len();
         let take = |steps: &mut Vec<ReadStep>, number| {
             if !known.contains(&number) {
-                steps.push(ReadStep { number, confirmed: None, turns });
+                steps.push(ReadStep { number, confirmed: None, conf_changes });
             }
         };
         for (context, index) in confirmed {
             let number = number_of(context);
             take(&mut self.reads, number);
-            self.reads.push(ReadStep { number, confirmed: Some(index), turns });
+            self.reads.push(ReadStep { number, confirmed: Some(index), conf_changes });
         }
         let waiting: Vec<u32> = waiting.map(number_of).collect();
         for number in &waiting {
@@ -104,8 +103,8 @@ mod tests {
     fn what_is_new_is_taken_and_what_is_confirmed_was_taken_before() {
         let (mut log, context) = (StepLog::default(), [[1], [2], [3]]);
         let [a, b, c] = context.map(|context| number_of(&context));
-        let took = |number| ReadStep { number, confirmed: None, turns: 0 };
-        let confirmed = |number, index| ReadStep { number, confirmed: Some(index), turns: 0 };
+        let took = |number| ReadStep { number, confirmed: None, conf_changes: 0 };
+        let confirmed = |number, index| ReadStep { number, confirmed: Some(index), conf_changes: 0 };
         let mut read = |term, confirmed: &[usize], waiting: &[usize]| {
             log.begin();
             let confirmed = confirmed.iter().map(|at| (&context[*at][..], 9));

@@ -67,7 +67,7 @@ impl Store {
         found.map_err(|_| Error::Store(StorageError::Unavailable))
     }
 
-    /// The snapshot, if it has what is asked for.
+    /// The snapshot, if it reaches `request_index`.
     fn base(&self, request_index: u64) -> raft::Result<Snapshot> {
         let image = self.image.borrow();
         let mut has_it = image.base() > 0 && image.base() >= request_index;

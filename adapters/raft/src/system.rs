@@ -22,10 +22,10 @@ use std::rc::Rc;
 
 /// The timer that drives elections and heartbeats.
 const TICK: u8 = 0;
-/// Ticks of simulated time in one of the crate's: a heartbeat and its answer fit into it where a message
-/// takes up to 4.
+/// Ticks of simulated time in one tick of the crate. A heartbeat's round trip fits if a message takes up to
+/// 4.
 const TICK_TICKS: u32 = 10;
-/// The crate draws election timeouts below this: far above any that is set, so that they are told apart.
+/// The bound of the crate's own election timeouts. It is huge, so that `Node::draw_timeout` recognizes them.
 const LONGEST_TIMEOUT: usize = 1 << 40;
 
 /// A cluster of nodes of the crate.
@@ -48,7 +48,7 @@ impl Raft {
     pub(crate) fn new(setup: &Setup) -> Result<Self, SetupError> {
         let settings = &setup.settings;
         let nodes = settings.integer("nodes") as NodeId;
-        let shortest = settings.integer("election-ticks") as usize;
+        let election_ticks = settings.integer("election-ticks") as usize;
         if nodes.is_multiple_of(2) {
             return Err(SetupError("raft runs with nodes=3, 5 or 7".to_owned()));
         }
@@ -61,13 +61,13 @@ impl Raft {
         let pre_vote = settings.is_on("pre-vote");
         let config = move || Config {
             id: 1,
-            election_tick: shortest,
+            election_tick: election_ticks,
             heartbeat_tick: 1,
             max_size_per_msg: u64::MAX,
             max_inflight_msgs: in_flight,
             check_quorum,
             pre_vote,
-            min_election_tick: shortest,
+            min_election_tick: election_ticks,
             max_election_tick: LONGEST_TIMEOUT,
             read_only_option: if is_lease { ReadOnlyOption::LeaseBased } else { ReadOnlyOption::Safe },
             ..Config::default()
@@ -82,12 +82,12 @@ impl Raft {
             locals: vec!["report-snapshot", "apply", "flush"],
             operators: (1 << operations.len()) - (1 << OPERATIONS),
             operations,
-            draws: vec![DrawName { name: "timeout", below: shortest as u32 }],
+            draws: vec![DrawName { name: "timeout", below: election_ticks as u32 }],
             clients: settings.integer("clients") as u8,
             ..Vocabulary::default()
         };
         let options = Options {
-            shortest,
+            election_ticks,
             applies_later: settings.word("apply") == "later",
             flush: match settings.word("flush") {
                 "later" => Flush::Later,

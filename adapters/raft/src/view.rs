@@ -1,4 +1,4 @@
-//! What is seen of a node.
+//! The state of a node that checkers, lenses and reports see.
 
 use crate::image::SharedImage;
 use crate::machine::Machine;
@@ -9,16 +9,16 @@ use misrule_models::raft::Configuration;
 use raft::StateRole;
 use std::fmt::Display;
 
-/// What a node has done since it started: bits.
+/// The bits of [`State::done`].
 pub(crate) const READ_SERVED: u8 = 1;
 pub(crate) const SNAPSHOT_INSTALLED: u8 = 2;
 pub(crate) const LEADER_TRANSFERRED: u8 = 4;
 pub(crate) const CONFIGURATION_JOINT: u8 = 8;
 
-/// A property, and what a node did against it.
+/// The name of a property, and how a node has violated it.
 pub(crate) type Broken = (&'static str, &'static str);
 
-/// What is seen of a node. It shares the node's image: nothing is copied to look at it.
+/// A node's view. It shares the node's image, to avoid a copy.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct View {
     pub(crate) image: SharedImage,
@@ -28,7 +28,7 @@ pub(crate) struct View {
     pub(crate) hashed: Option<Applied>,
 }
 
-/// What a node has in memory only. Nodes have the crate's numbers here, with 0 for none.
+/// A node's volatile state. Node IDs are the crate's, with 0 for none.
 #[derive(Clone, Copy, Debug, Default)]
 #[allow(clippy::struct_excessive_bools, reason = "independent facts, each read alone")]
 pub(crate) struct State {
@@ -43,22 +43,23 @@ pub(crate) struct State {
     /// Index of the last entry.
     pub(crate) last: u64,
     pub(crate) commit: u64,
-    /// Index of the last entry that was applied. After a restart those behind the snapshot are applied again.
+    /// The index of the last applied entry. After a restart, the entries after the snapshot are applied
+    /// again.
     pub(crate) applied: u64,
-    /// The configuration that the node goes by.
+    /// The node's current configuration.
     pub(crate) conf: Configuration,
-    /// Ticks since the node heard of a leader or began to ask for votes, and how many it waits.
+    /// Ticks since the node heard from a leader or began to campaign, and its election timeout.
     pub(crate) elapsed: (usize, usize),
     /// How many reads a leader has taken and not confirmed.
     pub(crate) reads: usize,
-    /// What it has done since it started: [`READ_SERVED`] and the other bits.
+    /// The goals that the node has reached since it started: [`READ_SERVED`] and the other bits.
     pub(crate) done: u8,
     pub(crate) broken: Option<Broken>,
     /// Whether it does nothing any more, since its disk refused an operation.
     pub(crate) halted: bool,
     /// Whether something waits for a sync.
     pub(crate) unsynced: bool,
-    /// Whether it has taken inputs, and not yet written what follows from them.
+    /// Whether the node has handled inputs whose effects it has not written yet.
     pub(crate) is_in_batch: bool,
     /// Whether it has asked for a snapshot, and takes no entries until one comes.
     pub(crate) wants_snapshot: bool,
@@ -70,7 +71,7 @@ impl State {
     }
 }
 
-/// How many entries a log shows at its end.
+/// How many of a log's last entries a report shows.
 const SHOWN: usize = 12;
 
 impl Fields for View {

@@ -3,7 +3,7 @@
 use crate::extras;
 use misrule_world::{Argument, KeyedValues, Operation, Settings};
 
-/// So many operations are of clients; those behind them are what operators do to the cluster.
+/// The number of client operations. They come first, and the operators' operations follow.
 pub(crate) const OPERATIONS: u8 = 3;
 
 /// The operations that the settings ask for.
@@ -24,7 +24,7 @@ pub(crate) fn workload(settings: &Settings) -> Vec<Operation> {
         (changes, "add-voter", node, 2),
         (changes, "add-learner", node, 1),
         (changes, "remove", node, 1),
-        // Who joins, who only listens from then on, and whether a client leaves the joint configuration.
+        // The argument encodes the new voter, the new learner, and whether leaving takes an explicit request.
         (joint, "joint", Argument::Below(nodes * nodes * 2), 2),
         (joint, "leave-joint", Argument::None, 1),
         (hints, "campaign", Argument::None, 1),

@@ -1,7 +1,7 @@
 //! The functions and types of raft that differ between releases, behind one interface.
 //!
-//! Two more places know the release, since they implement what it asks for: `store` has its trait `Storage`,
-//! and `node` has a file for each order in which a ready must be processed.
+//! Two more modules depend on the release: `store` implements its trait `Storage`, and `node` has a file for
+//! each order in which a `Ready` must be processed.
 
 #[cfg(feature = "since-0-6")]
 #[path = "since_0_6.rs"]
@@ -11,6 +11,6 @@ mod release;
 mod release;
 
 pub(crate) use release::{
-    APPLIES, FLUSHES, MEMBERSHIPS, advance_apply, commit_term, open, propose_change, read_conf, reconfigure,
-    settled, timeout, wants_snapshot, write_conf,
+    APPLIES, FLUSHES, MEMBERSHIPS, advance_apply, commit_term, committed_and_persisted, open, propose_change,
+    read_conf, reconfigure, timeout, wants_snapshot, write_conf,
 };

@@ -9,7 +9,7 @@ use raft::eraftpb::{
 };
 use raft::{Config, RawNode, Storage};
 
-/// Words of the settings that not every release has all of.
+/// The values of the settings `membership`, `apply` and `flush` that these releases support.
 pub(crate) const MEMBERSHIPS: &[&str] = &["off", "single", "joint"];
 pub(crate) const APPLIES: &[&str] = &["at-once", "later"];
 pub(crate) const FLUSHES: &[&str] = &["at-once", "later", "always-later"];
@@ -28,8 +28,8 @@ pub(crate) fn timeout(node: &RawNode<impl Storage>) -> usize {
     node.raft.randomized_election_timeout()
 }
 
-/// Index up to which entries are committed, and on the disk as far as the crate knows.
-pub(crate) fn settled(node: &RawNode<impl Storage>) -> u64 {
+/// The last index that is committed and, as far as the crate knows, persisted.
+pub(crate) fn committed_and_persisted(node: &RawNode<impl Storage>) -> u64 {
     node.raft.raft_log.committed.min(node.raft.raft_log.persisted)
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn advance_apply(node: &mut RawNode<impl Storage>, index: u64) {
     node.advance_apply_to(index);
 }
 
-/// The configuration of the crate's form of it.
+/// Converts the crate's configuration to the model's.
 pub(crate) fn read_conf(state: &ConfState) -> Configuration {
     let set = |list: &[u64]| list.iter().fold(0, |set, id| set | 1 << (id - 1));
     Configuration {
@@ -49,7 +49,7 @@ pub(crate) fn read_conf(state: &ConfState) -> Configuration {
     }
 }
 
-/// The crate's form of a configuration.
+/// Converts the model's configuration to the crate's.
 pub(crate) fn write_conf(conf: Configuration) -> ConfState {
     let list = |set: u8| bits(u64::from(set)).map(|node| u64::from(node) + 1).collect();
     ConfState {
@@ -62,15 +62,15 @@ pub(crate) fn write_conf(conf: Configuration) -> ConfState {
     }
 }
 
-/// Proposes a change of the configuration. A joint one makes one node vote and another one listen only.
-pub(crate) fn propose_change(node: &mut RawNode<impl Storage>, asked: &str, argument: u32, nodes: u8) {
+/// Proposes a configuration change. A joint change makes one node a voter and another a learner.
+pub(crate) fn propose_change(node: &mut RawNode<impl Storage>, operation: &str, argument: u32, nodes: u8) {
     let single = |change_type, node: u32| ConfChangeSingle {
         change_type,
         node_id: u64::from(node) + 1,
         ..ConfChangeSingle::default()
     };
     let mut transition = ConfChangeTransition::Auto;
-    let changes = match asked {
+    let changes = match operation {
         "add-voter" => vec![single(ConfChangeType::AddNode, argument)],
         "add-learner" => vec![single(ConfChangeType::AddLearnerNode, argument)],
         "remove" => vec![single(ConfChangeType::RemoveNode, argument)],
@@ -86,11 +86,11 @@ pub(crate) fn propose_change(node: &mut RawNode<impl Storage>, asked: &str, argu
         _ => Vec::new(),
     };
     let change = ConfChangeV2 { transition, changes: changes.into(), ..ConfChangeV2::default() };
-    // What is refused is not proposed.
+    // If the crate refuses the change, the request has no effect.
     drop(node.propose_conf_change(Vec::new(), change));
 }
 
-/// Applies the change of the configuration of an entry; `None` where there is none, or it is refused.
+/// Applies an entry's configuration change. Returns `None` if it has none, or the crate refuses it.
 pub(crate) fn reconfigure(node: &mut RawNode<impl Storage>, entry: &Entry) -> Option<ConfState> {
     let change = ConfChangeV2::parse_from_bytes(&entry.data).ok()?;
     let is_change = entry.entry_type == EntryType::EntryConfChangeV2;

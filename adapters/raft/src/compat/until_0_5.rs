@@ -8,7 +8,7 @@ use protobuf::Message as _;
 use raft::eraftpb::{ConfChange, ConfState, Entry, EntryType};
 use raft::{Config, Peer, RawNode, Storage};
 
-/// Words of the settings that not every release has all of.
+/// The values of the settings `membership`, `apply` and `flush` that these releases support.
 pub(crate) const MEMBERSHIPS: &[&str] = &["off"];
 pub(crate) const APPLIES: &[&str] = &["at-once"];
 pub(crate) const FLUSHES: &[&str] = &["at-once"];
@@ -31,7 +31,7 @@ pub(crate) fn timeout(node: &RawNode<impl Storage>) -> usize {
 }
 
 /// Index up to which entries are committed.
-pub(crate) fn settled(node: &RawNode<impl Storage>) -> u64 {
+pub(crate) fn committed_and_persisted(node: &RawNode<impl Storage>) -> u64 {
     node.raft.raft_log.committed
 }
 
@@ -39,29 +39,35 @@ pub(crate) fn advance_apply(node: &mut RawNode<impl Storage>, index: u64) {
     node.advance_apply(index);
 }
 
-/// The configuration of the crate's form of it.
+/// Converts the crate's configuration to the model's.
 pub(crate) fn read_conf(state: &ConfState) -> Configuration {
     let set = |list: &[u64]| list.iter().fold(0, |set, id| set | 1 << (id - 1));
     Configuration { voters: set(&state.nodes), learners: set(&state.learners), ..Configuration::default() }
 }
 
-/// The crate's form of a configuration.
+/// Converts the model's configuration to the crate's.
 pub(crate) fn write_conf(conf: Configuration) -> ConfState {
     let mut state = ConfState::default();
     state.set_nodes(bits(u64::from(conf.voters)).map(|node| u64::from(node) + 1).collect());
     state
 }
 
-pub(crate) fn propose_change(_node: &mut RawNode<impl Storage>, _asked: &str, _argument: u32, _nodes: u8) {}
+pub(crate) fn propose_change(
+    _node: &mut RawNode<impl Storage>,
+    _operation: &str,
+    _argument: u32,
+    _nodes: u8,
+) {
+}
 
-/// Applies the change of the configuration of an entry; `None` where there is none.
+/// Applies an entry's configuration change. Returns `None` if it has none.
 pub(crate) fn reconfigure(node: &mut RawNode<impl Storage>, entry: &Entry) -> Option<ConfState> {
     let mut change = ConfChange::default();
     change.merge_from_bytes(&entry.data).ok()?;
     (entry.entry_type == EntryType::EntryConfChange).then(|| node.apply_conf_change(&change))
 }
 
-/// Followers cannot ask for one yet.
+/// Followers cannot request snapshots in these releases.
 pub(crate) fn wants_snapshot(_: &RawNode<impl Storage>) -> bool {
     false
 }

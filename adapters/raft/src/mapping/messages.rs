@@ -1,18 +1,18 @@
-//! Messages and entries of the crate as those of the model.
+//! Converts the crate's messages and entries to the model's.
 
 use crate::machine::chain;
 use crate::steps::number_of;
 use misrule_models::raft::{Change, ChangeKind, LogEntry, Message};
 use protobuf::Message as _;
 use raft::eraftpb::{
-    ConfChangeTransition, ConfChangeType, ConfChangeV2, Entry, EntryType, Message as Theirs, MessageType,
+    ConfChangeTransition, ConfChangeType, ConfChangeV2, Entry, EntryType, Message as RaftMessage, MessageType,
 };
 
-/// Lists of entries that are not used any more: their memory is for the next ones.
-pub(super) type Spare = Vec<Vec<LogEntry>>;
+/// Unused buffers for entries, kept to avoid allocations.
+pub(super) type BufferPool = Vec<Vec<LogEntry>>;
 
-/// An entry as the model has it: an empty one is 0, a change of the configuration is the model's, and any
-/// other is told by a hash of its content.
+/// Converts an entry. Its value is 0 if it is empty, the model's code if it is a configuration change, and
+/// otherwise a hash of its content.
 pub(super) fn to_entry(entry: &Entry) -> LogEntry {
     let value = match change(entry) {
         Some(change) => change.value(),
@@ -22,7 +22,7 @@ pub(super) fn to_entry(entry: &Entry) -> LogEntry {
     LogEntry { term: entry.term as u32, value }
 }
 
-/// A change of the configuration as the model has it. Of several changes of a node the last one counts.
+/// Converts a configuration change. If it changes a node several times, the last change counts.
 fn change(entry: &Entry) -> Option<Change> {
     if entry.entry_type != EntryType::EntryConfChangeV2 {
         return None;
@@ -49,7 +49,7 @@ fn change(entry: &Entry) -> Option<Change> {
 }
 
 /// Whether it answers another message.
-pub(super) fn is_answer(theirs: &Theirs) -> bool {
+pub(super) fn is_answer(theirs: &RaftMessage) -> bool {
     matches!(
         theirs.msg_type,
         MessageType::MsgAppendResponse
@@ -59,8 +59,8 @@ pub(super) fn is_answer(theirs: &Theirs) -> bool {
     )
 }
 
-/// The message as the model has it; `None` where it has none such.
-pub(super) fn to_model(theirs: &Theirs, spare: &mut Spare) -> Option<Message> {
+/// Converts a message. Returns `None` if the model has no such message.
+pub(super) fn to_model(theirs: &RaftMessage, spare: &mut BufferPool) -> Option<Message> {
     let term = theirs.term as u32;
     let commit = theirs.commit as u32;
     let granted = !theirs.reject;
@@ -77,7 +77,7 @@ pub(super) fn to_model(theirs: &Theirs, spare: &mut Spare) -> Option<Message> {
             entries.extend(theirs.entries.iter().map(to_entry));
             Message::Append { term, previous: last, entries, commit }
         }
-        // Where to go on is the leader's own affair in an open network.
+        // The open model lets a leader continue at any index, so it needs no hint.
         MessageType::MsgAppendResponse => {
             Message::AppendReply { term, matched: granted.then_some(last.0), hint: (0, 0) }
         }
@@ -88,7 +88,7 @@ pub(super) fn to_model(theirs: &Theirs, spare: &mut Spare) -> Option<Message> {
             let metadata = theirs.get_snapshot().get_metadata();
             Message::Snapshot { term, last: (metadata.index as u32, metadata.term as u32) }
         }
-        // Requests to the leader that others pass on. What they ask for is none of the model's.
+        // The model knows only the term of a forwarded transfer request and of the reply to a forwarded read.
         MessageType::MsgTransferLeader | MessageType::MsgReadIndexResp => Message::Note { term },
         _ => return None,
     })

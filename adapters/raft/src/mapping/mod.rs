@@ -1,18 +1,18 @@
 //! Reads steps of the implementation as actions of the model.
 //!
-//! A step is told as its parts, in this order: what came in, what the node became by it, the sync of its disk, what it
-//! knows to be committed then, and each message that it sent. The model checks each message by the node's state after
-//! the sync; that a node tells something before its sync shows where it stops in between: the model
-//! refuses the delivery.
+//! A step becomes these actions, in order: the input, the node's change of role, the sync of its disk, its
+//! new commit index, and each message that it sent. The model checks each message against the node's state
+//! after the sync. A message that leaves before the sync is noticed if the node crashes in between, because
+//! the model then refuses its delivery.
 //!
 //! # Declared deviations
 //!
-//! Besides that of crash points, which every follower declares:
+//! Every mapping deviates at crash points. This one adds:
 //!
 //! | deviation | why |
 //! | --- | --- |
-//! | [`KEPT_UNSYNCED`] | with late flushes, of what was written and never synced a crash may keep any part that the contract allows, record by record; the model's disk has it all or nothing |
-//! | [`DISK_REFUSED`] | a node whose disk refuses an operation does nothing until it is started again; what of its last step is on the disk then, no action says |
+//! | [`KEPT_UNSYNCED`] | with late flushes, a crash may keep any unsynced records that the contract allows, while the model's disk keeps all or none |
+//! | [`DISK_REFUSED`] | a node whose disk refuses an operation does nothing until it is started again; no action describes how much of its last step reached the disk |
 //!
 //! # Ignored by declaration
 //!
@@ -20,22 +20,25 @@
 //! | --- | --- |
 //! | [`LINKS`] | messages on links are not in an open model; a delivery carries its contents |
 //! | [`QUIET`] | a tick or message after which the node is as it was, or a proposal that it did not take or passed on |
-//! | [`STRANGER`] | the crate looks at no answer of a node that is no member, as if it were lost |
+//! | [`NON_MEMBER`] | the crate ignores replies from non-members, as if they were lost |
 //! | [`HALTED`] | see [`DISK_REFUSED`] |
 //!
-//! Proposals and reads that a follower passes on to its leader are no messages of the model: what matters is that the
-//! leader takes them. A read is told by the bytes by which the crate tells reads apart, and is the model's up to where its
-//! leader confirms it: nodes record what they took and confirmed (`steps`), since one answer may confirm several, and so may
-//! a change of the configuration. Compaction is not seen either: the model keeps whole logs, and where an image has none any more, what is
-//! committed stands for it. Of a change of leaders that is passed on, and of the answer to a read, the model has the term.
+//! The model has no messages for the proposals and reads that a follower forwards; it sees only that the
+//! leader accepts them. It identifies a read by its context, and follows the read until the leader confirms
+//! it. One reply or configuration change may confirm several reads, so nodes record in `steps` which reads
+//! they accepted and confirmed. The model does not see compaction either. It keeps whole logs, and the
+//! mapping fills in compacted entries from the committed log. For a forwarded transfer and the reply to a
+//! read, the model sees only the term.
 //!
-//! With late flushes, messages that wait for the disk are checked when the node says them, and leave after a sync.
-//! So are those of a batch. The model does not follow both at once: a sync then covers only a part of the node's memory.
+//! A message that waits for a late flush or for the end of a batch is checked when the node queues it. The
+//! model cannot follow late flushes and batches together, because a sync then covers only a part of the
+//! node's memory.
 //!
-//! A change of the configuration is an entry, and takes effect by an action of its own. Since one step may commit, apply,
-//! commit by the new configuration and append the end of a joint one, nodes record how far they were at each
-//! change (`steps`). A node that votes alone is told to sync its vote before it leads where both are in one step: the
-//! crate does it the other way round, which is seen where they are not.
+//! A configuration change is an entry, and takes effect in a separate action. One step may commit, apply,
+//! commit under the new configuration and append the end of a joint one, so nodes record in `steps` how far
+//! they were at each change. If a sole voter becomes leader and syncs its vote in one step, the mapping puts
+//! the sync first. The crate's real order is the reverse, and the model sees that order when they are
+//! separate steps.
 //!
 //! Releases before 0.6 are not followed.
 
@@ -46,7 +49,7 @@ use crate::image::Image;
 use crate::message::{Wire, node};
 use crate::system::Raft;
 use crate::view::{State as Known, View};
-use messages::{Spare, to_entry, to_model};
+use messages::{BufferPool, to_entry, to_model};
 use misrule_checks::raft::ReadFloors;
 use misrule_models::raft::{
     self as model, Action, Envelope, LogEntry, Membership, Projection, Reads, Rules, State,
@@ -62,7 +65,7 @@ use std::cell::RefCell;
 
 const LINKS: &str = "what happens to links and to messages on them";
 const QUIET: &str = "a step after which the node is as it was";
-const STRANGER: &str = "an answer of a node that is no member";
+const NON_MEMBER: &str = "an answer of a node that is no member";
 const HALTED: &str = "what comes to a node whose disk has refused an operation";
 const DISK_REFUSED: &str = "a node starts after its disk has refused an operation";
 const KEPT_UNSYNCED: &str = "a node starts from a disk that has kept what was never synced";
@@ -91,15 +94,15 @@ pub(crate) fn model(setup: &Setup) -> Result<model::Raft, SetupError> {
     model.ok_or_else(|| SetupError("the model has fewer nodes".to_owned()))
 }
 
-/// The mapping; it remembers what nodes were before the step.
+/// The mapping. It remembers the state of each node before the step.
 #[derive(Debug, Default)]
 pub(crate) struct Steps {
-    /// Of a node that has stopped, `unsynced` says whether its disk has kept some of what was never synced.
+    /// For a crashed node, `unsynced` says whether its disk has kept some unsynced writes.
     known: Vec<Known>,
     shadows: RefCell<Vec<Shadow>>,
     /// The node that the last deviation is about.
     deviates: Option<NodeId>,
-    spare: Spare,
+    spare: BufferPool,
     pre_vote: bool,
     membership: bool,
     floors: ReadFloors,
@@ -122,7 +125,7 @@ impl Steps {
         let view = &seen.views[usize::from(me)];
         let before = self.known[usize::from(me)];
         if seen.died {
-            return self.died(seen, me, before, out);
+            return self.map_crash_point(seen, me, before, out);
         }
         self.known[usize::from(me)] = view.state;
         match seen.choice {
@@ -140,18 +143,18 @@ impl Steps {
             }
             _ if before.halted => return out.push(Event::Ignored(HALTED)),
             _ => {
-                self.came_in(seen, me, before, view, out);
+                self.map_input(seen, me, before, view, out);
                 read(me, view, 0, out);
             }
         }
         if !before.halted && view.state.halted {
-            unwritten(seen, me, before, view, out);
+            map_unwritten(seen, me, before, view, out);
         }
-        // It is said before the leader appends more by itself.
-        says(seen, me, view, true, &mut self.spare, out);
-        self.became(seen, me, before, view, out);
-        says(seen, me, view, false, &mut self.spare, out);
-        // What a leader has to send it sends, and steps down then.
+        // A leader sends `TimeoutNow` before it appends entries of its own accord.
+        map_sends(seen, me, view, true, &mut self.spare, out);
+        self.map_progress(seen, me, before, view, out);
+        map_sends(seen, me, view, false, &mut self.spare, out);
+        // A leader sends its messages before it steps down.
         if before.leads() && steps_down(seen, before, view) {
             stepped_down(me, view, out);
         }
@@ -160,7 +163,7 @@ impl Steps {
         }
     }
 
-    /// The node asks for votes after its timeout, and first whether it would get them.
+    /// The node starts an election, after a pre-vote if those are on.
     fn times_out(&self, me: NodeId, out: &mut Events) {
         if self.pre_vote {
             out.push(Event::Action(Action::PreVote { node: me }));
@@ -168,11 +171,11 @@ impl Steps {
         out.push(Event::Action(Action::Timeout { node: me }));
     }
 
-    /// What the node was given.
-    fn came_in(&mut self, seen: &Seen<'_, Raft>, me: NodeId, before: Known, view: &View, out: &mut Events) {
+    /// Maps the step's input.
+    fn map_input(&mut self, seen: &Seen<'_, Raft>, me: NodeId, before: Known, view: &View, out: &mut Events) {
         match seen.input {
             Some(Input::Message { from, message }) => {
-                arrived((*from, me), message, before, view, &mut self.spare, out);
+                map_message((*from, me), message, before, view, &mut self.spare, out);
                 // A snapshot that the node has asked for brings its configuration, even if the log has that entry.
                 let index = message.get_snapshot().get_metadata().index;
                 if self.membership
@@ -183,41 +186,43 @@ impl Steps {
                     out.push(Event::Action(Action::Reconfigure { node: me, index: index as u32 }));
                 }
             }
-            // Who votes alone need not ask.
+            // A sole voter reaches the next term without waiting for pre-votes.
             Some(Input::Timer(_) | Input::Request { .. }) if view.state.term > before.term => {
                 self.times_out(me, out);
             }
-            Some(Input::Timer(_) | Input::Request { .. }) if asks(seen, view) => {
+            Some(Input::Timer(_) | Input::Request { .. }) if requests_pre_vote(seen, view) => {
                 out.push(Event::Action(Action::PreVote { node: me }));
             }
-            // Applying entries and telling of snapshots are none of the model's.
+            // The model has no actions for applying entries or reporting snapshots.
             Some(Input::Timer(_) | Input::Local(_)) => {}
             Some(Input::Request { .. }) => proposed(me, before, view, out),
             None => out.push(Event::Unmapped("a step of a node without an input")),
         }
     }
 
-    /// The node stopped in the middle of the step, and its view is that of before. Where it had synced its disk, the
-    /// others may see what it did by then; what it sent before its end is not checked.
-    fn died(&mut self, seen: &Seen<'_, Raft>, me: NodeId, before: Known, out: &mut Events) {
+    /// Maps a step in which the node crashed, so its view is still the previous one. If it had synced its
+    /// disk, other nodes may see the effects of the step. The messages that it sent are not checked.
+    fn map_crash_point(&mut self, seen: &Seen<'_, Raft>, me: NodeId, before: Known, out: &mut Events) {
         if matches!(seen.choice, Choice::Restart { .. }) {
             return;
         }
         if seen.operations.contains(&DiskOperation::Sync) && !before.halted {
             match seen.input {
                 Some(Input::Timer(_)) if !before.leads() => self.times_out(me, out),
-                // Of entries that a leader took, its followers may have heard; that it has them is known when it starts
-                // again.
+                // Proposals are left out. Followers may have received the new entries, but only the restart
+                // shows whether the leader has stored them.
                 Some(Input::Message { from, message }) if message.msg_type != MessageType::MsgPropose => {
                     let votes = |(_, sent): &(NodeId, Wire)| {
                         sent.msg_type == MessageType::MsgRequestVoteResponse && !sent.reject
                     };
-                    let heeds = match message.msg_type {
+                    let is_accepted = match message.msg_type {
                         MessageType::MsgAppend => message.index >= before.commit && !before.wants_snapshot,
                         MessageType::MsgRequestVote => seen.sends.iter().any(votes),
                         _ => true,
                     };
-                    out.extend(to_model(message, &mut self.spare).map(|it| delivery((*from, me), it, heeds)));
+                    out.extend(
+                        to_model(message, &mut self.spare).map(|it| delivery((*from, me), it, is_accepted)),
+                    );
                     if before.role == StateRole::PreCandidate && sends(seen, MessageType::MsgRequestVote) {
                         out.push(Event::Action(Action::Timeout { node: me }));
                     }
@@ -233,32 +238,32 @@ impl Steps {
     }
 }
 
-/// A message that arrived; the node may heed it in part only.
-fn delivery((from, to): (NodeId, NodeId), message: model::Message, heeds: bool) -> Event<Action> {
+/// The delivery of a message. Unless `is_accepted`, the node acts on only a part of it.
+fn delivery((from, to): (NodeId, NodeId), message: model::Message, is_accepted: bool) -> Event<Action> {
     let envelope = Envelope { from, to, message };
-    Event::Action(if heeds { Action::Deliver(envelope) } else { Action::Hear(envelope) })
+    Event::Action(if is_accepted { Action::Deliver(envelope) } else { Action::Hear(envelope) })
 }
 
-fn arrived(
+fn map_message(
     link: (NodeId, NodeId),
     theirs: &Message,
     before: Known,
     view: &View,
-    spare: &mut Spare,
+    spare: &mut BufferPool,
     out: &mut Events,
 ) {
     let (from, me) = link;
     if messages::is_answer(theirs) && !before.conf.has_member(from) {
-        return out.push(Event::Ignored(STRANGER));
+        return out.push(Event::Ignored(NON_MEMBER));
     }
     let entered = view.state.term == theirs.term;
-    let heeds = match theirs.msg_type {
+    let is_accepted = match theirs.msg_type {
         MessageType::MsgPropose => return proposed(me, before, view, out),
-        // Without a term: it is passed on or confirmed, and changes nothing that the model has.
+        // This message has no term. Forwarding or confirming it changes nothing in the model.
         MessageType::MsgReadIndex => return,
-        // The crate looks at nothing of what it has committed already.
+        // The crate ignores an append that begins below its commit index.
         MessageType::MsgAppend => theirs.index >= before.commit && !before.wants_snapshot,
-        // It takes none of a configuration that it is not in.
+        // The crate ignores a snapshot whose configuration lacks this node.
         MessageType::MsgSnapshot => theirs.get_snapshot().get_metadata().index <= view.state.commit,
         MessageType::MsgRequestVote if theirs.term > before.term && !entered => {
             return out.push(Event::Ignored(QUIET));
@@ -267,10 +272,12 @@ fn arrived(
         MessageType::MsgTimeoutNow => view.state.term > theirs.term,
         _ => true,
     };
-    out.push(to_model(theirs, spare).map_or(Event::Unmapped(NO_MESSAGE), |it| delivery(link, it, heeds)));
+    out.push(
+        to_model(theirs, spare).map_or(Event::Unmapped(NO_MESSAGE), |it| delivery(link, it, is_accepted)),
+    );
 }
 
-/// The messages that the node keeps since this step, until its disk is synced or its batch ends.
+/// The messages that the node queued in this step, until its disk is synced or its batch ends.
 fn held(image: &Image) -> &[Message] {
     if !image.step.batched.is_empty() {
         return &image.step.batched;
@@ -278,13 +285,14 @@ fn held(image: &Image) -> &[Message] {
     &image.held[image.held.len().saturating_sub(image.step.held)..]
 }
 
-/// What the node has to say, now or once its disk is synced: that it hands over, or all else.
-fn says(
+/// Maps the messages that the node sent or queued: only `TimeoutNow` if `hands_over`, and otherwise all
+/// others.
+fn map_sends(
     seen: &Seen<'_, Raft>,
     me: NodeId,
     view: &View,
     hands_over: bool,
-    spare: &mut Spare,
+    spare: &mut BufferPool,
     out: &mut Events,
 ) {
     let image = view.image.borrow();
@@ -295,9 +303,9 @@ fn says(
         .map(|(to, wire)| (Some(*to), &**wire, Action::Send as fn(Envelope) -> Action));
     let held = held(&image).iter().map(|theirs| (node(theirs.to), theirs, Action::Hold as _));
     for (to, theirs, action) in sent.chain(held) {
-        // Requests that are passed on to the leader are none of the model's.
-        let is_passed_on = matches!(theirs.msg_type, MessageType::MsgPropose | MessageType::MsgReadIndex);
-        if is_passed_on || hands_over != (theirs.msg_type == MessageType::MsgTimeoutNow) {
+        // The model has no messages for forwarded requests.
+        let is_forwarded = matches!(theirs.msg_type, MessageType::MsgPropose | MessageType::MsgReadIndex);
+        if is_forwarded || hands_over != (theirs.msg_type == MessageType::MsgTimeoutNow) {
             continue;
         }
         out.push(match (to, to_model(theirs, spare)) {
@@ -307,8 +315,8 @@ fn says(
     }
 }
 
-/// Whether the node asked whether others would vote for it; where its disk is synced later, it has that to say.
-fn asks(seen: &Seen<'_, Raft>, view: &View) -> bool {
+/// Whether the node sent a pre-vote request, or queued one until its next sync.
+fn requests_pre_vote(seen: &Seen<'_, Raft>, view: &View) -> bool {
     let last = held(&view.image.borrow()).last().map(|message| message.msg_type);
     sends(seen, MessageType::MsgRequestPreVote) || last == Some(MessageType::MsgRequestPreVote)
 }
@@ -318,12 +326,12 @@ fn sends(seen: &Seen<'_, Raft>, kind: MessageType) -> bool {
     seen.sends.iter().any(|(_, wire)| wire.msg_type == kind)
 }
 
-/// What a leader took and sent before its disk refused it: the image has none of it.
-fn unwritten(seen: &Seen<'_, Raft>, me: NodeId, before: Known, view: &View, out: &mut Events) {
+/// Maps the entries that a leader accepted and sent before its disk refused them. The image lacks them.
+fn map_unwritten(seen: &Seen<'_, Raft>, me: NodeId, before: Known, view: &View, out: &mut Events) {
     let known = before.last.max(view.state.last);
     let beyond = |wire: &&Wire| wire.entries.last().is_some_and(|entry| entry.index > known);
     let mut sent = seen.sends.iter().map(|(_, wire)| wire);
-    // All followers are sent the same, each from where it stands.
+    // All followers get the same new entries, so one message is enough.
     if let Some(wire) =
         sent.find(|wire| before.leads() && wire.msg_type == MessageType::MsgAppend && beyond(wire))
     {
@@ -365,7 +373,7 @@ impl Shadow {
         self.hashes.extend((same as u64 + 1..=u64::from(self.log.len())).map(|index| image.hash(index)));
     }
 
-    /// What the views show of a node.
+    /// Projects a node's view onto the model's variables.
     fn project(&mut self, seen: &Seen<'_, Raft>, me: NodeId, committed: &Log<LogEntry>) -> Projection {
         let View { image, state, .. } = &seen.views[usize::from(me)];
         self.follow(&image.borrow(), committed);
@@ -444,7 +452,7 @@ impl Mapping<Raft> for Steps {
         if stale.is_some() || !full {
             return stale;
         }
-        // Of a node that has stopped, the last view shows what it has not synced too: its start will tell.
+        // The last view of a stopped node includes unsynced writes. Only its restart shows which survived.
         if view.halted || (view.unsynced || view.is_in_batch) && seen.up & (1 << node) == 0 {
             return None;
         }

@@ -8,13 +8,14 @@ use misrule_world::{Batches, Context};
 impl Node {
     /// Leaves the next `ready` to the end of the batch, if there is to be one.
     pub(crate) fn defers(&mut self, batches: Batches, cx: &mut Context<Wire>) -> bool {
-        // The last voter leads as soon as it asks for votes, and the crate wants all to be on the disk by then.
-        let may_wait = batches.is_on() && !self.halted && !self.is_alone() && self.raft.has_ready();
+        // A sole voter leads as soon as it campaigns, and the crate requires all writes to be durable by
+        // then.
+        let may_wait = batches.is_on() && !self.halted && !self.is_sole_voter() && self.raft.has_ready();
         if !may_wait || !batches.defers(cx) {
             return false;
         }
         self.draw_timeout(cx);
-        // Checkers read the log from the image, so that gets what the crate has only in memory.
+        // Checkers read the log from the image, so copy the crate's unstable log there.
         let raft = &self.raft.raft;
         let unstable = &raft.raft_log.unstable;
         let mut image = self.image.borrow_mut();

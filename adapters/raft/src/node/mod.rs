@@ -14,7 +14,7 @@ use crate::compat;
 use crate::image::{Change, SharedImage};
 use crate::machine::Machine;
 use crate::message::{Wire, node};
-use crate::steps::Turn;
+use crate::steps::AppliedConfChange;
 use crate::store::Store;
 use crate::view::{CONFIGURATION_JOINT, LEADER_TRANSFERRED, SNAPSHOT_INSTALLED, State};
 pub(crate) use audit::PROPERTIES;
@@ -28,8 +28,8 @@ use std::rc::Rc;
 /// The draw of an election timeout.
 const TIMEOUT: u8 = 0;
 
-/// The local step that tells the crate that snapshots have been handed over to the network, and gets the
-/// snapshot or the entries that the crate has missed.
+/// The local step that reports sent snapshots to the crate, and provides the snapshot or the entries that the
+/// crate is waiting for.
 pub(crate) const REPORT: u8 = 0;
 /// The local step that applies one entry.
 pub(crate) const APPLY: u8 = 1;
@@ -41,19 +41,19 @@ pub(crate) const FLUSH: u8 = 2;
 pub(crate) enum Flush {
     /// Before the crate goes on.
     AtOnce,
-    /// By a local step of its own, but for snapshots and where the node needs no other vote than its own.
+    /// In a separate local step, except after a snapshot and at a sole voter.
     Later,
-    /// By a local step of its own, always. Where the node asks for votes in between the crate panics: it
-    /// takes a snapshot for neither pending nor applied, and expects of a node that is elected at once that
-    /// all is on the disk.
+    /// Always in a separate local step. The crate can panic if the node campaigns before that step: it
+    /// considers an unsynced snapshot neither pending nor applied, and it expects a sole voter to have no
+    /// unsynced writes.
     AlwaysLater,
 }
 
-/// What does not change while a node runs.
+/// The settings of a node.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Options {
     /// The shortest election timeout in ticks; the longest is one less than twice that.
-    pub(crate) shortest: usize,
+    pub(crate) election_ticks: usize,
     /// Whether entries are applied by a local step of their own, one at a time.
     pub(crate) applies_later: bool,
     pub(crate) flush: Flush,
@@ -80,19 +80,19 @@ pub(crate) struct Node {
     batch: Option<usize>,
     /// Nodes, by the crate's number, to which snapshots were sent since the last report.
     sent_snapshots: Vec<u64>,
-    /// Calls that this node was asked and has not answered; of a read, its key.
+    /// The calls that wait for an answer, each with its key if it is a read.
     pub(crate) waiting: Vec<(Call, Option<u8>)>,
     /// Reads that the crate has confirmed, with the index that must be applied before.
     pub(crate) confirmed: Vec<(u64, u32)>,
     /// How often the node has asked for a read since it started.
-    pub(crate) asked: u32,
-    /// Tells these reads from those before a restart; 0 for the first start.
+    pub(crate) read_count: u32,
+    /// Distinguishes reads from those before a restart; 0 for the first start.
     pub(crate) incarnation: u32,
-    /// The term in which the node asked for votes since a leader told it to; 0 for none.
+    /// The term in which the node campaigned because of a leadership transfer; 0 for none.
     transfer_term: u64,
     audit: audit::Audit,
     bugs: bugs::State,
-    /// What it has done since it started: the bits of [`State::done`].
+    /// The goals that the node has reached since it started: the bits of [`State::done`].
     pub(crate) done: u8,
     /// Whether the node does nothing any more: its disk refused an operation.
     pub(crate) halted: bool,
@@ -112,7 +112,7 @@ impl Node {
             sent_snapshots: Vec::new(),
             waiting: Vec::new(),
             confirmed: Vec::new(),
-            asked: 0,
+            read_count: 0,
             incarnation: 0,
             transfer_term: 0,
             audit: audit::Audit::default(),
@@ -122,7 +122,7 @@ impl Node {
         }
     }
 
-    /// What is seen of the node.
+    /// The node's volatile state, for its view.
     pub(crate) fn state(&self) -> State {
         let raft = &self.raft.raft;
         let image = self.image.borrow();
@@ -132,7 +132,7 @@ impl Node {
         let unapplied = image.entries.iter().rev().skip_while(|entry| entry.index > log.committed);
         let mut unapplied = unapplied.take_while(|entry| entry.index > log.applied);
         let votes = conf.has_voter((raft.id - 1) as u8);
-        let was_told = raft.state == StateRole::Leader && self.transfer_term == raft.term;
+        let was_transferred = raft.state == StateRole::Leader && self.transfer_term == raft.term;
         State {
             role: raft.state,
             leaves: raft.lead_transferee.is_some(),
@@ -147,7 +147,7 @@ impl Node {
             elapsed: (raft.election_elapsed, compat::timeout(&self.raft)),
             reads: self.reads_of_clients(),
             done: self.done
-                | if was_told { LEADER_TRANSFERRED } else { 0 }
+                | if was_transferred { LEADER_TRANSFERRED } else { 0 }
                 | if conf.is_joint() { CONFIGURATION_JOINT } else { 0 },
             broken: self.audit.broken,
             halted: self.halted,
@@ -168,7 +168,7 @@ impl Node {
         self.audited_tick();
     }
 
-    /// Hands a message to the crate. What it refuses of it, it says, and nothing has changed then.
+    /// Hands a message to the crate. Errors are ignored, because a refused message changes nothing.
     pub(crate) fn step(&mut self, mut message: Message) {
         if bugs::intercepts_message(self, &mut message) {
             return;
@@ -181,7 +181,7 @@ impl Node {
         }
     }
 
-    /// Does what the last call into the crate asks for.
+    /// Processes each `Ready` that the last call into the crate has caused, and answers clients.
     pub(crate) fn settle(&mut self, cx: &mut Context<Wire>) {
         self.image.borrow_mut().step.unbatched = self.batch.take().unwrap_or(0);
         self.draw_timeout(cx);
@@ -189,9 +189,9 @@ impl Node {
             if self.raft.has_ready() {
                 // A node whose disk fails keeps its promises by doing nothing until it is started again.
                 self.halted = self.process(cx).and_then(|()| self.apply(cx)).is_err();
-            } else if self.options.flush == Flush::Later && self.unsynced.is_some() && self.is_alone() {
-                // Alone it would lead as soon as it asks for votes, and the crate wants all to be on the disk
-                // then.
+            } else if self.options.flush == Flush::Later && self.unsynced.is_some() && self.is_sole_voter() {
+                // A sole voter leads as soon as it campaigns, and the crate requires all writes to be durable
+                // by then.
                 self.flush(cx);
             } else {
                 break;
@@ -205,17 +205,18 @@ impl Node {
         self.answer(cx);
     }
 
-    /// The crate draws a timeout, at random, whenever it begins a term or follows another leader. Its bounds
-    /// are such that it is told from those that are set here: those are choices of the schedule.
+    /// Replaces the crate's random election timeout with a draw of the schedule. The crate picks a new
+    /// timeout whenever it begins a term or follows another leader. Its range is so large that its picks can
+    /// be recognized by their size.
     fn draw_timeout(&mut self, cx: &mut Context<Wire>) {
-        let shortest = self.options.shortest;
-        if compat::timeout(&self.raft) >= 2 * shortest {
-            self.raft.raft.set_randomized_election_timeout(shortest + cx.draw(TIMEOUT) as usize);
+        let election_ticks = self.options.election_ticks;
+        if compat::timeout(&self.raft) >= 2 * election_ticks {
+            self.raft.raft.set_randomized_election_timeout(election_ticks + cx.draw(TIMEOUT) as usize);
         }
     }
 
     /// Whether the node needs no other vote than its own.
-    fn is_alone(&self) -> bool {
+    fn is_sole_voter(&self) -> bool {
         self.image.borrow().conf.0.is_quorum(1 << (self.raft.raft.id - 1))
     }
 
@@ -252,7 +253,7 @@ impl Node {
         Ok(has_changes)
     }
 
-    /// Syncs what was written, these entries among it, where the crate or the settings ask for that.
+    /// Syncs the last writes, which include `entries`, if the crate or the settings require it.
     pub(crate) fn sync(&mut self, entries: &[Entry], must_sync: bool) -> Result<(), DiskError> {
         if bugs::intercepts_sync(self, entries) {
             return Ok(());
@@ -262,7 +263,7 @@ impl Node {
 
     /// Applies what is committed, or leaves it to local steps.
     fn apply(&mut self, cx: &mut Context<Wire>) -> Result<(), DiskError> {
-        self.tell_applied();
+        self.report_applied();
         while !self.options.applies_later && self.apply_next()? {}
         self.offer_apply(cx);
         Ok(())
@@ -285,18 +286,18 @@ impl Node {
     /// Applies the next committed entry, if there is one.
     fn apply_next(&mut self) -> Result<bool, DiskError> {
         let Some(entry) = self.to_apply.pop_front() else { return Ok(false) };
-        // What was applied too early is not applied again.
+        // Skip an entry that the state machine has already applied.
         if entry.index > self.machine.index {
             self.machine.apply(&entry);
             self.reconfigure(&entry)?;
         }
-        self.tell_applied();
+        self.report_applied();
         Ok(true)
     }
 
-    /// Tells the crate what is applied: entries, or a snapshot that is on the disk by now.
-    pub(crate) fn tell_applied(&mut self) {
-        let index = self.machine.index.min(compat::settled(&self.raft));
+    /// Reports the applied index to the crate. A snapshot counts once it is durable.
+    pub(crate) fn report_applied(&mut self) {
+        let index = self.machine.index.min(compat::committed_and_persisted(&self.raft));
         if index > self.raft.raft.raft_log.applied {
             compat::advance_apply(&mut self.raft, index);
         }
@@ -316,7 +317,13 @@ impl Node {
             let changed = compat::reconfigure(&mut node.raft, entry);
             let commit = (before, node.raft.raft.raft_log.committed);
             let step = &mut node.image.borrow_mut().step;
-            step.turns.push(Turn { index: entry.index, last, commit, syncs: step.syncs, leaves: false });
+            step.conf_changes.push(AppliedConfChange {
+                index: entry.index,
+                last,
+                commit,
+                syncs: step.syncs,
+                leaves: false,
+            });
             changed
         });
         let Some(conf) = changed else { return Ok(()) };
@@ -325,7 +332,8 @@ impl Node {
         if self.options.leaver_steps_down && !votes && raft.state == StateRole::Leader {
             let term = raft.term;
             raft.become_follower(term, raft::INVALID_ID);
-            self.image.borrow_mut().step.turns.last_mut().expect("the turn of this change").leaves = true;
+            self.image.borrow_mut().step.conf_changes.last_mut().expect("the turn of this change").leaves =
+                true;
         }
         let mut change = Snapshot::default();
         change.mut_metadata().index = entry.index;
@@ -356,7 +364,7 @@ impl Node {
     /// Takes over a leader's snapshot.
     fn install(&mut self, snapshot: &Snapshot) -> Result<(), DiskError> {
         self.raft.mut_store().write(Change::Restore(snapshot))?;
-        // The bytes are those of another node of this very program.
+        // Another node of this program has encoded the data, so it is well formed.
         self.machine = Machine::read(&snapshot.data).unwrap_or_default();
         self.to_apply.clear();
         bugs::after_install(self);
@@ -364,7 +372,8 @@ impl Node {
         Ok(())
     }
 
-    /// Tells the crate that snapshots are on their way; what becomes of them it finds out itself.
+    /// Runs the local step [`REPORT`]. Each sent snapshot counts as finished; the crate notices a loss by
+    /// itself.
     pub(crate) fn report_snapshots(&mut self) {
         bugs::before_report(self);
         if self.batch.is_none() && self.raft.mut_store().lacks_snapshot.as_ref().is_some_and(Cell::take) {

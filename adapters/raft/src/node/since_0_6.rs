@@ -25,8 +25,7 @@ impl Node {
         }
         self.send(ready.take_persisted_messages(), cx);
         let mut light = self.raft.advance_append(ready);
-        // It is written before the entries are applied, and synced with whatever is synced next: the crate
-        // asks for no more.
+        // Write the commit index before applying the entries. The crate does not require a sync for it.
         if let Some(commit) = light.commit_index() {
             let hard = HardState { commit, ..self.image.borrow().hard.clone() };
             self.raft.mut_store().write(Change::Hard(&hard))?;
@@ -36,7 +35,8 @@ impl Node {
         Ok(())
     }
 
-    /// Leaves the sync to a local step. Messages that wait for one wait for all before it.
+    /// Leaves the sync to a local step. The messages of this `Ready` also wait for all earlier unsynced
+    /// writes.
     fn hold(&mut self, mut ready: Ready, cx: &mut Context<Wire>) -> Result<(), DiskError> {
         let must_sync = ready.must_sync() || self.unsynced.is_some();
         let is_urgent = !ready.snapshot().is_empty() && self.options.flush == Flush::Later;
@@ -58,21 +58,22 @@ impl Node {
         Ok(())
     }
 
-    /// What was written is on the disk: tells the crate and whoever waits for it.
+    /// After a sync: sends the messages that waited for it, and notifies the crate.
     pub(crate) fn release(&mut self, cx: &mut Context<Wire>) {
         let Some(number) = self.unsynced.take() else { return };
         let held = std::mem::take(&mut self.image.borrow_mut().held);
         self.send(held, cx);
         self.raft.on_persist_ready(number);
         self.audit_persisted();
-        self.tell_applied();
+        self.report_applied();
     }
 
-    /// Calls into the crate, and notes which reads a node that leads on took and confirmed by that.
+    /// Calls into the crate. If the node stays leader, records the reads that the call accepted and
+    /// confirmed.
     pub(crate) fn watch_reads<T>(&mut self, call: impl FnOnce(&mut Self) -> T) -> T {
         let raft = &self.raft.raft;
         let before = (raft.state, raft.term);
-        // Reads of its own that it has confirmed and not handed out yet, and messages that it has to send.
+        // The call appends confirmed local reads to `read_states`, and confirmed forwarded reads to `msgs`.
         let own = raft.read_states.len();
         let sent = raft.msgs.len();
         let result = call(self);
@@ -82,7 +83,7 @@ impl Node {
             let sent = raft.msgs[sent..].iter().filter(|sent| sent.msg_type == MessageType::MsgReadIndexResp);
             let others = sent.filter_map(|answer| Some((&answer.entries.first()?.data[..], answer.index)));
             let waiting = raft.read_only.read_index_queue.iter().map(Vec::as_slice);
-            // The model knows reads by their contexts. No client waits for one without.
+            // The model identifies reads by their contexts. No client waits for a read without a context.
             let confirmed = own.chain(others).filter(|(context, _)| !context.is_empty());
             let waiting = waiting.filter(|context| !context.is_empty());
             self.image.borrow_mut().step.read(raft.term, confirmed, waiting);

@@ -1,5 +1,5 @@
-//! How a node processes a ready until release 0.5: it has one kind of messages, and lasts until it is
-//! applied.
+//! How a node processes a `Ready` until release 0.5. A `Ready` has one list of messages, and lasts until it
+//! is applied.
 
 use super::Node;
 use crate::message::Wire;
@@ -30,7 +30,7 @@ impl Node {
     /// Nothing waits for a sync here.
     pub(crate) fn release(&mut self, _: &mut Context<Wire>) {}
 
-    /// Nobody takes notes of reads here.
+    /// The model does not follow these releases, so reads are not recorded.
     pub(crate) fn watch_reads<T>(&mut self, call: impl FnOnce(&mut Self) -> T) -> T {
         call(self)
     }

@@ -1,4 +1,4 @@
-//! The checks of replicating and committing. Releases before 0.6 lack what they read.
+//! Checks of replication and commits. They read fields that releases before 0.6 lack.
 
 use super::{GROUPS, HEARTBEATS, PERSISTED, PROMPT};
 use crate::extras::group_of;
@@ -42,14 +42,15 @@ impl Node {
             let is_due = conf.is_quorum(self.voters(|voter| voter.matched == last));
             self.audit.require(!is_due, PROMPT, "does not commit what a majority has");
         }
-        if self.is_alone() && !conf.is_joint() {
+        if self.is_sole_voter() && !conf.is_joint() {
             self.audit.require(raft.pending_read_count() == 0, PROMPT, "lets reads wait for nobody");
         }
     }
 
-    /// After an operator's call. [`Self::audit_groups`] believes the groups that the crate has.
-    pub(crate) fn audit_call(&mut self, asked: &str, peer: u64) {
-        match asked {
+    /// Checks an operator's call. [`Self::audit_groups`] trusts the crate's commit groups, so this verifies
+    /// them.
+    pub(crate) fn audit_call(&mut self, operation: &str, peer: u64) {
+        match operation {
             "snapshot-lost" => self.audit_snapshot_report(peer),
             "group" => {
                 let mut nodes = self.raft.raft.prs().iter();
@@ -70,10 +71,15 @@ impl Node {
     }
 
     /// The voters whose progress matches, as a bit set.
-    fn voters(&self, is_so: impl Fn(&Progress) -> bool) -> u64 {
+    fn voters(&self, predicate: impl Fn(&Progress) -> bool) -> u64 {
         let conf = self.image.borrow().conf.0;
-        let nodes =
-            self.raft.raft.prs().iter().filter(|(_, progress)| is_so(progress)).map(|(id, _)| (id - 1) as u8);
+        let nodes = self
+            .raft
+            .raft
+            .prs()
+            .iter()
+            .filter(|(_, progress)| predicate(progress))
+            .map(|(id, _)| (id - 1) as u8);
         nodes.filter(|node| conf.has_voter(*node)).fold(0, |set, node| set | 1 << node)
     }
 

@@ -1,8 +1,8 @@
 //! Checks the rules that keep a leader in office and its followers up to date.
 //!
-//! A recovery cannot see them break. Its links all work, each of many leaders lasts long enough to commit, and each
-//! new request repairs a follower that has fallen behind. Sections are those of Ongaro, "Consensus: Bridging Theory
-//! and Practice", 2014.
+//! The liveness phase cannot see these rules break: all links work, even a short-lived leader lasts long
+//! enough to commit, and each new request repairs a follower that has fallen behind. Section numbers refer to
+//! Ongaro, "Consensus: Bridging Theory and Practice", 2014.
 
 #[cfg(feature = "since-0-6")]
 mod log;
@@ -54,14 +54,14 @@ pub(crate) const PROPERTIES: [(&str, &str); 11] = [
 #[derive(Default)]
 pub(super) struct Audit {
     pub(super) broken: Option<Broken>,
-    /// Those who would vote for this node, since it asked last: bit set.
+    /// The nodes that have granted a pre-vote since this node last asked, as a bit set.
     pre_votes: u64,
     ticks: usize,
     /// The term and the tick at which each node last answered this one as its leader.
     answers: [(u64, usize); 8],
     /// The term, the index of the configuration and the election clock after the last tick as a leader.
-    office: (u64, u64, usize),
-    /// Ticks since anything else changed one of these. That puts off the crate's look for a quorum.
+    leadership: (u64, u64, usize),
+    /// Ticks since anything but a tick changed `leadership`. Such a change delays the crate's quorum check.
     steady: usize,
 }
 
@@ -83,12 +83,12 @@ impl Node {
     pub(super) fn audited_tick(&mut self) {
         let led = self.raft.raft.state == StateRole::Leader;
         let queued = self.raft.raft.msgs.len();
-        let office = self.office();
+        let leadership = self.leadership();
         self.raft.tick();
         self.audit.ticks += 1;
         if led {
-            self.audit.steady = if office == self.audit.office { self.audit.steady + 1 } else { 0 };
-            self.audit.office = self.office();
+            self.audit.steady = if leadership == self.audit.leadership { self.audit.steady + 1 } else { 0 };
+            self.audit.leadership = self.leadership();
             self.audit_leader(queued);
         }
         self.audit_campaign(queued, false);
@@ -99,14 +99,14 @@ impl Node {
         }
     }
 
-    fn office(&self) -> (u64, u64, usize) {
+    fn leadership(&self) -> (u64, u64, usize) {
         (self.raft.raft.term, self.image.borrow().conf.1, self.raft.raft.election_elapsed)
     }
 
-    /// After a tick of a leader, before which it had `queued` messages. Section 6.2.
+    /// Checks a leader after a tick. It had `queued` messages to send before the tick. Section 6.2.
     fn audit_leader(&mut self, queued: usize) {
         let raft = &self.raft.raft;
-        let timeout = self.options.shortest;
+        let timeout = self.options.election_ticks;
         if raft.state != StateRole::Leader {
             let is_alone = !self.has_heard_quorum(timeout);
             return self.audit.require(is_alone, CHECK_QUORUM, "steps down although a majority answers it");
@@ -173,19 +173,20 @@ impl Node {
         #[cfg(feature = "since-0-6")]
         let committed = raft.raft_log.committed;
         let is_current = message.term >= term;
-        let is_loyal =
-            raft.check_quorum && raft.leader_id != 0 && raft.election_elapsed < self.options.shortest;
-        let must_ignore = is_loyal && kind == MessageType::MsgRequestVote && message.context.is_empty();
+        let has_live_leader =
+            raft.check_quorum && raft.leader_id != 0 && raft.election_elapsed < self.options.election_ticks;
+        let must_ignore =
+            has_live_leader && kind == MessageType::MsgRequestVote && message.context.is_empty();
         // The crate counts late answers of an earlier round too, where their term is not over.
         if kind == MessageType::MsgRequestPreVoteResponse && !message.reject && is_current {
             self.audit.pre_votes |= 1 << (from - 1);
         }
         #[cfg(feature = "since-0-6")]
-        let duty = self.duty(&message);
+        let reaction = self.required_reaction(&message);
         self.watch_reads(|node| drop(node.raft.step(message)));
 
         #[cfg(feature = "since-0-6")]
-        self.audit_duty(duty, from, queued);
+        self.audit_reaction(reaction, from, queued);
         #[cfg(feature = "since-0-6")]
         self.audit_sent(queued, committed);
         self.audit_campaign(queued, kind == MessageType::MsgTimeoutNow);
@@ -198,8 +199,8 @@ impl Node {
                 StateRole::Follower,
                 MessageType::MsgAppend | MessageType::MsgHeartbeat | MessageType::MsgSnapshot,
             ) => {
-                let heeds = raft.leader_id == from && raft.election_elapsed == 0;
-                self.audit.require(heeds || !is_current, HEARTBEATS, "takes no note of its leader");
+                let follows = raft.leader_id == from && raft.election_elapsed == 0;
+                self.audit.require(follows || !is_current, HEARTBEATS, "takes no note of its leader");
             }
             (StateRole::Leader, MessageType::MsgAppendResponse | MessageType::MsgHeartbeatResponse)
                 if is_current =>
@@ -212,8 +213,8 @@ impl Node {
             (StateRole::Candidate, _)
                 if role == StateRole::PreCandidate && kind != MessageType::MsgTimeoutNow =>
             {
-                let is_founded = self.image.borrow().conf.0.is_quorum(self.audit.pre_votes);
-                self.audit.require(is_founded, PRE_VOTES, "asks for votes without a quorum of pre-votes");
+                let has_quorum = self.image.borrow().conf.0.is_quorum(self.audit.pre_votes);
+                self.audit.require(has_quorum, PRE_VOTES, "asks for votes without a quorum of pre-votes");
             }
             _ => {}
         }

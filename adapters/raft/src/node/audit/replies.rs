@@ -1,5 +1,5 @@
-//! Checks what a node does about one message. Each rule matters to progress only in a corner that few
-//! recoveries begin in, but shows at every message of its kind.
+//! Checks how a node reacts to one message. Breaking one of these rules blocks progress only in rare states,
+//! but the check notices it at every message of its kind.
 
 use super::{BACKS_OFF, COMMIT_BY_VOTE, HEARTBEATS, PROMPT, READS};
 use crate::node::Node;
@@ -8,7 +8,7 @@ use raft::{Progress, ProgressState, StateRole};
 
 /// What a message obliges its receiver to do.
 #[derive(Clone, Copy)]
-pub(super) enum Duty {
+pub(super) enum Reaction {
     None,
     /// Tell the sender, a leader of an older term, of the newer one.
     Depose,
@@ -16,70 +16,72 @@ pub(super) enum Duty {
     BackOff(u64),
     /// Tell the sender to campaign, since it now has the whole log.
     HandOver,
-    /// Keep so many reads waiting.
+    /// Keep this many reads waiting.
     KeepReads(usize),
     /// Commit up to this index.
     Commit(u64),
 }
 
 impl Node {
-    /// Before the crate takes the message.
-    pub(super) fn duty(&self, message: &Message) -> Duty {
+    /// The reaction that the message requires. Call this before the crate handles the message.
+    pub(super) fn required_reaction(&self, message: &Message) -> Reaction {
         let raft = &self.raft.raft;
         match (raft.state, message.msg_type) {
             (_, MessageType::MsgAppend | MessageType::MsgHeartbeat) if message.term < raft.term => {
-                if raft.check_quorum || raft.pre_vote { Duty::Depose } else { Duty::None }
+                if raft.check_quorum || raft.pre_vote { Reaction::Depose } else { Reaction::None }
             }
-            _ if message.term != raft.term => Duty::None,
-            (StateRole::Leader, MessageType::MsgAppendResponse) => self.duty_to_follower(message),
+            _ if message.term != raft.term => Reaction::None,
+            (StateRole::Leader, MessageType::MsgAppendResponse) => self.reaction_to_follower(message),
             (StateRole::Leader, MessageType::MsgHeartbeatResponse) if message.context.is_empty() => {
-                Duty::KeepReads(raft.pending_read_count())
+                Reaction::KeepReads(raft.pending_read_count())
             }
             (StateRole::Candidate, MessageType::MsgRequestVoteResponse)
                 if message.reject
                     && message.commit_term > 0
                     && raft.raft_log.match_term(message.commit, message.commit_term) =>
             {
-                Duty::Commit(message.commit)
+                Reaction::Commit(message.commit)
             }
-            _ => Duty::None,
+            _ => Reaction::None,
         }
     }
 
-    fn duty_to_follower(&self, response: &Message) -> Duty {
+    fn reaction_to_follower(&self, response: &Message) -> Reaction {
         let raft = &self.raft.raft;
         let is_successor = raft.lead_transferee == Some(response.from);
         if !response.reject && !is_successor {
-            return Duty::None;
+            return Reaction::None;
         }
-        let Some(progress) = raft.prs().get(response.from) else { return Duty::None };
+        let Some(progress) = raft.prs().get(response.from) else { return Reaction::None };
         let last = raft.raft_log.last_index();
         let answers_probe = progress.state == ProgressState::Probe && response.index + 1 == progress.next_idx;
         if response.reject && answers_probe && response.request_snapshot == 0 {
-            Duty::BackOff(response.index)
+            Reaction::BackOff(response.index)
         } else if !response.reject && progress.matched < last && response.index == last {
-            Duty::HandOver
+            Reaction::HandOver
         } else {
-            Duty::None
+            Reaction::None
         }
     }
 
-    /// After it has. The crate had `queued` messages to send before.
-    pub(super) fn audit_duty(&mut self, duty: Duty, from: u64, queued: usize) {
+    /// Checks the reaction after the crate has handled the message. It had `queued` messages to send before.
+    pub(super) fn audit_reaction(&mut self, reaction: Reaction, from: u64, queued: usize) {
         let raft = &self.raft.raft;
         let sends = |kind| raft.msgs[queued..].iter().any(|sent| sent.to == from && sent.msg_type == kind);
-        let (is_done, property, otherwise) = match duty {
-            Duty::None => return,
-            Duty::Depose => (sends(MessageType::MsgAppendResponse), HEARTBEATS, "ignores an older leader"),
-            Duty::BackOff(refused) => {
+        let (is_done, property, otherwise) = match reaction {
+            Reaction::None => return,
+            Reaction::Depose => {
+                (sends(MessageType::MsgAppendResponse), HEARTBEATS, "ignores an older leader")
+            }
+            Reaction::BackOff(refused) => {
                 let is_lower = raft.prs().get(from).is_none_or(|progress| progress.next_idx <= refused);
                 (is_lower, BACKS_OFF, "repeats a probe that was refused")
             }
-            Duty::HandOver => (sends(MessageType::MsgTimeoutNow), PROMPT, "lets its successor wait"),
-            Duty::KeepReads(waiting) => {
+            Reaction::HandOver => (sends(MessageType::MsgTimeoutNow), PROMPT, "lets its successor wait"),
+            Reaction::KeepReads(waiting) => {
                 (raft.pending_read_count() == waiting, READS, "takes a plain heartbeat for a confirmation")
             }
-            Duty::Commit(index) => {
+            Reaction::Commit(index) => {
                 (raft.raft_log.committed >= index, COMMIT_BY_VOTE, "ignores a voter's commit")
             }
         };
@@ -94,9 +96,9 @@ impl Node {
                 // A voter may learn of a committed configuration only from these.
                 (MessageType::MsgRequestVote | MessageType::MsgRequestPreVote, _)
                 | (MessageType::MsgRequestVoteResponse, true) => {
-                    let is_told =
+                    let carries_commit =
                         sent.commit >= committed && raft.raft_log.match_term(sent.commit, sent.commit_term);
-                    self.audit.require(is_told, COMMIT_BY_VOTE, "keeps its commit from a voter");
+                    self.audit.require(carries_commit, COMMIT_BY_VOTE, "keeps its commit from a voter");
                 }
                 (MessageType::MsgSnapshot, _) => {
                     let waits = raft.prs().get(sent.to).is_some_and(awaits_snapshot);

@@ -28,7 +28,7 @@ fn leader(heartbeat_tick: usize) -> Node {
     let config =
         raft::Config { election_tick: 3, heartbeat_tick, check_quorum: true, ..raft::Config::new(1) };
     let options = Options {
-        shortest: 3,
+        election_ticks: 3,
         applies_later: false,
         flush: Flush::AtOnce,
         syncs_all: true,
@@ -160,14 +160,14 @@ fn a_message_that_is_not_heeded_fails() {
         (candidate, refusal, COMMIT_BY_VOTE),
     ];
     for (prepare, message, property) in cases {
-        let mut heeds = leader(1);
-        prepare(&mut heeds);
-        heeds.step(message.clone());
-        assert_eq!(heeds.audit.broken, None, "{property}");
+        let mut follows = leader(1);
+        prepare(&mut follows);
+        follows.step(message.clone());
+        assert_eq!(follows.audit.broken, None, "{property}");
 
         let mut ignores = leader(1);
         prepare(&mut ignores);
-        ignores.audit_duty(ignores.duty(&message), 2, ignores.raft.raft.msgs.len());
+        ignores.audit_reaction(ignores.required_reaction(&message), 2, ignores.raft.raft.msgs.len());
         assert_eq!(ignores.audit.broken.map(|(broken, _)| broken), Some(property));
     }
 }
@@ -184,10 +184,13 @@ fn a_plain_heartbeat_that_confirms_a_read_fails() {
         (None, 1, 0)
     );
 
-    let duty =
-        node.duty(&Message { msg_type: MessageType::MsgHeartbeatResponse, term: 1, ..Message::default() });
+    let reaction = node.required_reaction(&Message {
+        msg_type: MessageType::MsgHeartbeatResponse,
+        term: 1,
+        ..Message::default()
+    });
     node.raft.raft.read_only.advance(&[], &crate::logger::shared());
-    node.audit_duty(duty, 2, 0);
+    node.audit_reaction(reaction, 2, 0);
     assert_eq!(node.audit.broken.map(|(broken, _)| broken), Some(READS));
 }
 

@@ -56,7 +56,7 @@ impl Node {
     /// A tick has passed.
     pub(super) fn end_lease(&mut self) {
         self.bugs.lease.ticks += 1;
-        self.bugs.lease.asked_before = self.asked;
+        self.bugs.lease.asked_before = self.read_count;
         self.bugs.lease.term = 0;
     }
 
@@ -71,6 +71,6 @@ impl Node {
     /// Whether a lease that the node confirmed before its restart may still run.
     pub(super) fn may_owe_lease(&self) -> bool {
         let waits = matches!(self.options.bug, Bug::LeaseOutlivesTransfer | Bug::LeaseAfterAbortedTransfer);
-        waits && self.bugs.lease.has_restarted && self.bugs.lease.ticks < self.options.shortest
+        waits && self.bugs.lease.has_restarted && self.bugs.lease.ticks < self.options.election_ticks
     }
 }

@@ -1,4 +1,4 @@
-//! What only this target promises, and what of it is seen sometimes.
+//! Reports the properties that `node::audit` finds broken, and counts this target's goals.
 
 use crate::system::Raft;
 use misrule_world::{Checker, Report, Seen, Settings, Tally, Violation};
@@ -8,15 +8,15 @@ const SOMETIMES: [&str; 4] =
     ["read-served", "snapshot-installed", "leader-transferred", "configuration-joint"];
 
 /// The checker.
-pub(crate) struct Own {
-    /// What the settings make possible, and what this execution has seen: bits.
+pub(crate) struct Invariants {
+    /// The goals that the settings allow, and those that this execution has reached, as bit sets.
     possible: u8,
     seen: u8,
     /// In how many executions each of [`SOMETIMES`] was seen.
     executions: [u64; SOMETIMES.len()],
 }
 
-impl Own {
+impl Invariants {
     pub(crate) fn new(settings: &Settings) -> Self {
         let is_joint = settings.word("membership") == "joint";
         let possible = [true, settings.is_on("snapshots"), settings.is_on("transfer"), is_joint];
@@ -25,7 +25,7 @@ impl Own {
     }
 }
 
-impl Checker<Raft> for Own {
+impl Checker<Raft> for Invariants {
     fn reset(&mut self, _: &Seen<'_, Raft>, _: &mut Report) {
         self.seen = 0;
     }
