@@ -34,7 +34,7 @@ pub(crate) const BUGS: [(Bug, &str, &str); 2] = [
 ];
 
 impl Bug {
-    /// The bug of that name; none for every other word.
+    /// The bug with this name, or [`Bug::None`].
     pub(crate) fn named(name: &str) -> Self {
         BUGS.iter().find(|(_, known, _)| *known == name).map_or(Self::None, |(bug, ..)| *bug)
     }

@@ -16,7 +16,7 @@ mod release {
     use omnipaxos::storage::{StorageOp, StorageResult};
 
     /// The model follows these releases: their protocol is the same.
-    pub(crate) const MODELLED: bool = true;
+    pub(crate) const MODELED: bool = true;
     pub(crate) type Index = usize;
     pub(super) type Appended = ();
 
@@ -88,7 +88,7 @@ mod release {
 }
 
 use release::{Appended, appended, place};
-pub(crate) use release::{Index, MODELLED, accept_sync, accepting, asked_ballot};
+pub(crate) use release::{Index, MODELED, accept_sync, accepting, asked_ballot};
 pub(crate) use release::{finish, index, promise_sync, take_messages};
 
 impl Storage<Value> for Store {

@@ -1,4 +1,4 @@
-//! Messages of the crate as messages of the model, in space that is used again.
+//! Converts the crate's messages to the model's.
 
 use crate::compat;
 use crate::value::Value;
@@ -7,19 +7,19 @@ use omnipaxos::ballot_leader_election;
 use omnipaxos::messages::sequence_paxos::PaxosMsg;
 use omnipaxos::util::SequenceNumber;
 
-/// Space for entries, used again.
+/// Unused buffers for entries, kept to avoid allocations.
 #[derive(Debug, Default)]
-pub(crate) struct Spare(Vec<Vec<u32>>);
+pub(crate) struct BufferPool(Vec<Vec<u32>>);
 
-impl Spare {
+impl BufferPool {
     fn copy(&mut self, entries: &[Value]) -> Vec<u32> {
         let mut space = self.0.pop().unwrap_or_default();
         space.extend(entries.iter().map(|entry| entry.0));
         space
     }
 
-    /// Takes back the space of a message.
-    pub(crate) fn give(&mut self, message: Message) {
+    /// Takes back the buffer of a message.
+    pub(crate) fn recycle(&mut self, message: Message) {
         if let Some(mut space) = message.into_entries() {
             space.clear();
             self.0.push(space);
@@ -40,8 +40,8 @@ fn short(index: compat::Index) -> u32 {
     compat::index(index) as u32
 }
 
-/// The model's message; `None` for what the model does not have: compaction and stop signs.
-pub(crate) fn to_model(message: &PaxosMsg<Value>, spare: &mut Spare) -> Option<Message> {
+/// Converts a message. Returns `None` for compaction and stop signs, which the model lacks.
+pub(crate) fn to_model(message: &PaxosMsg<Value>, spare: &mut BufferPool) -> Option<Message> {
     Some(match message {
         PaxosMsg::Prepare(m) => Message::Prepare {
             n: ballot(m.n),

@@ -1,5 +1,5 @@
-//! Checks that servers leave a working leader alone, and give up a lost one. A recovery sees neither: each of many
-//! leaders lasts long enough to decide something, and a lost leader comes back.
+//! Checks that servers keep a working leader, and give up a lost one. The liveness phase notices neither:
+//! even a short-lived leader lasts long enough to decide something, and a lost leader comes back.
 
 use crate::message::Wire;
 use misrule_goals::always;
@@ -8,9 +8,9 @@ use omnipaxos::messages::ballot_leader_election::{BLEMessage, HeartbeatMsg, Hear
 
 /// What one server has heard in its last two rounds of heartbeats.
 pub(crate) struct Election {
-    /// The servers that an election needs. They are enough to decide too.
+    /// How many servers an election needs. That many can also decide an entry.
     quorum: usize,
-    /// The servers that are enough to decide.
+    /// How many servers can decide an entry.
     write_quorum: usize,
     round: u32,
     replies: Vec<HeartbeatReply>,

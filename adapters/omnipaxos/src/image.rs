@@ -1,5 +1,5 @@
-//! What a node keeps on its disk, as it stands in memory: ballots, indices and the log with running prefix
-//! hashes, and the operations that change it, with their form on the disk.
+//! The in-memory image of a node's persistent state: ballots, indices, and the log with running prefix
+//! hashes. Also the operations that change it, and their encoding on the disk.
 
 use crate::record::{Reader, Writer};
 use misrule_models::Log;
@@ -13,7 +13,7 @@ pub type SharedImage = Rc<RefCell<Image>>;
 /// One change of an image.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Operation<'a> {
-    /// Keep the first entries, so many, and append these values.
+    /// Keep the first `from` entries, and append these values.
     Write { from: usize, values: &'a [u32] },
     /// The ballot that is promised.
     Promise(Ballot),
@@ -23,20 +23,20 @@ pub(crate) enum Operation<'a> {
     Decided(usize),
     /// Entries below the index can no longer be read.
     Trim(usize),
-    /// The index up to which omnipaxos holds the log for compacted.
+    /// The index up to which omnipaxos considers the log compacted.
     Compacted(usize),
     /// The stop sign, by the number of the next configuration, which is never 0.
     Stop(Option<u32>),
 }
 
-/// Which of the two ballots an image took in last; tells the phase of a node apart.
+/// Which of the two ballots was written last. This reveals the node's phase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BallotWrite {
     Promise,
     AcceptedRound,
 }
 
-/// What a node keeps on its disk.
+/// A node's persistent state.
 #[derive(Debug, Default)]
 pub struct Image {
     promise: Option<Ballot>,
@@ -46,7 +46,7 @@ pub struct Image {
     compacted: usize,
     stop: Option<u32>,
     values: Vec<u32>,
-    /// For each entry the hash of the log up to and with it, the model's; kept for trimmed entries too.
+    /// The model's hash of each prefix of the log, including trimmed entries.
     hashes: Vec<u64>,
     ballot_write: Option<BallotWrite>,
 }
@@ -72,12 +72,12 @@ impl Image {
         self.trimmed
     }
 
-    /// The index up to which omnipaxos holds the log for compacted.
+    /// The index up to which omnipaxos considers the log compacted.
     pub fn compacted(&self) -> usize {
         self.compacted
     }
 
-    /// The stop sign behind the last entry, by the number of the next configuration.
+    /// The stop sign after the last entry, as the number of the next configuration.
     pub fn stop(&self) -> Option<u32> {
         self.stop
     }
@@ -87,12 +87,12 @@ impl Image {
         self.values.len()
     }
 
-    /// All entries, trimmed ones included: the world remembers what the node gave away.
+    /// All entries. The image keeps trimmed entries for the checkers.
     pub fn values(&self) -> &[u32] {
         &self.values
     }
 
-    /// The hash of the first entries, so many; the whole log's where there are fewer.
+    /// The hash of the first `length` entries, or of the whole log if it is shorter.
     pub fn prefix_hash(&self, length: usize) -> u64 {
         match length.min(self.hashes.len()) {
             0 => 0,
@@ -104,7 +104,7 @@ impl Image {
         self.ballot_write.take()
     }
 
-    /// An empty image, buffers kept.
+    /// Empties the image, but keeps its buffers.
     pub(crate) fn clear(&mut self) {
         self.promise = None;
         self.accepted_round = None;

@@ -10,12 +10,12 @@
 //! Over links that lose order its properties break at the step where a checker
 //! fails: the protocol does not survive such links. Releases before 0.2.3 have no model.
 //!
-//! A recovery that leaves servers out expects progress of a majority, not of each server in its core. One
-//! that has promised the ballot of a server that stays away answers `NotAccepted` to every leader with a
-//! lower one. The leader then leaves it alone (0.2.4, `handle_notaccepted`), and it does not take over
-//! either, since it hears of a leader that is content. It catches up at the next election. Nothing that the
-//! crate promises is broken by that, but the log has a copy fewer meanwhile; a test of the engine's
-//! recoveries shows it in three steps.
+//! If the liveness phase leaves some servers down, it expects progress of a majority, not of each running
+//! server. A server that has promised the ballot of an absent server answers `NotAccepted` to every leader
+//! with a lower ballot. The leader then ignores it (0.2.4, `handle_notaccepted`), and the server does not
+//! take over either, since it hears from a working leader. It catches up at the next election. This breaks no
+//! promise of the crate, but the log has one copy fewer meanwhile. A liveness test of the engine shows it in
+//! three steps.
 //!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
@@ -55,8 +55,8 @@ use misrule_world::{Batches, Recovery, Setting, Settings, Target};
 
 misrule_goals::goals_for!("omnipaxos");
 
-/// Rounds of a recovery between two ticks. An election takes one tick, and a heartbeat is there and back
-/// within two rounds: where ticks are faster no server ever hears of another in time.
+/// Rounds between two ticks in the liveness phase. An election takes one tick, and a heartbeat's round trip
+/// up to two rounds. With faster ticks, no server would hear from another in time.
 const TICK_ROUNDS: u32 = 3;
 
 const PROPERTIES: [(&str, &str); 6] = [
@@ -77,8 +77,8 @@ const OPTIONAL: [(&str, &str); 4] = [
 ];
 
 /// The model compares the messages of each step. In a batch the crate hides them, and merges some.
-fn is_modelled(settings: &Settings) -> bool {
-    compat::MODELLED && !Batches::are_on(settings) && !OPTIONAL.iter().any(|(name, _)| settings.is_on(name))
+fn is_modeled(settings: &Settings) -> bool {
+    compat::MODELED && !Batches::are_on(settings) && !OPTIONAL.iter().any(|(name, _)| settings.is_on(name))
 }
 
 /// The target `omnipaxos`.
@@ -103,7 +103,7 @@ pub fn omnipaxos() -> Target {
         } else {
             checker.majority_recovers(policy)
         };
-        if let Some(model) = mapping::model(setup).filter(|_| is_modelled(&setup.settings)) {
+        if let Some(model) = mapping::model(setup).filter(|_| is_modeled(&setup.settings)) {
             checker = checker.follows(setup, model, mapping::Steps::new(setup))?;
         }
         Ok((Omnipaxos::new(setup), checker))
@@ -113,7 +113,7 @@ pub fn omnipaxos() -> Target {
     .setting(Setting::integer("nodes", 3, 7, 3, "servers in the cluster"))
     .setting(Setting::switch("trim", true, "whether clients ask to trim the log"))
     .setting(Setting::integer("batch", 1, 16, 1, "entries that a server collects before it stores them"))
-    // The crate's default is 100; a small number lets short schedules reach what follows.
+    // The crate's default is 100. A small number lets short schedules reach a resend.
     .setting(Setting::integer("resend", 1, 200, 5, "ticks after which unanswered messages are sent again"))
     // A restarted server with a higher ballot stays out until the next election, and the crate allows that.
     .setting(Setting::words(
@@ -139,7 +139,7 @@ pub fn omnipaxos() -> Target {
     .bugs(&bugs::BUGS.map(|(_, name, sentence)| (name, sentence)))
     .properties(&PROPERTIES)
     .lenses(&LENSES_AT_MODEL)
-    .modelled(is_modelled);
+    .modelled(is_modeled);
     OPTIONAL.into_iter().fold(target, |target, (name, help)| {
         target.setting(Setting::switch(name, false, help)).survives(name, &["on"])
     })

@@ -23,7 +23,7 @@ impl Drain for WorldDrain {
     }
 }
 
-/// The logger of all nodes of all worlds: it has no content, and the world knows whose step it is.
+/// The logger that all nodes of all worlds share. It needs no state, because the world knows which node runs.
 pub(crate) fn shared() -> Logger {
     static LOGGER: OnceLock<Logger> = OnceLock::new();
     LOGGER.get_or_init(|| Logger::root(WorldDrain, slog::o!())).clone()

@@ -8,13 +8,13 @@ use omnipaxos::messages::sequence_paxos::{PaxosMessage, PaxosMsg};
 use std::fmt;
 use std::rc::Rc;
 
-/// A message on its way. Heartbeats are most of them, and small; of the others the crate's own type is large,
-/// and behind a pointer so that links move and copy it at little cost.
+/// A message in flight. Most are heartbeats, which are small. The crate's type for the others is large, so it
+/// is behind a pointer that links can move and copy cheaply.
 #[derive(Clone)]
 pub enum Wire {
-    /// Of the ballot leader election.
+    /// A message of the ballot leader election.
     Heartbeat(BLEMessage),
-    /// Of Sequence Paxos.
+    /// A message of Sequence Paxos.
     Paxos(Rc<PaxosMessage<Value>>),
 }
 
@@ -29,7 +29,7 @@ impl Wire {
         (to.checked_sub(1).and_then(|node| NodeId::try_from(node).ok()), wire)
     }
 
-    /// The crate's message, copied only where someone else still looks at it.
+    /// The crate's message. It is cloned only if it is still shared.
     #[inline]
     pub(crate) fn unpack(self) -> Message<Value> {
         match self {
@@ -48,7 +48,7 @@ impl Wire {
 }
 
 impl fmt::Debug for Wire {
-    /// The content only: whoever shows a message shows sender and receiver.
+    /// Shows only the content, because traces add sender and receiver.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Heartbeat(message) => message.msg.fmt(f),
@@ -122,7 +122,7 @@ impl Kind {
         }
     }
 
-    /// Whether this is leader election, which talks all the time.
+    /// Whether this is one of the leader election's periodic messages.
     pub fn is_heartbeat(self) -> bool {
         matches!(self, Self::HeartbeatRequest | Self::HeartbeatReply)
     }

@@ -1,5 +1,6 @@
-//! A server as the kit for replicated logs sees it: a ballot is a term, its owner has the vote, and what is decided is
-//! committed. Every call that stores something syncs the disk before it returns, so that memory and disk are the same.
+//! Describes a server to the checkers for replicated logs in `misrule_checks`. A ballot is a term, its owner
+//! has the vote, and decided entries are committed. Each write syncs the disk before it returns, so memory
+//! and disk always agree.
 
 use crate::compat;
 use crate::message::Wire;
@@ -26,7 +27,7 @@ impl Replicated for Omnipaxos {
         };
         Replica {
             role: view.role() as u8,
-            // It has the log of a majority from here on.
+            // Only in this role has the server adopted the log of a majority.
             leads: view.role() == Role::Leading,
             term: durable.term,
             vote: durable.vote,
@@ -39,7 +40,7 @@ impl Replicated for Omnipaxos {
         }
     }
 
-    /// Trimmed entries, too: the world remembers them. Entries have no ballot, only the log has one.
+    /// Includes trimmed entries, which the image keeps. Entries have no ballot; only the log has one.
     fn entry(&self, view: &View, index: u64) -> Option<Entry> {
         let image = view.image();
         let hash = image.prefix_hash(index as usize);

@@ -32,7 +32,7 @@ impl Store {
         self.image.borrow_mut().apply(operation);
     }
 
-    /// The same for entries that follow the first `from` ones.
+    /// Stages entries that follow the first `from` entries of the log.
     pub(crate) fn stage_write(&mut self, from: usize, entries: &[Value]) -> StorageResult<()> {
         // This comes first, since the crate may trim its stop sign, which lies beyond the log.
         if entries.is_empty() && from >= self.image.borrow().length() {
@@ -50,13 +50,13 @@ impl Store {
         Ok(())
     }
 
-    /// The same for entries at the end of the log.
+    /// Stages entries at the end of the log.
     pub(crate) fn stage_append(&mut self, entries: &[Value]) -> StorageResult<()> {
         let length = self.image.borrow().length();
         self.stage_write(length, entries)
     }
 
-    /// The same for a snapshot, whose entries replace the compacted ones.
+    /// Stages a snapshot, whose entries replace the compacted ones.
     pub(crate) fn stage_snapshot(&mut self, snapshot: Option<Values>) {
         let Some(Values(mut log)) = snapshot else { return };
         let image = self.image.borrow();
@@ -82,7 +82,7 @@ impl Store {
         self.image.borrow().stop().map(|id| StopSign::with(successor(id), None))
     }
 
-    /// Writes what was staged as one record and syncs the disk; nothing where nothing was staged.
+    /// Writes the staged operations, if any, as one record and syncs the disk.
     pub(crate) fn commit(&mut self) -> StorageResult<()> {
         if self.record.bytes().is_empty() {
             return Ok(());
@@ -99,7 +99,7 @@ impl Store {
         self.commit()
     }
 
-    /// The entries `from..to`, none where the log does not hold them all, an error below the trimmed index.
+    /// The entries `from..to`, or none if the log lacks some. Reading below the trimmed index is an error.
     pub(crate) fn entries(&self, from: usize, to: usize) -> StorageResult<Vec<Value>> {
         let image = self.image.borrow();
         if from < image.trimmed() {

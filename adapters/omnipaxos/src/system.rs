@@ -17,16 +17,16 @@ use omnipaxos::{ClusterConfig, OmniPaxos, OmniPaxosConfig, ServerConfig};
 use std::fmt::{self, Display};
 use std::rc::Rc;
 
-/// Ticks after which a batch that is not full is flushed. The crate's default is 200; a small number lets
-/// short schedules reach what follows.
+/// Ticks after which an incomplete batch is flushed. The crate's default is 200. A small number lets short
+/// schedules reach a flush.
 pub(crate) const FLUSH_TICKS: u64 = 3;
 /// First size of the buffers of outgoing messages; the crate's default of 100,000 makes a start slow.
 const BUFFER_SIZE: usize = 64;
 
 /// The timer that drives elections, resending and flushing.
 const TICK: u8 = 0;
-/// Ticks of simulated time in one of the crate's: a heartbeat and its answer fit into it where a message
-/// takes up to 4.
+/// Ticks of simulated time in one tick of the crate. A heartbeat's round trip fits if a message takes up to
+/// 4.
 const TICK_TICKS: u32 = 10;
 
 /// The servers that decide an entry, with flexible quorums.
@@ -47,7 +47,7 @@ pub struct Omnipaxos {
     batch: usize,
     /// Ticks after which unanswered messages are sent again.
     resend: u16,
-    /// For each node the memory that its image uses, whatever the execution; emptied at every start.
+    /// Each node's image. All executions reuse its memory, and each start empties it.
     images: Vec<SharedImage>,
 }
 
@@ -168,7 +168,7 @@ impl Role {
 
 impl Node {
     /// Reads the server's role from the ballots that it has stored.
-    fn follow_role(&mut self) {
+    fn update_role(&mut self) {
         let write = self.image.borrow_mut().take_ballot_write();
         if let Some(write) = write {
             self.role = match (write, self.leader() == self.pid) {
@@ -180,10 +180,10 @@ impl Node {
         }
     }
 
-    /// Hands on what the server sends and follows its role.
+    /// Sends the server's outgoing messages, and updates its role.
     fn settle(&mut self, cx: &mut Context<Wire>) {
         compat::take_messages(&mut self.paxos, &mut self.outgoing);
-        self.follow_role();
+        self.update_role();
         if self.outgoing.is_empty() {
             return;
         }
@@ -259,7 +259,7 @@ impl System for Omnipaxos {
                 node.tick = (node.tick + 1) % (self.resend * FLUSH_TICKS as u16);
                 cx.set_timer(TICK);
             }
-            // What the server refuses it hands back: the client has no answer, and nothing changed.
+            // A refused entry changes nothing, and the client gets no answer.
             Input::Request { operation: APPEND, argument, .. } => drop(node.paxos.append(Value(argument))),
             Input::Request { operation: RECONNECTED, argument, .. } => {
                 node.paxos.reconnected(u64::from(argument) + 1);
@@ -282,7 +282,7 @@ impl System for Omnipaxos {
             crate::reads::check(&node.paxos, &node.image.borrow());
         }
         // The crate writes within each call, so a batch holds back only its messages.
-        if self.batches.defers(cx) { node.follow_role() } else { node.settle(cx) }
+        if self.batches.defers(cx) { node.update_role() } else { node.settle(cx) }
     }
 
     fn view(&self, node: &Node, out: &mut View) {
@@ -299,7 +299,7 @@ impl System for Omnipaxos {
     }
 }
 
-/// What is seen of a server. It shares the server's image: nothing is copied to look at it.
+/// A server's view. It shares the server's image, to avoid a copy.
 #[derive(Clone, Debug, Default)]
 pub struct View {
     image: SharedImage,
@@ -314,13 +314,12 @@ impl View {
         self.role
     }
 
-    /// Ticks since the start, modulo the period of the clocks behind them.
+    /// Ticks since the start, modulo a common period of the resend and flush clocks.
     pub fn tick(&self) -> u16 {
         self.tick
     }
 
-    /// Whether the server says that its promised leader's log is in force: the accept phase. False where the
-    /// release does not tell.
+    /// Whether the server reports that it is in the accept phase.
     pub fn is_accepting(&self) -> bool {
         self.accepting
     }
@@ -331,7 +330,7 @@ impl View {
     }
 }
 
-/// How many entries a log shows at its end.
+/// How many of a log's last entries a report shows.
 const SHOWN: usize = 12;
 
 impl Fields for View {

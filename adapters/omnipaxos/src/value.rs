@@ -5,7 +5,8 @@ use std::cell::Cell;
 use std::fmt::{self, Display};
 
 thread_local! {
-    /// The setting `snapshots` of the server that runs. The crate asks a type for it, not a server.
+    /// The running server's setting `snapshots`. It is global because `Snapshot::use_snapshots` has no
+    /// `self`.
     pub(crate) static SNAPSHOTS: Cell<bool> = const { Cell::new(false) };
 }
 

@@ -1,7 +1,7 @@
 //! Reads steps of the implementation as actions of the model.
 //!
-//! There are no declared deviations but that of crash points: with every setting of the target, each step of the protocol is an action
-//! of the model. What the model does not speak of is in the table below, by declaration.
+//! The mapping deviates only at crash points: with every setting of the target, each step of the protocol is
+//! an action of the model. The model ignores these steps:
 //!
 //! | ignored | why nothing of the model can change |
 //! | --- | --- |
@@ -11,7 +11,7 @@
 //! | [`QUIET_TICK`] | no election, and neither clock is due |
 
 use crate::compat;
-use crate::convert::{Spare, ballot, to_model};
+use crate::convert::{BufferPool, ballot, to_model};
 use crate::message::Wire;
 use crate::system::{APPEND, FLUSH_TICKS, Omnipaxos, RECONNECTED, Role, View};
 use misrule_models::sequence_paxos::{self as model, Action, Ballot, Phase, Rules, SequencePaxos, State};
@@ -25,13 +25,13 @@ const TRIMMING: &str = "trimming";
 const LINKS: &str = "what happens to links and to messages on them";
 const QUIET_TICK: &str = "a tick in which nothing is due";
 
-/// The model of the cluster that the setup describes; `None` where the release is not modelled.
+/// The model of the cluster that the setup describes; `None` where the release is not modeled.
 pub(crate) fn model(setup: &Setup) -> Option<SequencePaxos> {
     let batch = setup.settings.integer("batch") as u32;
     let model =
         SequencePaxos::open(setup.settings.integer("nodes") as NodeId, Rules { batch, ..Rules::crate_0_2() });
     let ordered = setup.contract.order == LinkOrder::Fifo && !setup.contract.duplication;
-    compat::MODELLED.then(|| if ordered { model } else { model.over_unordered_links() })
+    compat::MODELED.then(|| if ordered { model } else { model.over_unordered_links() })
 }
 
 /// What the model must have sent in the step.
@@ -42,19 +42,19 @@ enum Sent {
     Nothing,
     /// What its last action sent.
     ByAction,
-    /// It has lost the implementation.
+    /// Unknown: the model could not follow the step.
     Unknown,
 }
 
-/// The mapping; it remembers what ticks are told by.
+/// The mapping. It remembers each server's promise, to see whether a tick has elected it.
 #[derive(Debug)]
 pub(crate) struct Steps {
     promises: Vec<Ballot>,
     resend: u16,
-    /// Zero where nothing is ever collected.
+    /// Ticks between two flushes of a batch; 0 if servers do not batch entries.
     flush: u16,
     sent: Sent,
-    spare: RefCell<Spare>,
+    spare: RefCell<BufferPool>,
 }
 
 impl Steps {
@@ -132,7 +132,7 @@ impl Mapping<Omnipaxos> for Steps {
     fn recycle(&mut self, events: &mut Vec<Event<Action>>) {
         for event in events.drain(..) {
             if let Event::Action(Action::Deliver { message, .. }) = event {
-                self.spare.get_mut().give(message);
+                self.spare.get_mut().recycle(message);
             }
         }
     }
@@ -186,7 +186,7 @@ fn role(role: Role) -> (model::Role, Phase) {
 fn wrong_message(
     seen: &Seen<'_, Omnipaxos>,
     expected: &[model::Envelope],
-    spare: &mut Spare,
+    spare: &mut BufferPool,
 ) -> Option<String> {
     let mut expected = expected.iter();
     for (to, wire) in seen.sends {
@@ -203,7 +203,7 @@ fn wrong_message(
                 to + 1
             ));
         }
-        spare.give(message);
+        spare.recycle(message);
     }
     let missing = expected.next()?;
     Some(format!(
