@@ -1,4 +1,4 @@
-//! What clients ask for, as it stands in entries.
+//! The clients' commands in the log.
 
 use misrule_world::{Answer, Call, Keyed};
 use serde::{Deserialize, Serialize};
@@ -9,7 +9,7 @@ use std::fmt;
 pub(crate) enum Action {
     /// Sets a key to a value.
     Put,
-    /// Sets a key to a value if it has another one.
+    /// Sets a key to a value if it has the expected value.
     Cas,
 }
 
@@ -24,7 +24,7 @@ pub(crate) struct Command {
 }
 
 impl Command {
-    /// What its client hears where it `took` effect.
+    /// The answer for the client. `took` says whether the command took effect.
     pub(crate) fn answer(self, took: bool) -> Answer {
         if self.action == Action::Put { Answer::Nothing } else { Answer::Bool(took) }
     }

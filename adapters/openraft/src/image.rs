@@ -1,4 +1,4 @@
-//! What a node keeps: in memory, and of it what is surely on its disk.
+//! The in-memory image of a node's persistent state, and how much of it is durable.
 
 use crate::members::Members;
 use crate::registers::Registers;
@@ -19,41 +19,41 @@ pub(crate) const CONFIGURATION_JOINT: u8 = 2;
 /// The vote of a node that has none.
 pub(crate) const NO_VOTE: Vote = Vote { leader_id: LeaderId { term: 0, node_id: 0 }, committed: false };
 
-/// A change of what a node keeps; one record of the disk's log.
+/// A change of the persistent state; one record of the disk's log.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Change {
     Vote(Vote),
     Append(Vec<Entry>),
-    /// All entries from this index on go.
+    /// Removes all entries from this index on.
     Truncate(u64),
-    /// All entries up to this one go: a snapshot holds what they did.
+    /// Removes all entries up to this one, which a snapshot covers.
     Purge(LogId),
     Committed(Option<LogId>),
     Snapshot(SnapshotMeta, Vec<u8>),
-    /// A leader's snapshot, and with it all entries go that it holds.
+    /// Stores a leader's snapshot, and removes the entries that it covers.
     Install(SnapshotMeta, Vec<u8>),
 }
 
-/// What a node did in a step. With late flushes one step may hold the work of several messages, and no state
-/// shows which part came first.
+/// A disk operation in the journal of a step. With late flushes, one step may handle several messages, and
+/// the final state does not show their order.
 #[derive(Clone, Debug)]
-pub(crate) enum Deed {
+pub(crate) enum DiskOp {
     Write(Change),
     Sync,
 }
 
-/// What tells one disk from another: the vote, the last entry and the number of entries.
+/// Identifies the contents of a disk: the vote, the last entry and the number of entries.
 pub(crate) type Summary = (Option<Vote>, Option<LogId>, u64);
 
-/// Who waits for the disk.
+/// A caller that waits for the next sync.
 pub(crate) enum Waiter {
     Log(LogFlushed),
     Vote(OneshotSender<Result<(), DiskError>>),
-    /// Nobody: a planted bug has told too early.
+    /// The write still needs a sync, but a planted bug has already notified the caller.
     Nobody,
 }
 
-/// What a node keeps.
+/// A node's persistent state.
 #[derive(Default)]
 pub(crate) struct Image {
     disk: DiskHandle,
@@ -61,37 +61,37 @@ pub(crate) struct Image {
     /// Up to where entries were purged.
     pub(crate) purged: Option<LogId>,
     entries: Vec<Entry>,
-    /// What the disk had after the last sync, and how many entries of the log in memory it has.
+    /// The disk's contents after the last sync, and how many entries of the current log are durable.
     pub(crate) durable: Summary,
     pub(crate) stored: u64,
     /// Whether entries were cut off since the last sync.
     pub(crate) has_truncated: bool,
     pub(crate) waiters: Vec<Waiter>,
-    /// Who waits for a snapshot to purge the log.
+    /// The task that waits for a snapshot before it purges the log.
     pub(crate) purger: Option<OneshotSender<()>>,
-    /// Who waits for ever, with a planted bug.
+    /// The waiters that the bug `flush-forgotten` never notifies.
     pub(crate) forgotten: Vec<Waiter>,
     pub(crate) committed: Option<LogId>,
     /// The last entry that the state machine has applied; gone after a crash.
     pub(crate) applied: Option<LogId>,
-    /// What the state machine has made of it, for clients to read.
+    /// A copy of the state machine's registers, for clients to read.
     pub(crate) registers: Registers,
     pub(crate) snapshot: Option<(SnapshotMeta, Vec<u8>)>,
-    /// The state machine and the snapshot as the kit compares them.
+    /// The state machine and the snapshot in the form that `misrule_checks` compares.
     pub(crate) machine_state: Option<Applied>,
     pub(crate) snapshot_state: Option<Applied>,
-    /// What contradicts the contract of the storage, as the storage saw it.
-    pub(crate) contradiction: Option<String>,
-    /// What the node has done since it started: bits.
+    /// The library's first violation of the storage contract.
+    pub(crate) violation: Option<String>,
+    /// The goals that the node has reached since it started, as a bit set.
     pub(crate) done: u8,
     /// Whether the disk has reported an error.
     pub(crate) disk_failed: bool,
-    /// What happened in this step, and for each message that was sent how many deeds came before.
-    pub(crate) deeds: Vec<Deed>,
+    /// The disk operations of this step, and for each sent message how many of them came before it.
+    pub(crate) journal: Vec<DiskOp>,
     pub(crate) sends: Vec<usize>,
     /// The last membership in the log, or in the snapshot in front of it.
     pub(crate) members: Members,
-    /// Up to where the entries are known to be committed that it started with.
+    /// The last entry that the node knew to be committed when it started.
     pub(crate) started: Option<LogId>,
 }
 
@@ -104,9 +104,8 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Image {
-    /// Reads what is on the disk. Where nothing is, the operator has started the cluster: one entry with its
-    /// `voters`, as `Raft::initialize` writes it on each of them. A node without voters waits until a leader
-    /// adds it.
+    /// Reads the disk. An empty disk gets one entry with the initial `voters`, as `Raft::initialize` would
+    /// write it on each of them. Without `voters`, the node waits until a leader adds it.
     ///
     /// # Errors
     /// Disk errors, and records that hold no change.
@@ -117,7 +116,7 @@ impl Image {
         for change in changes {
             image.apply(change.map_err(|error| format!("a disk record cannot be read: {error}"))?);
         }
-        image.keep();
+        image.mark_durable();
         image.started = image.committed.max(image.in_snapshot());
         if let Some(voters) = voters.filter(|_| image.durable == Summary::default()) {
             let voters = (0..voters).map(|node| (number(node), EmptyNode {}));
@@ -131,7 +130,7 @@ impl Image {
         Ok(image)
     }
 
-    /// Appends a record: completed, not durable.
+    /// Appends a record without syncing it.
     ///
     /// # Errors
     /// Disk errors; the image is then as before.
@@ -141,7 +140,7 @@ impl Image {
         self.disk_failed |= result.is_err();
         result?;
         if !matches!(change, Change::Snapshot(..)) {
-            self.deeds.push(Deed::Write(change.clone()));
+            self.journal.push(DiskOp::Write(change.clone()));
         }
         self.apply(change);
         Ok(())
@@ -155,19 +154,19 @@ impl Image {
         let result = self.disk.sync();
         self.disk_failed |= result.is_err();
         result?;
-        self.deeds.push(Deed::Sync);
-        self.keep();
+        self.journal.push(DiskOp::Sync);
+        self.mark_durable();
         Ok(())
     }
 
     /// A new step.
     pub(crate) fn begin(&mut self) {
-        self.deeds.clear();
+        self.journal.clear();
         self.sends.clear();
     }
 
-    /// Everything is on the disk.
-    fn keep(&mut self) {
+    /// Marks all writes as durable.
+    fn mark_durable(&mut self) {
         self.durable = self.summary();
         self.stored = self.length().max(self.in_snapshot().next_index());
         self.has_truncated = false;
@@ -187,8 +186,7 @@ impl Image {
         !self.waiters.is_empty() || !self.forgotten.is_empty()
     }
 
-    /// Brings about a change that is on the disk. The library promises that votes grow, and logs without
-    /// holes.
+    /// Applies a written change, and checks the library's promises that votes grow and logs have no holes.
     fn apply(&mut self, change: Change) {
         let first = self.purged.next_index();
         let place = |index: u64, len: usize| (index.saturating_sub(first) as usize).min(len);
@@ -203,7 +201,7 @@ impl Image {
                 let is_lower =
                     |before: &Vote| (vote.leader_id, vote.committed) < (before.leader_id, before.committed);
                 if let Some(before) = self.vote.filter(is_lower) {
-                    self.contradict(format!("vote {vote} is saved after {before}"));
+                    self.note_violation(format!("vote {vote} is saved after {before}"));
                 }
                 self.vote = Some(vote);
             }
@@ -212,7 +210,9 @@ impl Image {
                     let index = entry.log_id.index;
                     let next = self.length();
                     if index != next {
-                        self.contradict(format!("entry {index} is appended behind a log of {next} entries"));
+                        self.note_violation(format!(
+                            "entry {index} is appended behind a log of {next} entries"
+                        ));
                     }
                     self.entries.push(entry);
                 }
@@ -228,7 +228,7 @@ impl Image {
                 if let Some(upto) = meta.last_log_id.filter(|_| is_installed) {
                     self.purge(upto);
                 }
-                // It is synced at once, before anything else happens.
+                // A snapshot is synced at once, before anything else happens.
                 self.stored = self.stored.max(meta.last_log_id.next_index());
                 let members = Members::of(&meta.last_membership).configuration.members();
                 let registers = postcard::from_bytes::<Registers>(&data).ok();
@@ -256,9 +256,9 @@ impl Image {
         entries.find_map(said).filter(|_| !self.is_replaced()).or_else(kept).unwrap_or_default()
     }
 
-    /// Notes a contradiction, the first one of the node.
-    pub(crate) fn contradict(&mut self, what: String) {
-        self.contradiction.get_or_insert(what);
+    /// Records a violation of the storage contract, unless the node already has one.
+    pub(crate) fn note_violation(&mut self, what: String) {
+        self.violation.get_or_insert(what);
     }
 
     /// The last entry, or the last that was purged.
@@ -299,7 +299,7 @@ impl Image {
     }
 }
 
-/// The membership that an entry says, if it says one.
+/// The membership in an entry, if it has one.
 fn membership(entry: &Entry) -> Option<&Membership> {
     if let EntryPayload::Membership(membership) = &entry.payload { Some(membership) } else { None }
 }
@@ -331,7 +331,7 @@ mod tests {
             for change in changes {
                 image.apply(change);
             }
-            assert_eq!(image.contradiction.as_deref(), expected);
+            assert_eq!(image.violation.as_deref(), expected);
         }
     }
 
@@ -340,7 +340,7 @@ mod tests {
         let mut image = Image::default();
         image.apply(entries(1, 0..5));
         assert_eq!((image.stored, image.is_unsynced()), (0, true));
-        image.keep();
+        image.mark_durable();
         assert_eq!((image.stored, image.is_unsynced()), (5, false));
         image.apply(Change::Truncate(3));
         image.apply(entries(2, 3..6));

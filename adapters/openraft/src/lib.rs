@@ -47,15 +47,15 @@ mod moment;
 mod network;
 mod node;
 mod numbers;
-mod post;
 mod registers;
 mod replica;
+mod request;
+mod rpc;
 mod storage;
 mod store;
 mod system;
 #[cfg(test)]
 mod tests;
-mod ticket;
 mod types;
 mod view;
 mod workload;
@@ -65,12 +65,12 @@ use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, NodeId, Recovery, Setting, Target};
-use replica::Own;
+use replica::Invariants;
 use system::Openraft;
 use workload::changes;
 
-/// Rounds of the timers in a recovery: a heartbeat is there and back between two ticks, and a request has
-/// failed when there was time for a flush on its way, too.
+/// The periods of the timers `tick` and `timeout` in the liveness phase, in rounds. A heartbeat's round trip
+/// fits between two ticks, and a request's timeout also leaves time for a flush.
 const TIMER_ROUNDS: [u32; 2] = [3, 5];
 
 /// The longest that a voter waits: a lease, an election timeout, and two more if it has seen a longer log. That is
@@ -82,13 +82,13 @@ pub fn openraft() -> Target {
     let target = replicated("openraft", |setup| {
         let system = Openraft::new(setup)?;
         let settings = &setup.settings;
-        let mut checker = Replication::new(setup)?.with(Own::new(settings));
+        let mut checker = Replication::new(setup)?.with(Invariants::new(settings));
         if settings.is_on("history") {
             let clients = Linearizable::new(&system.vocabulary, Cell::key_value());
             checker = checker.hears(clients);
         }
-        // An operator who asks for elections has to know when, and rounds are no measure of time where each
-        // poll is a choice.
+        // Liveness is not checked if elections depend on an operator's timing, or if each poll is a choice,
+        // because rounds then do not measure time.
         if settings.word("elections") == "ticks" && settings.word("tasks") != "step" {
             let mut policy = Recovery::of_majority(settings.integer("nodes") as NodeId);
             policy.timers = TIMER_ROUNDS.to_vec();
@@ -97,7 +97,7 @@ pub fn openraft() -> Target {
                 policy.may_stay_down = 0;
             }
             checker = checker.recovers(policy);
-            // A node that waits for its disk looks at no tick, and a lone voter does not repeat its election.
+            // A node that waits for its disk ignores ticks, and a sole voter does not repeat its election.
             if settings.word("flush") == "now" && !changes(settings) {
                 checker = checker.campaigns_within(SILENT_TICKS, system::TICK);
             }
@@ -120,7 +120,7 @@ pub fn openraft() -> Target {
     ])
     .contract("reorder+loss+dup,explicit-sync")
     .lenses(&LENSES_AT_MODEL)
-    .modelled(mapping::is_modelled)
+    .modelled(mapping::is_modeled)
     .controls(&[Control::Draws]);
     settings()
         .into_iter()
@@ -141,7 +141,7 @@ pub fn openraft() -> Target {
         .survives_contracts(&["ordered"])
 }
 
-/// The settings, but for the nodes and the bug.
+/// The settings other than `nodes` and `bug`.
 fn settings() -> Vec<Setting> {
     let mut settings = vec![
         Setting::words(

@@ -1,5 +1,5 @@
-//! The state machine: registers, and how far they are. It lives in memory; a restart builds it again from the
-//! last snapshot and the committed entries.
+//! The state machine: the registers and the last applied entry. It lives in memory; a restart rebuilds it
+//! from the last snapshot and the committed entries.
 
 use crate::image::{CONFIGURATION_JOINT, Change, SNAPSHOT_INSTALLED, lock};
 use crate::members::Members;
@@ -19,7 +19,7 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// The state that the last snapshot holds, or the first of all.
+    /// Starts from the last snapshot, or from the initial state.
     pub(crate) fn open(store: Store) -> Result<Self, String> {
         let mut machine = Self {
             store,
@@ -47,7 +47,7 @@ impl Machine {
         let next = self.applied.next_index();
         if entry.log_id.index != next {
             let text = format!("entry {} is applied where {next} is the next", entry.log_id.index);
-            lock(&self.store.image).contradict(text);
+            lock(&self.store.image).note_violation(text);
         }
     }
 
@@ -78,29 +78,29 @@ impl Machine {
         image.machine_state = Some(self.registers.applied(self.applied.next_index()).members(members));
     }
 
-    /// Keeps a snapshot durably, by this change.
-    fn keep(&self, change: Change) -> Result<(), DiskError> {
+    /// Writes and syncs a change that holds a snapshot.
+    fn store_snapshot(&self, change: Change) -> Result<(), DiskError> {
         self.store.write(change)?;
-        // Whoever waits for the disk has waited long enough.
+        // This also completes all writes that wait for a sync.
         self.store.flush()
     }
 
-    /// Keeps a snapshot of the present state, and returns its data.
-    pub(crate) fn keep_own(&self, meta: &SnapshotMeta) -> Result<Vec<u8>, DiskError> {
+    /// Stores a snapshot of the current state, and returns its data.
+    pub(crate) fn store_built(&self, meta: &SnapshotMeta) -> Result<Vec<u8>, DiskError> {
         let data = postcard::to_allocvec(&self.registers).expect("registers have an encoding");
         // The library builds snapshots in a task of their own, so a leader's may have come first.
         let is_stale = meta.last_log_id < lock(&self.store.image).in_snapshot();
         if !is_stale || self.store.bug.stores_stale_snapshot() {
-            self.keep(Change::Snapshot(meta.clone(), data.clone()))?;
+            self.store_snapshot(Change::Snapshot(meta.clone(), data.clone()))?;
         }
         Ok(data)
     }
 
-    /// Keeps a leader's snapshot, by this change, for [`Self::restore`].
-    pub(crate) fn keep_received(&self, meta: &SnapshotMeta, change: Change) -> Result<(), DiskError> {
-        // Who waits to purge the log hears of a failure by being dropped.
+    /// Stores the change that holds a leader's snapshot. Call [`Self::restore`] next.
+    pub(crate) fn store_received(&self, meta: &SnapshotMeta, change: Change) -> Result<(), DiskError> {
+        // If the write fails, dropping this sender fails the task that waits to purge the log.
         let purger = lock(&self.store.image).purger.take();
-        self.keep(change)?;
+        self.store_snapshot(change)?;
         if let Some(purger) = purger {
             let _ = purger.send(());
         }
@@ -108,7 +108,7 @@ impl Machine {
         image.done |= SNAPSHOT_INSTALLED;
         if meta.last_log_id < self.applied {
             let text = format!("a snapshot of {} entries is installed", meta.last_log_id.next_index());
-            image.contradict(format!("{text} where {} are applied", self.applied.next_index()));
+            image.note_violation(format!("{text} where {} are applied", self.applied.next_index()));
         }
         Ok(())
     }

@@ -5,12 +5,12 @@ use misrule_models::raft::{Change, Configuration};
 use misrule_world::mix;
 use openraft::EntryPayload;
 
-/// A membership, and the entry that says it.
+/// A membership, and the entry that holds it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Members {
     /// The entry; none where there is no membership yet.
     pub(crate) id: Option<LogId>,
-    /// Who decides, and who only listens.
+    /// The voters and learners.
     pub(crate) configuration: Configuration,
     /// Whether it has more than two sets of voters, as 0.10 allows. Its configuration has only the first and the last.
     pub(crate) is_wider: bool,
@@ -30,7 +30,8 @@ impl Members {
     }
 }
 
-/// A membership of the library: one set of voters, or those before a joint one and those of it. The other nodes listen.
+/// Converts a membership of the library. It has one set of voters, or an old and a new set if it is joint.
+/// All other nodes are learners.
 fn configuration(membership: &Membership) -> Configuration {
     // Nodes beyond the eighth are learners, which the model does not follow.
     let set = |ids: &mut dyn Iterator<Item = &u64>| {
@@ -43,7 +44,8 @@ fn configuration(membership: &Membership) -> Configuration {
     Configuration { voters, outgoing, learners: all & !(voters | outgoing), ..Configuration::default() }
 }
 
-/// What an entry says: an empty one is 0, a membership a change, any other is told by a hash of its content.
+/// An entry's value in the model: 0 if it is blank, a change if it is a membership, and otherwise a hash of
+/// its content.
 pub(crate) fn value(entry: &Entry) -> u32 {
     match &entry.payload {
         EntryPayload::Blank => 0,

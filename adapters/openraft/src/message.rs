@@ -1,6 +1,6 @@
-//! Messages: a request of openraft, and its answer. Each is on its way by itself.
+//! openraft's requests and responses. Each travels as a separate message.
 
-use crate::ticket::{Asked, Ticket};
+use crate::request::{RequestId, RequestInfo};
 use crate::types::{Types, Vote};
 use misrule_checks::Promise;
 use openraft::error::InstallSnapshotError;
@@ -33,8 +33,8 @@ pub(crate) enum Body {
 /// A message between nodes.
 #[derive(Clone)]
 pub(crate) struct Wire {
-    pub(crate) ticket: Ticket,
-    pub(crate) asked: Asked,
+    pub(crate) request_id: RequestId,
+    pub(crate) asked: RequestInfo,
     pub(crate) body: Body,
 }
 
@@ -51,23 +51,27 @@ impl Body {
         }
     }
 
-    /// What a request is about.
-    pub(crate) fn asks(&self) -> Asked {
+    /// The vote and last entry of a request.
+    pub(crate) fn request_info(&self) -> RequestInfo {
         match self {
             Self::Append(request) => {
                 let last = request.entries.last().map(|entry| entry.log_id);
-                Asked { vote: Some(request.vote), upto: last.or(request.prev_log_id), ..Asked::default() }
+                RequestInfo {
+                    vote: Some(request.vote),
+                    upto: last.or(request.prev_log_id),
+                    ..RequestInfo::default()
+                }
             }
-            Self::Install(request) => Asked {
+            Self::Install(request) => RequestInfo {
                 vote: Some(request.vote),
                 upto: request.meta.last_log_id,
                 done: request.done,
-                ..Asked::default()
+                ..RequestInfo::default()
             },
             Self::Vote(request) => {
-                Asked { vote: Some(request.vote), upto: request.last_log_id, ..Asked::default() }
+                RequestInfo { vote: Some(request.vote), upto: request.last_log_id, ..RequestInfo::default() }
             }
-            Self::Appended(_) | Self::Voted(_) | Self::Installed(_) => Asked::default(),
+            Self::Appended(_) | Self::Voted(_) | Self::Installed(_) => RequestInfo::default(),
         }
     }
 
@@ -105,7 +109,7 @@ impl Wire {
 
 impl fmt::Debug for Wire {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}#{} ", KINDS[usize::from(self.body.kind())], self.ticket.0)?;
+        write!(f, "{}#{} ", KINDS[usize::from(self.body.kind())], self.request_id.0)?;
         match &self.body {
             Body::Append(request) => {
                 let (previous, commit) = (request.prev_log_id.summary(), request.leader_commit.summary());

@@ -1,8 +1,8 @@
-//! The network interface of openraft 0.9, over a node's [post](crate::post).
+//! The network interface of openraft 0.9, over a node's [RPC endpoint](crate::rpc).
 
 use crate::image::{SharedImage, lock};
 use crate::message::Body;
-use crate::post::SharedPost;
+use crate::rpc::SharedEndpoint;
 use crate::types::{LogId, Types};
 use openraft::error::{InstallSnapshotError, NetworkError, RPCError, RaftError, RemoteError};
 use openraft::network::RPCOption;
@@ -14,18 +14,19 @@ use openraft::{AnyError, CommittedLeaderId, EmptyNode, LogIdOptionExt, RaftNetwo
 
 /// Makes clients.
 pub(crate) struct Network {
-    pub(crate) post: SharedPost,
+    pub(crate) rpc: SharedEndpoint,
     pub(crate) image: SharedImage,
-    /// Whether nothing is sent that [is stale](is_stale) or [has a hole](Client::has_hole).
+    /// Whether to drop an append that [is stale](is_stale) or [has a hole](Client::has_hole).
     pub(crate) drops_stale: bool,
 }
 
-/// A node's way to another one.
+/// A node's connection to a peer.
 pub(crate) struct Client {
-    post: SharedPost,
+    rpc: SharedEndpoint,
     image: SharedImage,
     to: u64,
-    /// The entry with the membership that it was made for: the library drops answers to what it asked before.
+    /// The membership entry for which this client was made. The library drops responses for older
+    /// memberships.
     members: Option<LogId>,
     drops_stale: bool,
 }
@@ -36,7 +37,7 @@ impl RaftNetworkFactory<Types> for Network {
     async fn new_client(&mut self, to: u64, _: &EmptyNode) -> Client {
         let members = lock(&self.image).members.id;
         Client {
-            post: self.post.clone(),
+            rpc: self.rpc.clone(),
             image: self.image.clone(),
             to,
             members,
@@ -52,8 +53,8 @@ fn no_answer<E: std::error::Error>() -> Failed<E> {
     RPCError::Network(NetworkError::new(&AnyError::error("the connection was closed")))
 }
 
-/// Whether a leader sends entries that it cannot have had when it led: a replication task goes on when its node leads no
-/// more, and reads from the log what a later leader has put there.
+/// Whether a former leader sends entries that it cannot have had while it led. A replication task outlives
+/// the leadership, and may read a later leader's entries from the log.
 fn is_stale(request: &AppendEntriesRequest<Types>) -> bool {
     let prev = request.prev_log_id.iter().map(|id| id.leader_id);
     let leaders = || prev.clone().chain(request.entries.iter().map(|entry| entry.log_id.leader_id));
@@ -63,8 +64,8 @@ fn is_stale(request: &AppendEntriesRequest<Types>) -> bool {
 }
 
 impl Client {
-    /// Whether a former leader leaves out entries in front of those that it sends: it has purged them since, and its
-    /// replication task takes what is left of the log for all of it.
+    /// Whether a former leader skips entries before those that it sends. It has purged them, and its
+    /// replication task mistakes the remaining entries for the whole range.
     fn has_hole(&self, request: &AppendEntriesRequest<Types>) -> bool {
         let next = request.prev_log_id.next_index();
         request.entries.first().is_some_and(|first| first.log_id.index != next)
@@ -81,7 +82,7 @@ impl RaftNetwork<Types> for Client {
         if self.drops_stale && (is_stale(&request) || self.has_hole(&request)) {
             return Err(no_answer());
         }
-        match self.post.ask(self.to, self.members, Body::Append(request)).await {
+        match self.rpc.ask(self.to, self.members, Body::Append(request)).await {
             Ok(Body::Appended(response)) => Ok(match &*response {
                 AppendEntriesResponse::Success => AppendEntriesResponse::Success,
                 AppendEntriesResponse::PartialSuccess(last) => AppendEntriesResponse::PartialSuccess(*last),
@@ -97,7 +98,7 @@ impl RaftNetwork<Types> for Client {
         request: InstallSnapshotRequest<Types>,
         _: RPCOption,
     ) -> Result<InstallSnapshotResponse<u64>, Failed<InstallSnapshotError>> {
-        match self.post.ask(self.to, self.members, Body::Install(request)).await {
+        match self.rpc.ask(self.to, self.members, Body::Install(request)).await {
             Ok(Body::Installed(answer)) => {
                 let answer = answer.map(|vote| InstallSnapshotResponse { vote });
                 answer.map_err(|refusal| RemoteError::new(self.to, RaftError::APIError(refusal)).into())
@@ -107,7 +108,7 @@ impl RaftNetwork<Types> for Client {
     }
 
     async fn vote(&mut self, request: VoteRequest<u64>, _: RPCOption) -> Result<VoteResponse<u64>, Failed> {
-        match self.post.ask(self.to, self.members, Body::Vote(request)).await {
+        match self.rpc.ask(self.to, self.members, Body::Vote(request)).await {
             Ok(Body::Voted(response)) => Ok(response),
             _ => Err(no_answer()),
         }

@@ -1,4 +1,4 @@
-//! What commands have made: keys with values, and what each client was answered last.
+//! The data of the state machine: keys with values, and the last answer to each client.
 
 use crate::command::{Action, Command};
 use misrule_checks::Applied;
@@ -48,7 +48,7 @@ impl Registers {
         self.clients[usize::from(call.client()) % CLIENTS_MAX].0 == call.number()
     }
 
-    /// The registers as the kit compares them, after so many entries.
+    /// The registers after `entries` entries, in the form that `misrule_checks` compares.
     pub(crate) fn applied(&self, entries: u64) -> Applied {
         Applied::new(entries, &self.keys).sessions(&self.clients)
     }

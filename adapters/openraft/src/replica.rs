@@ -1,8 +1,9 @@
-//! A node as the kit for replicated logs sees it, and what only this library promises.
+//! Describes a node to the checkers for replicated logs in `misrule_checks`, and checks openraft's own
+//! properties.
 //!
-//! openraft lets one term have several leaders, told apart by their node (`single-term-leader` is off by
-//! default): terms are votes here, ordered by term and node. Entry 0, the membership that the cluster starts
-//! with, is the first one of the kit.
+//! openraft lets one term have several leaders (`single-term-leader` is off by default), so the checkers'
+//! terms are votes here, ordered by term and node. Entry 0, the initial membership, has index 1 for the
+//! checkers.
 
 use crate::image::{CONFIGURATION_JOINT, NO_VOTE, SNAPSHOT_INSTALLED};
 use crate::members::value;
@@ -38,7 +39,7 @@ impl Replicated for Openraft {
             commit: image.commit(),
             members: members.members(),
             electable: has_members && members.has_voter(view.me) && !image.members.is_wider,
-            halted: view.stopped.is_some() || image.disk_failed || image.contradiction.is_some(),
+            halted: view.stopped.is_some() || image.disk_failed || image.violation.is_some(),
             durable: Durable {
                 term: rank(synced),
                 vote: node(synced.node_id),
@@ -49,7 +50,7 @@ impl Replicated for Openraft {
         }
     }
 
-    /// The hash has the name of the entry before, which names all before that.
+    /// The hash includes the leader ID of the previous entry, which identifies the whole prefix.
     fn entry(&self, view: &View, index: u64) -> Option<Entry> {
         let image = view.image();
         let entry = image.entry(index - 1).filter(|_| !image.is_replaced())?;
@@ -109,19 +110,19 @@ pub(crate) const NODE_RUNS: (&str, &str) = ("node-runs", "A node stops only if i
 /// Names of the bits of [`Image::done`](crate::image::Image::done).
 const SOMETIMES: [&str; 2] = ["snapshot-installed", "configuration-joint"];
 
-/// Checks what the kit does not: a node that waits for nothing answers (`no-deadlock`), the library does not
-/// give up unless its disk failed (`node-runs`), and it uses its storage as it says (`contract-of-storage`):
-/// logs have no holes, votes grow, entries are applied one after the other. Counts the executions in which
-/// [`SOMETIMES`] was seen.
-pub(crate) struct Own {
-    /// What the settings make possible, and what this execution has seen: bits.
+/// Checks openraft's own properties: an idle node answers its requests (`no-deadlock`), the library stops
+/// only if its disk fails (`node-runs`), and it keeps the storage contract (`contract-of-storage`): logs have
+/// no holes, votes grow, and entries are applied in order. Also counts the executions that reach each of
+/// [`SOMETIMES`].
+pub(crate) struct Invariants {
+    /// The goals that the settings allow, and those that this execution has reached, as bit sets.
     possible: u8,
     seen: u8,
     /// In how many executions each of [`SOMETIMES`] was seen.
     executions: [u64; SOMETIMES.len()],
 }
 
-impl Own {
+impl Invariants {
     pub(crate) fn new(settings: &Settings) -> Self {
         let snapshots = if settings.is_on("snapshots") { SNAPSHOT_INSTALLED } else { 0 };
         // The library changes voters by joint memberships only, even a single one.
@@ -130,13 +131,13 @@ impl Own {
     }
 }
 
-impl Checker<Openraft> for Own {
+impl Checker<Openraft> for Invariants {
     fn reset(&mut self, _: &Seen<'_, Openraft>, _: &mut Report) {
         self.seen = 0;
     }
 
     fn after(&mut self, seen: &Seen<'_, Openraft>, report: &mut Report) {
-        // What a node had in memory when it stopped in the middle of a call told nobody.
+        // Skip a node that crashed in the middle of a call: no other node has seen its last state.
         let Some(node) = seen.node.filter(|node| seen.up >> node & 1 != 0 && !seen.died) else { return };
         let view = &seen.views[usize::from(node)];
         let image = view.image();
@@ -148,7 +149,7 @@ impl Checker<Openraft> for Own {
         let broken = [
             ("no-deadlock", view.deadlock.as_ref()),
             (NODE_RUNS.0, view.stopped.as_ref().filter(|_| !image.disk_failed)),
-            (CONTRACT_OF_STORAGE.0, image.contradiction.as_ref()),
+            (CONTRACT_OF_STORAGE.0, image.violation.as_ref()),
         ];
         if let Some((property, text)) =
             broken.into_iter().find_map(|(property, text)| Some((property, text?)))

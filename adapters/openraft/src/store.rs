@@ -23,23 +23,24 @@ pub(crate) struct Store {
     pub(crate) image: SharedImage,
     /// Whether a local step syncs the disk.
     pub(crate) flushes_late: bool,
-    /// Whether entries go before the snapshot that replaces them is on the disk, as the library asks for it.
+    /// Whether to purge entries as soon as the library asks, before the snapshot that replaces them is
+    /// durable.
     pub(crate) purges_at_once: bool,
     pub(crate) bug: Bug,
 }
 
 impl Store {
-    /// Syncs the disk and tells everybody who waits for it.
+    /// Syncs the disk and notifies all waiters.
     ///
     /// # Errors
-    /// Disk errors: whoever has written something that nobody waits for must look at them.
+    /// Disk errors. A caller that has written without a waiter must check them.
     pub(crate) fn flush(&self) -> Result<(), DiskError> {
         let (has_truncated, result, waiters) = {
             let mut image = lock(&self.image);
             (image.has_truncated, image.sync(), std::mem::take(&mut image.waiters))
         };
         let waiters = self.bug.after_sync(&self.image, has_truncated, waiters);
-        // Whoever is told may run at once: nothing is locked here.
+        // A notified task may run at once, so no lock is held here.
         for waiter in waiters {
             match waiter {
                 Waiter::Log(callback) => {
@@ -57,7 +58,7 @@ impl Store {
         let waiter = self.bug.before_wait(waiter);
         lock(&self.image).waiters.push(waiter);
         if !self.flushes_late {
-            // The waiter hears how it went.
+            // The waiter gets the result.
             drop(self.flush());
         }
     }

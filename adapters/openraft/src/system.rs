@@ -6,7 +6,7 @@ use crate::machine::Machine;
 use crate::message::{Body, KINDS, Wire};
 use crate::network::Network;
 use crate::node::{HEARTBEAT_MS, Node, Outcomes};
-use crate::post::SharedPost;
+use crate::rpc::SharedEndpoint;
 use crate::store::Store;
 use crate::types::number;
 use crate::view::View;
@@ -21,29 +21,29 @@ use std::sync::{Arc, Mutex};
 /// without a leader a node votes for another one.
 const ELECTION_MS: (u64, u64) = (60, 90);
 
-/// Bytes in a message with a part of a snapshot, which takes two or more.
-const SNAPSHOT_PART: u64 = 31;
+/// The size of a snapshot chunk in bytes. Each snapshot takes at least two chunks.
+const SNAPSHOT_CHUNK: u64 = 31;
 
 /// The tick of openraft's own clock.
 pub(crate) const TICK: u8 = 0;
-/// Timeouts of requests, pauses before they are made again.
+/// The timer for request timeouts and retry delays.
 pub(crate) const TIMEOUT: u8 = 1;
 /// An election that the operator asks for.
 const ELECT: u8 = 2;
 
 /// The sync of the disk.
 const FLUSH: u8 = 0;
-/// A task that can run, where tasks run by choice.
+/// With `tasks=step`, the local step that polls one task.
 const RUN: u8 = 1;
 
 /// In which order tasks of a node run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Tasks {
-    /// As they are woken, until none can.
+    /// In the order in which they are woken, until all are idle.
     Fifo,
-    /// In any order, until none can.
+    /// In a drawn order, until all are idle.
     Any,
-    /// One in a local step.
+    /// One poll in each local step.
     Step,
 }
 
@@ -75,7 +75,7 @@ impl Openraft {
             enable_elect: settings.word("elections") == "ticks",
             snapshot_policy: SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: 0,
-            snapshot_max_chunk_size: SNAPSHOT_PART,
+            snapshot_max_chunk_size: SNAPSHOT_CHUNK,
             max_payload_entries: 2,
             ..Config::default()
         };
@@ -114,12 +114,11 @@ impl Openraft {
             bug: self.bug,
         };
         let machine = Machine::open(store.clone()).map_err(BootError)?;
-        let post = SharedPost::new(store.image.clone());
+        let rpc = SharedEndpoint::new(store.image.clone());
         let mut executor = Executor::new(seed);
         let id = number(cx.me());
         let config = self.config.clone();
-        let network =
-            Network { post: post.clone(), image: store.image.clone(), drops_stale: self.drops_stale };
+        let network = Network { rpc: rpc.clone(), image: store.image.clone(), drops_stale: self.drops_stale };
         let log = store.clone();
         let starting = executor.enter(|| spawn_named("start", Raft::new(id, config, network, log, machine)));
         executor.settle(|_| 0).map_err(|endless| BootError(endless.to_string()))?;
@@ -132,13 +131,13 @@ impl Openraft {
             }
         };
         let outcomes = Outcomes::new(&lock(&store.image), number(cx.me()), self.reads_at_once);
-        let mut node = Node { executor, raft, store, post, outcomes, heard: false, vote: None };
+        let mut node = Node { executor, raft, store, rpc, outcomes, was_awaited: false, vote: None };
         self.expect_leader(cx);
         self.settle(&mut node, cx);
         Ok(node)
     }
 
-    /// Lets tasks run, hands on what they send, and offers what can be chosen next.
+    /// Runs tasks, sends their messages, and enables the timers and local steps.
     fn settle(&self, node: &mut Node, cx: &mut Context<Wire>) {
         let settled = match self.tasks {
             Tasks::Fifo => node.executor.settle(|_| 0),
@@ -146,9 +145,9 @@ impl Openraft {
             Tasks::Step => Ok(0),
         };
         if let Err(endless) = settled {
-            lock(&node.store.image).contradict(endless.to_string());
+            lock(&node.store.image).note_violation(endless.to_string());
         }
-        node.post.send_all(|to, wire| cx.send(to, wire));
+        node.rpc.send_all(|to, wire| cx.send(to, wire));
         node.answer(cx);
         // A node that votes for another one gives it time.
         let vote = lock(&node.store.image).vote;
@@ -177,7 +176,7 @@ impl Openraft {
         }
     }
 
-    /// The operator's election timeout, which begins anew with each word of a leader.
+    /// Restarts the operator's election timeout, as each message from a leader does.
     fn expect_leader(&self, cx: &mut Context<Wire>) {
         if !self.config.enable_elect {
             cx.set_timer(ELECT);
@@ -205,7 +204,7 @@ impl Openraft {
     fn local(&self, node: &mut Node, step: u8, cx: &mut Context<Wire>) {
         if step == FLUSH {
             let store = node.store.clone();
-            // Those who wait hear how it went.
+            // The waiters get the result.
             drop(node.executor.enter(|| store.flush()));
         } else if self.tasks == Tasks::Step {
             let ready = node.executor.ready();
@@ -251,7 +250,7 @@ impl System for Openraft {
 
     fn view(&self, node: &Node, out: &mut View) {
         out.show(node);
-        out.heard = node.heard;
+        out.was_awaited = node.was_awaited;
         out.deadlock = node.deadlock();
     }
 

@@ -1,4 +1,4 @@
-//! What is seen of a node.
+//! The state of a node that checkers, lenses and reports see.
 
 use crate::image::{Image, NO_VOTE, SharedImage, lock};
 use crate::members::Members;
@@ -9,23 +9,23 @@ use openraft::{EntryPayload, LogIdOptionExt, ServerState};
 use std::fmt::{self, Display};
 use std::sync::{Arc, MutexGuard};
 
-/// What is seen of a node. It shares the node's image: nothing is copied to look at it.
+/// A node's view. It shares the node's image, to avoid a copy.
 #[derive(Clone)]
 pub(crate) struct View {
     image: SharedImage,
     pub(crate) me: NodeId,
-    /// Role and vote, as it tells of them. While it waits for its disk or has tasks to run they are what it
-    /// has written.
+    /// Role and vote from the node's metrics. While it waits for its disk or has runnable tasks, the metrics
+    /// lag, and both come from the vote that it has written.
     pub(crate) role: ServerState,
     pub(crate) vote: Vote,
-    /// The membership that it goes by, as it tells of it.
+    /// The membership from the node's metrics.
     pub(crate) members: Members,
     /// Why it has stopped.
     pub(crate) stopped: Option<String>,
     /// Tasks that wait for each other.
     pub(crate) deadlock: Option<String>,
-    /// Whether somebody waited for the answer that came in last.
-    pub(crate) heard: bool,
+    /// Whether a task was waiting for the last response that arrived.
+    pub(crate) was_awaited: bool,
 }
 
 impl Default for View {
@@ -38,7 +38,7 @@ impl Default for View {
             members: Members::default(),
             stopped: None,
             deadlock: None,
-            heard: false,
+            was_awaited: false,
         }
     }
 }
@@ -70,13 +70,13 @@ impl View {
         self.stopped.is_some() || self.image().disk_failed
     }
 
-    /// What it keeps.
+    /// The node's persistent state.
     pub(crate) fn image(&self) -> MutexGuard<'_, Image> {
         lock(&self.image)
     }
 }
 
-/// How many entries a log shows at its end.
+/// How many of a log's last entries a report shows.
 const SHOWN: usize = 8;
 
 impl Fields for View {
@@ -96,7 +96,7 @@ impl Fields for View {
     }
 }
 
-/// The last entries of a log: term, node of the leader, and what they say.
+/// Shows the last entries of a log, each with its term, leader and payload.
 struct Ids<'a>(&'a [Entry]);
 
 impl Display for Ids<'_> {

@@ -8,9 +8,9 @@ const OF_CLIENTS: u64 = 0b111;
 
 /// The draw that picks which of several tasks or timeouts comes first.
 pub(crate) const PICK: u8 = 0;
-/// The bound of [`PICK`]. Divisible by each number up to 10, so that none of several has a better chance.
+/// The bound of [`PICK`]. It is divisible by each number up to 10, so that such picks are uniform.
 const PICK_BELOW: u32 = 2_520;
-/// Where a node's random numbers begin.
+/// The draw that seeds a node's random numbers.
 pub(crate) const SEED: u8 = 1;
 
 /// The settings that shape the workload.

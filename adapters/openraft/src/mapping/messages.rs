@@ -1,4 +1,4 @@
-//! Messages and entries of the crate as those of the model.
+//! Converts the crate's messages and entries to the model's.
 
 use crate::image::Image;
 use crate::members::value;
@@ -22,7 +22,7 @@ pub(super) fn commit_of(image: &Image) -> u32 {
     image.commit().saturating_sub(1) as u32
 }
 
-/// The index of an entry. Entry 0 is the beginning of the log, like none.
+/// The index of an entry. Both entry 0 and `None` stand for the beginning of the log.
 pub(super) fn upto(id: Option<&LogId>) -> u32 {
     id.map_or(0, |id| id.index as u32)
 }
@@ -36,7 +36,7 @@ pub(super) fn to_entry(entry: &Entry) -> LogEntry {
     LogEntry { term: place(Some(&entry.log_id)).1, value: value(entry) }
 }
 
-/// The message as the model has it; `None` where it has none such: an error in place of an answer.
+/// Converts a message. Returns `None` for an error response, which the model lacks.
 pub(super) fn to_model(wire: &Wire) -> Option<Message> {
     let asked = wire.asked;
     let asked_term = asked.vote.as_ref().map_or(0, rank_of);
@@ -67,7 +67,7 @@ pub(super) fn to_model(wire: &Wire) -> Option<Message> {
         }
         Body::Installed(Ok(vote)) => {
             let term = rank_of(vote);
-            // Only the last part of a snapshot says how far the node is by it.
+            // Only the response to a snapshot's last chunk acknowledges entries.
             if asked.done && term == asked_term {
                 Message::AppendReply { term, matched: Some(upto(asked.upto.as_ref())), hint: (0, 0) }
             } else {

@@ -1,7 +1,7 @@
 //! Reads steps of the implementation as actions of the model `raft`.
 //!
-//! A node keeps a journal of each step: what it wrote, synced and sent, in order. `tell` reads
-//! it as actions; what a node was given and has not dealt with is `pending`.
+//! A node keeps a journal of the writes, syncs and sends of each step, in order. `translate` turns the
+//! journal into actions, and `pending` tracks the messages that a node has received but not yet handled.
 //!
 //! A vote of openraft is for a term and a node, and is ordered by both. It is a term of the model
 //! ([`owned_term`](model::owned_term)): so a node that has the same term has the same vote, and votes are
@@ -10,65 +10,64 @@
 //!
 //! # Membership
 //!
-//! An entry of openraft says the whole membership: one set of voters or two, and who listens. It is a
-//! [whole](model::ChangeKind::Whole) change of the model, in force where it is in the log, at all nodes; a
-//! log that is cut takes it back, and a snapshot holds it. What the library does differently from the paper
-//! is in [`Rules::openraft_0_9`](model::Rules::openraft_0_9): a joint configuration may lead to another one,
-//! or back, as long as one set of voters stays, and a leader may change the membership before it has
-//! committed an entry of its term. A node that is no voter gives its vote, as in the model; it stands for no
-//! election, which the model would let it do. A leader that is no member leads on until its removal is
-//! applied and a tick has passed: that is told as `StepDown`. Where only learners come and go, the model
-//! knows no joint configuration.
+//! A membership entry of openraft lists the whole membership: one or two sets of voters, and the learners.
+//! The model treats it as a [whole](model::ChangeKind::Whole) change, which takes effect at each node once it
+//! is in the log. Truncation undoes it, and a snapshot preserves it.
+//! [`Rules::openraft_0_9`](model::Rules::openraft_0_9) has the library's differences from the paper: a joint
+//! configuration may lead to another one, or back, as long as one set of voters stays, and a leader may
+//! change the membership before it has committed an entry of its term. A non-voter grants votes, as in the
+//! model. It never campaigns, although the model would allow that. A removed leader keeps leading until its
+//! removal is applied and a tick has passed, which maps to `StepDown`. If only learners come and go, the
+//! model has no joint configurations.
 //!
-//! A leader drops answers to what it sent before its last change. It may wait for its disk while answers come
-//! and then write a change, and nobody sees which of these answers it dealt with first. They are told where a
-//! later commit takes them, and else never: for the model they were slow. Nothing is told that no follower
-//! has said.
+//! A leader drops responses to requests from before its last membership change. If responses arrive while it
+//! waits for its disk, and it then writes a change, the mapping cannot see which of them it handled first. So
+//! the mapping delivers such a response only when a later commit needs it; to the model, the others are
+//! delayed. It never delivers a response that no follower has sent.
 //!
-//! After each step the membership that a node tells of is compared with the model's (`conf`), unless the node
-//! waits for its disk and has told of nothing since. A node that has never had an entry has none yet, and the
-//! model the one of the start.
+//! After each step, the membership in a node's metrics is compared with the model's (`conf`), unless the
+//! metrics are stale because the node waits for its disk. A node that has never had an entry has no
+//! membership yet, while the model gives it the initial one.
 //!
 //! # Declared deviations
 //!
-//! Besides that of crash points, which every follower declares:
+//! Every mapping deviates at crash points. This one adds:
 //!
-//! - [`KEPT_UNSYNCED`]: with late flushes, of what was written and never synced a crash may keep any part
-//!   that the contract allows, record by record; the model's disk has it all or nothing. Only where vote or
-//!   log are other than what was synced.
-//! - [`DISK_REFUSED`]: a node whose disk refuses an operation gives up and does nothing until it is started
-//!   again; what of its last step is on the disk then, no action says.
+//! - [`KEPT_UNSYNCED`]: with late flushes, a crash may keep any unsynced records that the contract allows,
+//!   while the model's disk keeps all or none. It applies only if vote or log differ from the synced ones.
+//! - [`DISK_REFUSED`]: a node whose disk refuses an operation does nothing until it restarts. No action
+//!   describes how much of its last step reached the disk.
 //!
 //! # Ignored by declaration
 //!
 //! Each of these changes nothing in the model:
 //!
 //! - [`LINKS`]: messages on links are not in an open model; a delivery carries its contents.
-//! - [`UNHEARD`]: an answer that nobody waits for, or to a request of an earlier start, never reaches the
+//! - [`UNAWAITED`]: an answer that nobody waits for, or to a request of an earlier start, never reaches the
 //!   library.
 //! - [`REFUSED`]: a request for a vote that is refused, a part of a snapshot: the node stays in its term, as
 //!   if the message were lost.
-//! - [`QUIET`]: a tick after which the node is as it was, a request of a client that it did not take; with
-//!   late flushes what comes while the node waits for its disk, and is told when it is dealt with.
-//! - [`LATE`]: tasks of a leader go on when it leads no more, in a later term or as it is no member, until
-//!   what they were given is sent: as if the message had been late. Entries must be such as a leader of that
-//!   term can have. A snapshot may also hold what a later leader has committed, which is safe to install.
-//!   With late flushes also the answer to a part of a snapshot: it says a vote that the node had after the
-//!   request came.
+//! - [`QUIET`]: a tick that changes nothing, or a client request that the node did not accept. With late
+//!   flushes, also a message that arrives while the node waits for its disk; it is mapped when the node
+//!   handles it.
+//! - [`LATE`]: after a leader is deposed or removed, its tasks still send their queued requests, as if the
+//!   network had delayed them. The entries must be ones that a leader of that term could have. A snapshot may
+//!   also hold a later leader's commits, which are safe to install. With late flushes, this also covers the
+//!   response to a snapshot chunk, which may carry any vote that the node has had since the request arrived.
 //! - [`STALE`]: an answer to what a leader sent for an earlier membership: the library drops it, as if it
 //!   were lost.
 //! - [`HALTED`]: see [`DISK_REFUSED`].
 //!
-//! Not followed: `tasks=step`, where a node is given more before its tasks have dealt with what they have;
-//! `stale-appends=sent`, which no leader of the model does; and more than 7 nodes with the learners, which
-//! the model does not have.
+//! The model does not follow `tasks=step`, where a node gets new input before its tasks are idle;
+//! `stale-appends=sent`, since no leader of the model sends such appends; or more than 7 nodes, counting
+//! learners.
 
 mod messages;
 mod pending;
 mod shadow;
-mod tell;
 #[cfg(test)]
 mod tests;
+mod translate;
 
 use crate::image::Image;
 use crate::system::Openraft;
@@ -85,7 +84,7 @@ use shadow::Shadow;
 use std::cell::RefCell;
 
 const LINKS: &str = "what happens to links and to messages on them";
-const UNHEARD: &str = "an answer that nobody waits for any more";
+const UNAWAITED: &str = "an answer that nobody waits for any more";
 const REFUSED: &str = "a message after which the node is in its term as before";
 const QUIET: &str = "a step after which the node is as it was";
 const LATE: &str = "what a task of a former leader sends, as it could have when the node led";
@@ -94,8 +93,8 @@ const STALE: &str = "an answer to what a leader sent for an earlier membership";
 const KEPT_UNSYNCED: &str = "a node starts from a disk that has kept what was never synced";
 const DISK_REFUSED: &str = "a node starts after its disk has refused an operation";
 
-/// Whether the model has what the settings ask for.
-pub(crate) fn is_modelled(settings: &Settings) -> bool {
+/// Whether the model supports these settings.
+pub(crate) fn is_modeled(settings: &Settings) -> bool {
     settings.word("tasks") != "step"
         && settings.word("stale-appends") == "dropped"
         && settings.integer("nodes") + settings.integer("learners") <= u64::from(model::Raft::NODES_MAX)
@@ -110,22 +109,22 @@ pub(crate) fn model(setup: &Setup) -> Option<model::Raft> {
         "off" => Membership::Off,
         _ => Membership::Joint,
     };
-    // A leader writes its first entry when its vote is on the disk: it is told as an entry that it takes.
+    // A leader writes its first entry only once its vote is durable, so that entry maps to a proposal.
     let rules = Rules { empty_entry: false, membership, ..Rules::openraft_0_9() };
     let voters = settings.integer("nodes") as NodeId;
     let nodes = voters + settings.integer("learners") as NodeId;
     let model = model::Raft::open(nodes, rules).map(|model| model.with_voters(voters));
-    model.filter(|_| is_modelled(settings))
+    model.filter(|_| is_modeled(settings))
 }
 
-/// The mapping; it remembers what nodes were.
+/// The mapping. It remembers the state of each node before the step.
 #[derive(Debug, Default)]
 pub(crate) struct Steps {
     pending: Vec<Pending>,
     shadows: RefCell<Vec<Shadow>>,
     /// The node that the last deviation is about.
     deviates: Option<NodeId>,
-    /// How many nodes vote at first, where the membership changes.
+    /// The initial number of voters, if the membership can change.
     voters: Option<NodeId>,
     floors: ReadFloors,
     checks_answers: bool,
@@ -141,9 +140,9 @@ impl Steps {
 
     fn step(&mut self, seen: &Seen<'_, Openraft>, me: NodeId, out: &mut Events) {
         if !seen.died {
-            return self.tell(seen, me, out);
+            return self.translate(seen, me, out);
         }
-        // What it did by then nobody has heard: messages leave at the end of a step.
+        // No other node has seen the effects of this step, because messages leave at its end.
         self.pending[usize::from(me)].die();
         if !matches!(seen.choice, Choice::Restart { .. }) {
             out.push(Event::Action(Action::Crash { node: me }));
@@ -151,7 +150,7 @@ impl Steps {
     }
 }
 
-/// What the views show of a node, with its log as the model has it in its shadow.
+/// Projects a node's view onto the model's variables, and updates its shadow log.
 fn project_node(
     seen: &Seen<'_, Openraft>,
     node: NodeId,
@@ -179,14 +178,14 @@ fn project_node(
 }
 
 impl Steps {
-    /// Compares the membership that a node goes by. While it waits for its disk it has not told of it, and
-    /// where it has none yet the model has the first one.
+    /// Compares a node's membership with the model's. Skips a node whose metrics are stale because it waits
+    /// for its disk, and a node without a membership, to which the model gives the initial one.
     fn compare_members(&self, view: &View, node: NodeId, state: &State) -> Option<String> {
         let theirs = view.members;
         let ours = state.node(node);
-        let tells = ours.up && theirs.id.is_some() && !view.image().is_waited_for();
+        let is_current = ours.up && theirs.id.is_some() && !view.image().is_waited_for();
         self.voters
-            .filter(|_| tells)
+            .filter(|_| is_current)
             .and_then(|_| differ(node, "conf", &theirs.configuration, &ours.configuration))
     }
 }
@@ -251,7 +250,7 @@ impl Mapping<Openraft> for Steps {
         }
         let node = seen.node.filter(|_| full)?;
         let view = &seen.views[usize::from(node)];
-        // Of a node that has stopped, the last view shows what it has not synced too: its start will tell.
+        // The last view of a stopped node includes unsynced writes. Only its restart shows which survived.
         let stopped_unsynced = seen.up & (1 << node) == 0 && view.image().is_unsynced();
         if view.is_halted() || stopped_unsynced {
             return None;

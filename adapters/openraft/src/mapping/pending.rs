@@ -1,12 +1,13 @@
-//! What a node has been given and not dealt with: the library deals with nothing while it waits for its disk.
+//! The messages that a node has received but not handled. The library handles none while it waits for its
+//! disk.
 
 use super::messages::{commit_of, rank_of, to_model};
-use super::{Events, REFUSED, STALE, UNHEARD};
-use crate::image::{Change, Deed, Image, Summary};
+use super::{Events, REFUSED, STALE, UNAWAITED};
+use crate::image::{Change, DiskOp, Image, Summary};
 use crate::members::Members;
 use crate::message::{Body, Wire};
+use crate::request::RequestId;
 use crate::system::Openraft;
-use crate::ticket::Ticket;
 use crate::types::{Vote, number};
 use misrule_models::raft::{Action, Envelope, Message};
 use misrule_models::{Event, NodeId};
@@ -17,40 +18,40 @@ use std::collections::VecDeque;
 #[derive(Debug)]
 pub(super) struct Request {
     pub(super) from: NodeId,
-    ticket: Ticket,
+    id: RequestId,
     pub(super) message: Message,
-    /// The node's term when it came.
+    /// The node's term when the request arrived.
     pub(super) since: u32,
-    /// Whether it can be dealt with: a part of a snapshot that is not the last one cannot.
+    /// False for each chunk of a snapshot except the last.
     pub(super) is_whole: bool,
-    pub(super) is_told: bool,
-    /// Which of the messages that the node sends in this step answers it.
+    pub(super) is_mapped: bool,
+    /// The position of the response among the messages that the node sends in this step.
     pub(super) answer: Option<usize>,
 }
 
-/// What a node has been given and not dealt with, and what it was.
+/// A node's unhandled messages, and its state as far as it has been mapped.
 #[derive(Debug, Default)]
 pub(super) struct Pending {
     pub(super) requests: VecDeque<Request>,
-    /// Answers to what it sent as a leader.
+    /// Responses to the requests that the node sent as leader.
     pub(super) answers: VecDeque<Envelope>,
-    /// Those that had come when the leader wrote another membership. It may have dealt with them by then, which nobody
-    /// sees unless it commits by them; it drops those with which it had not.
+    /// The responses that were waiting when the leader wrote a new membership. It has either handled or
+    /// dropped each of them, and only a commit that needs one shows which.
     pub(super) uncertain: VecDeque<Envelope>,
-    /// Up to where each node has acknowledged the entries of this leader, by the answers that are dealt with.
+    /// A leader's match index for each node, according to the handled responses.
     pub(super) matched: Vec<u32>,
-    /// Of a leader, the membership that it goes by.
+    /// A leader's current membership.
     pub(super) members: Members,
-    /// Whether it leads no more although its vote is its own: it is no member.
+    /// Whether the node has stopped leading because it was removed, although its vote is still for itself.
     pub(super) has_left: bool,
     pub(super) vote: Option<Vote>,
     pub(super) commit: u32,
     /// Whether its disk has refused an operation.
     pub(super) is_halted: bool,
-    /// Of a node that has stopped, what was surely on its disk; nothing where it stopped in the middle of a step.
+    /// The durable state of a crashed node; `None` if it crashed in the middle of a step.
     pub(super) kept: Option<Summary>,
-    /// Whether the model takes for synced what is not.
-    pub(super) is_blurred: bool,
+    /// Whether the model treats some unsynced writes as durable.
+    pub(super) model_assumes_synced: bool,
 }
 
 /// A vote as a term of the model.
@@ -58,17 +59,17 @@ pub(super) fn term(vote: Option<Vote>) -> u32 {
     vote.as_ref().map_or(0, rank_of)
 }
 
-/// The membership of a node before it has done what comes `next` in its step.
-pub(super) fn members_before(image: &Image, next: &[Deed]) -> Members {
-    let appended = next.iter().find_map(|deed| match deed {
-        Deed::Write(Change::Append(new)) => new.first(),
+/// A node's membership before the `next` operations of its step.
+pub(super) fn members_before(image: &Image, next: &[DiskOp]) -> Members {
+    let appended = next.iter().find_map(|operation| match operation {
+        DiskOp::Write(Change::Append(new)) => new.first(),
         _ => None,
     });
     appended.map_or(image.members, |first| image.members_below(first.log_id.index))
 }
 
 impl Pending {
-    /// A node starts with what it keeps now.
+    /// Resets the state for a node that starts with this image.
     pub(super) fn start(&mut self, me: NodeId, image: &Image) {
         self.start_from(me, image.vote, commit_of(image), image.members);
         self.is_halted = image.disk_failed;
@@ -88,26 +89,26 @@ impl Pending {
         !self.has_left && self.vote.is_some_and(|vote| vote.committed && vote.leader_id.node_id == number(me))
     }
 
-    /// Something arrives.
+    /// Queues, delivers or ignores the message that arrives in this step.
     pub(super) fn arrive(&mut self, seen: &Seen<'_, Openraft>, me: NodeId, out: &mut Events) {
         let Some(Input::Message { from, message: wire }) = seen.input else { return };
         let Some(message) = to_model(wire) else { return out.push(Event::Ignored(REFUSED)) };
         if !wire.body.is_answer() {
             self.requests.push_back(Request {
                 from: *from,
-                ticket: wire.ticket.clone(),
+                id: wire.request_id.clone(),
                 message,
                 since: term(self.vote),
                 is_whole: !matches!(wire.body, Body::Install(_)) || wire.asked.done,
-                is_told: false,
+                is_mapped: false,
                 answer: None,
             });
             return;
         }
         let is_vote = matches!(wire.body, Body::Voted(_));
         let envelope = Envelope { from: *from, to: me, message };
-        if !seen.views[usize::from(me)].heard {
-            out.push(Event::Ignored(UNHEARD));
+        if !seen.views[usize::from(me)].was_awaited {
+            out.push(Event::Ignored(UNAWAITED));
         } else if !is_vote && self.leads(me) && wire.asked.members != self.members.id {
             out.push(Event::Ignored(STALE));
         } else if !is_vote {
@@ -119,11 +120,11 @@ impl Pending {
         }
     }
 
-    /// Finds which of the messages sent answer which requests: the first one is answered first.
+    /// Matches the sent responses to their requests. Among duplicates, the oldest request is answered first.
     pub(super) fn find_answers(&mut self, sends: &[(NodeId, Wire)]) {
         for (at, (to, wire)) in sends.iter().enumerate().filter(|(_, (_, wire))| wire.body.is_answer()) {
             let asked = self.requests.iter_mut().find(|request| {
-                request.answer.is_none() && request.from == *to && request.ticket == wire.ticket
+                request.answer.is_none() && request.from == *to && request.id == wire.request_id
             });
             if let Some(request) = asked {
                 request.answer = Some(at);
@@ -138,7 +139,7 @@ impl Pending {
         self.uncertain.clear();
     }
 
-    /// A leader goes by another membership.
+    /// Switches a leader to a new membership.
     pub(super) fn reconfigure(&mut self, members: Members) {
         let before = std::mem::replace(&mut self.members, members).configuration;
         let stays = |node: NodeId| before.has_member(node) && members.configuration.has_member(node);
@@ -151,7 +152,7 @@ impl Pending {
         }
     }
 
-    /// Whether entries up to an index have a majority: of those that have acknowledged them, and the node itself.
+    /// Whether the leader and the nodes that have acknowledged `index` form a quorum.
     pub(super) fn has_majority(&self, me: NodeId, index: u32) -> bool {
         let has = |(node, matched): (NodeId, &u32)| u64::from(node == me || *matched >= index) << node;
         let set = (0..).zip(&self.matched).fold(0, |set, it| set | has(it));

@@ -4,7 +4,7 @@ mod client;
 
 use crate::image::lock;
 use crate::message::{Body, Wire};
-use crate::post::SharedPost;
+use crate::rpc::SharedEndpoint;
 use crate::storage::bugs;
 use crate::store::Store;
 use crate::types::{Raft, Vote};
@@ -17,23 +17,23 @@ use openraft::LogIdOptionExt;
 use openraft::error::RaftError;
 use std::time::Duration;
 
-/// Milliseconds between heartbeats. openraft looks at its clock every three halves of this.
+/// Milliseconds between heartbeats. openraft's tick is 1.5 times as long.
 pub(crate) const HEARTBEAT_MS: u64 = 50;
 
-/// How much later than it should a timeout may be.
-const LATEST: Duration = Duration::from_millis(2 * HEARTBEAT_MS);
+/// The longest that a timeout may be overdue.
+const OVERDUE_MAX: Duration = Duration::from_millis(2 * HEARTBEAT_MS);
 
 /// A running node.
 pub(crate) struct Node {
-    /// Dropped first: with its tasks everything goes that the library has.
+    /// Dropped first, because its tasks own all state of the library.
     pub(crate) executor: Executor,
     pub(crate) raft: Raft,
     pub(crate) store: Store,
-    pub(crate) post: SharedPost,
-    /// What clients are to be told.
+    pub(crate) rpc: SharedEndpoint,
+    /// The results that clients have yet to receive.
     pub(crate) outcomes: Outcomes,
-    /// Whether somebody waited for the answer that came in last.
-    pub(crate) heard: bool,
+    /// Whether a task was waiting for the last response that arrived.
+    pub(crate) was_awaited: bool,
     /// Its vote after the last step.
     pub(crate) vote: Option<Vote>,
 }
@@ -41,7 +41,7 @@ pub(crate) struct Node {
 /// The task whose timers are the ticks of openraft's clock.
 const TICK_LOOP: &str = "::tick_loop";
 
-/// The names of tasks that answer requests: what they wait for is the node itself.
+/// The name of the tasks that answer requests. They wait only for their own node.
 const ANSWERS: &str = "answer";
 
 async fn elect(raft: Raft) {
@@ -70,7 +70,7 @@ impl Node {
         })
     }
 
-    /// Fires one of the timers that are no tick.
+    /// Fires one of the timers other than the tick.
     pub(crate) fn fire_timeout(&mut self, cx: &mut Context<Wire>) {
         let mut events = self.executor.events();
         events.retain(|event| matches!(event.kind, EventKind::Timer(_)) && !event.task.ends_with(TICK_LOOP));
@@ -80,9 +80,9 @@ impl Node {
             several => cx.draw(PICK) as usize % several,
         };
         self.executor.fire(events[position].id);
-        // No clock lets a timeout wait for ever: those that are long over fire as well.
+        // A real clock would not delay a timeout forever, so long overdue timeouts fire as well.
         let now = self.executor.now();
-        let is_over = |kind| matches!(kind, EventKind::Timer(deadline) if deadline + LATEST < now);
+        let is_over = |kind| matches!(kind, EventKind::Timer(deadline) if deadline + OVERDUE_MAX < now);
         events.into_iter().filter(|event| is_over(event.kind)).for_each(|event| {
             self.executor.fire(event.id);
         });
@@ -91,15 +91,15 @@ impl Node {
     /// A message has arrived.
     pub(crate) fn receive(&mut self, from: NodeId, wire: Wire) {
         if wire.body.is_answer() {
-            let post = self.post.clone();
-            self.heard = self.executor.enter(|| post.take_in(wire));
+            let rpc = self.rpc.clone();
+            self.was_awaited = self.executor.enter(|| rpc.deliver_response(wire));
             return;
         }
         bugs::before_request(self.store.bug, &self.raft, &wire.body);
         let raft = self.raft.clone();
-        let post = self.post.clone();
+        let rpc = self.rpc.clone();
         self.call(ANSWERS, async move {
-            let Wire { ticket, asked, body } = wire;
+            let Wire { request_id, asked, body } = wire;
             // A node that has stopped does not answer.
             let answer = match body {
                 Body::Append(append) => {
@@ -114,13 +114,13 @@ impl Node {
                 Body::Appended(_) | Body::Voted(_) | Body::Installed(_) => None,
             };
             if let Some(body) = answer {
-                post.answer(from, Wire { ticket, asked, body });
+                rpc.answer(from, Wire { request_id, asked, body });
             }
         });
     }
 
-    /// Whether requests wait for a node that waits for nothing: not for its disk, not for a timer of its own.
-    /// Its tasks then, and what they wait for.
+    /// Detects a deadlock: requests wait, but the node waits for neither its disk nor a timeout. Returns a
+    /// description of its tasks.
     pub(crate) fn deadlock(&self) -> Option<String> {
         if !lock(&self.store.image).waiters.is_empty() || self.find_timer(false).is_some() {
             return None;

@@ -25,7 +25,7 @@ fn snapshot_failed(meta: &SnapshotMeta, error: DiskError) -> StorageError {
 }
 
 impl Store {
-    /// Waits until a snapshot is installed that is to replace entries up to this one.
+    /// Waits until an installed snapshot covers the entries up to `upto`.
     async fn wait_for_snapshot(&self, upto: LogId) -> Result<(), StorageError> {
         let receiver = {
             let mut image = lock(&self.image);
@@ -91,8 +91,8 @@ impl RaftLogStorage<Types> for Store {
         self.cut(log_id.index).map_err(failed)
     }
 
-    /// The library purges the log before the snapshot is installed that replaces it: it does not wait for its state machine.
-    /// After a crash in between the node would have neither.
+    /// The library purges the log without waiting for the state machine to install the snapshot that replaces
+    /// it. After a crash in between, the node would have neither.
     async fn purge(&mut self, log_id: LogId) -> Result<(), StorageError> {
         if !self.purges_at_once {
             self.wait_for_snapshot(log_id).await?;
@@ -132,7 +132,7 @@ impl RaftStateMachine<Types> for Machine {
         let data = snapshot.into_inner();
         let bug_state = bugs::before_install(self, meta).await?;
         let change = Change::Install(meta.clone(), data.clone());
-        self.keep_received(meta, change).map_err(|error| snapshot_failed(meta, error))?;
+        self.store_received(meta, change).map_err(|error| snapshot_failed(meta, error))?;
         let restored = self.restore(meta, &data);
         bugs::after_install(self, bug_state);
         restored.ok_or_else(|| {
@@ -156,7 +156,7 @@ impl RaftSnapshotBuilder<Types> for Machine {
             snapshot_id: self.applied.map_or_else(|| "empty".to_owned(), |last| last.to_string()),
         };
         let meta = bugs::after_build(self.store.bug, meta);
-        let data = self.keep_own(&meta).map_err(|error| snapshot_failed(&meta, error))?;
+        let data = self.store_built(&meta).map_err(|error| snapshot_failed(&meta, error))?;
         Ok(Snapshot { meta, snapshot: Box::new(Cursor::new(data)) })
     }
 }

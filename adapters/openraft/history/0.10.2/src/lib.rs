@@ -28,21 +28,21 @@ mod network;
 mod node;
 #[path = "../../../src/numbers.rs"]
 mod numbers;
-#[path = "../../../src/post.rs"]
-mod post;
 #[path = "../../../src/registers.rs"]
 mod registers;
 #[path = "../../../src/replica.rs"]
 mod replica;
+#[expect(dead_code, reason = "only the model of 0.9 reads the members of a request")]
+#[path = "../../../src/request.rs"]
+mod request;
+#[path = "../../../src/rpc.rs"]
+mod rpc;
 mod runtime;
 mod storage;
 #[expect(dead_code, reason = "0.10 orders purges itself")]
 #[path = "../../../src/store.rs"]
 mod store;
 mod system;
-#[expect(dead_code, reason = "only the model of 0.9 reads the members of a request")]
-#[path = "../../../src/ticket.rs"]
-mod ticket;
 mod types;
 #[expect(dead_code, reason = "only the model of 0.9 asks what a node has heard, and whether it has halted")]
 #[path = "../../../src/view.rs"]
@@ -55,7 +55,7 @@ use misrule_checks::{Replication, replicated};
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, NodeId, Recovery, Setting, Target};
-use replica::Own;
+use replica::Invariants;
 use system::Openraft;
 
 /// Rounds between two ticks in a recovery: a request is answered by then, with a flush and slow work on its way.
@@ -77,7 +77,8 @@ pub fn openraft() -> Target {
             policy.may_stay_down = 0;
         }
         let clients = Linearizable::new(&system.vocabulary, Cell::key_value());
-        let checker = Replication::new(setup)?.with(Own::new(settings)).hears(clients).recovers(policy);
+        let checker =
+            Replication::new(setup)?.with(Invariants::new(settings)).hears(clients).recovers(policy);
         Ok((system, checker))
     })
     .description("openraft 0.10: Raft as tasks, on an executor whose order is chosen")

@@ -1,6 +1,6 @@
-//! Messages: a request of openraft, and its answer. Each is on its way by itself.
+//! openraft's requests and responses. Each travels as a separate message.
 
-use crate::ticket::{Asked, Ticket};
+use crate::request::{RequestId, RequestInfo};
 use crate::types::{LogId, Snapshot, Types, Vote};
 use misrule_checks::Promise;
 use openraft::LogIdOptionExt;
@@ -63,8 +63,8 @@ pub(crate) enum Body {
 /// A message between nodes.
 #[derive(Clone)]
 pub(crate) struct Wire {
-    pub(crate) ticket: Ticket,
-    pub(crate) asked: Asked,
+    pub(crate) request_id: RequestId,
+    pub(crate) asked: RequestInfo,
     pub(crate) body: Body,
 }
 
@@ -85,27 +85,27 @@ impl Body {
         }
     }
 
-    /// What a request is about.
-    pub(crate) fn asks(&self) -> Asked {
+    /// The vote and last entry of a request.
+    pub(crate) fn request_info(&self) -> RequestInfo {
         let (vote, upto) = match self {
             Self::Append(request, _) => (request.vote, request.last_log_id()),
             Self::Install(vote, snapshot) => (*vote, snapshot.meta.last_log_id),
             Self::Vote(request) | Self::PreVote(request) => (request.vote, request.last_log_id),
             Self::Transfer(request) => (*request.from_leader(), request.last_log_id().copied()),
-            _ => return Asked::default(),
+            _ => return RequestInfo::default(),
         };
-        Asked { vote: Some(vote), upto, ..Asked::default() }
+        RequestInfo { vote: Some(vote), upto, ..RequestInfo::default() }
     }
 
     pub(crate) fn is_answer(&self) -> bool {
-        self.asks().vote.is_none()
+        self.request_info().vote.is_none()
     }
 }
 
 impl Wire {
     /// The sender's vote, and what it promises.
     pub(crate) fn promise(&self) -> (Option<Vote>, Promise) {
-        let Asked { vote: asked, upto, .. } = self.asked;
+        let RequestInfo { vote: asked, upto, .. } = self.asked;
         match &self.body {
             Body::Vote(_) => (asked, Promise::Term),
             Body::Voted(response) if response.vote_granted => (Some(response.vote), Promise::Vote),
@@ -126,7 +126,7 @@ fn id(id: Option<LogId>) -> String {
 
 impl fmt::Debug for Wire {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}#{} ", KINDS[usize::from(self.body.kind())], self.ticket.0)?;
+        write!(f, "{}#{} ", KINDS[usize::from(self.body.kind())], self.request_id.0)?;
         match &self.body {
             Body::Append(request, _) => {
                 write!(

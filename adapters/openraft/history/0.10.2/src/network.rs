@@ -1,8 +1,8 @@
-//! The network interface of openraft 0.10, over a node's [post](crate::post).
+//! The network interface of openraft 0.10, over a node's [RPC endpoint](crate::rpc).
 
 use crate::message::{Body, Place};
 use crate::node::TICK;
-use crate::post::SharedPost;
+use crate::rpc::SharedEndpoint;
 use crate::types::{Snapshot, Types, Vote};
 use futures_util::{Stream, StreamExt};
 use misrule_executor::timeout;
@@ -17,17 +17,17 @@ use openraft::{AnyError, EmptyNode, RaftNetworkFactory, RaftNetworkV2};
 use std::sync::Arc;
 
 /// Ticks until a request fails. The library leaves timeouts to the transport.
-const PATIENCE: u32 = 3;
+const TIMEOUT_TICKS: u32 = 3;
 
 /// Appends of a pipeline that may wait for their answers.
 const WINDOW: usize = 3;
 
 type Answer<T> = Result<T, RPCError<Types>>;
 
-/// A node's way to another one. The one to node 0 only makes others.
+/// A node's connection to a peer. With `to` 0, it only serves as the factory.
 #[derive(Clone)]
 pub(crate) struct Client {
-    pub(crate) post: SharedPost,
+    pub(crate) rpc: SharedEndpoint,
     pub(crate) pipelines: bool,
     pub(crate) to: u64,
 }
@@ -47,7 +47,7 @@ fn no_answer() -> NetworkError<Types> {
 impl Client {
     /// Sends a request at once. The future gives its answer.
     fn ask(&self, body: Body) -> impl Future<Output = Option<Body>> + use<> {
-        let answer = timeout(TICK * PATIENCE, self.post.ask(self.to, None, body));
+        let answer = timeout(TICK * TIMEOUT_TICKS, self.rpc.ask(self.to, None, body));
         async { answer.await.ok()?.ok() }
     }
 }

@@ -5,7 +5,7 @@ mod client;
 
 use crate::machine::Machine;
 use crate::message::{Body, Wire};
-use crate::post::SharedPost;
+use crate::rpc::SharedEndpoint;
 use crate::storage::Paced;
 use crate::store::Store;
 use crate::types::Types;
@@ -22,12 +22,12 @@ pub(crate) type Raft = openraft::Raft<Types, Paced<Machine>>;
 
 /// A running node.
 pub(crate) struct Node {
-    /// Dropped first: with its tasks everything goes that the library has.
+    /// Dropped first, because its tasks own all state of the library.
     pub(crate) executor: Executor,
     pub(crate) raft: Raft,
     pub(crate) store: Store,
-    pub(crate) post: SharedPost,
-    /// What clients are to be told.
+    pub(crate) rpc: SharedEndpoint,
+    /// The results that clients have yet to receive.
     pub(crate) outcomes: Outcomes,
     /// Its [`READINGS`](crate::runtime::READINGS) between steps.
     pub(crate) readings: u64,
@@ -61,9 +61,9 @@ impl Node {
 
     /// A message has arrived.
     pub(crate) fn receive(&mut self, from: NodeId, wire: Wire) {
-        let post = self.post.clone();
+        let rpc = self.rpc.clone();
         if wire.body.is_answer() {
-            self.executor.enter(|| post.take_in(wire));
+            self.executor.enter(|| rpc.deliver_response(wire));
             return;
         }
         let raft = self.raft.clone();
@@ -83,7 +83,7 @@ impl Node {
                 _ => unreachable!("an answer"),
             };
             if let Some(body) = answer {
-                post.answer(from, Wire { body, ..wire });
+                rpc.answer(from, Wire { body, ..wire });
             }
         });
     }

@@ -14,12 +14,12 @@ use std::ops::RangeBounds;
 
 /// How log and state machine behave.
 #[derive(Clone, Copy)]
-pub(crate) struct Manner {
+pub(crate) struct StorageOptions {
     pub(crate) is_slow: bool,
     pub(crate) saves_committed: bool,
 }
 
-impl Manner {
+impl StorageOptions {
     async fn work(self, name: &'static str) {
         if self.is_slow {
             completion(name).await;
@@ -29,7 +29,7 @@ impl Manner {
 
 /// A log or a state machine whose calls may take time.
 #[derive(Clone)]
-pub(crate) struct Paced<T>(pub(crate) T, pub(crate) Manner);
+pub(crate) struct Paced<T>(pub(crate) T, pub(crate) StorageOptions);
 
 impl RaftLogReader<Types> for Paced<Store> {
     async fn try_get_log_entries<R: RangeBounds<u64>>(&mut self, range: R) -> io::Result<Vec<Entry>> {
@@ -116,7 +116,7 @@ impl RaftStateMachine<Types> for Paced<Machine> {
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, data: Vec<u8>) -> io::Result<()> {
         self.1.work("install").await;
-        self.0.keep_received(meta, Change::Snapshot(meta.clone(), data.clone())).map_err(Error::other)?;
+        self.0.store_received(meta, Change::Snapshot(meta.clone(), data.clone())).map_err(Error::other)?;
         self.0.restore(meta, &data).ok_or_else(|| Error::other("a snapshot cannot be read"))
     }
 
@@ -138,7 +138,7 @@ impl RaftSnapshotBuilder<Types> for Paced<Machine> {
             return Ok(newer);
         }
         let meta = SnapshotMeta { last_log_id: self.0.applied, last_membership: self.0.membership.clone() };
-        let snapshot = self.0.keep_own(&meta).map_err(Error::other)?;
+        let snapshot = self.0.store_built(&meta).map_err(Error::other)?;
         Ok(Snapshot { meta, snapshot })
     }
 }

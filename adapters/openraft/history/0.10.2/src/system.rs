@@ -6,9 +6,9 @@ use crate::machine::Machine;
 use crate::message::{KINDS, Wire};
 use crate::network::Client;
 use crate::node::{Node, Outcomes, Raft, TICK};
-use crate::post::SharedPost;
+use crate::rpc::SharedEndpoint;
 use crate::runtime::READINGS;
-use crate::storage::{Manner, Paced};
+use crate::storage::{Paced, StorageOptions};
 use crate::store::Store;
 use crate::types::number;
 use crate::view::View;
@@ -40,7 +40,7 @@ pub(crate) struct Openraft {
     draws_tasks: bool,
     flushes_late: bool,
     pipelines: bool,
-    manner: Manner,
+    storage: StorageOptions,
     bug: Bug,
     config: Arc<Config>,
 }
@@ -96,7 +96,7 @@ impl Openraft {
             draws_tasks: settings.word("tasks") == "any",
             flushes_late: settings.word("flush") == "late",
             pipelines: settings.is_on("pipeline"),
-            manner: Manner {
+            storage: StorageOptions {
                 is_slow: settings.word("work") == "slow",
                 saves_committed: settings.is_on("save-committed"),
             },
@@ -111,7 +111,7 @@ impl Openraft {
         loop {
             let pick = |ready| if self.draws_tasks { cx.draw(PICK) as usize % ready } else { 0 };
             if let Err(endless) = node.executor.settle(pick) {
-                return lock(&node.store.image).contradict(endless.to_string());
+                return lock(&node.store.image).note_violation(endless.to_string());
             }
             let is_due = |kind, _: &str| matches!(kind, EventKind::Timer(deadline) if deadline <= end);
             let Some(first) = node.executor.find_event(is_due) else { return };
@@ -119,14 +119,14 @@ impl Openraft {
         }
     }
 
-    /// Lets tasks run, hands on what they send, and offers what can be chosen next.
+    /// Runs tasks, sends their messages, and enables the timer and the local steps.
     fn settle(&self, node: &mut Node, cx: &mut Context<Wire>) {
         self.run(node, YIELD, cx);
         node.readings = READINGS.get();
-        node.post.send_all(|to, wire| cx.send(to, wire));
+        node.rpc.send_all(|to, wire| cx.send(to, wire));
         node.answer(cx);
         cx.set_timer(0);
-        let has_work = self.manner.is_slow && !work(&node.executor).is_empty();
+        let has_work = self.storage.is_slow && !work(&node.executor).is_empty();
         for (local, is_due) in [(FLUSH, !lock(&node.store.image).waiters.is_empty()), (WORK, has_work)] {
             if is_due {
                 cx.enable_local(local);
@@ -153,11 +153,11 @@ impl System for Openraft {
             Image::open(cx.disk(), (cx.me() < self.voters).then_some(self.voters)).map_err(BootError)?;
         let outcomes = Outcomes::new(&image, number(cx.me()), true);
         let image = Arc::new(Mutex::new(image));
-        let post = SharedPost::new(image.clone());
+        let rpc = SharedEndpoint::new(image.clone());
         let store = Store { image, flushes_late: self.flushes_late, purges_at_once: true, bug: self.bug };
-        let log = Paced(store.clone(), self.manner);
-        let machine = Paced(Machine::open(store.clone()).map_err(BootError)?, self.manner);
-        let network = Client { post: post.clone(), pipelines: self.pipelines, to: 0 };
+        let log = Paced(store.clone(), self.storage);
+        let machine = Paced(Machine::open(store.clone()).map_err(BootError)?, self.storage);
+        let network = Client { rpc: rpc.clone(), pipelines: self.pipelines, to: 0 };
         let start = Raft::new(number(cx.me()), self.config.clone(), network, log, machine);
         let starting = executor.enter(|| spawn_named("start", start));
         // A start is one step, however slow the node is.
@@ -169,7 +169,7 @@ impl System for Openraft {
             let next = work(&executor).first().copied();
             executor.fire(next.ok_or_else(|| BootError("the start does not end".to_owned()))?);
         };
-        let mut node = Node { executor, raft, store, post, outcomes, readings: 0 };
+        let mut node = Node { executor, raft, store, rpc, outcomes, readings: 0 };
         self.settle(&mut node, cx);
         Ok(node)
     }
@@ -185,7 +185,7 @@ impl System for Openraft {
             }
             Input::Local(FLUSH) => {
                 let store = node.store.clone();
-                // Those who wait hear how it went.
+                // The waiters get the result.
                 drop(node.executor.enter(|| store.flush()));
             }
             Input::Local(_) => {

@@ -31,7 +31,7 @@ pub(super) fn before_write(node: &Node, command: Command) -> Option<(Call, Outco
     };
     let call = command.call.filter(|_| node.is_leader())?;
     let length = lock(&node.store.image).length() + 1;
-    node.outcomes.tell(call, Outcome::Guess(Guess { length, answer }));
+    node.outcomes.push(call, Outcome::Guess(Guess { length, answer }));
     Some((call, node.outcomes.clone()))
 }
 
@@ -45,7 +45,7 @@ pub(super) fn after_write(guessed: Option<(Call, Outcomes)>) {
 pub(super) fn intercepts_read(node: &Node, call: Call, key: u8) -> bool {
     let is_local = node.store.bug == Bug::LocalRead;
     if is_local {
-        node.outcomes.tell(call, Outcome::Read(key, 0));
+        node.outcomes.push(call, Outcome::Read(key, 0));
     }
     is_local
 }

@@ -1,9 +1,9 @@
 //! Requests of clients and operators.
 //!
-//! A client writes with `Raft::client_write` and reads with `Raft::get_read_log_id`, at whichever node it is
-//! told: one that does not lead refuses, and the client asks again elsewhere. It hears what the library
-//! answers; a read once the node has applied what it is to have seen. Errors are told to nobody, since a call
-//! that came twice may have taken effect: of a call that comes twice the registers know.
+//! A client writes with `Raft::client_write` and reads with `Raft::get_read_log_id`, at the node that the
+//! schedule picks. A node that does not lead refuses, and the client retries elsewhere. A read is answered
+//! once the node has applied its read index. Clients hear of no errors, since another attempt of the same
+//! call may have taken effect. The registers recognize repeated calls.
 
 mod bugs;
 
@@ -16,11 +16,11 @@ use misrule_world::{Answer, Call, Context, Keyed};
 use openraft::{ChangeMembers, EmptyNode, LogIdOptionExt};
 use std::sync::{Arc, Mutex};
 
-/// What became of a call.
+/// The result of a call.
 #[derive(Clone, Copy, Debug)]
 enum Outcome {
     Answer(Answer),
-    /// A read of this key is allowed once so many entries are applied.
+    /// A read of this key is allowed once this many entries are applied.
     Read(u8, u64),
     /// Only planted bugs use this.
     Guess(bugs::Guess),
@@ -30,27 +30,27 @@ enum Outcome {
 #[derive(Clone, Debug)]
 pub(crate) struct Outcomes {
     open: Arc<Mutex<Vec<(Call, Outcome)>>>,
-    /// The vote with which the node leads on since it started, and how many entries it had then.
-    leads_on: Option<(Vote, u64)>,
+    /// If the node restarted as leader: its vote, and the length of its log at the restart.
+    resumed_leadership: Option<(Vote, u64)>,
 }
 
 impl Outcomes {
-    /// None, of a node that starts with this image. A leader leads on, and knows of no commit that it has not
-    /// kept: the library leaves it to its user to answer no read by then (see
-    /// `RaftLogStorage::save_committed`).
+    /// An empty queue for a node that starts with this image. A restarted leader keeps leading, but may have
+    /// lost its latest commit index. The library expects its user to hold back reads until the leader has
+    /// caught up (see `RaftLogStorage::save_committed`).
     pub(crate) fn new(image: &Image, me: u64, reads_at_once: bool) -> Self {
         let own = image.vote.filter(|vote| vote.committed && vote.leader_id.node_id == me && !reads_at_once);
-        Self { open: Arc::default(), leads_on: own.map(|vote| (vote, image.length())) }
+        Self { open: Arc::default(), resumed_leadership: own.map(|vote| (vote, image.length())) }
     }
 
-    fn tell(&self, call: Call, outcome: Outcome) {
+    fn push(&self, call: Call, outcome: Outcome) {
         lock(&self.open).push((call, outcome));
     }
 
-    /// How many entries are to be applied, at the least, before a read is answered that is asked now. That
-    /// stays so when the node leads no more: what it was allowed to read then is no fresher.
-    fn least(&self, image: &Image) -> u64 {
-        self.leads_on.filter(|(vote, _)| image.vote == Some(*vote)).map_or(0, |(_, length)| length)
+    /// How many entries must be applied before the node answers a read that starts now. The bound stays if
+    /// the node is deposed later, since that does not make its read index any fresher.
+    fn min_applied(&self, image: &Image) -> u64 {
+        self.resumed_leadership.filter(|(vote, _)| image.vote == Some(*vote)).map_or(0, |(_, length)| length)
     }
 }
 
@@ -63,7 +63,7 @@ impl Node {
             "put" => self.command(Command { action: Action::Put, argument, call }),
             "cas" => self.command(Command { action: Action::Cas, argument, call }),
             "get" => self.read(Keyed::of(argument).key, call),
-            // What a node that has stopped says is told by its metrics.
+            // These calls fail if the node has stopped, which its metrics show anyway.
             "snapshot" => self.call("snapshot", async move { drop(raft.trigger().snapshot().await) }),
             "elect" => self.call("elect", elect(raft)),
             "add-learner" => {
@@ -80,9 +80,8 @@ impl Node {
         }
     }
 
-    /// Asks for other members; with `retain`, voters that are left out stay as learners. The library goes
-    /// through a joint configuration by itself where voters change, and what it refuses is not asked for
-    /// again.
+    /// Changes the membership. With `retain`, removed voters stay as learners. If voters change, the library
+    /// goes through a joint configuration by itself. A refused change is not retried.
     fn change(&mut self, members: ChangeMembers<u64, EmptyNode>, retain: bool) {
         let raft = self.raft.clone();
         self.call("change", async move { drop(raft.change_membership(members, retain).await) });
@@ -94,7 +93,7 @@ impl Node {
         let image = self.store.image.clone();
         let answers = move || {
             let answer = lock(&image).registers.answered(command);
-            command.call.zip(answer).map(|(call, answer)| outcomes.tell(call, Outcome::Answer(answer)))
+            command.call.zip(answer).map(|(call, answer)| outcomes.push(call, Outcome::Answer(answer)))
         };
         if answers().is_none() {
             let bug_state = bugs::before_write(self, command);
@@ -114,15 +113,15 @@ impl Node {
         }
         let raft = self.raft.clone();
         let outcomes = self.outcomes.clone();
-        let least = outcomes.least(&lock(&self.store.image));
+        let min_applied = outcomes.min_applied(&lock(&self.store.image));
         self.call("read", async move {
             if let Some(upto) = read_floor(raft).await {
-                outcomes.tell(call, Outcome::Read(key, upto.max(least)));
+                outcomes.push(call, Outcome::Read(key, upto.max(min_applied)));
             }
         });
     }
 
-    /// Tells clients what they can be told now.
+    /// Sends clients the answers that are ready.
     pub(crate) fn answer(&mut self, cx: &mut Context<Wire>) {
         let mut open = lock(&self.outcomes.open);
         if open.is_empty() {

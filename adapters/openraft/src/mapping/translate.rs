@@ -1,17 +1,18 @@
-//! Tells a step. The library may wait for its disk in the middle of a message, and deals with nothing else meanwhile: with
-//! `flush=late` a step may so bring a part of one message, or the rest of one and several more.
+//! Translates a step into the model's actions. The library may wait for its disk in the middle of a message,
+//! and handles nothing else meanwhile. So with `flush=late`, a step may cover a part of one message, or the
+//! rest of one and several more.
 //!
-//! What happened, and in which order, the journal of the step says. Requests are dealt with in
-//! the order in which they came. A request is told as [`Action::Deliver`] where the node did with it what the model
-//! does at once: where it writes the entries, or votes; if that changed nothing, where it answers. A vote that is
-//! written before the entries that came with it is [`Action::Hear`]. What a leader says is committed is taken when the
-//! entries are on the disk: it is told as [`Action::LearnCommit`]. Answers to a leader's requests wait until the node
-//! deals with them, which is seen where it commits by them, or when it waits for nothing any more.
+//! The step's journal gives the order of events, and the node handles requests in the order of their arrival.
+//! A request maps to [`Action::Deliver`] at the point where the node writes its entries or its vote; if the
+//! request changes nothing, at the response. A vote that is written before the entries that came with it maps
+//! to [`Action::Hear`]. A follower adopts the leader's commit index once the entries are durable, which maps
+//! to [`Action::LearnCommit`]. A response to a leader is delivered when a commit needs it, or when the leader
+//! no longer waits for its disk.
 
 use super::messages::{rank_of, to_entry, to_model, upto};
 use super::pending::{Pending, Request, members_before, term};
 use super::{DISK_REFUSED, Events, HALTED, KEPT_UNSYNCED, LATE, QUIET, REFUSED, Steps};
-use crate::image::{Change, Deed, Image};
+use crate::image::{Change, DiskOp, Image};
 use crate::members::Members;
 use crate::message::{Body, Wire};
 use crate::system::Openraft;
@@ -24,8 +25,8 @@ use openraft::raft::AppendEntriesResponse;
 use openraft::{EntryPayload, ServerState};
 
 impl Steps {
-    /// Tells a step of a node, that did not stop in the middle of it.
-    pub(super) fn tell(&mut self, seen: &Seen<'_, Openraft>, me: NodeId, out: &mut Events) {
+    /// Translates a step that the node has completed.
+    pub(super) fn translate(&mut self, seen: &Seen<'_, Openraft>, me: NodeId, out: &mut Events) {
         let view = &seen.views[usize::from(me)];
         let is_halted = view.is_halted();
         let pending = &mut self.pending[usize::from(me)];
@@ -38,18 +39,18 @@ impl Steps {
             }
             Choice::Restart { .. } => {
                 let commit = upto(image.started.as_ref());
-                let is_exact = pending.kept == Some(image.durable) && !pending.is_blurred;
+                let is_exact = pending.kept == Some(image.durable) && !pending.model_assumes_synced;
                 if was_halted || !is_exact {
                     pending.start(me, image);
                     // A leader that is the only voter commits while it starts, and does not sync that.
                     let has_committed = pending.commit > commit;
-                    (pending.is_halted, pending.is_blurred) =
+                    (pending.is_halted, pending.model_assumes_synced) =
                         (is_halted, image.is_unsynced() || has_committed);
                     self.deviates = Some(me);
                     let why = if was_halted { DISK_REFUSED } else { KEPT_UNSYNCED };
                     return out.push(Event::Deviation(why));
                 }
-                let members = members_before(image, &image.deeds);
+                let members = members_before(image, &image.journal);
                 pending.start_from(me, image.durable.0, commit, members);
                 pending.is_halted = is_halted;
                 out.push(Event::Action(Action::Restart { node: me, commit }));
@@ -57,19 +58,20 @@ impl Steps {
                     out.push(Event::Action(Action::BecomeLeader { node: me }));
                 }
             }
-            // Of the step in which the disk refuses an operation, what it did by then stands: others may hear of it.
+            // The step in which the disk fails is still mapped, since other nodes may see its effects. Later
+            // steps are not.
             _ if was_halted => return out.push(Event::Ignored(HALTED)),
             _ => pending.arrive(seen, me, out),
         }
-        Teller::new(seen, me, pending, image, out).tell(view);
+        Translator::new(seen, me, pending, image, out).translate(view);
         if out.is_empty() {
             out.push(Event::Ignored(QUIET));
         }
     }
 }
 
-/// Tells a step.
-struct Teller<'a> {
+/// Translates one step of one node.
+struct Translator<'a> {
     me: NodeId,
     sends: &'a [(NodeId, Wire)],
     image: &'a Image,
@@ -77,7 +79,7 @@ struct Teller<'a> {
     out: &'a mut Events,
 }
 
-impl<'a> Teller<'a> {
+impl<'a> Translator<'a> {
     fn new(
         seen: &Seen<'a, Openraft>,
         me: NodeId,
@@ -89,13 +91,16 @@ impl<'a> Teller<'a> {
         Self { me, sends: seen.sends, image, pending, out }
     }
 
-    /// Tells what is in the journal, and each message at its place in it.
-    fn tell(mut self, view: &View) {
+    /// Maps the journal's operations, and each sent message at its position among them.
+    fn translate(mut self, view: &View) {
         self.pending.find_answers(self.sends);
         let mut votes = vec![self.pending.vote];
-        for deed in &self.image.deeds {
-            let vote =
-                if let Deed::Write(Change::Vote(vote)) = deed { Some(*vote) } else { votes[votes.len() - 1] };
+        for operation in &self.image.journal {
+            let vote = if let DiskOp::Write(Change::Vote(vote)) = operation {
+                Some(*vote)
+            } else {
+                votes[votes.len() - 1]
+            };
             votes.push(vote);
         }
         let slot =
@@ -108,14 +113,14 @@ impl<'a> Teller<'a> {
             while let Some((_, send)) = slots.next_if(|(slot, _)| *slot <= at) {
                 self.sent(send);
             }
-            if let Some(deed) = self.image.deeds.get(at) {
-                self.did(deed, &self.image.deeds[at + 1..]);
+            if let Some(operation) = self.image.journal.get(at) {
+                self.map_operation(operation, &self.image.journal[at + 1..]);
             }
         }
         self.pending.requests.retain(|request| request.answer.is_none());
         if !self.image.is_waited_for() {
             while let Some(answer) = self.pending.answers.pop_front() {
-                self.heard(answer);
+                self.map_response(answer);
             }
             if self.leads() && view.role != ServerState::Leader && !self.pending.is_halted {
                 self.push(Action::StepDown { node: self.me });
@@ -132,18 +137,19 @@ impl<'a> Teller<'a> {
         self.pending.leads(self.me)
     }
 
-    /// A message that the node sent, and before it the request that it answers.
+    /// Maps a sent message. If it is a response, maps its request first.
     fn sent(&mut self, at: usize) {
         let (to, wire) = &self.sends[at];
         let mut since = u32::MAX;
         if let Some(request) = self.pending.requests.iter().position(|request| request.answer == Some(at)) {
-            self.deal_before(request);
-            self.deal(request);
+            self.map_requests_before(request);
+            self.map_request(request);
             since = self.pending.requests[request].since;
         }
         let Some(message) = to_model(wire) else { return };
         let present = term(self.pending.vote);
-        // The vote in an answer to a part of a snapshot is read first, and the part taken when the node comes to it.
+        // For a snapshot chunk, the library reads the response's vote before it handles the chunk, so the
+        // vote may be old.
         let is_old = matches!(message, Message::Note { term } if (since..present).contains(&term));
         if is_old || is_late(&message, present, self.pending.has_left) {
             self.out.push(Event::Ignored(LATE));
@@ -152,10 +158,10 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// Tells a request that is dealt with, by what is answered to it in this step, if it is.
-    fn deal(&mut self, at: usize) {
+    /// Maps a handled request. It is delivered unless its response in this step refuses it.
+    fn map_request(&mut self, at: usize) {
         let request = &self.pending.requests[at];
-        if request.is_told {
+        if request.is_mapped {
             return;
         }
         let is_taken = match request.answer.map(|at| &self.sends[at].1.body) {
@@ -167,7 +173,7 @@ impl<'a> Teller<'a> {
         if is_taken {
             self.deliver(at);
         } else {
-            self.pending.requests[at].is_told = true;
+            self.pending.requests[at].is_mapped = true;
             self.out.push(Event::Ignored(REFUSED));
         }
     }
@@ -175,7 +181,7 @@ impl<'a> Teller<'a> {
     fn deliver(&mut self, at: usize) {
         let (me, commit) = (self.me, self.pending.commit);
         let request = &mut self.pending.requests[at];
-        request.is_told = true;
+        request.is_mapped = true;
         let mut message = request.message.clone();
         let answer = request.answer.map(|at| &self.sends[at].1.body);
         let is_refused = answer.is_some_and(is_conflict);
@@ -193,24 +199,24 @@ impl<'a> Teller<'a> {
         self.push(Action::Deliver(envelope));
     }
 
-    /// Tells requests that are answered in this step, as they are dealt with before that one. Snapshots have a way of
-    /// their own.
-    fn deal_before(&mut self, at: usize) {
+    /// Maps the requests before `at` that are answered in this step, since the node has handled them first.
+    /// Snapshots take a separate path.
+    fn map_requests_before(&mut self, at: usize) {
         for earlier in 0..at {
             let request = &self.pending.requests[earlier];
             if request.answer.is_some() && !matches!(request.message, Message::Snapshot { .. }) {
-                self.deal(earlier);
+                self.map_request(earlier);
             }
         }
     }
 
-    /// Tells requests of the present term that are answered in this step: the node is to leave it.
-    fn deal_with_term(&mut self) {
+    /// Before the node leaves its term: maps the requests of that term that are answered in this step.
+    fn map_requests_of_term(&mut self) {
         let present = term(self.pending.vote);
         for at in 0..self.pending.requests.len() {
             let request = &self.pending.requests[at];
             if request.message.term() == present && request.answer.is_some_and(|at| self.is_taken(at)) {
-                self.deal(at);
+                self.map_request(at);
             }
         }
     }
@@ -224,15 +230,15 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// A deed, with what comes after it.
-    fn did(&mut self, deed: &Deed, next: &[Deed]) {
-        let Deed::Write(change) = deed else {
-            self.pending.is_blurred = false;
+    /// Maps one disk operation. `next` is the rest of the journal.
+    fn map_operation(&mut self, operation: &DiskOp, next: &[DiskOp]) {
+        let DiskOp::Write(change) = operation else {
+            self.pending.model_assumes_synced = false;
             return self.push(Action::Persist { node: self.me });
         };
         match change {
             Change::Vote(vote) => self.voted(*vote, next),
-            Change::Append(entries) if self.leads() => self.took(entries),
+            Change::Append(entries) if self.leads() => self.proposed(entries),
             Change::Append(entries) => self.appended(entries),
             Change::Truncate(from) => self.truncated(*from, next),
             Change::Purge(upto) => self.installed(upto.index as u32),
@@ -250,7 +256,7 @@ impl<'a> Teller<'a> {
     fn installed(&mut self, upto: u32) {
         let present = term(self.pending.vote);
         let waits = |request: &Request| {
-            let is_wanted = request.is_whole && !request.is_told && request.message.term() == present;
+            let is_wanted = request.is_whole && !request.is_mapped && request.message.term() == present;
             is_wanted && matches!(request.message, Message::Snapshot { last, .. } if last.0 == upto)
         };
         if let Some(at) = self.find(waits) {
@@ -258,7 +264,7 @@ impl<'a> Teller<'a> {
         }
     }
 
-    fn voted(&mut self, vote: Vote, next: &[Deed]) {
+    fn voted(&mut self, vote: Vote, next: &[DiskOp]) {
         let (before, now) = (term(self.pending.vote), rank_of(&vote));
         let owner = node(vote.leader_id.node_id);
         if owner == Some(self.me) && vote.committed {
@@ -268,7 +274,7 @@ impl<'a> Teller<'a> {
         if now == before {
             return;
         }
-        self.deal_with_term();
+        self.map_requests_of_term();
         let Some(owner) = owner.filter(|owner| *owner != self.me) else {
             if self.leads() {
                 self.push(Action::StepDown { node: self.me });
@@ -276,18 +282,19 @@ impl<'a> Teller<'a> {
             return self.push(Action::Timeout { node: self.me });
         };
         let asks = |message: &Message| matches!(message, Message::Vote { .. });
-        let waits = |request: &Request| !request.is_told && request.is_whole && request.message.term() == now;
+        let waits =
+            |request: &Request| !request.is_mapped && request.is_whole && request.message.term() == now;
         match self.find(|request| waits(request) && asks(&request.message) != vote.committed) {
             Some(at) if !vote.committed => {
-                self.deal_before(at);
+                self.map_requests_before(at);
                 self.deliver(at);
             }
             Some(at) => {
-                self.deal_before(at);
+                self.map_requests_before(at);
                 let message = self.pending.requests[at].message.clone();
                 self.push(Action::Hear(Envelope { from: owner, to: self.me, message }));
             }
-            // A task was told of it before, and tells the node now.
+            // One of the node's tasks has seen this vote earlier, and passes it on only now.
             None => {
                 let message = Message::Note { term: now };
                 self.push(Action::Hear(Envelope { from: owner, to: self.me, message }));
@@ -296,7 +303,7 @@ impl<'a> Teller<'a> {
     }
 
     /// A leader has written entries.
-    fn took(&mut self, entries: &[Entry]) {
+    fn proposed(&mut self, entries: &[Entry]) {
         for entry in entries {
             self.push(Action::Propose { node: self.me, value: to_entry(entry).value });
             if let EntryPayload::Membership(membership) = &entry.payload {
@@ -305,7 +312,7 @@ impl<'a> Teller<'a> {
         }
     }
 
-    /// A follower has written entries: the end of those of a request.
+    /// A follower has written entries, which must be a suffix of a request's entries.
     fn appended(&mut self, new: &[Entry]) {
         let present = term(self.pending.vote);
         let last = new.last().map_or(0, |entry| entry.log_id.index as u32);
@@ -314,36 +321,37 @@ impl<'a> Teller<'a> {
             matches!(message, Message::Append { term, previous, entries, .. }
                 if *term == present && previous.0 + entries.len() as u32 == last && entries.ends_with(&new))
         };
-        match self.find(|request| !request.is_told && brings(&request.message)) {
+        match self.find(|request| !request.is_mapped && brings(&request.message)) {
             Some(at) => {
-                self.deal_before(at);
+                self.map_requests_before(at);
                 self.deliver(at);
             }
             None => self.out.push(Event::Unmapped("entries that no request brought")),
         }
     }
 
-    /// A follower has cut off entries: those that conflict with what comes next, or with a request that it refuses.
-    fn truncated(&mut self, from: u64, next: &[Deed]) {
+    /// A follower has truncated its log. The entries must conflict with its next write, or with a request
+    /// that it refuses.
+    fn truncated(&mut self, from: u64, next: &[DiskOp]) {
         let (present, from) = (term(self.pending.vote), from as u32);
         let conflicts =
             |request: &Request| request.answer.is_some_and(|at| is_conflict(&self.sends[at].1.body));
         let refused = |request: &Request| {
             matches!(request.message, Message::Append { term, previous, .. }
-                if term == present && previous.0 == from && !request.is_told && conflicts(request))
+                if term == present && previous.0 == from && !request.is_mapped && conflicts(request))
         };
         if let Some(at) = self.find(refused) {
-            self.deal_before(at);
+            self.map_requests_before(at);
             self.deliver(at);
         } else if !matches!(
-            next.iter().find(|deed| !matches!(deed, Deed::Sync)),
-            Some(Deed::Write(Change::Append(_) | Change::Purge(_) | Change::Install(..)))
+            next.iter().find(|operation| !matches!(operation, DiskOp::Sync)),
+            Some(DiskOp::Write(Change::Append(_) | Change::Purge(_) | Change::Install(..)))
         ) {
             self.out.push(Event::Unmapped("entries are cut off that nothing conflicts with"));
         }
     }
 
-    /// The node knows that more is committed: a leader by answers, of which it has dealt with so many as that takes.
+    /// Maps a new commit index. For a leader, first delivers as many responses as the commit needs.
     fn committed(&mut self, index: u32) {
         if index <= self.pending.commit {
             return;
@@ -356,13 +364,13 @@ impl<'a> Teller<'a> {
             && let Some(answer) =
                 self.pending.answers.pop_front().or_else(|| self.pending.uncertain.pop_front())
         {
-            self.heard(answer);
+            self.map_response(answer);
         }
         self.push(Action::AdvanceCommit { node: self.me });
     }
 
-    /// A leader deals with an answer.
-    fn heard(&mut self, envelope: Envelope) {
+    /// Maps a response that a leader handles.
+    fn map_response(&mut self, envelope: Envelope) {
         let present = term(self.pending.vote);
         if envelope.message.term() > present {
             return self.out.push(Event::Ignored(REFUSED));
@@ -381,8 +389,9 @@ fn is_conflict(answer: &Body) -> bool {
     matches!(answer, Body::Appended(response) if **response == AppendEntriesResponse::Conflict)
 }
 
-/// At which place in the journal a message is told that was sent when so many deeds were done. Tasks that ask for votes
-/// or answer run after the library has dealt with more: what they say is of the term in which they were told to.
+/// The position in the journal at which to map a message that left after `sent` operations. A task that
+/// requests a vote or sends a response may run after the library has moved on, so its message belongs to the
+/// last position with the message's term.
 fn place(wire: &Wire, sent: usize, votes: &[Option<Vote>]) -> usize {
     let Some(message) = to_model(wire) else { return sent };
     let fits = |vote: &Option<Vote>| match wire.body {
@@ -395,8 +404,9 @@ fn place(wire: &Wire, sent: usize, votes: &[Option<Vote>]) -> usize {
     votes[..=sent].iter().rposition(fits).unwrap_or(sent)
 }
 
-/// Whether a node that leads no more sends what it could have sent when it led: in a later term, or without its membership.
-/// A task reads entries when it sends them: what a later leader has put into the log in their place is no such thing.
+/// Whether a deposed or removed leader sends a message that it could have sent while it led. A task reads
+/// entries only when it sends them, so it may pick up a later leader's entries; such a message does not
+/// qualify.
 fn is_late(message: &Message, term: u32, has_left: bool) -> bool {
     let was_leader = |its: u32| its < term || has_left && its == term;
     match message {
@@ -405,7 +415,7 @@ fn is_late(message: &Message, term: u32, has_left: bool) -> bool {
                 || [previous.1].into_iter().chain(entries.iter().map(|entry| entry.term)).chain([*its]);
             terms().zip(terms().skip(1)).all(|(one, next)| one <= next)
         }
-        // All that a snapshot holds is committed, also by a later leader.
+        // A snapshot holds only committed entries, so those of a later leader are safe too.
         Message::Snapshot { term: its, .. } => was_leader(*its),
         _ => false,
     }
