@@ -17,8 +17,8 @@ pub(crate) const MAGIC: &[u8] = b"redb\x1a\n\xa9\r\n";
 /// The bit of the next byte that makes a start recover the file.
 const RECOVERY_REQUIRED: u8 = 2;
 
-/// What the client knows of its storage, shared with the backend that redb owns. redb wants `Send + Sync`; all of it
-/// runs on one thread.
+/// The storage's status, which the client shares with the backend that redb owns. It uses atomics only
+/// because redb requires `Send + Sync`.
 #[derive(Debug, Default)]
 pub(crate) struct Health {
     failed: AtomicBool,
@@ -40,7 +40,7 @@ impl Health {
         self.failed.load(Ordering::Relaxed)
     }
 
-    /// For the next open, which inherits only a fault that is still armed.
+    /// A fresh status for the next open. It inherits only a fault that is still armed.
     pub(crate) fn renewed(&self) -> Self {
         Self { fails_len: self.fails_len.swap(false, Ordering::Relaxed).into(), ..Self::default() }
     }
@@ -105,8 +105,8 @@ fn failure<F: From<io::Error>>(error: impl Into<io::Error>) -> F {
 }
 
 impl Backend {
-    /// A result of the disk as redb wants it.
-    fn told<T>(&self, result: Result<T, DiskError>) -> Result<T, Failure> {
+    /// Records a disk error, and converts it to redb's type.
+    fn convert<T>(&self, result: Result<T, DiskError>) -> Result<T, Failure> {
         self.health.checked(result).map_err(failure)
     }
 }
@@ -114,9 +114,9 @@ impl Backend {
 impl StorageBackend for Backend {
     fn len(&self) -> Result<u64, Failure> {
         if self.health.fails_len.swap(false, Ordering::Relaxed) {
-            return self.told(Err(DiskError::Other));
+            return self.convert(Err(DiskError::Other));
         }
-        let len = self.told(self.file.len())?;
+        let len = self.convert(self.file.len())?;
         self.health.is_new.fetch_or(len == 0, Ordering::Relaxed);
         self.health.length.store(len, Ordering::Relaxed);
         Ok(len)
@@ -126,7 +126,7 @@ impl StorageBackend for Backend {
     fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), Failure> {
         let mut done = 0;
         while done < out.len() {
-            let read = self.told(self.file.read_at(offset + done as u64, &mut out[done..]))?;
+            let read = self.convert(self.file.read_at(offset + done as u64, &mut out[done..]))?;
             if read == 0 {
                 return Err(failure(io::ErrorKind::UnexpectedEof));
             }
@@ -138,11 +138,11 @@ impl StorageBackend for Backend {
     fn set_len(&self, len: u64) -> Result<(), Failure> {
         self.health.wrote();
         self.health.length.store(len, Ordering::Relaxed);
-        self.told(self.file.set_len(len))
+        self.convert(self.file.set_len(len))
     }
 
     fn sync_data(&self) -> Result<(), Failure> {
-        self.told(self.file.sync_data())?;
+        self.convert(self.file.sync_data())?;
         self.health.syncs.fetch_add(1, Ordering::Relaxed);
         self.health.writes.store(0, Ordering::Relaxed);
         Ok(())
@@ -162,7 +162,7 @@ impl StorageBackend for Backend {
         loop {
             match self.file.write_at(offset + done as u64, &data[done..]) {
                 Err(DiskError::Short { done: more }) if more > 0 => done += more,
-                other => return self.told(other),
+                other => return self.convert(other),
             }
         }
     }

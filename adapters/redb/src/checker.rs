@@ -1,4 +1,4 @@
-//! The checker: what a client has been told against what it finds, and the lens.
+//! Compares the database's contents with the acknowledged commits, and computes the lens.
 
 use crate::contents::{Contents, GARBAGE, State};
 use crate::ledger::{Ledger, Place};
@@ -13,8 +13,8 @@ use std::collections::BTreeMap;
 pub(crate) const LENSES: [&str; 1] = ["phases@impl"];
 
 /// Facets of the lens.
-const LIFE: u8 = 0;
-const DEATH: u8 = 1;
+const RUNNING: u8 = 0;
+const CRASH: u8 = 1;
 const START: u8 = 2;
 
 /// Checks a database with one client.
@@ -23,8 +23,8 @@ pub struct RedbChecker {
     ledger: Ledger,
     /// What each persistent savepoint has saved, by its number in [`State::saved`].
     saved: BTreeMap<u64, Contents>,
-    /// Starts in a row that did not come to an end.
-    deaths: u8,
+    /// How many starts in a row have crashed.
+    crashed_starts: u8,
     /// Whether the lens is asked for, and at which position.
     lens: Option<u8>,
 }
@@ -36,7 +36,7 @@ impl RedbChecker {
             return Err(SetupError(format!("redb has no lens `{other}`")));
         }
         let lens = (!setup.lenses.is_empty()).then_some(0);
-        Ok(Self { ledger: Ledger::default(), saved: BTreeMap::new(), deaths: 0, lens })
+        Ok(Self { ledger: Ledger::default(), saved: BTreeMap::new(), crashed_starts: 0, lens })
     }
 
     /// The node stopped in the middle of a step; the view is the one before it.
@@ -45,12 +45,12 @@ impl RedbChecker {
             Choice::Request { operation, .. } if operations::commits(operation) => {
                 self.ledger.begun(&view.working);
             }
-            Choice::Restart { .. } => self.deaths = self.deaths.saturating_add(1),
+            Choice::Restart { .. } => self.crashed_starts = self.crashed_starts.saturating_add(1),
             _ => {}
         }
     }
 
-    /// The node came to the end of a step.
+    /// Checks a step that the node has completed.
     fn inspect(&mut self, choice: Choice, view: &View) -> (Option<Violation>, Place) {
         let mut place = Place::Last;
         let mut violation = match view.answer {
@@ -81,7 +81,7 @@ impl RedbChecker {
             violation = Some(failed("integrity", "integrity-check-passes", "check_integrity had to repair"));
         }
         if let Some(trouble) = view.trouble.as_ref().filter(|_| !view.disk_failed) {
-            let (checker, property) = erring(choice);
+            let (checker, property) = property_of_error(choice);
             let mut failed = failed(checker, property, &trouble.text);
             failed.detail.clone_from(&trouble.detail);
             violation = Some(failed);
@@ -95,30 +95,32 @@ impl RedbChecker {
         let pending = 32 - view.writes.leading_zeros();
         let facet = match seen.choice {
             Choice::Restart { .. } | Choice::Request { operation: operations::REOPEN, .. } if !seen.died => {
-                code.put(place as u64, 3).put(u64::from(view.repaired), 1).put(u64::from(self.deaths), 2);
+                code.put(place as u64, 3)
+                    .put(u64::from(view.repaired), 1)
+                    .put(u64::from(self.crashed_starts), 2);
                 code.put(u64::from(view.latest.saved[0] != 0), 1);
                 START
             }
             Choice::Request { operation, .. } if seen.died => {
                 code.put(u64::from(operation), 5).put(u64::from(view.commits.1), 2);
                 code.put(view.phase as u64, 2).put(self.ledger.open() as u64, 2);
-                DEATH
+                CRASH
             }
             _ => {
-                code.put(seen.up, 1).put(u64::from(self.deaths), 2).put(view.phase as u64, 2);
+                code.put(seen.up, 1).put(u64::from(self.crashed_starts), 2).put(view.phase as u64, 2);
                 code.put(u64::from(view.commits.1), 2).put(u64::from(pending), 3);
                 code.put(u64::from(view.kept.0), 1).put(u64::from(view.kept.1), 1);
                 let saved = |state: &State| u64::from(state.saved[0] != 0);
                 code.put(saved(&view.latest), 1).put(saved(&view.working), 1);
-                LIFE
+                RUNNING
             }
         };
         report.keys.push(Key { lens, facet, code: code.code() });
     }
 }
 
-/// The checker that checks an error where the disk has reported none.
-fn erring(choice: Choice) -> (&'static str, &'static str) {
+/// The checker and the property that an error in this step violates, if the disk did not cause it.
+fn property_of_error(choice: Choice) -> (&'static str, &'static str) {
     match choice {
         Choice::Request { operation: operations::REOPEN, .. } => ("opening", "opens-after-close"),
         Choice::Request { operation: operations::CHECK, .. } => ("integrity", "integrity-check-passes"),
@@ -131,7 +133,7 @@ fn failed(checker: &'static str, property: &str, text: &str) -> Violation {
     Violation::new(checker, property, format!("redb: {text}"))
 }
 
-/// What is wrong with a state that was found after a start.
+/// The violation, if any, of finding this state after a start.
 fn misplaced(place: Place, view: &View) -> Option<Violation> {
     match place {
         // redb's changelog lists such a loss as a bug, in release 4.4.0.
@@ -153,7 +155,7 @@ fn misplaced(place: Place, view: &View) -> Option<Violation> {
     }
 }
 
-/// What is wrong with what was read.
+/// The violation, if a read did not return the expected state.
 fn differs(found: &State, expected: &State) -> Option<Violation> {
     if found == expected {
         return None;
@@ -174,7 +176,7 @@ impl Checker<Redb> for RedbChecker {
     fn reset(&mut self, seen: &Seen<'_, Redb>, report: &mut Report) {
         self.ledger.reset();
         self.saved.clear();
-        self.deaths = 0;
+        self.crashed_starts = 0;
         if seen.watch.keys {
             self.keys(seen, Place::Last, report);
         }
@@ -192,7 +194,7 @@ impl Checker<Redb> for RedbChecker {
             self.keys(seen, place, report);
         }
         if !seen.died && matches!(seen.choice, Choice::Restart { .. }) {
-            self.deaths = 0;
+            self.crashed_starts = 0;
         }
     }
 

@@ -1,5 +1,5 @@
-//! What a database holds, as the client and the checker compare it: which number stands at which place, and which
-//! persistent savepoints there are.
+//! The contents of a database, as the client and the checker compare them: the number under each key, and the
+//! persistent savepoints.
 
 use misrule_world::mix;
 
@@ -15,10 +15,10 @@ pub const SAVED: usize = 2;
 /// The number at each place; 0 where there is none. Numbers are arguments of requests, so each is written once.
 pub type Contents = [[u32; KEYS]; TABLES];
 
-/// What stands for bytes that no request wrote.
+/// The number that stands for bytes that no request wrote.
 pub(crate) const GARBAGE: u32 = u32::MAX;
 
-/// What a commit leaves.
+/// The state of the database after a commit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct State {
     /// The tables.

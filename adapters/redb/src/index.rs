@@ -8,7 +8,7 @@ use redb::{
 
 const INDEX: MultimapTableDefinition<'static, u32, &[u8]> = MultimapTableDefinition::new("index");
 
-/// Follows a change of the tables; `bytes` is room for values.
+/// Mirrors a change of the tables. `bytes` is a scratch buffer.
 pub(crate) fn update(
     txn: &WriteTransaction,
     before: &Contents,
@@ -33,7 +33,7 @@ pub(crate) fn update(
     Ok(())
 }
 
-/// Compares it with what the same transaction sees in the tables.
+/// Compares the multimap with the `contents` that the same transaction sees in the tables.
 pub(crate) fn check(txn: &ReadTransaction, contents: &Contents, bytes: &mut Vec<u8>) -> Result<(), Error> {
     let index = match txn.open_multimap_table(INDEX) {
         Err(TableError::TableDoesNotExist(_)) if *contents == Contents::default() => return Ok(()),

@@ -3,28 +3,28 @@
 use crate::contents::State;
 use std::collections::VecDeque;
 
-/// Older states that are remembered, to tell a commit that was rolled back from a mixture.
+/// How many older states are kept, to distinguish a rolled-back commit from a mixture of commits.
 const PAST_MAX: usize = 256;
 
-/// What was committed, as clients were told.
+/// The history of commits, as the client knows it.
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
-    /// The last state that is durable for sure, then the later ones that may be there, in order.
+    /// The last state that is known to be durable, then the later states that may have reached the disk.
     states: Vec<State>,
-    /// States before those.
+    /// The states before the durable one.
     past: VecDeque<State>,
 }
 
 /// Where a state stands in the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
-    /// The one that is durable for sure.
+    /// The last state that is known to be durable.
     Durable,
-    /// One of those behind it.
+    /// A later state, but not the newest.
     Later,
-    /// The last one that may be there.
+    /// The newest state that may have reached the disk.
     Last,
-    /// One that was replaced by a durable one.
+    /// A state that a durable commit has replaced.
     Past,
     /// Never committed.
     Nowhere,
@@ -51,7 +51,7 @@ impl Ledger {
         self.states.push(*state);
     }
 
-    /// A client finds the database in this state. It is to stay so.
+    /// Looks up the state that a client has found. From now on, that state must be durable.
     pub(crate) fn found(&mut self, state: &State) -> Place {
         // From the end, as a commit may have changed nothing.
         match self.states.iter().rposition(|known| known == state) {
@@ -71,7 +71,7 @@ impl Ledger {
         }
     }
 
-    /// Makes one of the states the durable one. Those behind it are forgotten: they are gone for good.
+    /// Makes one state the durable one, and forgets the later states, which must never come back.
     fn settle(&mut self, at: usize) {
         self.past.extend(self.states.drain(..at));
         self.states.truncate(1);
@@ -79,7 +79,7 @@ impl Ledger {
         self.past.drain(..excess);
     }
 
-    /// How many states may be there.
+    /// How many states a restart may find.
     pub(crate) fn open(&self) -> usize {
         self.states.len()
     }

@@ -57,7 +57,8 @@ pub(crate) const OPERATIONS: [(&str, Argument, u16); 27] = [
     ("delete-persistent", Argument::Below(SAVED as u32), 1),
     ("rename", Argument::Below(TABLES as u32), 2),
     ("peer", Argument::None, 10),
-    // After so many calls. A commit makes five that count, a close eight, and a repairing open twelve.
+    // The argument is the number of calls before the kill. A commit makes five that count, a close eight, and
+    // a repairing open twelve.
     ("kill", Argument::Below(20), 5),
     ("panic", Argument::None, 3),
     ("ballast", Argument::None, 1),

@@ -21,12 +21,12 @@ impl Peer {
 pub(crate) enum Rare {
     Off,
     On,
-    /// Also what hits two known bugs: an integrity check between a panic and the next durable commit, and a
-    /// kill between growing the file and syncing it, beside another writer.
+    /// Also the calls that hit two known bugs: an integrity check between a panic and the next durable
+    /// commit, and a kill between growing the file and syncing it, beside another writer.
     All,
 }
 
-/// What does not change while a node runs.
+/// The settings of a node.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Options {
     /// Bytes that redb may cache.

@@ -1,4 +1,4 @@
-//! Processes that share the file: each is a backend with locks of its own, and can meet a [`Mishap`].
+//! Processes that share the file: each is a backend with locks of its own, and can meet a [`ProcessFault`].
 
 use crate::backend::{Backend, Failure, MAGIC};
 use crate::locks::{Bytes, Locks, Mode, bytes};
@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The bytes of the header, and of its lock (redb's `docs/design.md`).
 const HEADER: Bytes = 0..=319;
-/// The bytes whose locks say who has the file open, and how (there too).
+/// The bytes whose locks say which processes have the file open, and how (redb's `docs/design.md`).
 const PROTOCOL: Bytes = (1 << 62)..=(1 << 62) + 68;
 /// The first of the bytes whose locks announce active transactions.
 const TRANSACTIONS: u64 = (1 << 62) + 1024;
@@ -21,17 +21,17 @@ const TRANSACTIONS: u64 = (1 << 62) + 1024;
 const TWO_PHASE: u8 = 4;
 const PRIMARY_UNFLUSHED: u8 = 8;
 
-/// What happens to a process after so many calls.
+/// A fault that hits a process after a given number of calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Mishap {
-    /// What it wrote stays in the page cache, and its locks go. Writes of the header, syncs and resizes
-    /// count. Other writes go to pages that no commit names yet.
+pub(crate) enum ProcessFault {
+    /// The process dies. Its writes stay in the page cache, and its locks are released. Only header writes,
+    /// syncs and resizes count as calls, since other writes go to pages that no commit refers to yet.
     Kill,
     /// One request for a lock fails, as with `ENOLCK`.
     NoLock,
 }
 
-impl fmt::Display for Mishap {
+impl fmt::Display for ProcessFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Kill => "is killed",
@@ -45,7 +45,7 @@ impl fmt::Display for Mishap {
 enum Newest {
     Written,
     Synced,
-    /// Also where that is not known, after a restart or a failed write.
+    /// Visible to readers. Also used if the stage is unknown, after a restart or a failed write.
     #[default]
     Published,
 }
@@ -56,19 +56,19 @@ struct Kernel {
     locks: Locks,
     newest: Newest,
     started: u32,
-    /// The next mishap, and how many calls go through before it.
-    fuse: Option<(Mishap, u32)>,
-    /// The last one, and its process.
-    victim: Option<(Mishap, u32)>,
+    /// The next fault, and how many calls succeed before it.
+    countdown: Option<(ProcessFault, u32)>,
+    /// The last fault that fired, and its process.
+    victim: Option<(ProcessFault, u32)>,
 }
 
 impl Kernel {
-    /// Counts a call that this mishap can strike, and returns whether it does.
-    fn strikes(&mut self, mishap: Mishap, process: u32) -> bool {
-        let Some((_, calls)) = self.fuse.filter(|(armed, _)| *armed == mishap) else { return false };
-        self.fuse = calls.checked_sub(1).map(|calls| (mishap, calls));
+    /// Counts a call that this fault can hit, and returns whether the fault fires now.
+    fn fires(&mut self, fault: ProcessFault, process: u32) -> bool {
+        let Some((_, calls)) = self.countdown.filter(|(armed, _)| *armed == fault) else { return false };
+        self.countdown = calls.checked_sub(1).map(|calls| (fault, calls));
         if calls == 0 {
-            self.victim = Some((mishap, process));
+            self.victim = Some((fault, process));
         }
         calls == 0
     }
@@ -98,17 +98,17 @@ impl Processes {
     }
 
     /// The number of the process that was started last.
-    pub(crate) fn youngest(&self) -> u32 {
+    pub(crate) fn last_started(&self) -> u32 {
         self.kernel().started
     }
 
-    /// Replaces a mishap that is still armed.
-    pub(crate) fn arm(&self, mishap: Mishap, calls: u32) {
-        self.kernel().fuse = Some((mishap, calls));
+    /// Arms a fault, in place of any that is still armed.
+    pub(crate) fn arm(&self, fault: ProcessFault, calls: u32) {
+        self.kernel().countdown = Some((fault, calls));
     }
 
-    /// The mishap since the last call of this, and its process.
-    pub(crate) fn take_victim(&self) -> Option<(Mishap, u32)> {
+    /// Takes the last fault that fired, and its process.
+    pub(crate) fn take_victim(&self) -> Option<(ProcessFault, u32)> {
         self.kernel().victim.take()
     }
 
@@ -149,16 +149,16 @@ impl Process {
         self.number
     }
 
-    /// Before each call.
+    /// Fails if the process was killed. Each call begins with this.
     fn enter<F: From<io::Error>>(&self) -> Result<(), F> {
         always!("closed-file-is-left-alone", !self.is_closed.load(Ordering::Relaxed));
         if self.is_killed.load(Ordering::Relaxed) { Err(killed()) } else { Ok(()) }
     }
 
-    /// In a call that [`Mishap::Kill`] counts.
+    /// Counts a call toward [`ProcessFault::Kill`], and kills the process if the fault fires.
     fn die_if_due(&self) -> Result<(), Failure> {
         let mut kernel = self.all.kernel();
-        if !kernel.strikes(Mishap::Kill, self.number) {
+        if !kernel.fires(ProcessFault::Kill, self.number) {
             return Ok(());
         }
         kernel.locks.release_all(self.number);
@@ -172,8 +172,8 @@ impl Process {
         // Others trust a commit without verifying it, so its pages must be synced first.
         always!("commits-show-once-synced", !self.options.peer.shares() || has(TWO_PHASE));
         let before = std::mem::take(&mut self.all.kernel().newest);
-        // This write would show that commit, or replace the one that readers see. Few power losses come in
-        // time to prove the harm.
+        // If the newest commit is unsynced, this write would publish it, or replace the commit that readers
+        // see. Few crashes would come in time to show the harm.
         always!("commits-show-once-synced", before != Newest::Written);
         self.backend.write(0, data)?;
         if has(PRIMARY_UNFLUSHED) {
@@ -185,13 +185,14 @@ impl Process {
     fn try_take(&self, bytes: Bytes, mode: Mode) -> Result<bool, BackendError> {
         self.enter::<BackendError>()?;
         let mut kernel = self.all.kernel();
-        if kernel.strikes(Mishap::NoLock, self.number) {
+        if kernel.fires(ProcessFault::NoLock, self.number) {
             return Err(io::Error::other("no locks available").into());
         }
         Ok(kernel.locks.try_take(self.number, bytes, mode))
     }
 
-    /// The client never asks for what must wait, and the other process is between two calls.
+    /// Takes a lock, and fails where it would block: the client makes no request that must wait, and the
+    /// other process is between two calls.
     fn take(&self, bytes: Bytes, mode: Mode) -> Result<(), BackendError> {
         let stuck = || BackendError::Other("waits for a lock that an idle process holds".into());
         self.try_take(bytes, mode)?.then_some(()).ok_or_else(stuck)

@@ -11,7 +11,7 @@ const DEFINITIONS: [Definition; TABLES] = [Definition::new("a"), Definition::new
 /// A table that nobody reads.
 const BALLAST: Definition = Definition::new("ballast");
 
-/// Writes a number; `bytes` is room for its value.
+/// Writes a number. `bytes` is a scratch buffer.
 pub(crate) fn insert(
     txn: &WriteTransaction,
     (table, key): (usize, usize),
@@ -106,7 +106,7 @@ fn collect(
 ) -> Result<(), Error> {
     for (count, entry) in table.iter()?.enumerate() {
         let (key, value) = entry?;
-        // A tree that runs into itself has no end.
+        // Iterating over a tree with a cycle would never end.
         if count >= row.len() {
             return Err(corrupted("more entries than keys"));
         }
@@ -116,7 +116,7 @@ fn collect(
     Ok(())
 }
 
-/// An error for what redb returned without one.
+/// An error for a wrong result that redb returned as a success.
 pub(crate) fn corrupted(text: &str) -> Error {
     StorageError::Corrupted(text.to_owned()).into()
 }

@@ -1,16 +1,16 @@
-//! What is seen of the node.
+//! The state of the node that checkers, lenses and reports see.
 
 use crate::contents::State;
 use misrule_models::Fields;
 use std::fmt::{self, Display};
 
-/// What became of the last call.
+/// The result of the last call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Answer {
     /// The node started, and there is no file yet.
     #[default]
     Closed,
-    /// The database was opened, and [`View::found`] in it.
+    /// The database was opened, and [`View::found`] has its contents.
     Opened,
     /// The request was served.
     Done,
@@ -25,41 +25,41 @@ pub enum Answer {
     },
     /// A commit of [`View::working`] ended in an error.
     Unsure,
-    /// [`View::found`] is to be [`View::expected`].
+    /// The call has read [`View::found`], which must equal [`View::expected`].
     Read,
-    /// The integrity was checked: whether it is well, and [`View::found`] after it.
+    /// Whether the integrity check passed. [`View::found`] has the contents after it.
     Checked(bool),
     /// The last commit was saved persistently, under this number in [`State::saved`].
     Saved(u64),
-    /// The persistent savepoint of this number was restored, and [`View::found`] in it.
+    /// The persistent savepoint with this number was restored, and [`View::found`] has its contents.
     Restored(u64),
 }
 
 /// The write transaction of the client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Phase {
-    /// None is open.
+    /// No transaction is open.
     #[default]
     Idle,
-    /// One is open that has not touched tables: savepoints can be made.
+    /// The transaction has not touched a table, so it can make savepoints.
     Clean,
-    /// One is open that has.
+    /// The transaction has touched a table.
     Dirty,
 }
 
 /// An error of redb.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Trouble {
-    /// What kind, without values of the run.
+    /// The kind of error, without values that vary between executions.
     pub detail: String,
-    /// What redb says.
+    /// redb's full error.
     pub text: String,
 }
 
 /// What checkers, lenses and reports see.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct View {
-    /// What became of the last call.
+    /// The result of the last call.
     pub answer: Answer,
     /// The error that the last call met.
     pub trouble: Option<Trouble>,

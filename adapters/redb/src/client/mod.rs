@@ -2,6 +2,7 @@
 
 #[cfg(not(feature = "until-4-2"))]
 mod kill;
+mod maintenance;
 #[cfg(not(feature = "until-4-2"))]
 mod peer;
 #[cfg(not(feature = "until-4-2"))]
@@ -10,7 +11,6 @@ mod reads;
 #[cfg(not(feature = "until-4-2"))]
 mod reopen;
 mod savepoints;
-mod upkeep;
 
 use crate::backend::{Backend, Health, MAGIC};
 use crate::contents::{Contents, State, place, split};
@@ -22,7 +22,7 @@ use misrule_goals::always;
 use misrule_world::{DiskError, DiskFile, DiskHandle, log};
 use reads::Read;
 use redb::{Builder, Database, Durability, Error, ReadTransaction, ReadableDatabase, WriteTransaction};
-use savepoints::Kept;
+use savepoints::EphemeralSavepoint;
 use std::sync::Arc;
 
 /// The name of the file.
@@ -42,7 +42,7 @@ pub struct Node {
     // Dropped in this order: before release 4.2 a database waits for its write transaction.
     writing: Option<WriteTransaction>,
     reads: Vec<Read>,
-    savepoints: Vec<Kept>,
+    savepoints: Vec<EphemeralSavepoint>,
     database: Option<Database>,
     /// The process that has `database` open, where there are several.
     process: u32,
@@ -56,7 +56,7 @@ pub struct Node {
     options: Options,
     health: Arc<Health>,
     view: View,
-    /// Room for values.
+    /// A scratch buffer for values.
     bytes: Vec<u8>,
 }
 
@@ -87,7 +87,7 @@ impl Node {
         node
     }
 
-    /// What is seen of the node.
+    /// The node's view.
     pub(crate) fn view(&self) -> &View {
         &self.view
     }
@@ -99,12 +99,12 @@ impl Node {
         self.broken = true;
         let answer = self.serve(operation, argument, disk);
         #[cfg(not(feature = "until-4-2"))]
-        let answer = self.after_mishap(answer).inspect(|_| self.check_sharing());
+        let answer = self.after_fault(answer).inspect(|_| self.check_sharing());
         self.finish(answer);
     }
 
-    /// Takes note of what a call came to. After an error of the disk the database is closed; any other is a
-    /// failure, and what the database would do in closing is of no use.
+    /// Records the result of a call. After a disk error, the database is closed. Any other error is a
+    /// failure, so there is no point in closing the database.
     fn finish(&mut self, result: Result<Answer, Error>) {
         // The error of one process does not stop the other.
         if matches!(result, Err(Error::Io(_))) && self.health.has_failed() && self.options.peer == Peer::None
@@ -135,7 +135,7 @@ impl Node {
             }
             self.stopped = true;
         }
-        // What a commit that failed was about stays visible.
+        // After a failed commit, the view keeps the state that it tried to commit.
         let unsure = self.view.answer == Answer::Unsure && (trouble.is_some() || answer == Answer::Unsure);
         if !unsure {
             self.view.answer = answer;
@@ -159,10 +159,10 @@ impl Node {
             return Ok(Answer::Stopped);
         }
         #[cfg(not(feature = "until-4-2"))]
-        if let Some(answer) = self.serve_mishap(operation, argument, disk) {
+        if let Some(answer) = self.serve_fault(operation, argument, disk) {
             return answer;
         }
-        // A read that has outlived its writer needs none.
+        // A read transaction that has outlived its writer needs no open database.
         let has_read = operation == operations::END_READ && (argument as usize) < self.reads.len();
         if self.database.is_none() && !has_read {
             let file = self.file(disk).map_err(disk_error)?;
@@ -216,7 +216,7 @@ impl Node {
         }
     }
 
-    /// The file. A new one is made with a name that survives: redb leaves that to its user.
+    /// Opens the file, or creates it and syncs its directory, which redb leaves to its user.
     fn file(&self, disk: DiskHandle) -> Result<DiskFile, DiskError> {
         let opened = match disk.open(FILE) {
             Err(DiskError::NotFound) => create(disk),
@@ -249,7 +249,7 @@ impl Node {
         self.open_again(file)
     }
 
-    /// Keeps what is known of the disk's health, which a process that goes on shares.
+    /// Opens the database without resetting `health`, which a surviving process still shares.
     fn open_again(&mut self, file: DiskFile) -> Result<Answer, Error> {
         let database = match self.options.peer {
             #[cfg(not(feature = "until-4-2"))]
@@ -260,12 +260,12 @@ impl Node {
         // Without the mark, only a crash that tears the header in one way would show harm.
         always!("open-file-is-marked", self.health.is_marked());
         self.view.repaired = self.health.take_repaired();
-        self.look()?;
+        self.read_committed()?;
         Ok(Answer::Opened)
     }
 
-    /// Reads everything that is committed, and believes it.
-    fn look(&mut self) -> Result<(), Error> {
+    /// Reads the committed state, and makes it the client's latest known state.
+    fn read_committed(&mut self) -> Result<(), Error> {
         let database = self.database()?;
         let read = database.begin_read()?;
         let write = database.begin_write()?;
@@ -288,7 +288,8 @@ impl Node {
 
     fn close(&mut self) {
         self.writing = None;
-        // Read transactions may outlive their database. Only one with locks has anything to undo then.
+        // Read transactions may outlive their database. That order matters only if the file is shared, when
+        // there are locks to release.
         if !self.options.peer.shares() {
             self.reads.clear();
         }
@@ -378,7 +379,7 @@ impl Node {
     }
 
     fn committed(&mut self, durable: bool) -> Answer {
-        self.savepoints.iter_mut().for_each(Kept::commit);
+        self.savepoints.iter_mut().for_each(EphemeralSavepoint::commit);
         #[cfg(not(feature = "until-4-2"))]
         self.note_commit(durable);
         self.view.latest = self.view.working;
@@ -390,15 +391,14 @@ impl Node {
     fn abort(&mut self) -> Result<Answer, Error> {
         let Some(txn) = self.writing.take() else { return Ok(Answer::Refused) };
         txn.abort()?;
-        self.savepoints.iter_mut().for_each(Kept::abort);
+        self.savepoints.iter_mut().for_each(EphemeralSavepoint::abort);
         Ok(Answer::Done)
     }
 }
 
 impl Drop for Node {
-    /// Closes the database, but leaves a broken one where it is, as the end of a process would: the
-    /// destructors of redb work on the file, and in a broken one they loop, or panic a second time, which
-    /// ends our process.
+    /// Closes the database, but leaks a broken one, as if its process had ended. redb's destructors work on
+    /// the file; on a broken file they loop, or panic a second time, which aborts our process.
     fn drop(&mut self) {
         if self.broken {
             std::mem::forget((self.writing.take(), self.database.take()));

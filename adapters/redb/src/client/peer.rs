@@ -5,7 +5,7 @@
 use super::savepoints::refused;
 use super::{Node, Peer, disk_error};
 use crate::operations::KEPT;
-use crate::processes::{Mishap, Processes};
+use crate::processes::{ProcessFault, Processes};
 use crate::view::Answer;
 use misrule_goals::always;
 use misrule_world::{DiskFile, DiskHandle};
@@ -21,8 +21,8 @@ pub(super) struct Sharing {
     pub(super) reader: Option<(ReadOnlyDatabase, u32)>,
     writer: Option<(Database, u32)>,
     pub(super) processes: Processes,
-    /// What has interrupted a call, until a writer has looked at the file again.
-    pub(super) lost_writer: Option<Mishap>,
+    /// The fault that has interrupted a call. It stays until a writer has read the file again.
+    pub(super) lost_writer: Option<ProcessFault>,
     /// Until the next commit, the file may be longer than its header says, or lack the allocator's state.
     pub(super) may_need_repair: bool,
     /// Persistent savepoints whose transactions were aborted. Another process may use their ids again.
@@ -89,7 +89,7 @@ impl Node {
                 locked_out(self.open_writer(file))?;
                 self.begin_read_at_peer(file)
             }
-            Peer::Writer => self.change_places(file),
+            Peer::Writer => self.switch_writer(file),
         }
     }
 
@@ -109,7 +109,7 @@ impl Node {
     }
 
     /// The other process serves the next requests. Read transactions stay where they began.
-    fn change_places(&mut self, file: DiskFile) -> Result<Answer, Error> {
+    fn switch_writer(&mut self, file: DiskFile) -> Result<Answer, Error> {
         if self.writing.is_some() {
             let other = self.sharing.writer.iter().map(|(database, _)| database);
             return self.database.iter().chain(other).try_for_each(would_block).map(|()| Answer::Refused);
@@ -149,7 +149,7 @@ impl Node {
         Ok(Answer::Done)
     }
 
-    /// After a call: what the other process can see of it.
+    /// Checks the header and the locks that the other process sees after a call.
     pub(super) fn check_sharing(&self) {
         if !self.options.peer.shares() || self.health.has_failed() {
             return;
@@ -164,7 +164,7 @@ impl Node {
     }
 }
 
-/// While a write transaction is open.
+/// Checks that no second write transaction can begin while one is open.
 fn would_block(database: &Database) -> Result<(), Error> {
     let begun = database.try_begin_write();
     always!("locks-keep-others-out", begun.is_err());

@@ -1,6 +1,6 @@
 //! The requests of the setting `rare-calls`.
 
-use super::savepoints::Kept;
+use super::savepoints::EphemeralSavepoint;
 use super::{Leak, Node, Peer};
 use crate::view::Answer;
 use crate::{operations, tables};
@@ -21,7 +21,7 @@ impl Node {
             let _unwound = txn;
             resume_unwind(Box::new(()));
         })));
-        self.savepoints.iter_mut().for_each(Kept::abort);
+        self.savepoints.iter_mut().for_each(EphemeralSavepoint::abort);
         self.leak = Leak::Buffered;
         Answer::Done
     }

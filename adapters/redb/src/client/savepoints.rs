@@ -8,7 +8,7 @@ use crate::view::{Answer, Phase};
 use redb::{Error, Savepoint, SavepointError};
 
 /// An ephemeral savepoint.
-pub(super) struct Kept {
+pub(super) struct EphemeralSavepoint {
     savepoint: Savepoint,
     contents: Contents,
     /// The newest persistent savepoint before it, as in [`State::saved`].
@@ -18,7 +18,7 @@ pub(super) struct Kept {
     is_valid: bool,
 }
 
-impl Kept {
+impl EphemeralSavepoint {
     pub(super) fn commit(&mut self) {
         self.was_valid = self.is_valid;
     }
@@ -40,7 +40,13 @@ impl Node {
         }
         let State { contents, saved } = self.view.latest;
         let follows = saved.into_iter().chain(self.view.working.saved).max().unwrap_or(0);
-        self.savepoints.push(Kept { savepoint, contents, follows, was_valid: true, is_valid: true });
+        self.savepoints.push(EphemeralSavepoint {
+            savepoint,
+            contents,
+            follows,
+            was_valid: true,
+            is_valid: true,
+        });
         Ok(Answer::Done)
     }
 
@@ -50,7 +56,7 @@ impl Node {
         }
         self.begin()?;
         let Some(txn) = &mut self.writing else { return Ok(Answer::Refused) };
-        let Kept { ref savepoint, contents, follows, is_valid, .. } = self.savepoints[at];
+        let EphemeralSavepoint { ref savepoint, contents, follows, is_valid, .. } = self.savepoints[at];
         let restored = txn.restore_savepoint(savepoint);
         if !is_valid {
             return refused(restored, "a savepoint is restored after an older one");
@@ -61,14 +67,14 @@ impl Node {
         Ok(Answer::Read)
     }
 
-    /// Reads what a restored savepoint made of the write transaction. So many `ephemeral` savepoints stay, and the
-    /// `persistent` ones up to this number.
+    /// Reads the write transaction after a restore. The first `ephemeral` ephemeral savepoints stay valid,
+    /// and so do the persistent ones up to the number `persistent`.
     fn restored(&mut self, ephemeral: usize, persistent: u64) -> Result<(), Error> {
         for later in &mut self.savepoints[ephemeral..] {
             later.is_valid = false;
         }
         let Some(txn) = &self.writing else { return Ok(()) };
-        // Before the read, which counts as a change too.
+        // Check this before the read, which redb also counts as a change.
         if self.options.peer != Peer::Writer {
             refused(txn.ephemeral_savepoint(), "a transaction makes a savepoint after a restore")?;
         }

@@ -21,7 +21,7 @@ impl Node {
         }
     }
 
-    /// Compacts, but not beside a write transaction of its own, for which releases before 4.4 wait for ever.
+    /// Compacts, but not beside a write transaction of its own, for which releases before 4.4 wait forever.
     pub(super) fn compact(&mut self) -> Result<Answer, Error> {
         let Some(database) = self.database.as_mut().filter(|_| self.writing.is_none()) else {
             return Ok(Answer::Refused);
@@ -49,10 +49,10 @@ impl Node {
         match database.check_integrity().map_err(Error::from) {
             Err(error) if self.is_busy(&error) => Ok(Answer::Refused),
             Err(error) => Err(error),
-            Ok(well) => {
+            Ok(is_intact) => {
                 #[cfg(not(feature = "until-4-2"))]
-                let well = well | self.excuses_repair();
-                self.look().map(|()| Answer::Checked(well))
+                let is_intact = is_intact | self.excuses_repair();
+                self.read_committed().map(|()| Answer::Checked(is_intact))
             }
         }
     }
