@@ -19,10 +19,11 @@
 //! | `snapshot-ahead` | any | a write that was acknowledged, at the node that starts from the snapshot |
 //! | `calls-forgotten-at-restart` | any | a write that another one, made twice, has replaced |
 //!
-//! Weakest means: the presets before it, in the order of `misrule list`, do not permit the loss, and all behind it
-//! but for the contradiction of `torn-prefix` and `reorder-writes` (one tears and keeps order, the other way round)
-//! do. `sync-error-ignored` needs syncs that fail, which only `fsync-keeps` and `fsyncgate` have. The table test
-//! `tests/it/matrix.rs` holds every cell. `BUGS` below describes the bugs that this table lacks.
+//! The weakest disk is the first preset, in the order of `misrule list`, that permits the loss. All later
+//! presets permit it too, except that `torn-prefix` and `reorder-writes` are incomparable: one tears writes
+//! and keeps their order, and the other does the reverse. `sync-error-ignored` needs syncs that fail, which
+//! only `fsync-keeps` and `fsyncgate` have. `tests/it/matrix.rs` tests every combination. `BUGS` below
+//! describes the bugs that this table lacks.
 
 /// A planted bug.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -119,8 +120,8 @@ pub const BUGS: [(Bug, &str, &str); 32] = [
     (
         Bug::PrefixOrder,
         "prefix-order",
-        "One sync of the directory covers the new log file and the removal of the old one, as if names became \
-         durable in order.",
+        "One sync of the directory covers the new log file and the removal of the old one, as if names \
+         became durable in order.",
     ),
     (
         Bug::AtomicMultiBlock,
@@ -133,56 +134,64 @@ pub const BUGS: [(Bug, &str, &str); 32] = [
     (
         Bug::ValidatedBeforeCommit,
         "validated-before-commit",
-        "What a transaction has read is taken for current when it is proposed, and not compared when it is applied \
-         (workload=cycle).",
+        "What a transaction has read is taken for current when it is proposed, and not compared when it is \
+         applied (workload=cycle).",
     ),
     // https://github.com/RedisLabs/redisraft/pull/568
     (
         Bug::SnapshotWithoutCalls,
         "snapshot-without-calls",
-        "A follower that takes over a leader's snapshot does not learn which calls took effect, and lets one that comes again do so twice.",
+        "A follower that takes over a leader's snapshot does not learn which calls took effect, and lets \
+         one that comes again do so twice.",
     ),
     // https://github.com/etcd-io/etcd/pull/22443, its second case
     (
         Bug::CutEntriesComeBack,
         "cut-entries-come-back",
-        "After a crash between a leader's snapshot and the new log file, entries that the snapshot had replaced stand behind it again.",
+        "After a crash between a leader's snapshot and the new log file, entries that the snapshot had \
+         replaced stand behind it again.",
     ),
     // https://github.com/camunda/camunda/issues/6092
     (
         Bug::SnapshotCutsNewer,
         "snapshot-cuts-newer",
-        "A follower that takes over a leader's snapshot drops the entries behind it, although they are the leader's.",
+        "A follower that takes over a leader's snapshot drops the entries behind it, although they are the \
+         leader's.",
     ),
     // https://github.com/etcd-io/etcd/issues/13766
     (
         Bug::SnapshotAhead,
         "snapshot-ahead",
-        "A snapshot that falls due among entries that are applied at once counts the last of them, and lacks what it does.",
+        "A snapshot that falls due among entries that are applied at once counts the last of them, and \
+         lacks what it does.",
     ),
     // https://github.com/apache/iggy/pull/3736 and https://github.com/apache/iggy/pull/3753
     (
         Bug::CallsForgottenAtRestart,
         "calls-forgotten-at-restart",
-        "A node that starts from its snapshot does not know which calls took effect, and lets one that comes again do so twice.",
+        "A node that starts from its snapshot does not know which calls took effect, and lets one that \
+         comes again do so twice.",
     ),
     // https://github.com/cockroachdb/pebble/pull/1212
     (
         Bug::TornOlderSegmentRefused,
         "torn-older-segment-refused",
-        "A recovery begins a new log file without cutting the torn end of the old one. After a second crash that end counts as corruption.",
+        "A recovery begins a new log file without cutting the torn end of the old one. After a second crash \
+         that end counts as corruption.",
     ),
     // https://github.com/etcd-io/etcd/issues/22442
     (
         Bug::ReplaySkipsTruncation,
         "replay-skips-truncation",
-        "If the snapshot covers the log's last write, replay skips it, and the entries that it had truncated come back.",
+        "If the snapshot covers the log's last write, replay skips it, and the entries that it had \
+         truncated come back.",
     ),
     // https://github.com/tikv/tikv/issues/12618
     (
         Bug::RecoveryGoesByLastIndex,
         "recovery-goes-by-last-index",
-        "A recovery finishes the installation of a snapshot only if the old log is shorter. A deposed leader's longer log stays on the disk.",
+        "A recovery finishes the installation of a snapshot only if the old log is shorter. A deposed \
+         leader's longer log stays on the disk.",
     ),
     // https://github.com/canonical/raft/pull/367
     (
@@ -194,13 +203,15 @@ pub const BUGS: [(Bug, &str, &str); 32] = [
     (
         Bug::CommitPastMatch,
         "commit-past-match",
-        "A follower commits up to its last entry, not up to the last one that it has compared with the leader's.",
+        "A follower commits up to its last entry, not up to the last one that it has compared with the \
+         leader's.",
     ),
     // https://github.com/etcd-io/etcd/issues/22340
     (
         Bug::ReceivedSnapshotUnsynced,
         "received-snapshot-unsynced",
-        "A follower renames a leader's snapshot into place and begins a log file behind it without syncing the directory.",
+        "A follower renames a leader's snapshot into place and begins a log file behind it without syncing \
+         the directory.",
     ),
     // https://github.com/facebook/rocksdb/pull/14780
     (
@@ -212,57 +223,66 @@ pub const BUGS: [(Bug, &str, &str); 32] = [
     (
         Bug::CutNotSynced,
         "cut-not-synced",
-        "A recovery syncs the log file before it cuts the torn end, not after. A second crash brings stale records back.",
+        "A recovery syncs the log file before it cuts the torn end, not after. A second crash brings stale \
+         records back.",
     ),
     (
         Bug::PromotedSnapshotUnsynced,
         "promoted-snapshot-unsynced",
-        "A recovery renames a whole temporary snapshot into place and begins a log file behind it without syncing the directory.",
+        "A recovery renames a whole temporary snapshot into place and begins a log file behind it without \
+         syncing the directory.",
     ),
     // https://github.com/atomix/copycat/issues/29, adapted
     (
         Bug::MatchSurvivesSnapshot,
         "match-survives-snapshot",
-        "A node resets its followers' match indexes when entries truncate its log, but not when a snapshot replaces it.",
+        "A node resets its followers' match indexes when entries truncate its log, but not when a snapshot \
+         replaces it.",
     ),
     // https://github.com/canonical/raft/pull/367, adapted
     (
         Bug::CandidateKeepsAcknowledgement,
         "candidate-keeps-acknowledgement",
-        "A follower that becomes a candidate keeps the acknowledgement that waited for a sync, and sends it to the winner.",
+        "A follower that becomes a candidate keeps the acknowledgement that waited for a sync, and sends it \
+         to the winner.",
     ),
     (
         Bug::CallsLostInInterruptedInstall,
         "calls-lost-in-interrupted-install",
-        "A recovery that finishes the installation of a leader's snapshot restores the keys but not the client sessions.",
+        "A recovery that finishes the installation of a leader's snapshot restores the keys but not the \
+         client sessions.",
     ),
     (
         Bug::ParkedReadsUnconfirmed,
         "parked-reads-unconfirmed",
-        "A new leader answers the reads that waited for its first commit without confirming that it still leads.",
+        "A new leader answers the reads that waited for its first commit without confirming that it still \
+         leads.",
     ),
     // https://github.com/tikv/tikv/pull/7995, adapted
     (
         Bug::AdjacentReadsCoalesced,
         "adjacent-reads-coalesced",
-        "A leader that applies a read also answers the reads directly behind it, which are not committed yet.",
+        "A leader that applies a read also answers the reads directly behind it, which are not committed \
+         yet.",
     ),
     // https://github.com/scylladb/scylladb/issues/9552, adapted
     (
         Bug::CompactedPrefixRejected,
         "compacted-prefix-rejected",
-        "A follower rejects a batch that begins inside its snapshot, and a leader that missed the acknowledgement sends no other.",
+        "A follower rejects a batch that begins inside its snapshot, and a leader that missed the \
+         acknowledgement sends no other.",
     ),
     // https://github.com/eBay/NuRaft/pull/407, adapted
     (
         Bug::LateSnapshotResetsCalls,
         "late-snapshot-resets-calls",
-        "A follower loads the client sessions of a snapshot before it sees that it has applied more, and lets a later call take effect twice.",
+        "A follower loads the client sessions of a snapshot before it sees that it has applied more, and \
+         lets a later call take effect twice.",
     ),
 ];
 
 impl Bug {
-    /// The bug of that name; none for every other word.
+    /// The bug with this name, or [`Bug::None`].
     pub fn named(name: &str) -> Self {
         BUGS.iter().find(|(_, known, _)| *known == name).map_or(Self::None, |(bug, ..)| *bug)
     }

@@ -20,7 +20,7 @@ impl Writer<'_> {
         self
     }
 
-    /// A word again and again, until `size` bytes are full.
+    /// Appends `size` bytes that repeat a word.
     pub(crate) fn repeated(&mut self, word: u32, size: usize) -> &mut Self {
         let word = word.to_le_bytes();
         let end = self.0.len() + size;
@@ -32,7 +32,7 @@ impl Writer<'_> {
     }
 }
 
-/// Reads from the front of bytes; nothing where they end too early.
+/// Reads from the front of a slice. Each method returns `None` if too few bytes are left.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reader<'a>(pub(crate) &'a [u8]);
 

@@ -1,12 +1,12 @@
 //! Requests of clients.
 //!
-//! A node that does not lead passes a request on to the leader that it knows, and drops it where it knows none: it
-//! must not refuse, since the same call may have come to another node before. A request that was passed on is not
-//! passed on again. The client asks again until it is answered; a call that comes twice takes effect once. The node
-//! that applies a call as a leader answers it; and any node that has applied it answers when it is asked again.
+//! A node that does not lead forwards a request to the leader, or drops it if it knows none. It must not
+//! refuse, since another node may have accepted the same call. A request is forwarded at most once. The
+//! client retries until it gets an answer, and a repeated call takes effect once. The leader answers a call
+//! when it applies it, and any node that has applied the call answers a retry.
 
 use crate::bugs::Bug;
-use crate::disk::Trouble;
+use crate::disk::StoreError;
 use crate::entry::{Entry, Op};
 use crate::machine::Outcome;
 use crate::message::{Message, answer};
@@ -15,14 +15,14 @@ use misrule_goals::sometimes;
 use misrule_world::{Call, Context};
 
 impl Node {
-    /// A client asks, at this node or, where `is_passed_on`, at another one.
+    /// Handles a client's request, which another node may have forwarded.
     pub(crate) fn request(
         &mut self,
         call: Option<Call>,
         op: Op,
-        is_passed_on: bool,
+        is_forwarded: bool,
         cx: &mut Context<Message>,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StoreError> {
         if let Some(outcome) = call.and_then(|call| self.machine.answered(call)) {
             answer(call, outcome, cx);
         } else if self.role == Role::Leader {
@@ -37,7 +37,7 @@ impl Node {
             let Some(op) = self.read_for(op) else { return Ok(()) };
             // Reads go through the log too: a node does not know whether it leads still.
             return self.propose(Entry { term: self.promise.term, call, op }, cx);
-        } else if let (Some(leader), false) = (self.leader, is_passed_on) {
+        } else if let (Some(leader), false) = (self.leader, is_forwarded) {
             cx.send(leader, Message::Forward { call, op });
         }
         Ok(())
@@ -54,11 +54,11 @@ impl Node {
         }
     }
 
-    /// The operation with what a transaction reads, from what is applied here. Others may be committed before it: that
-    /// what it has read still holds is checked when it is applied.
+    /// Adds a transaction's read set, from the local state machine. Other transactions may commit first, so
+    /// the read set is validated when the entry is applied.
     fn read_for(&self, op: Op) -> Option<Op> {
         match op {
-            Op::Rotate(element, _) => Some(Op::Rotate(element, self.machine.behind(element)?)),
+            Op::Rotate(element, _) => Some(Op::Rotate(element, self.machine.successors(element)?)),
             op => Some(op),
         }
     }

@@ -1,4 +1,4 @@
-//! What all parts of the storage engine share: how they write and read, and how they fail.
+//! The options, errors and helpers that all parts of the storage engine share.
 
 use crate::bugs::Bug;
 use misrule_world::{DiskError, DiskFile, DiskHandle};
@@ -7,7 +7,7 @@ use std::fmt;
 /// How a store writes.
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
-    /// The size of a block of the disk in bytes, at least 1: what no two writes may share.
+    /// The disk's block size in bytes, at least 1. No two writes may share a block.
     pub block: usize,
     /// The size of a value in bytes, at least 4.
     pub value: usize,
@@ -21,8 +21,8 @@ impl Options {
         length.next_multiple_of(self.block)
     }
 
-    /// Makes names durable.
-    pub(crate) fn sync_names(&self, disk: DiskHandle) -> Result<(), DiskError> {
+    /// Syncs the directory.
+    pub(crate) fn sync_directory(&self, disk: DiskHandle) -> Result<(), DiskError> {
         if self.bug == Bug::NoDirSync {
             return Ok(());
         }
@@ -33,15 +33,15 @@ impl Options {
 
 /// Why a store cannot be used until the node starts again.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum StoreError {
     /// The disk reported an error.
     Disk(DiskError),
-    /// What stands on the disk cannot be what was written and synced: a disk that keeps its promises never
-    /// shows it. Going on might lose what others rely on.
+    /// The disk's contents contradict the synced writes, which never happens on a correct disk. Going on
+    /// might lose data that other nodes rely on.
     Contradiction(&'static str),
 }
 
-impl fmt::Display for Trouble {
+impl fmt::Display for StoreError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Disk(error) => error.fmt(f),
@@ -50,7 +50,7 @@ impl fmt::Display for Trouble {
     }
 }
 
-impl From<DiskError> for Trouble {
+impl From<DiskError> for StoreError {
     fn from(error: DiskError) -> Self {
         Self::Disk(error)
     }

@@ -1,33 +1,33 @@
 //! Elections.
 
 use crate::bugs::Bug;
-use crate::disk::Trouble;
+use crate::disk::StoreError;
 use crate::entry::{Entry, Op, Promise};
 use crate::message::Message;
-use crate::node::{ELECTION, HEARTBEAT, Node, PATIENCE, Role};
+use crate::node::{ELECTION, HEARTBEAT, Node, Role, TIMEOUT};
 use misrule_goals::sometimes;
 use misrule_world::{Context, NodeId};
 
 impl Node {
     /// The election timer has fired.
-    pub(crate) fn election_timer(&mut self, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    pub(crate) fn election_timer(&mut self, cx: &mut Context<Message>) -> Result<(), StoreError> {
         cx.set_timer(ELECTION);
         self.missed += 1;
-        if self.missed <= self.patience || (self.role == Role::Candidate && self.bug == Bug::NoReelection) {
+        if self.missed <= self.missed_max || (self.role == Role::Candidate && self.bug == Bug::NoReelection) {
             return Ok(());
         }
         self.campaign(cx)
     }
 
     /// Asks for votes in a new term.
-    fn campaign(&mut self, cx: &mut Context<Message>) -> Result<(), Trouble> {
-        // Those who tie draw again.
-        self.patience = 1 + cx.draw(PATIENCE);
+    fn campaign(&mut self, cx: &mut Context<Message>) -> Result<(), StoreError> {
+        // A new random timeout breaks ties between candidates.
+        self.missed_max = 1 + cx.draw(TIMEOUT);
         self.missed = 0;
         self.follow(None, cx);
         self.role = Role::Candidate;
         self.votes = 1 << self.me;
-        self.make(Promise { term: self.promise.term + 1, vote: Some(self.me) }, cx)?;
+        self.store_promise(Promise { term: self.promise.term + 1, vote: Some(self.me) }, cx)?;
         let (term, last, last_term) = (self.promise.term, self.log.last(), self.log.last_term());
         for peer in self.peers() {
             cx.send(peer, Message::RequestVote { term, last, last_term });
@@ -41,7 +41,7 @@ impl Node {
         from: NodeId,
         (term, last, last_term): (u32, u64, u32),
         cx: &mut Context<Message>,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StoreError> {
         let mut promise = self.promise;
         if term > promise.term {
             self.follow(None, cx);
@@ -57,7 +57,7 @@ impl Node {
             self.missed = 0;
         }
         if promise != self.promise {
-            self.make(promise, cx)?;
+            self.store_promise(promise, cx)?;
         }
         cx.send(from, Message::Vote { term: promise.term, granted });
         Ok(())
@@ -70,9 +70,9 @@ impl Node {
         term: u32,
         granted: bool,
         cx: &mut Context<Message>,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StoreError> {
         sometimes!("reply-from-earlier-term", term < self.promise.term && self.role != Role::Follower);
-        self.hear(term, cx)?;
+        self.observe_term(term, cx)?;
         if self.role == Role::Candidate && term == self.promise.term && granted {
             self.votes |= 1 << from;
             self.count_votes(cx)?;
@@ -80,12 +80,12 @@ impl Node {
         Ok(())
     }
 
-    fn count_votes(&mut self, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    fn count_votes(&mut self, cx: &mut Context<Message>) -> Result<(), StoreError> {
         if self.votes.count_ones() >= self.majority() { self.lead(cx) } else { Ok(()) }
     }
 
-    /// Begins to lead. What is committed shows once an entry of the new term is.
-    fn lead(&mut self, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    /// Becomes leader. The node learns the commit index once an entry of its own term is committed.
+    fn lead(&mut self, cx: &mut Context<Message>) -> Result<(), StoreError> {
         sometimes!("leader-inherits-uncommitted", self.log.last() > self.commit);
         (self.role, self.leader) = (Role::Leader, Some(self.me));
         self.next = [self.log.last() + 1; _];

@@ -5,20 +5,20 @@ use misrule_world::{Call, NodeId, mix};
 use std::fmt::{self, Debug};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The most keys.
+/// The maximum number of keys.
 pub const KEYS_MAX: usize = 8;
-/// The most clients.
+/// The maximum number of clients.
 pub const CLIENTS_MAX: usize = 64;
 
-/// A value of at least four bytes, usually some hundred, which repeat one word. In memory only the word is kept. Bytes that repeat no
-/// word, as storage may invent them, are some other value: the hash of them, with the highest bit set.
+/// A value. On the disk it has at least four bytes, usually a few hundred, which repeat one word; in memory
+/// it is only that word. Corrupted bytes that repeat no word decode to their hash, with the highest bit set.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Value(pub u32);
 
 impl Value {
     const MANGLED: u32 = 1 << 31;
 
-    /// The value that the bytes are.
+    /// Decodes a value.
     pub(crate) fn of(bytes: &[u8]) -> Self {
         let word = bytes.first_chunk().map_or(0, |word| u32::from_le_bytes(*word));
         let expected = word.to_le_bytes();
@@ -40,18 +40,18 @@ impl Debug for Value {
 /// What an entry does to the keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Op {
-    /// Nothing: what a new leader appends, to learn what is committed.
+    /// Does nothing. A new leader appends it to learn the commit index.
     Noop,
     /// Reads a key.
     Get(u8),
     /// Puts a value.
     Put(u8, Value),
-    /// Puts the second value where the first one stands; `Value(0)` stands for none.
+    /// Puts the second value if the key has the first one; `Value(0)` stands for none.
     Cas(u8, Value, Value),
-    /// Reads the whole ring: what follows each element.
+    /// Reads the successor of each element of the ring.
     Ring,
-    /// A transaction on the ring: the element behind the first one changes its place with the one behind it, if the
-    /// three elements behind the first one are still those that whoever proposed it has read.
+    /// A transaction on the ring. It swaps the two elements after the given one, if the next three elements
+    /// are still those that the proposer has read.
     Rotate(u8, [u8; 3]),
 }
 
@@ -63,7 +63,7 @@ impl Debug for Op {
             Self::Put(key, value) => write!(f, "put k{key}={value:?}"),
             Self::Cas(key, from, to) => write!(f, "cas k{key}={from:?}->{to:?}"),
             Self::Ring => f.write_str("ring"),
-            Self::Rotate(element, behind) => write!(f, "rotate {element}, read {behind:?}"),
+            Self::Rotate(element, successors) => write!(f, "rotate {element}, read {successors:?}"),
         }
     }
 }
@@ -144,15 +144,15 @@ impl Entry {
             Op::Cas(_, from, to) => {
                 out.u32(from.0).repeated(to.0, size);
             }
-            Op::Rotate(_, behind) => {
-                for element in behind {
+            Op::Rotate(_, successors) => {
+                for element in successors {
                     out.u8(element);
                 }
             }
         }
     }
 
-    /// Reads an entry; nothing where there is none.
+    /// Decodes an entry. Returns `None` if the bytes are malformed.
     pub(crate) fn read(bytes: &mut Reader<'_>, size: usize) -> Option<Self> {
         let (term, client, number) = (bytes.u32()?, bytes.u8()?, bytes.u32()?);
         let (kind, key) = (bytes.u8()?, bytes.u8()?);
@@ -170,7 +170,7 @@ impl Entry {
     }
 }
 
-/// What a node has promised: it is on the disk before anybody is told.
+/// A node's term and vote. They must be durable before any message depends on them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Promise {
     /// The newest term that it knows of.

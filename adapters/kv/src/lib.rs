@@ -6,24 +6,24 @@
 //! syncs it in a local step that may cover several entries (group commit), and now and then writes a snapshot under
 //! another name, syncs it, renames it into place, syncs the directory, and begins a new log file behind it.
 //!
-//! With `workload=cycle` and `keys` of 4 or more the keys are a ring, and clients rearrange it. `rotate` is an optimistic transaction: a leader
-//! reads some pairs from what it has applied, and proposes an entry with what it has read; applying it compares that
-//! with what stands there, and answers that it failed where another transaction came first. `ring` reads all pairs, and
-//! a checker wants one cycle of all keys in each.
+//! With `workload=cycle` and at least 4 `keys`, the keys form a ring that clients rearrange. `rotate` is an
+//! optimistic transaction: the leader reads some keys from its state machine, and proposes an entry with this
+//! read set. Applying the entry validates the read set, and fails if another transaction came first. `ring`
+//! reads all keys, and a checker requires them to form one cycle.
 //!
-//! What lives where: `entry`, `log`, `machine` are what nodes know, `message` what they say; `node`, `elect`,
-//! `replicate`, `client` the protocol; [`Store`] the storage engine with `disk`, `wal`, `scan`, `snapshot`
-//! and `recovery`; `view` what checkers see, `own` and `ring` what must hold besides the properties of
-//! replicated logs; [`BUGS`] what can be planted.
+//! `entry`, `log`, `machine` and `message` have the data types, and `node`, `elect`, `replicate` and `client`
+//! the protocol. [`Store`] is the storage engine, with `disk`, `wal`, `scan`, `snapshot` and `recovery`.
+//! `view` shows a node to checkers, and `invariants` and `ring` check properties beyond those of all
+//! replicated logs. [`BUGS`] lists the planted bugs.
 //!
 //! # What disks it survives
 //!
-//! Every contract of the disk but `lying-disk`, with blocks of any size: the engine asks for the size of a block, as
-//! real ones do, and takes what the contract says. Of media faults it survives what is reported: errors, no space,
-//! short writes and short reads. The node then refuses everything until it starts again. It survives no wrong bytes: a
-//! record that is read wrong where the log ends looks like one that was never finished. A node that finds its disk
-//! in contradiction with what it had synced refuses to go on, and is a failure, unless the contract has media faults
-//! or lies. A node cannot stop its own process in this world, so that it stays up and does nothing.
+//! The engine survives every disk contract except `lying-disk`, with any block size, which it takes from the
+//! contract. It survives the media faults that the disk reports: errors, no space, short writes and short
+//! reads. The node then refuses everything until it restarts. It does not survive silent corruption, because
+//! a corrupt record at the end of the log looks like an unfinished one. A node whose disk contradicts its
+//! synced writes refuses to go on. That is a failure, unless the contract has media faults or a lying disk. A
+//! simulated node cannot end its own process, so it stays up and does nothing.
 //!
 //! # Which disk exposes which bug
 //!
@@ -70,12 +70,12 @@ mod client;
 mod disk;
 mod elect;
 mod entry;
+mod invariants;
 mod log;
 mod machine;
 mod mapping;
 mod message;
 mod node;
-mod own;
 mod packed;
 mod recovery;
 mod replicate;
@@ -88,7 +88,7 @@ mod view;
 mod wal;
 
 pub use bugs::{BUGS, Bug};
-pub use disk::{Options, Trouble};
+pub use disk::{Options, StoreError};
 pub use entry::{CLIENTS_MAX, Entry, KEYS_MAX, Op, Promise, Value};
 pub use log::{Base, Log};
 pub use machine::{Client, Machine, Outcome};
@@ -104,8 +104,8 @@ use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, NodeId, Recovery, Setting, Setup, SetupError, System, Target};
 
-/// Rounds of the timers election and heartbeat in a recovery. A node puts up with two to five election timers, so that an
-/// election has at least ten rounds, and needs two.
+/// The periods of the election and heartbeat timers in the liveness phase, in rounds. A node campaigns after
+/// two to five election timers, so an election has at least ten rounds, and needs two.
 const TIMER_ROUNDS: [u32; 2] = [5, 3];
 
 /// The service that the setup describes, and its checker.
@@ -121,7 +121,7 @@ pub fn open(setup: &Setup) -> Result<(Kv, Replication<Kv>), SetupError> {
     let policy = Recovery { timers: TIMER_ROUNDS.to_vec(), disk_bytes_max, ..policy };
     let mut checker = Replication::new(setup)?.recovers(policy);
     if !disk.lies && disk.media.outcomes().next().is_none() {
-        checker = checker.with(own::DiskReadable);
+        checker = checker.with(invariants::DiskReadable);
     }
     checker = match settings.is_on("history") {
         true if kv.is_ring => checker.with(ring::RingIntact { elements: settings.integer("keys") as u8 }),

@@ -1,4 +1,4 @@
-//! The log as it stands in memory: entries behind a base, each with the digest of the log up to it.
+//! The in-memory log: the entries after a base, each with the digest of the log up to it.
 
 use crate::bytes::{Reader, Writer};
 use crate::entry::Entry;
@@ -29,13 +29,13 @@ impl Base {
 pub struct Log {
     base: Base,
     entries: Vec<Entry>,
-    /// For each entry the digest of the log up to and with it.
+    /// For each entry, the digest of the log up to and including it.
     digests: Vec<u64>,
 }
 misrule_world::clone_in_place!(Log { base, entries, digests });
 
 impl Log {
-    /// A log without entries behind a base.
+    /// An empty log that begins at `base`.
     pub fn new(base: Base) -> Self {
         Self { base, ..Self::default() }
     }
@@ -55,7 +55,7 @@ impl Log {
         self.entries.last().map_or(self.base.term, |entry| entry.term)
     }
 
-    /// The entries behind the base.
+    /// The entries after the base.
     pub fn entries(&self) -> &[Entry] {
         &self.entries
     }
@@ -76,7 +76,7 @@ impl Log {
         self.entries.get(position..).unwrap_or_default()
     }
 
-    /// The term of the entry at the index; of the base too.
+    /// The term of the entry at `index`, which may be the base.
     pub fn term(&self, index: u64) -> Option<u32> {
         if index == self.base.index {
             Some(self.base.term)
@@ -85,7 +85,7 @@ impl Log {
         }
     }
 
-    /// The digest of the log up to the index; of the base too.
+    /// The digest of the log up to `index`, which may be the base.
     pub fn digest(&self, index: u64) -> Option<u64> {
         if index == self.base.index {
             return Some(self.base.digest);
@@ -100,21 +100,20 @@ impl Log {
         self.entries.push(entry);
     }
 
-    /// Takes the entries from the index on away.
+    /// Removes the entries from `index` on.
     pub fn truncate(&mut self, index: u64) {
         let length = index.saturating_sub(self.base.index + 1) as usize;
         self.entries.truncate(length);
         self.digests.truncate(length);
     }
 
-    /// Lets the log begin at a later base: what is behind it stays where the log had the base's entry, and goes
-    /// where it had another one or none.
+    /// Lets the log begin at a later base. The entries after it stay only if the log has the base's entry.
     pub fn rebase(&mut self, base: Base) {
         let same = self.term(base.index) == Some(base.term);
         self.rebase_where(same, base);
     }
 
-    /// The same, where somebody else says whether the log had the base's entry.
+    /// Like [`Self::rebase`], but the caller decides whether the log has the base's entry.
     pub(crate) fn rebase_where(&mut self, same: bool, base: Base) {
         if same {
             let before = (base.index - self.base.index) as usize;

@@ -10,19 +10,19 @@ use misrule_history::cycle::rearranged;
 use misrule_world::Call;
 use std::cmp::Ordering;
 
-/// What came of an operation.
+/// The result of an operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Outcome {
     /// A value was put.
     #[default]
     Done,
-    /// Whether a value stood there as compared, and another one was put.
+    /// Whether a compare-and-set succeeded.
     Swapped(bool),
     /// The value that was read; `Value(0)` stands for none.
     Found(Value),
-    /// The ring as a number: four bits for what follows each element, element 0 in the lowest.
+    /// The ring as a number: four bits for each element's successor, with element 0 in the lowest.
     Ring(u32),
-    /// A transaction did not happen: what it had read was no longer so.
+    /// A transaction was aborted, because its read set had changed.
     Refused,
 }
 
@@ -31,7 +31,7 @@ pub enum Outcome {
 pub struct Client {
     /// Its number; 0 before the first.
     pub number: u32,
-    /// What came of it.
+    /// Its result.
     pub outcome: Outcome,
 }
 
@@ -57,7 +57,7 @@ impl Default for Machine {
 }
 
 impl Machine {
-    /// The state before all entries, where the first so many keys are a ring: each holds the number of the next.
+    /// The initial state in which the first `elements` keys form a ring: each holds the number of the next.
     pub(crate) fn ring(elements: u8) -> Self {
         let mut machine = Self::default();
         for (element, value) in (0..elements).zip(&mut machine.values) {
@@ -66,8 +66,8 @@ impl Machine {
         machine
     }
 
-    /// Applies the next entry; `digest` is that of the log up to it. Returns what came of it, or nothing where
-    /// nobody waits for that: a call that its client has left behind has no effect.
+    /// Applies the next entry; `digest` is that of the log up to it. Returns the result, or `None` if no
+    /// client waits for one. A call that is older than its client's last call has no effect.
     pub fn apply(&mut self, entry: &Entry, digest: u64, bug: Bug) -> Option<Outcome> {
         self.at = Base { index: self.at.index + 1, term: entry.term, digest };
         if let Some(call) = entry.call {
@@ -94,9 +94,9 @@ impl Machine {
                 Outcome::Swapped(fits)
             }
             Op::Ring => Outcome::Ring(packed::pack(&self.values)),
-            Op::Rotate(element, behind) => {
-                let holds = self.behind(element) == Some(behind) || bug == Bug::ValidatedBeforeCommit;
-                if holds && self.rotate(element, behind) { Outcome::Done } else { Outcome::Refused }
+            Op::Rotate(element, successors) => {
+                let holds = self.successors(element) == Some(successors) || bug == Bug::ValidatedBeforeCommit;
+                if holds && self.rotate(element, successors) { Outcome::Done } else { Outcome::Refused }
             }
         };
         if let Some(call) = entry.call {
@@ -105,8 +105,8 @@ impl Machine {
         Some(outcome)
     }
 
-    /// The three elements behind one of the ring; nothing where a value is no element.
-    pub(crate) fn behind(&self, element: u8) -> Option<[u8; 3]> {
+    /// The three elements that follow `element` in the ring; `None` if a value is not an element.
+    pub(crate) fn successors(&self, element: u8) -> Option<[u8; 3]> {
         let next = |element: u8| {
             let value = self.values.get(usize::from(element))?.0;
             u8::try_from(value).ok().filter(|next| usize::from(*next) < KEYS_MAX)
@@ -116,10 +116,10 @@ impl Machine {
         Some([one, two, next(two)?])
     }
 
-    /// Writes what a transaction writes that has read the three elements behind one. Returns whether there is anything
-    /// to write.
-    fn rotate(&mut self, element: u8, behind: [u8; 3]) -> bool {
-        let [one, two, three] = behind.map(u64::from);
+    /// Does the writes of a transaction that has read the three successors of `element`. Returns whether it
+    /// had anything to write.
+    fn rotate(&mut self, element: u8, successors: [u8; 3]) -> bool {
+        let [one, two, three] = successors.map(u64::from);
         let read = [(u64::from(element), one), (one, two), (two, three)];
         let next = |element| read.iter().find(|(known, _)| *known == element).map(|(_, next)| *next);
         let Some(writes) = rearranged(next, u64::from(element)) else { return false };
@@ -131,18 +131,18 @@ impl Machine {
         true
     }
 
-    /// What came of a call that has taken effect, if it is its client's last.
+    /// The result of a call, if it is the last call of its client that took effect.
     pub fn answered(&self, call: Call) -> Option<Outcome> {
         let client = self.clients.get(usize::from(call.client()))?;
         (client.number == call.number()).then_some(client.outcome)
     }
 
-    /// The machine as the kit compares it.
+    /// The state in the form that `misrule_checks` compares between nodes.
     pub(crate) fn applied(&self) -> Applied {
         Applied::new(self.at.index, &self.values).sessions(&self.clients)
     }
 
-    /// Writes what is not as it was at the beginning.
+    /// Encodes the state, without empty keys and unused client sessions.
     pub(crate) fn write(&self, out: &mut Writer<'_>, size: usize) {
         self.at.write(out);
         let values = || (0..).zip(self.values).filter(|(_, value)| *value != Value::default());
@@ -164,7 +164,7 @@ impl Machine {
         }
     }
 
-    /// Reads what [`write`](Self::write) wrote; nothing where it is not that.
+    /// Decodes the output of [`write`](Self::write). Returns `None` if the bytes are malformed.
     pub(crate) fn read(bytes: &mut Reader<'_>, size: usize) -> Option<Self> {
         let mut machine = Self { at: Base::read(bytes)?, ..Self::default() };
         for _ in 0..bytes.u8()? {
@@ -204,8 +204,8 @@ mod tests {
     #[test]
     fn of_two_transactions_on_what_was_read_the_second_is_refused() {
         let mut machine = Machine::ring(4);
-        assert_eq!(machine.behind(3), Some([0, 1, 2]));
-        let [first, second] = [0, 1].map(|element| Op::Rotate(element, machine.behind(element).unwrap()));
+        assert_eq!(machine.successors(3), Some([0, 1, 2]));
+        let [first, second] = [0, 1].map(|element| Op::Rotate(element, machine.successors(element).unwrap()));
         let mut careless = machine;
         for (number, op, outcome) in [
             (1, first, Outcome::Done),
@@ -232,7 +232,7 @@ mod tests {
     fn a_ring_that_is_no_ring_is_read_as_far_as_it_goes() {
         let mut machine = Machine::ring(3);
         machine.values[1] = Value(1 << 31);
-        assert_eq!(machine.behind(0), None);
+        assert_eq!(machine.successors(0), None);
         assert!(check_ring(3, pairs(pack(&machine.values), 3)).is_err());
     }
 

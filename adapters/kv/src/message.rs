@@ -1,14 +1,14 @@
-//! What nodes say to each other, and to clients.
+//! Messages between nodes, and answers to clients.
 
 use crate::entry::{Entry, Op, Value};
 use crate::machine::{Machine, Outcome};
 use misrule_world::{Answer, Call, Context};
 use std::fmt::{self, Debug};
 
-/// The most entries of one message.
+/// The maximum number of entries in a message.
 pub const BATCH_MAX: usize = 3;
 
-/// Some entries, in place.
+/// A few entries, stored inline.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct Batch {
     count: u8,
@@ -132,7 +132,7 @@ impl Message {
     }
 }
 
-/// Answers a client: the only place where one is.
+/// Answers a client. All answers go through this function.
 pub(crate) fn answer(call: Option<Call>, outcome: Outcome, cx: &mut Context<Message>) {
     let Some(call) = call else { return };
     let answer = match outcome {

@@ -4,7 +4,7 @@
 //! 2; section 7 for snapshots), small: `elect` has elections, `replicate` the log, `client` requests.
 
 use crate::bugs::Bug;
-use crate::disk::{Options, Trouble};
+use crate::disk::{Options, StoreError};
 use crate::entry::{Entry, Op, Promise};
 use crate::log::Log;
 use crate::machine::Machine;
@@ -14,23 +14,23 @@ use misrule_checks::Applied;
 use misrule_goals::sometimes;
 use misrule_world::{Context, NodeId};
 
-/// The most nodes.
+/// The maximum number of nodes.
 pub const NODES_MAX: usize = 5;
 
-/// Timer: a node that does not lead looks whether it has heard of a leader.
+/// The timer at which a follower or candidate checks whether it has heard from a leader.
 pub(crate) const ELECTION: u8 = 0;
-/// Timer of a leader: says that it still leads.
+/// The timer at which a leader sends heartbeats.
 pub(crate) const HEARTBEAT: u8 = 1;
-/// Local step: syncs what was written, and tells who waits for that (group commit).
+/// The local step that syncs all writes, and acknowledges them (group commit).
 pub(crate) const FLUSH: u8 = 0;
-/// Local step: makes a snapshot, and begins the log anew behind it.
+/// The local step that writes a snapshot, and starts a new log file after it.
 pub(crate) const SNAPSHOT: u8 = 1;
-/// Draw: how many election timers more than one go by before a node wants to lead.
-pub(crate) const PATIENCE: u8 = 0;
+/// The draw that randomizes the election timeout, in firings of the election timer.
+pub(crate) const TIMEOUT: u8 = 0;
 /// Bound of the draw.
-pub(crate) const PATIENCE_BELOW: u32 = 4;
+pub(crate) const TIMEOUT_BELOW: u32 = 4;
 
-/// What a node does at present.
+/// A node's role.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Role {
     /// Does what a leader says, or waits for one.
@@ -40,12 +40,12 @@ pub enum Role {
     Candidate,
     /// Leads.
     Leader,
-    /// Its disk is in trouble: it refuses everything until it starts again.
+    /// Has met a storage error, and refuses everything until it restarts.
     Stopped,
 }
 
 impl Role {
-    /// The word in views.
+    /// The role's name in views.
     pub(crate) fn word(self) -> &'static str {
         match self {
             Self::Follower => "follower",
@@ -62,13 +62,13 @@ pub struct Node {
     pub(crate) me: NodeId,
     pub(crate) nodes: NodeId,
     pub(crate) bug: Bug,
-    /// Entries behind the base that may be applied before a snapshot is due.
+    /// How many entries are applied between two snapshots.
     snapshot_every: u64,
     pub(crate) store: Store,
     pub(crate) role: Role,
-    /// As it was last written.
+    /// The term and vote that were written last.
     pub(crate) promise: Promise,
-    /// The last promise that is on the disk for sure.
+    /// The term and vote that were synced last.
     pub(crate) synced: Promise,
     pub(crate) leader: Option<NodeId>,
     pub(crate) log: Log,
@@ -76,7 +76,7 @@ pub struct Node {
     pub(crate) durable: u64,
     pub(crate) commit: u64,
     pub(crate) machine: Machine,
-    /// What a bug writes into a snapshot of the same index: the state without the last entry.
+    /// For the bug `snapshot-ahead`: a state with the current index that lacks the last entry's effect.
     ahead: Option<Machine>,
     /// For checkers: the state in the last snapshot that it has stored since it started.
     pub(crate) stored: Option<Applied>,
@@ -85,11 +85,11 @@ pub struct Node {
     /// Leader: for each node, the next entry to send and the last one that it has.
     pub(crate) next: [u64; NODES_MAX],
     pub(crate) matched: [u64; NODES_MAX],
-    /// Follower: index up to which it has the leader's log and has not said so yet.
+    /// Follower: the match index that it has yet to acknowledge; 0 for none.
     pub(crate) owed: u64,
-    /// Election timers since it has heard of a leader, and how many it puts up with.
+    /// How often the election timer has fired since the node heard from a leader, and how often it may.
     pub(crate) missed: u32,
-    pub(crate) patience: u32,
+    pub(crate) missed_max: u32,
 }
 
 impl Node {
@@ -99,7 +99,7 @@ impl Node {
         snapshot_every: u64,
         first: &Machine,
         cx: &mut Context<Message>,
-    ) -> Result<Self, Trouble> {
+    ) -> Result<Self, StoreError> {
         let (store, recovered) = Store::open(cx.disk(), options)?;
         sometimes!(
             "restart-from-snapshot-and-log",
@@ -132,7 +132,7 @@ impl Node {
             matched: [0; NODES_MAX],
             owed: 0,
             missed: 0,
-            patience: 1 + cx.draw(PATIENCE),
+            missed_max: 1 + cx.draw(TIMEOUT),
         };
         cx.set_timer(ELECTION);
         Ok(node)
@@ -154,7 +154,7 @@ impl Node {
         if self.bug == Bug::AckBeforeSync { self.log.last() } else { self.durable }
     }
 
-    /// Gives up whatever it does for a term, and follows.
+    /// Becomes a follower.
     pub(crate) fn follow(&mut self, leader: Option<NodeId>, cx: &mut Context<Message>) {
         if self.role == Role::Leader {
             sometimes!("deposed-with-uncommitted", self.log.last() > self.commit);
@@ -168,17 +168,21 @@ impl Node {
         (self.role, self.leader, self.votes) = (Role::Follower, leader, 0);
     }
 
-    /// Takes note of a term that it has heard of.
-    pub(crate) fn hear(&mut self, term: u32, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    /// Moves to `term` as a follower, if that term is newer.
+    pub(crate) fn observe_term(&mut self, term: u32, cx: &mut Context<Message>) -> Result<(), StoreError> {
         if term > self.promise.term {
             self.follow(None, cx);
-            self.make(Promise { term, vote: None }, cx)?;
+            self.store_promise(Promise { term, vote: None }, cx)?;
         }
         Ok(())
     }
 
-    /// Promises something: nobody is told before it is on the disk.
-    pub(crate) fn make(&mut self, promise: Promise, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    /// Stores a new term or vote, and syncs it before any message depends on it.
+    pub(crate) fn store_promise(
+        &mut self,
+        promise: Promise,
+        cx: &mut Context<Message>,
+    ) -> Result<(), StoreError> {
         let keeps = self.bug == Bug::AcknowledgementToNextLeader
             || (self.bug == Bug::CandidateKeepsAcknowledgement && self.role == Role::Candidate);
         if promise.term > self.promise.term && !keeps {
@@ -206,7 +210,7 @@ impl Node {
         from: u64,
         entries: &[Entry],
         cx: &mut Context<Message>,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StoreError> {
         if self.bug == Bug::MatchSurvivesSnapshot && from <= self.log.last() {
             self.matched = [0; _];
         }
@@ -220,15 +224,15 @@ impl Node {
         Ok(())
     }
 
-    /// Syncs, and says what may be said now.
-    pub(crate) fn flush(&mut self, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    /// Syncs the log, and acknowledges the entries.
+    pub(crate) fn flush(&mut self, cx: &mut Context<Message>) -> Result<(), StoreError> {
         self.store.sync()?;
         self.note_synced(cx);
         self.settle(cx);
         Ok(())
     }
 
-    /// Says what is stored: a follower to its leader, a leader to itself.
+    /// Acknowledges the stored entries: a follower to its leader, a leader in its own match index.
     pub(crate) fn settle(&mut self, cx: &mut Context<Message>) {
         let (stored, term) = (self.stored(), self.promise.term);
         if self.role == Role::Leader {
@@ -243,7 +247,7 @@ impl Node {
         }
     }
 
-    /// Applies what is committed, and answers those who asked for it.
+    /// Applies the committed entries, and answers their clients.
     pub(crate) fn apply(&mut self, cx: &mut Context<Message>) {
         let (first, due) = (self.machine.at.index, self.log.base().index + self.snapshot_every);
         while self.machine.at.index < self.commit {
@@ -270,15 +274,15 @@ impl Node {
     }
 
     /// Makes a snapshot of what is applied.
-    pub(crate) fn snapshot(&mut self, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    pub(crate) fn snapshot(&mut self, cx: &mut Context<Message>) -> Result<(), StoreError> {
         self.log.rebase(self.machine.at);
         self.store_snapshot(cx)?;
         self.settle(cx);
         Ok(())
     }
 
-    /// Takes over the state of a leader that has no entries for it any more.
-    pub(crate) fn install(&mut self, machine: &Machine, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    /// Installs the snapshot of a leader that has compacted the entries that this node needs.
+    pub(crate) fn install(&mut self, machine: &Machine, cx: &mut Context<Message>) -> Result<(), StoreError> {
         let calls = self.machine.clients;
         if self.bug == Bug::SnapshotCutsNewer {
             self.log.truncate(machine.at.index + 1);
@@ -293,7 +297,7 @@ impl Node {
         self.store_snapshot(cx)
     }
 
-    fn store_snapshot(&mut self, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    fn store_snapshot(&mut self, cx: &mut Context<Message>) -> Result<(), StoreError> {
         cx.disable_local(SNAPSHOT);
         let machine = self.ahead.take().unwrap_or(self.machine);
         self.store.compact(&machine, self.promise, &self.log)?;

@@ -1,8 +1,8 @@
-//! What a start does to the disk: reads snapshot and log, cuts what a crash has left half done, and finishes what it
-//! interrupted. It may crash itself at any operation, and be run again.
+//! Crash recovery: reads snapshot and log, removes incomplete writes, and finishes an interrupted compaction.
+//! The recovery may itself crash at any operation, and run again.
 
 use crate::bugs::Bug;
-use crate::disk::{Options, Trouble, read_all};
+use crate::disk::{Options, StoreError, read_all};
 use crate::entry::Promise;
 use crate::log::{Base, Log};
 use crate::machine::Machine;
@@ -12,14 +12,14 @@ use crate::wal::{Wal, segment_name, segment_of};
 use misrule_goals::sometimes;
 use misrule_world::{DiskError, DiskFile, DiskHandle};
 
-/// What was on the disk. All of it is durable.
+/// The state that a recovery has read. All of it is durable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recovered {
     /// The state machine, as the snapshot has it.
     pub machine: Machine,
-    /// The log behind it.
+    /// The log after the snapshot.
     pub log: Log,
-    /// What the node has promised.
+    /// The node's term and vote.
     pub promise: Promise,
     /// Whether a segment that begins at the snapshot is still to be written.
     pub(crate) is_unfinished: bool,
@@ -32,14 +32,14 @@ pub(crate) fn open(
     disk: DiskHandle,
     buffer: &mut Vec<u8>,
     options: &Options,
-) -> Result<(Wal, Recovered), Trouble> {
+) -> Result<(Wal, Recovered), StoreError> {
     let (segments, has_unfinished) = list(disk)?;
     sometimes!("compaction-interrupted", has_unfinished || segments.len() > 1);
     let machine = snapshot::read(disk, buffer, options)?;
     let mut found = None;
     let mut stale = Vec::new();
     for segment in segments.iter().rev() {
-        // A segment that was begun holds all that older ones said.
+        // A segment with a complete first record makes all older segments obsolete.
         let read = if found.is_none() { read(disk, *segment, buffer, options)? } else { None };
         match read {
             Some(read) => found = Some((*segment, read)),
@@ -47,7 +47,7 @@ pub(crate) fn open(
         }
     }
     if found.is_none() && (machine.at.index > 0 || segments.iter().any(|segment| *segment > 1)) {
-        return Err(Trouble::Contradiction("there is no log"));
+        return Err(StoreError::Contradiction("there is no log"));
     }
     // The bug assumes that a second segment means a finished rename, and then discards the temporary file.
     let promotes = options.bug == Bug::PromotedSnapshotUnsynced && has_unfinished && segments.len() == 1;
@@ -61,13 +61,13 @@ pub(crate) fn open(
     let Some((segment, (file, scan))) = found else {
         let nothing = (Base::default(), Promise::default(), [].as_slice());
         let wal = Wal::create(disk, 1, nothing, buffer, options)?;
-        options.sync_names(disk)?;
+        options.sync_directory(disk)?;
         let (log, promise) = (Log::default(), Promise::default());
         return Ok((wal, Recovered { machine, log, promise, is_unfinished: false, is_replaced: false }));
     };
     let is_strict = options.bug == Bug::TornOlderSegmentRefused;
     if is_strict && segments.last() != Some(&segment) && file.len()? > scan.end as u64 {
-        return Err(Trouble::Contradiction("an older log file is torn"));
+        return Err(StoreError::Contradiction("an older log file is torn"));
     }
     let will_roll = is_strict && scan.log.base().index < machine.at.index;
     let syncs_first = options.bug == Bug::CutNotSynced;
@@ -77,12 +77,12 @@ pub(crate) fn open(
     if file.len()? > scan.end as u64 && !will_roll {
         file.set_len(scan.end as u64)?;
     }
-    // The process may have died and not the machine: what was read need not be durable.
+    // If only the process died, and not the machine, the data that was read may not be durable yet.
     let wal = Wal::recovered(file, segment, scan.end as u64, scan.next);
     if !syncs_first {
         sync(file, options)?;
     }
-    options.sync_names(disk)?;
+    options.sync_directory(disk)?;
     if promoted.is_some() {
         disk.rename(UNFINISHED, SNAPSHOT)?;
     }
@@ -110,18 +110,18 @@ fn read(
     segment: u32,
     buffer: &mut Vec<u8>,
     options: &Options,
-) -> Result<Option<(DiskFile, Scan)>, Trouble> {
+) -> Result<Option<(DiskFile, Scan)>, StoreError> {
     let file = disk.open(&segment_name(segment))?;
     read_all(file, buffer)?;
     Ok(scan(buffer, segment, options)?.map(|scan| (file, scan)))
 }
 
-/// Puts snapshot and log together. The snapshot may be ahead, where a crash came before the segment that begins at
-/// it; the log may not.
-fn join(machine: &Machine, scan: Scan, options: &Options) -> Result<Recovered, Trouble> {
+/// Joins snapshot and log. The snapshot may be ahead of the log's base, after a crash before the next segment
+/// was written. The base must not be ahead of the snapshot.
+fn join(machine: &Machine, scan: Scan, options: &Options) -> Result<Recovered, StoreError> {
     let (base, mut log) = (scan.log.base(), scan.log);
     if base.index > machine.at.index {
-        return Err(Trouble::Contradiction("the log begins behind the snapshot"));
+        return Err(StoreError::Contradiction("the log begins behind the snapshot"));
     }
     let is_replaced = log.term(machine.at.index) != Some(machine.at.term);
     let mut is_unfinished = base.index < machine.at.index;
@@ -140,7 +140,7 @@ fn join(machine: &Machine, scan: Scan, options: &Options) -> Result<Recovered, T
             }
         }
     } else if base != machine.at {
-        return Err(Trouble::Contradiction("the log begins at another entry than the snapshot ends with"));
+        return Err(StoreError::Contradiction("the log begins at another entry than the snapshot ends with"));
     }
     Ok(Recovered { machine: *machine, log, promise: scan.promise, is_unfinished, is_replaced })
 }

@@ -1,7 +1,7 @@
 //! Replication of the log.
 
 use crate::bugs::Bug;
-use crate::disk::Trouble;
+use crate::disk::StoreError;
 use crate::entry::Entry;
 use crate::machine::Machine;
 use crate::message::{Batch, Message};
@@ -11,7 +11,7 @@ use misrule_world::{Context, NodeId};
 
 impl Node {
     /// Leader: appends an entry and sends it to everybody, before it is on its own disk.
-    pub(crate) fn propose(&mut self, entry: Entry, cx: &mut Context<Message>) -> Result<(), Trouble> {
+    pub(crate) fn propose(&mut self, entry: Entry, cx: &mut Context<Message>) -> Result<(), StoreError> {
         self.write(self.log.last() + 1, &[entry], cx)?;
         self.settle(cx);
         self.broadcast(cx);
@@ -30,7 +30,7 @@ impl Node {
         self.peers().for_each(|peer| self.send_append(peer, cx));
     }
 
-    /// Sends what the node needs next, or only that this one leads.
+    /// Sends a follower its next entries, a snapshot, or a heartbeat.
     fn send_append(&self, to: NodeId, cx: &mut Context<Message>) {
         let (term, prev) = (self.promise.term, self.next[usize::from(to)] - 1);
         let message = match self.log.term(prev) {
@@ -43,18 +43,18 @@ impl Node {
         cx.send(to, message);
     }
 
-    /// Entries, or none, have come from a leader.
+    /// Handles a leader's append or heartbeat.
     pub(crate) fn append(
         &mut self,
         from: NodeId,
         (term, prev, prev_term, commit): (u32, u64, u32, u64),
         batch: &Batch,
         cx: &mut Context<Message>,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StoreError> {
         if !self.accept(from, term, cx)? {
             return Ok(());
         }
-        // What the snapshot holds is committed: the leader has the same.
+        // Entries in the snapshot are committed, so they match the leader's.
         let known = self.log.base().index.saturating_sub(prev).min(batch.entries().len() as u64);
         let (entries, first) = (&batch.entries()[known as usize..], prev + known + 1);
         let is_covered = prev < self.log.base().index && self.bug != Bug::CompactedPrefixRejected;
@@ -66,10 +66,11 @@ impl Node {
         }
         let matched = prev + batch.entries().len() as u64;
         sometimes!("append-ends-inside-log", matched < self.log.last());
-        let news = (first..).zip(entries).find(|(index, entry)| self.log.term(*index) != Some(entry.term));
-        if let Some((index, _)) = news {
+        let first_new =
+            (first..).zip(entries).find(|(index, entry)| self.log.term(*index) != Some(entry.term));
+        if let Some((index, _)) = first_new {
             if index <= self.commit {
-                return Err(Trouble::Contradiction("a leader replaces entries that are committed"));
+                return Err(StoreError::Contradiction("a leader replaces entries that are committed"));
             }
             sometimes!("suffix-overwritten", index <= self.log.last());
             self.write(index, &entries[(index - first) as usize..], cx)?;
@@ -77,18 +78,18 @@ impl Node {
         let known = if self.bug == Bug::CommitPastMatch { self.log.last() } else { matched };
         self.commit = self.commit.max(commit.min(known));
         self.apply(cx);
-        self.owe(matched, cx);
+        self.acknowledge(matched, cx);
         Ok(())
     }
 
-    /// A leader's state machine has come.
+    /// Handles a leader's snapshot.
     pub(crate) fn take_install(
         &mut self,
         from: NodeId,
         term: u32,
         machine: &Machine,
         cx: &mut Context<Message>,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StoreError> {
         if !self.accept(from, term, cx)? {
             return Ok(());
         }
@@ -100,13 +101,13 @@ impl Node {
         if machine.at.index > self.commit {
             self.install(machine, cx)?;
         }
-        self.owe(machine.at.index, cx);
+        self.acknowledge(machine.at.index, cx);
         Ok(())
     }
 
-    /// Whether the sender leads; a former leader is told so.
-    fn accept(&mut self, from: NodeId, term: u32, cx: &mut Context<Message>) -> Result<bool, Trouble> {
-        self.hear(term, cx)?;
+    /// Whether the sender is the current leader. A deposed leader gets a rejection with the newer term.
+    fn accept(&mut self, from: NodeId, term: u32, cx: &mut Context<Message>) -> Result<bool, StoreError> {
+        self.observe_term(term, cx)?;
         if term < self.promise.term {
             cx.send(from, Message::Rejected { term: self.promise.term, hint: 0 });
             return Ok(false);
@@ -120,8 +121,8 @@ impl Node {
         Ok(true)
     }
 
-    /// Owes the leader an answer for the log up to the index.
-    fn owe(&mut self, index: u64, cx: &mut Context<Message>) {
+    /// Acknowledges the log up to `index`, as soon as it is durable.
+    fn acknowledge(&mut self, index: u64, cx: &mut Context<Message>) {
         self.owed = self.owed.max(index);
         self.settle(cx);
     }
@@ -133,19 +134,19 @@ impl Node {
         term: u32,
         matched: u64,
         cx: &mut Context<Message>,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StoreError> {
         sometimes!("reply-from-earlier-term", term < self.promise.term && self.role != Role::Follower);
-        self.hear(term, cx)?;
+        self.observe_term(term, cx)?;
         if self.role != Role::Leader || term != self.promise.term {
             return Ok(());
         }
         let at = usize::from(from);
-        // An answer that says nothing new is not answered: else old ones go round for as long as clients ask.
-        let is_news = matched > self.matched[at];
+        // Send nothing for a stale acknowledgment, or old messages would circulate as long as clients write.
+        let has_advanced = matched > self.matched[at];
         self.matched[at] = self.matched[at].max(matched);
         self.next[at] = self.next[at].max(matched + 1);
         self.advance(cx);
-        if is_news && self.next[at] <= self.log.last() {
+        if has_advanced && self.next[at] <= self.log.last() {
             self.send_append(from, cx);
         }
         Ok(())
@@ -158,9 +159,9 @@ impl Node {
         term: u32,
         hint: u64,
         cx: &mut Context<Message>,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StoreError> {
         sometimes!("reply-from-earlier-term", term < self.promise.term && self.role != Role::Follower);
-        self.hear(term, cx)?;
+        self.observe_term(term, cx)?;
         if self.role != Role::Leader || term != self.promise.term {
             return Ok(());
         }
@@ -170,7 +171,7 @@ impl Node {
         Ok(())
     }
 
-    /// Leader: commits what a majority has stored, if the last of it is of this term.
+    /// Leader: commits the highest index that a majority has stored, if its entry is of this term.
     pub(crate) fn advance(&mut self, cx: &mut Context<Message>) {
         let mut matched: [u64; NODES_MAX] = self.matched;
         let matched = &mut matched[..usize::from(self.nodes)];

@@ -1,21 +1,21 @@
-//! Reads a segment of the write-ahead log: where it ends, and what it says.
+//! Reads a segment of the write-ahead log, and finds its end.
 //!
-//! A record that is not whole may be one that was being written when the node crashed: then it was never durable,
-//! and nor was anything behind it; the log ends before it and is cut there. Or the disk has lost what it had promised
-//! to keep: then the log must not be cut. What tells them apart is that each record says which ones were durable when
-//! it was written. Where a whole record behind the bad one says that the bad one was, the disk has broken its promise,
-//! and the node refuses to start. The same where a record is whole and says what cannot be. A durable record that is
-//! lost with none behind it cannot be told from one that was never durable: nothing in the file can.
+//! A damaged record has two possible causes. If the node crashed while writing it, neither it nor any later
+//! record was durable, and the log is truncated before it. If the disk has lost durable data, the log must
+//! not be truncated. To distinguish the two, each record names the last record that was durable when it was
+//! written. The node refuses to start if a later intact record shows that the damaged one was durable, or if
+//! an intact record has impossible contents. The loss of a durable record at the very end of the log cannot
+//! be detected.
 
 use crate::bugs::Bug;
 use crate::bytes::Reader;
-use crate::disk::{Options, Trouble};
+use crate::disk::{Options, StoreError};
 use crate::entry::{Entry, Promise};
 use crate::log::{Base, Log};
 use crate::wal::{ENTRIES, HEAD, Head, OPENING, PROMISE};
 use misrule_goals::sometimes;
 
-/// What a segment says.
+/// The contents of a segment.
 #[derive(Debug)]
 pub(crate) struct Scan {
     pub(crate) promise: Promise,
@@ -28,8 +28,8 @@ pub(crate) struct Scan {
     pub(crate) truncated: Vec<Entry>,
 }
 
-/// Reads a segment. Nothing where not even its first record is whole: it was never begun.
-pub(crate) fn scan(bytes: &[u8], segment: u32, options: &Options) -> Result<Option<Scan>, Trouble> {
+/// Reads a segment. Returns `None` if not even its first record is intact.
+pub(crate) fn scan(bytes: &[u8], segment: u32, options: &Options) -> Result<Option<Scan>, StoreError> {
     let mut scan =
         Scan { promise: Promise::default(), log: Log::default(), end: 0, next: 1, truncated: Vec::new() };
     let mut zeros = Vec::new();
@@ -56,8 +56,8 @@ pub(crate) fn scan(bytes: &[u8], segment: u32, options: &Options) -> Result<Opti
                 }
             }
         };
-        let said = scan.take(body, options);
-        said.ok_or(Trouble::Contradiction("a record of the log says what cannot be"))?;
+        let applied = scan.take(body, options);
+        applied.ok_or(StoreError::Contradiction("a record of the log says what cannot be"))?;
         scan.end += options.padded(HEAD + body.len());
         scan.next += 1;
         zeros.clear();
@@ -65,15 +65,15 @@ pub(crate) fn scan(bytes: &[u8], segment: u32, options: &Options) -> Result<Opti
     Ok((scan.next > 1).then_some(scan))
 }
 
-/// Refuses a segment in which a record behind the bad one says that the bad one was durable.
-fn refuse_loss(bytes: &[u8], scan: &Scan, segment: u32, options: &Options) -> Result<(), Trouble> {
+/// Refuses a segment in which a later record shows that the damaged record was durable.
+fn refuse_loss(bytes: &[u8], scan: &Scan, segment: u32, options: &Options) -> Result<(), StoreError> {
     let mut at = scan.end + options.block;
     while at + HEAD <= bytes.len() {
         let head = Head::read(&bytes[at..], segment).filter(|head| head.synced >= scan.next);
         if head.is_some_and(|head| {
             bytes.get(at + HEAD..at + HEAD + head.body).is_some_and(|body| head.fits(body, segment))
         }) {
-            return Err(Trouble::Contradiction("a record of the log that was durable is not whole"));
+            return Err(StoreError::Contradiction("a record of the log that was durable is not whole"));
         }
         at += options.block;
     }
@@ -81,7 +81,7 @@ fn refuse_loss(bytes: &[u8], scan: &Scan, segment: u32, options: &Options) -> Re
 }
 
 impl Scan {
-    /// Takes in what a record says; nothing where that cannot be.
+    /// Applies a record. Returns `None` if its contents are impossible.
     fn take(&mut self, body: &[u8], options: &Options) -> Option<()> {
         let mut reader = Reader(body);
         match (reader.u8()?, self.next) {
@@ -120,7 +120,7 @@ mod tests {
     use super::scan;
     use crate::bugs::Bug;
     use crate::bytes::Writer;
-    use crate::disk::{Options, Trouble};
+    use crate::disk::{Options, StoreError};
     use crate::entry::{Entry, Op, Promise, Value};
     use crate::log::Base;
     use crate::wal::{ENTRIES, OPENING, PROMISE, begin, seal, write_entries};
@@ -165,8 +165,8 @@ mod tests {
     fn read(records: &[Vec<u8>], bug: Bug) -> Result<Option<(u64, u64)>, &'static str> {
         match scan(&records.concat(), SEGMENT, &options(bug)) {
             Ok(scan) => Ok(scan.map(|scan| (scan.next - 1, scan.log.last()))),
-            Err(Trouble::Contradiction(what)) => Err(what),
-            Err(Trouble::Disk(error)) => panic!("{error}"),
+            Err(StoreError::Contradiction(what)) => Err(what),
+            Err(StoreError::Disk(error)) => panic!("{error}"),
         }
     }
 

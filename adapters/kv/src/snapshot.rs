@@ -5,7 +5,7 @@
 
 use crate::bugs::Bug;
 use crate::bytes::Reader;
-use crate::disk::{Options, Trouble, read_all};
+use crate::disk::{Options, StoreError, read_all};
 use crate::machine::Machine;
 use crate::wal::{HEAD, Head, begin, seal};
 use misrule_world::{DiskError, DiskHandle};
@@ -15,7 +15,7 @@ pub(crate) const SNAPSHOT: &str = "snapshot";
 /// Its name while it is written.
 pub(crate) const UNFINISHED: &str = "snapshot.tmp";
 
-/// What stands for the segment and the number in a snapshot's checksums.
+/// The segment and record number that seed a snapshot's checksums.
 const SEED: (u32, u64) = (u32::MAX, 1);
 
 /// Writes a snapshot and makes its content durable. The caller syncs the directory.
@@ -38,14 +38,14 @@ pub(crate) fn write(
     disk.rename(UNFINISHED, SNAPSHOT)
 }
 
-/// Reads the snapshot; the state before all entries where there is none.
-pub(crate) fn read(disk: DiskHandle, buffer: &mut Vec<u8>, options: &Options) -> Result<Machine, Trouble> {
+/// Reads the snapshot, or returns the initial state if there is none.
+pub(crate) fn read(disk: DiskHandle, buffer: &mut Vec<u8>, options: &Options) -> Result<Machine, StoreError> {
     let file = match disk.open(SNAPSHOT) {
         Err(DiskError::NotFound) => return Ok(Machine::default()),
         other => other?,
     };
     read_all(file, buffer)?;
-    decode(buffer, options).ok_or(Trouble::Contradiction("the snapshot is not whole"))
+    decode(buffer, options).ok_or(StoreError::Contradiction("the snapshot is not whole"))
 }
 
 /// For a bug: reads the snapshot that was not renamed into place, if it is whole.

@@ -1,12 +1,12 @@
 //! The storage engine of a node: a write-ahead log in segments, and a snapshot.
 //!
-//! Files: `snapshot` holds the state machine up to some index, `wal-N` everything behind it: base, promise and
-//! entries. There is one segment but for the moment at which the next one takes its place. Nothing counts as durable
-//! before a sync has returned, and no error of the disk is survived: whether a failed write is on the disk is not
-//! known before the next start, and a second sync may claim what the first one lost.
+//! The file `snapshot` holds the state machine up to some index, and `wal-N` holds the base, term, vote and
+//! later entries. There is only one segment, except while the next one replaces it. Nothing counts as durable
+//! before a sync has returned. The store is unusable after any disk error: only the next start shows whether
+//! a failed write reached the disk, and a second sync may report success for data that the first one lost.
 
 use crate::bugs::Bug;
-use crate::disk::{Options, Trouble};
+use crate::disk::{Options, StoreError};
 use crate::entry::{Entry, Promise};
 use crate::log::Log;
 use crate::machine::Machine;
@@ -34,11 +34,11 @@ impl Clone for Store {
 }
 
 impl Store {
-    /// Opens what is on the disk, or begins where nothing is. Whatever it returns is durable.
+    /// Recovers the store from the disk, or creates an empty one. The returned state is durable.
     ///
     /// # Errors
     /// The disk failed, or its content contradicts itself. Nothing that was durable is lost by trying again.
-    pub fn open(disk: DiskHandle, options: Options) -> Result<(Self, Recovered), Trouble> {
+    pub fn open(disk: DiskHandle, options: Options) -> Result<(Self, Recovered), StoreError> {
         let mut buffer = Vec::new();
         let (wal, recovered) = recovery::open(disk, &mut buffer, &options)?;
         let mut store = Self { disk, options, wal, buffer, skips_dir_sync: false };
@@ -50,11 +50,11 @@ impl Store {
         Ok((store, recovered))
     }
 
-    /// Makes a promise durable, and every entry that was written before.
+    /// Makes a term and vote durable, together with all entries that were written before.
     ///
     /// # Errors
     /// The disk failed; the store is not to be used any more.
-    pub fn promise(&mut self, promise: Promise) -> Result<(), Trouble> {
+    pub fn promise(&mut self, promise: Promise) -> Result<(), StoreError> {
         let mut out = begin(&mut self.buffer);
         out.u8(PROMISE);
         promise.write(&mut out);
@@ -66,7 +66,7 @@ impl Store {
     ///
     /// # Errors
     /// As for [`promise`](Self::promise).
-    pub fn write(&mut self, from: u64, entries: &[Entry]) -> Result<(), Trouble> {
+    pub fn write(&mut self, from: u64, entries: &[Entry]) -> Result<(), StoreError> {
         let mut out = begin(&mut self.buffer);
         out.u8(ENTRIES);
         write_entries(&mut out, from, entries, &self.options);
@@ -77,7 +77,7 @@ impl Store {
     ///
     /// # Errors
     /// As for [`promise`](Self::promise).
-    pub fn sync(&mut self) -> Result<(), Trouble> {
+    pub fn sync(&mut self) -> Result<(), StoreError> {
         Ok(self.wal.sync(&self.options)?)
     }
 
@@ -91,18 +91,18 @@ impl Store {
     ///
     /// # Errors
     /// As for [`promise`](Self::promise).
-    pub fn compact(&mut self, machine: &Machine, promise: Promise, log: &Log) -> Result<(), Trouble> {
+    pub fn compact(&mut self, machine: &Machine, promise: Promise, log: &Log) -> Result<(), StoreError> {
         snapshot::write(self.disk, machine, &mut self.buffer, &self.options)?;
-        self.sync_names()?;
+        self.sync_directory()?;
         self.roll(promise, log)
     }
 
-    fn sync_names(&mut self) -> Result<(), DiskError> {
-        if std::mem::take(&mut self.skips_dir_sync) { Ok(()) } else { self.options.sync_names(self.disk) }
+    fn sync_directory(&mut self) -> Result<(), DiskError> {
+        if std::mem::take(&mut self.skips_dir_sync) { Ok(()) } else { self.options.sync_directory(self.disk) }
     }
 
     /// Begins the next segment and removes the one before. Until the new one has a durable name, the old one stays.
-    fn roll(&mut self, promise: Promise, log: &Log) -> Result<(), Trouble> {
+    fn roll(&mut self, promise: Promise, log: &Log) -> Result<(), StoreError> {
         // An engine that refuses a torn older segment syncs each one before it begins the next.
         if self.options.bug == Bug::TornOlderSegmentRefused {
             self.sync()?;
@@ -111,9 +111,9 @@ impl Store {
         let content = (log.base(), promise, log.entries());
         self.wal = Wal::create(self.disk, old + 1, content, &mut self.buffer, &self.options)?;
         if self.options.bug != Bug::PrefixOrder {
-            self.sync_names()?;
+            self.sync_directory()?;
         }
         self.disk.remove(&segment_name(old))?;
-        Ok(self.sync_names()?)
+        Ok(self.sync_directory()?)
     }
 }

@@ -1,11 +1,11 @@
 //! The implementation as a system of the world, and as a replicated log.
 
 use crate::bugs::Bug;
-use crate::disk::{Options, Trouble};
+use crate::disk::{Options, StoreError};
 use crate::entry::{Op, Value};
 use crate::machine::Machine;
 use crate::message::Message;
-use crate::node::{self, Node, PATIENCE_BELOW, Role};
+use crate::node::{self, Node, Role, TIMEOUT_BELOW};
 use crate::view::View;
 use misrule_checks::{Applied, Durable, Entry, Facts, Promise, Replica, Replicated};
 use misrule_world::{
@@ -25,21 +25,21 @@ pub struct Kv {
     /// Whether they are a ring, which clients rearrange.
     pub(crate) is_ring: bool,
     /// Whether all that is written is durable at once.
-    writes_last: bool,
+    writes_are_durable: bool,
     /// Whether the model checks match indexes, and how far followers commit.
     pub(crate) checks_indexes: bool,
 }
 
-/// What runs on a node: the service, or nothing since its disk is in trouble. It does not stop the process: a
-/// node that is in trouble refuses everything, and whoever watches it starts it again.
+/// A running node, or the storage error that has stopped it. A stopped node stays up and refuses everything
+/// until it is restarted.
 #[derive(Clone, Debug)]
-pub struct Server(Result<Node, Trouble>);
+pub struct Server(Result<Node, StoreError>);
 
-/// Ticks of the timers election and heartbeat where the contract has a clock: as many of each as in a recovery, ten a
-/// round, so that a message of some ticks arrives in one.
+/// The periods of the election and heartbeat timers, if the contract has a clock. They are those of the
+/// liveness phase at ten ticks a round, so that a message with a delay of a few ticks arrives within a round.
 const TIMER_TICKS: [u32; 2] = [50, 30];
 
-/// The smallest ring that can break: of three elements every transaction writes all.
+/// The smallest ring that can break. With three elements, every transaction writes all of them.
 const RING_MIN: u8 = 4;
 
 impl Kv {
@@ -59,7 +59,7 @@ impl Kv {
                 timer_ticks: TIMER_TICKS.to_vec(),
                 locals: vec!["flush", "snapshot"],
                 operations: operations(keys, is_ring),
-                draws: vec![DrawName { name: "patience", below: PATIENCE_BELOW }],
+                draws: vec![DrawName { name: "patience", below: TIMEOUT_BELOW }],
                 clients: settings.integer("clients") as u8,
                 ..Vocabulary::default()
             },
@@ -71,12 +71,12 @@ impl Kv {
             snapshot_every: settings.integer("snapshot-every"),
             keys,
             is_ring,
-            writes_last: disk.completion == Completion::Sync,
+            writes_are_durable: disk.completion == Completion::Sync,
             checks_indexes: settings.is_on("indexes"),
         })
     }
 
-    /// What a request asks for.
+    /// Decodes a request.
     fn op(&self, operation: u8, argument: u32) -> Option<Op> {
         let Keyed { key, from, value } = Keyed::of(argument);
         let (from, value) = (Value(u32::from(from)), Value(u32::from(value)));
@@ -84,7 +84,7 @@ impl Kv {
             (false, 0) => Some(Op::Put(key, value)),
             (false, 1) => Some(Op::Get(key)),
             (false, 2) => Some(Op::Cas(key, from, value)),
-            // Who proposes it reads what is behind the element.
+            // The leader fills in the read set when it proposes the entry.
             (true, 0) => Some(Op::Rotate(argument as u8, [argument as u8; 3])),
             (true, 1) => Some(Op::Ring),
             _ => None,
@@ -118,8 +118,8 @@ impl System for Kv {
         &self.vocabulary
     }
 
-    /// A node whose disk cannot be read starts nevertheless, and refuses everything: the checker knows whether the
-    /// contract lets a disk be so.
+    /// A node whose disk is unreadable still starts, and refuses everything. The checker decides whether the
+    /// contract allows such a disk.
     fn boot(&self, cx: &mut Context<Message>) -> Result<Server, BootError> {
         let first = if self.is_ring { Machine::ring(self.keys) } else { Machine::default() };
         Ok(Server(Node::boot(self.options, self.snapshot_every, &first, cx)))
@@ -127,21 +127,21 @@ impl System for Kv {
 
     fn handle(&self, server: &mut Server, input: Input<Message>, cx: &mut Context<Message>) {
         let Ok(node) = &mut server.0 else { return };
-        if let Err(trouble) = self.give(node, &input, cx) {
+        if let Err(error) = self.dispatch(node, &input, cx) {
             for timer in [node::ELECTION, node::HEARTBEAT] {
                 cx.cancel_timer(timer);
             }
             for step in [node::FLUSH, node::SNAPSHOT] {
                 cx.disable_local(step);
             }
-            server.0 = Err(trouble);
+            server.0 = Err(error);
         }
     }
 
     fn view(&self, server: &Server, out: &mut View) {
         match &server.0 {
             Ok(node) => out.show(node, self.keys),
-            Err(trouble) => (out.role, out.trouble) = (Role::Stopped, Some(trouble.clone())),
+            Err(error) => (out.role, out.error) = (Role::Stopped, Some(error.clone())),
         }
     }
 
@@ -155,12 +155,12 @@ impl System for Kv {
 }
 
 impl Kv {
-    fn give(
+    fn dispatch(
         &self,
         node: &mut Node,
         input: &Input<Message>,
         cx: &mut Context<Message>,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), StoreError> {
         match input {
             Input::Timer(node::ELECTION) => node.election_timer(cx),
             Input::Timer(_) => {
@@ -183,7 +183,7 @@ fn deliver(
     from: NodeId,
     message: &Message,
     cx: &mut Context<Message>,
-) -> Result<(), Trouble> {
+) -> Result<(), StoreError> {
     match *message {
         Message::RequestVote { term, last, last_term } => {
             node.request_vote(from, (term, last, last_term), cx)
@@ -203,8 +203,8 @@ impl Replicated for Kv {
     fn replica(&self, view: &View) -> Replica {
         let length = view.log.last();
         let base = view.log.base().index;
-        let synced = if self.writes_last { view.promise } else { view.synced };
-        let durable = if self.writes_last { length } else { view.durable };
+        let synced = if self.writes_are_durable { view.promise } else { view.synced };
+        let durable = if self.writes_are_durable { length } else { view.durable };
         Replica {
             role: view.role as u8,
             leads: view.role == Role::Leader,

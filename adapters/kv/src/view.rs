@@ -1,6 +1,6 @@
-//! What is seen of a node.
+//! The state of a node that checkers, lenses and reports see.
 
-use crate::disk::Trouble;
+use crate::disk::StoreError;
 use crate::entry::{self, KEYS_MAX, Value};
 use crate::log::Log;
 use crate::machine::Machine;
@@ -9,14 +9,14 @@ use misrule_checks::Applied;
 use misrule_world::{Fields, NodeId};
 use std::fmt::{self, Display};
 
-/// What is seen of a node. One that is stopped shows what it had before the step that stopped it.
+/// A node's view. A stopped node shows its state from before the step that stopped it.
 #[derive(Clone, Debug, Default)]
 pub struct View {
-    /// What it does.
+    /// Its role.
     pub role: Role,
     /// Its term, and whom it votes for in it.
     pub promise: entry::Promise,
-    /// The same as its disk has it.
+    /// Its durable term and vote.
     pub synced: entry::Promise,
     /// Who leads, as far as it knows.
     pub leader: Option<NodeId>,
@@ -28,7 +28,7 @@ pub struct View {
     pub commit: u64,
     /// Index of the last entry that was applied.
     pub applied: u64,
-    /// Index up to which a follower has the leader's log and has not said so.
+    /// The match index that a follower has yet to acknowledge.
     pub owed: u64,
     /// A leader's match index for each node.
     pub matched: [u64; NODES_MAX],
@@ -43,13 +43,13 @@ pub struct View {
     /// How many keys there are.
     pub keys: u8,
     /// Why it is stopped.
-    pub trouble: Option<Trouble>,
+    pub error: Option<StoreError>,
 }
 
 impl View {
     pub(crate) fn show(&mut self, node: &Node, keys: u8) {
         self.log.clone_from(&node.log);
-        (self.role, self.leader, self.trouble) = (node.role, node.leader, None);
+        (self.role, self.leader, self.error) = (node.role, node.leader, None);
         (self.promise, self.synced) = (node.promise, node.synced);
         (self.durable, self.commit, self.applied) = (node.durable, node.commit, node.machine.at.index);
         (self.owed, self.values, self.keys) = (node.owed, node.machine.values, keys);
@@ -77,8 +77,8 @@ impl Display for Maybe {
 impl Fields for View {
     fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
         visit("role", &self.role.word());
-        if let Some(trouble) = &self.trouble {
-            return visit("trouble", trouble);
+        if let Some(error) = &self.error {
+            return visit("trouble", error);
         }
         visit("term", &self.promise.term);
         visit("vote", &Maybe(self.promise.vote));

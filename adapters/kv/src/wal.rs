@@ -1,7 +1,7 @@
 //! The write-ahead log: segments of records, each of which begins at a block of the disk.
 //!
-//! A record is a head of 40 bytes and a body; what follows up to the next block is zeros. So no two writes share a
-//! block, and a write that a crash spoils spoils nothing else.
+//! A record is a head of 40 bytes and a body, padded with zeros to the next block. So no two writes share a
+//! block, and a torn write damages no other record.
 //!
 //! | bytes | head |
 //! | --- | --- |
@@ -12,8 +12,8 @@
 //! | 24 to 31 | xxh3-64 of the body, seeded with segment and number |
 //! | 32 to 39 | xxh3-64 of the head up to here, seeded with the segment |
 //!
-//! A record that is not whole ends the log where nothing tells that it had been durable; see [`crate::scan`]. The first record
-//! of a segment says everything that is needed of older ones, so that one segment is enough.
+//! A damaged record ends the log, unless a later record shows that it was durable; see [`crate::scan`]. The
+//! first record of a segment repeats all live data of older segments, so one segment is enough.
 
 use crate::bugs::Bug;
 use crate::bytes::{Reader, Writer};
@@ -26,14 +26,14 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// Bytes of a record's head.
 pub(crate) const HEAD: usize = 40;
 const MAGIC: u32 = 0x314c_564b;
-/// Where the head's own checksum stands.
+/// The offset of the head's own checksum.
 const HEAD_SUM: usize = 32;
 
 /// The first record of a segment: base, promise and entries.
 pub(crate) const OPENING: u8 = 1;
-/// A promise.
+/// A term and vote.
 pub(crate) const PROMISE: u8 = 2;
-/// Entries that take the place of all from the first one's index on.
+/// Entries that replace the log from their first index on.
 pub(crate) const ENTRIES: u8 = 3;
 
 /// The head of a record.
@@ -46,7 +46,7 @@ pub(crate) struct Head {
 }
 
 impl Head {
-    /// Reads the head of a record of that segment; nothing where there is none.
+    /// Decodes the head of a record of this segment. Returns `None` if it is not valid.
     pub(crate) fn read(bytes: &[u8], segment: u32) -> Option<Self> {
         let mut reader = Reader(bytes.get(..HEAD)?);
         let (magic, body) = (reader.u32()?, reader.u32()?);
@@ -71,12 +71,12 @@ pub(crate) fn segment_name(segment: u32) -> String {
     format!("wal-{segment:08}")
 }
 
-/// The segment of that name, if it is one's.
+/// The number of the segment with this file name, if it is a segment.
 pub(crate) fn segment_of(name: &str) -> Option<u32> {
     name.strip_prefix("wal-")?.parse().ok()
 }
 
-/// A record that is being made.
+/// Starts a record in the buffer, and leaves room for its head.
 pub(crate) fn begin(buffer: &mut Vec<u8>) -> Writer<'_> {
     buffer.clear();
     buffer.resize(HEAD, 0);

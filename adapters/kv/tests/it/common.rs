@@ -109,8 +109,8 @@ pub struct Legal<'a> {
 impl Legal<'_> {
     /// Why what a start has recovered is not legal.
     pub fn refuse(&self, recovered: &View) -> Option<String> {
-        if let Some(trouble) = &recovered.trouble {
-            return Some(format!("refuses its disk: {trouble}"));
+        if let Some(error) = &recovered.error {
+            return Some(format!("refuses its disk: {error}"));
         }
         let agree = |view: &View, index: u64| {
             view.log.digest(index).is_some_and(|digest| recovered.log.digest(index) == Some(digest))
@@ -285,7 +285,7 @@ impl<'a> Exhaustive<'a> {
                 }
             }
             let after = cluster.view(node);
-            let any = if after.trouble.is_some() { stopped.clone() } else { vec![after] };
+            let any = if after.error.is_some() { stopped.clone() } else { vec![after] };
             let wrong = self.each_state(cluster, count, &crash, any, 0);
             if wrong.is_some() {
                 return wrong.map(|wrong| format!("{} at {at}: {wrong}", outcome.word()));

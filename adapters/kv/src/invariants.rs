@@ -1,6 +1,6 @@
-//! What only this target promises.
+//! The checker of this target's own property `disk-readable`.
 
-use crate::disk::Trouble;
+use crate::disk::StoreError;
 use crate::system::Kv;
 use misrule_world::{Checker, Report, Seen, Violation};
 
@@ -12,7 +12,7 @@ impl Checker<Kv> for DiskReadable {
 
     fn after(&mut self, seen: &Seen<'_, Kv>, report: &mut Report) {
         let Some(node) = seen.node.filter(|node| seen.up & 1 << node != 0) else { return };
-        let Some(Trouble::Contradiction(what)) = seen.views[usize::from(node)].trouble else { return };
+        let Some(StoreError::Contradiction(what)) = seen.views[usize::from(node)].error else { return };
         let text = format!("n{} refuses its own disk: {what}", node + 1);
         let violation = Violation::new("durability", "disk-readable", text);
         report.violation.get_or_insert(Violation { detail: what.to_owned(), ..violation });
