@@ -1,7 +1,7 @@
 //! The planted bugs: each off unless the setting `bug` names it, each one condition at the place where an implementer
 //! would err.
 
-/// From so many entries on `vote-lost-in-long-log` loses votes.
+/// The log length from which `vote-lost-in-long-log` loses votes.
 pub(crate) const LONG_LOG: u32 = 6;
 
 /// A planted bug.
@@ -94,7 +94,8 @@ pub const BUGS: [(Bug, &str, &str); 38] = [
     (
         Bug::VoteNotDurable,
         "vote-not-durable",
-        "A new term is synced at once, the vote is only written: it leaves before the next sync, and a crash loses it.",
+        "A new term is synced at once, the vote is only written: it leaves before the next sync, and a \
+         crash loses it.",
     ),
     (
         Bug::VoteLostInLongLog,
@@ -153,7 +154,8 @@ pub const BUGS: [(Bug, &str, &str); 38] = [
     (
         Bug::CommitTermOfAcknowledged,
         "commit-term-of-acknowledged",
-        "A leader looks at the term of the entry that was acknowledged last, and not at that of the entry that it commits.",
+        "A leader looks at the term of the entry that was acknowledged last, and not at that of the entry \
+         that it commits.",
     ),
     (
         Bug::CommitBeyondMatch,
@@ -174,7 +176,8 @@ pub const BUGS: [(Bug, &str, &str); 38] = [
     (
         Bug::MembershipBeforeOwnEntry,
         "membership-before-own-entry",
-        "A leader changes the members before it has committed an entry of its own term (the bug of 2015; membership=on).",
+        "A leader changes the members before it has committed an entry of its own term (the bug of 2015; \
+         membership=on).",
     ),
     (
         Bug::TwoChangesAtOnce,
@@ -195,19 +198,22 @@ pub const BUGS: [(Bug, &str, &str); 38] = [
     (
         Bug::ElectedByCommittedMembers,
         "elected-by-committed-members",
-        "A candidate counts votes by the last change of members that it knows to be committed, and may be two behind (membership=on).",
+        "A candidate counts votes by the last change of members that it knows to be committed, and may be \
+         two behind (membership=on).",
     ),
     // https://github.com/canonical/raft/issues/250
     (
         Bug::MembersBackToCommitted,
         "members-back-to-committed",
-        "A follower that cuts a change of members goes back to the last one that it knows to be committed, not to the one before (membership=on).",
+        "A follower that cuts a change of members goes back to the last one that it knows to be committed, \
+         not to the one before (membership=on).",
     ),
     // https://github.com/etcd-io/etcd/issues/20418 and https://github.com/antflydb/antfly/pull/599
     (
         Bug::ReadConfirmedInOlderTerm,
         "read-confirmed-in-older-term",
-        "Rounds of heartbeats are counted from 1 in each term, and a late answer of an older term confirms a read.",
+        "Rounds of heartbeats are counted from 1 in each term, and a late answer of an older term confirms \
+         a read.",
     ),
     // https://jira.mongodb.org/browse/SERVER-16570
     (
@@ -219,13 +225,15 @@ pub const BUGS: [(Bug, &str, &str); 38] = [
     (
         Bug::MembersForgottenAtRestart,
         "members-forgotten-at-restart",
-        "A server that restarts overlooks a change of members that is the last entry of its log (membership=on).",
+        "A server that restarts overlooks a change of members that is the last entry of its log \
+         (membership=on).",
     ),
     // https://github.com/eBay/NuRaft/pull/67
     (
         Bug::NewLeaderIgnoresMembers,
         "new-leader-ignores-members",
-        "A new leader makes its first change from the last members that it knew to be committed when it was elected (membership=on).",
+        "A new leader makes its first change from the last members that it knew to be committed when it was \
+         elected (membership=on).",
     ),
     // https://github.com/atomix/copycat/pull/155
     (
@@ -237,47 +245,53 @@ pub const BUGS: [(Bug, &str, &str); 38] = [
     (
         Bug::VoteTorn,
         "vote-torn",
-        "A vote takes two writes, so a crash can pair the new term with the old candidate; a repeated vote skips the log check.",
+        "A vote takes two writes, so a crash can pair the new term with the old candidate; a repeated vote \
+         skips the log check.",
     ),
     // https://github.com/RedisLabs/raft/pull/13
     (
         Bug::RemovedLeaderReadsAlone,
         "removed-leader-reads-alone",
-        "A leader skips the heartbeats for a read if one voter is left, even if that is another server (membership=on).",
+        "A leader skips the heartbeats for a read if one voter is left, even if that is another server \
+         (membership=on).",
     ),
     // https://github.com/canonical/raft/pull/354
     (
         Bug::MembersAtStartAreFinal,
         "members-at-start-are-final",
-        "A restarted server takes the last change of members in its log for committed, and cannot roll it back (membership=on).",
+        "A restarted server takes the last change of members in its log for committed, and cannot roll it \
+         back (membership=on).",
     ),
     // https://github.com/tikv/tikv/pull/7101, adapted
     (
         Bug::ReadsOutliveLeadership,
         "reads-outlive-leadership",
-        "A deposed leader keeps its waiting reads and their round, and answers them in a later term before it knows what is committed.",
+        "A deposed leader keeps its waiting reads and their round, and answers them in a later term before \
+         it knows what is committed.",
     ),
     // https://github.com/andrewjstone/rafter/pull/34, its second case, adapted
     (
         Bug::ReplayRevivesMembers,
         "replay-revives-members",
-        "Replay updates the members at each entry but not at a truncation, so a crash right after one revives the change that it cut (membership=on).",
+        "Replay updates the members at each entry but not at a truncation, so a crash right after one \
+         revives the change that it cut (membership=on).",
     ),
     // https://github.com/etcd-io/etcd/pull/10864, a comment, adapted
     (
         Bug::RemovedFollowerConfirmsReads,
         "removed-follower-confirms-reads",
-        "A leader counts the answer of a follower that it has removed among those that confirm a read (membership=on).",
+        "A leader counts the answer of a follower that it has removed among those that confirm a read \
+         (membership=on).",
     ),
 ];
 
 impl Bug {
-    /// The bug of that name; none for every other word.
+    /// The bug with this name, or [`Bug::None`].
     pub fn named(name: &str) -> Self {
         BUGS.iter().find(|(_, known, _)| *known == name).map_or(Self::None, |(bug, ..)| *bug)
     }
 
-    /// The settings, besides the bug itself, with which it can be met: a name and a value each.
+    /// The other settings that the bug needs in order to show, as names and values.
     pub fn settings(self) -> &'static [(&'static str, &'static str)] {
         match self {
             Self::QuorumOffByOne | Self::ProgressKeptFromOlderTerm => &[("nodes", "4")],

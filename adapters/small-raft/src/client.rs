@@ -26,7 +26,7 @@ impl Server {
                 let number = call.map_or(0, |call| u32::from(call.client()) << 24 | call.number());
                 self.propose(Payload::Command(number), cx)
             }
-            // Another server may have taken the call: nobody knows whether it is done.
+            // Do not refuse, since another server may have accepted the same call.
             APPEND => Ok(()),
             READ => {
                 self.read(call, cx);
@@ -42,7 +42,7 @@ impl Server {
         Ok(())
     }
 
-    /// Whether an entry of the own term is committed: until then a leader does not know what is.
+    /// Whether an entry of the current term is committed. Until then, a leader's commit index may be stale.
     fn knows_commit(&self) -> bool {
         self.log.term(self.commit) == Some(self.term)
     }
@@ -65,7 +65,8 @@ impl Server {
         self.broadcast(cx);
     }
 
-    /// Answers reads whose round a majority has answered. What is committed by then contains what was when they came.
+    /// Answers the reads whose round a majority has confirmed. The commit index is at least what it was when
+    /// they arrived.
     pub(crate) fn answer_reads(&mut self, cx: &mut Context<Message>) {
         if self.reads.is_empty() {
             return;
@@ -86,7 +87,7 @@ impl Server {
         });
     }
 
-    /// A leader that leads no more cannot answer.
+    /// Fails the waiting reads of a deposed leader.
     pub(crate) fn refuse_reads(&mut self, cx: &mut Context<Message>) {
         for read in self.reads.drain(..) {
             cx.answer(read.call, Answer::Failed);

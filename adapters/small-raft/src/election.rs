@@ -7,8 +7,8 @@ use misrule_goals::sometimes;
 use misrule_models::NodeId;
 use misrule_world::{Context, DiskError, bits};
 
-/// The election timer fires so often without word of a leader before a server asks for votes: timers fire at any time
-/// here, and with 1 hardly a leader would live.
+/// How often the election timer must fire without a message from a leader before a server campaigns. Timers
+/// can fire at any time here, so with 1 hardly any leader would last.
 const PATIENCE: u8 = 4;
 
 impl Server {
@@ -25,7 +25,7 @@ impl Server {
         if self.bug == Bug::ElectedByCommittedMembers { self.committed_members() } else { self.members }
     }
 
-    /// What two bugs go by: the members of the last change that the server knows to be committed.
+    /// For two bugs: the members of the last change that the server knows to be committed.
     fn committed_members(&self) -> u8 {
         let applied = self.commit.max(self.started);
         self.log.members_up_to(applied).map_or(self.members_first, |(members, _)| members)

@@ -4,12 +4,13 @@
 //! "Consensus: Bridging Theory and Practice", 2014, chapter 4 for changes of one server at a time (with the correction
 //! that he published in 2015) and section 6.4 for reads that are confirmed by a round of heartbeats.
 //!
-//! Term, vote and log are written to the log of records of the world's disk. A local step `sync` makes durable what is
-//! written; whatever says something about it waits until then.
+//! A server writes term, vote and log as records to the simulated disk. The local step `sync` makes them
+//! durable, and messages that depend on them wait until then.
 //!
-//! What lives where: `message` and `log` are what servers say and keep, `server` is a server's state and its disk,
-//! `election`, `replication` and `client` the protocol; `view` what checkers and lenses see; `reads` what clients may
-//! rely on; `mapping` how steps become actions of the Raft model; `datum` what a TLA+ specification sees; [`BUGS`] what can be planted.
+//! `message` and `log` have the data types, `server` a server's state and storage, and `election`,
+//! `replication` and `client` the protocol. `view` shows a server to checkers and lenses, and `datum` to a
+//! TLA+ specification. `reads` checks the clients' reads, `mapping` translates steps into actions of the Raft
+//! model, and [`BUGS`] lists the planted bugs.
 //!
 //! What this implementation leaves out: snapshots (the log is never cut), a state machine (a read returns how much is
 //! committed), pre-votes, leader transfer, the catching up of new servers before they are added.
@@ -22,7 +23,7 @@
 //! let mut run = target.open(&setup).unwrap();
 //! let mut report = Report::default();
 //! run.reset(1, Watch { keys: true, ..Watch::default() }, &mut report);
-//! // A server that hears of no leader while its timer fires four times asks for votes, once its term and vote are synced.
+//! // After four timers without a leader, a server campaigns. It asks for votes once its own is synced.
 //! for _ in 0..4 {
 //!     run.step(Choice::Timer { node: 0, timer: 0 }, &mut report);
 //! }
@@ -56,10 +57,10 @@ use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_world::{NodeId, Recovery, Setting, Settings, Target};
 use reads::Reads;
 
-/// Rounds of the timers election and heartbeat in a recovery.
+/// The periods of the election and heartbeat timers in the liveness phase, in rounds.
 const TIMER_ROUNDS: [u32; 2] = [5, 3];
 
-fn is_modelled(settings: &Settings) -> bool {
+fn is_modeled(settings: &Settings) -> bool {
     settings.word("model") != "off"
 }
 
@@ -68,7 +69,7 @@ pub fn small_raft() -> Target {
     let bugs = BUGS.map(|(_, name, sentence)| (name, sentence));
     replicated("small-raft", |setup| {
         let mut checker = Replication::new(setup)?.with(Reads::default());
-        if is_modelled(&setup.settings) {
+        if is_modeled(&setup.settings) {
             checker = checker.follows(setup, mapping::model(setup)?, mapping::Steps::new(setup))?;
         }
         // A server that has removed itself never campaigns, though it may be the only one that could win (Ongaro's
@@ -105,5 +106,5 @@ pub fn small_raft() -> Target {
     .survives_contracts(&["reorder+loss+dup", "fifo,clock=within-10%"])
     .survives_contracts(&["ordered"])
     .lenses(&LENSES_AT_MODEL)
-    .modelled(is_modelled)
+    .modelled(is_modeled)
 }

@@ -60,7 +60,7 @@ impl Log {
         self.0.truncate(len as usize);
     }
 
-    /// Puts an entry in the place of another, and keeps what stands behind it.
+    /// Replaces one entry, and keeps the entries after it.
     pub(crate) fn replace(&mut self, index: u32, entry: Entry) {
         let Some(at) = (index as usize).checked_sub(1).filter(|at| *at < self.0.len()) else { return };
         self.0[at].entry = entry;
@@ -84,7 +84,7 @@ impl Log {
         })
     }
 
-    /// Makes `out` the same log; only its end is copied where its beginning is equal.
+    /// Makes `out` equal to this log. Copies only the entries after their common prefix.
     #[inline]
     pub(crate) fn mirror(&self, out: &mut Vec<Slot>) {
         let mut same = out.len().min(self.0.len());

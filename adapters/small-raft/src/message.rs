@@ -1,17 +1,17 @@
-//! What servers say, and what stands in their logs.
+//! Messages and log entries.
 
 use misrule_models::NodeId;
 
-/// Entries of one message at most.
+/// The maximum number of entries in a message.
 pub const BATCH: usize = 2;
 
 /// What an entry holds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Payload {
-    /// Nothing: what a leader begins its term with.
+    /// The no-op with which a leader begins its term.
     #[default]
     Nothing,
-    /// What a client appended: the client in the upper 8 bits and the number of its call; 0 where nobody waits.
+    /// A client's command: the client in the upper 8 bits, then the number of its call; 0 if no client waits.
     Command(u32),
     /// The servers of the configuration from this entry on: bit set.
     Members(u8),
@@ -66,12 +66,12 @@ pub enum Message {
     Appended {
         /// The follower's term.
         term: u32,
-        /// Up to where.
+        /// The last index that matches.
         index: u32,
         /// The round that is answered.
         round: u32,
     },
-    /// A follower has not the entry before those that it was sent, or knows of a later term.
+    /// A follower lacks the entry before those that it was sent, or knows of a later term.
     Rejected {
         /// The follower's term.
         term: u32,
@@ -111,7 +111,7 @@ impl Message {
         term
     }
 
-    /// The index that it speaks of, if any: the last one of a log or of entries.
+    /// The last index of the log or of the entries that the message refers to, if any.
     pub fn index(&self) -> Option<u32> {
         match *self {
             Self::RequestVote { last_index: index, .. }

@@ -1,4 +1,4 @@
-//! What clients may rely on: a read returns no less than what had been acknowledged when it was asked.
+//! Checks that a read returns at least the index that was acknowledged when the read began.
 
 use crate::client::READ;
 use crate::system::SmallRaft;
@@ -10,7 +10,7 @@ use std::any::Any;
 pub(crate) struct Reads {
     /// The last index that a client was told of.
     acknowledged: u32,
-    /// For each client the number of its call that reads, and what was acknowledged when it asked; 0 where it has none.
+    /// For each client: the number of its read call, or 0 for none, and the acknowledged index when it began.
     reads: Vec<(u32, u32)>,
 }
 

@@ -14,7 +14,7 @@ pub(crate) fn hard(term: u32, vote: Option<NodeId>) -> [u8; 6] {
     [HARD, vote.map_or(0, |node| node + 1), a, b, c, d]
 }
 
-/// An entry at an index: whatever stood there is gone, and nothing else.
+/// A record that sets the entry at `index`, and leaves all other entries.
 pub(crate) fn entry(index: u32, entry: Entry) -> [u8; 14] {
     let (tag, value) = match entry.payload {
         Payload::Nothing => (0, 0),
@@ -30,7 +30,7 @@ pub(crate) fn entry(index: u32, entry: Entry) -> [u8; 14] {
     record
 }
 
-/// The log is cut to so many entries.
+/// A record that truncates the log to `len` entries.
 pub(crate) fn length(len: u32) -> [u8; 5] {
     let [a, b, c, d] = len.to_le_bytes();
     [LENGTH, a, b, c, d]

@@ -36,7 +36,7 @@ impl Server {
         cx.send(to, Message::Append { term, prev_index, prev_term, commit, round, count, entries });
     }
 
-    /// Whether the sender leads the current term; it is followed then.
+    /// Whether the sender leads the current term. If so, this server becomes its follower.
     pub(crate) fn accepts_leader(&mut self, from: NodeId, term: u32, cx: &mut Context<Message>) -> bool {
         if term < self.term {
             self.say(from, Message::Rejected { term: self.term, index: 0 }, cx);
@@ -47,7 +47,7 @@ impl Server {
         true
     }
 
-    /// Entries of the leader of the current term, which stand behind `prev`: its index and term.
+    /// Handles entries from the current leader, which follow the entry with `prev_index` and `prev_term`.
     pub(crate) fn append_requested(
         &mut self,
         from: NodeId,
@@ -78,7 +78,7 @@ impl Server {
         Ok(())
     }
 
-    /// Stores an entry of the leader; an entry of another term there conflicts, and goes with all behind it.
+    /// Stores a leader's entry. If the log has another term at that index, it is truncated there first.
     fn store(
         &mut self,
         index: u32,
@@ -115,9 +115,9 @@ impl Server {
             peer.confirmed = peer.confirmed.max(round);
             return self.answer_reads(cx);
         }
-        // An answer that says nothing new sends nothing: else each heartbeat would begin one more copy of the transfer to
-        // a server that is far behind.
-        let is_news = index > peer.matched;
+        // Send nothing for a stale acknowledgment, or each heartbeat would start one more copy of the
+        // transfer to a server that is far behind.
+        let has_advanced = index > peer.matched;
         peer.matched = peer.matched.max(index);
         peer.next = peer.next.max(peer.matched + 1);
         let any_round = self.bug == Bug::ReadConfirmedByOlderRound;
@@ -125,7 +125,7 @@ impl Server {
         let behind = peer.next <= self.log.len();
         self.advance_commit(index, cx);
         self.answer_reads(cx);
-        if is_news && behind && self.role == Role::Leader {
+        if has_advanced && behind && self.role == Role::Leader {
             self.send_entries(from, cx);
         }
     }
@@ -135,7 +135,7 @@ impl Server {
             return;
         }
         let peer = &mut self.peers[usize::from(from)];
-        // Late rejections come after acknowledgements or other rejections, and say nothing new.
+        // Late rejections come after acknowledgments or other rejections, and say nothing new.
         let next = peer.next.min(index + 1).max(peer.matched + 1);
         if next < peer.next {
             peer.next = next;
@@ -143,7 +143,8 @@ impl Server {
         }
     }
 
-    /// Commits what a majority of the members has, where `acknowledged` is what was acknowledged last.
+    /// Commits the entries that a majority of the members has stored. `acknowledged` is the index in the
+    /// latest acknowledgment.
     pub(crate) fn advance_commit(&mut self, acknowledged: u32, cx: &mut Context<Message>) {
         let index = self.stored_by_quorum();
         sometimes!(
@@ -159,7 +160,7 @@ impl Server {
             self.answer_command(at, cx);
         }
         self.commit = index;
-        // A leader that is no member any more has done its duty (thesis, section 4.2.2).
+        // A leader steps down once its own removal is committed (thesis, section 4.2.2).
         if self.members & bit(self.me) == 0 && self.commit >= self.members_at {
             sometimes!("leader-commits-own-removal");
             self.follow(self.term, cx);

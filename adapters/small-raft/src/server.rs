@@ -1,10 +1,10 @@
-//! A server: what it knows, what is on its disk, and how inputs go in.
+//! A server's state, its storage, and the dispatch of its inputs.
 //!
-//! Elections, replication and what clients ask are in modules of their own.
+//! Elections, replication and client requests have their own modules.
 //!
-//! Whatever says something about the disk (votes, acknowledgements, requests for votes) waits in `held` until
-//! the local step `sync` has made it true. A leader sends entries at once: it counts itself only when they
-//! are synced (thesis, section 10.2.1).
+//! Messages that depend on the disk (votes, acknowledgments, vote requests) wait in `held` until the local
+//! step `sync`. A leader sends entries at once, but counts itself only when they are synced (thesis, section
+//! 10.2.1).
 
 use crate::bugs::{Bug, LONG_LOG};
 use crate::log::Log;
@@ -14,7 +14,7 @@ use misrule_goals::sometimes;
 use misrule_models::NodeId;
 use misrule_world::{Call, Context, DiskError, Input};
 
-/// The most servers.
+/// The maximum number of servers.
 pub const NODES_MAX: usize = 7;
 
 /// Timer of followers and candidates.
@@ -24,7 +24,7 @@ pub(crate) const HEARTBEAT: u8 = 1;
 /// The local step that makes durable what is written.
 pub(crate) const SYNC: u8 = 0;
 
-/// What a server is.
+/// A server's role.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
     /// It follows.
@@ -41,7 +41,7 @@ pub enum Role {
 pub(crate) struct Peer {
     /// The entry to send next.
     pub(crate) next: u32,
-    /// Up to where its log is known to be the leader's, on its disk.
+    /// The last index at which the peer's durable log is known to match the leader's.
     pub(crate) matched: u32,
     /// The last round of heartbeats that it has answered.
     pub(crate) confirmed: u32,
@@ -56,10 +56,10 @@ pub struct Server {
     pub(crate) term: u32,
     pub(crate) vote: Option<NodeId>,
     pub(crate) log: Log,
-    // What of it is there for sure.
+    // How much of that state is durable.
     /// Term and vote differ from what was written last.
     pub(crate) hard_changed: bool,
-    /// Something is written that is not synced; what is said waits.
+    /// Whether some write is not synced yet, so that messages must wait.
     pub(crate) dirty: bool,
     /// How many entries are synced.
     pub(crate) durable: u32,
@@ -75,7 +75,7 @@ pub struct Server {
     /// The last round of heartbeats of this leader.
     pub(crate) round: u32,
     pub(crate) reads: Vec<Read>,
-    /// The servers of the last configuration in the log, committed or not, and where it stands.
+    /// The servers of the last configuration in the log, committed or not, and its index.
     pub(crate) members: u8,
     pub(crate) members_at: u32,
     /// The servers of an empty log.
@@ -83,9 +83,9 @@ pub struct Server {
     /// Term and vote as they were written last, and as they were synced last.
     pub(crate) written: (u32, Option<NodeId>),
     pub(crate) synced: (u32, Option<NodeId>),
-    /// How long the log was at the start; only bugs go by it.
+    /// The length of the log at the start. Only bugs use it.
     pub(crate) started: u32,
-    /// The members that the first change of a leader is made from, where a bug has other ones than those in the log.
+    /// For the bug `new-leader-ignores-members`: the members on which a leader bases its first change.
     pub(crate) changes_from: Option<u8>,
     /// A disk operation has failed: what is on the disk is not known before the next start.
     pub(crate) halted: bool,
@@ -95,7 +95,7 @@ impl Server {
     /// Starts from the disk, in memory that was used before.
     ///
     /// # Errors
-    /// The disk cannot be read; `Ok(false)` where a record cannot be.
+    /// If the disk cannot be read. A malformed record gives `Ok(false)`.
     pub(crate) fn start(
         &mut self,
         nodes: NodeId,
@@ -221,7 +221,7 @@ impl Server {
         (self.role, self.quiet) = (Role::Follower, 0);
     }
 
-    /// Says something once all that is written is synced.
+    /// Sends a message once all writes are synced.
     pub(crate) fn say(&mut self, to: NodeId, message: Message, cx: &mut Context<Message>) {
         let early = match message {
             Message::RequestVote { .. } | Message::Vote { .. } => self.bug == Bug::VoteBeforeSync,
@@ -235,7 +235,7 @@ impl Server {
         }
     }
 
-    /// Writes term and vote where they changed, and says what may be said.
+    /// Writes a changed term or vote, and sends the held messages if all writes are synced.
     fn settle(&mut self, cx: &mut Context<Message>) -> Result<(), DiskError> {
         self.write_hard(cx)?;
         if self.dirty {
@@ -264,7 +264,7 @@ impl Server {
         self.write(&record::hard(self.term, self.vote), cx)
     }
 
-    /// What two bugs do: the term is synced at once, and the vote is written without anybody waiting for its sync.
+    /// For two bugs: syncs the term at once, and writes the vote without holding messages for its sync.
     fn write_vote_late(&mut self, cx: &mut Context<Message>) -> Result<(), DiskError> {
         cx.disk().append(&record::hard(self.term, None))?;
         self.written = (self.term, None);
@@ -326,7 +326,7 @@ impl Server {
         self.write(&record::length(len), cx)
     }
 
-    /// What a bug does: another entry in the place of one, and what stands behind it stays.
+    /// For the bug `no-truncation`: replaces one entry, and keeps the entries after it.
     pub(crate) fn replace(
         &mut self,
         index: u32,
@@ -350,7 +350,7 @@ impl Server {
         if self.bug == Bug::QuorumOffByOne { members.div_ceil(2) } else { members / 2 + 1 }
     }
 
-    /// The members but this one: bit set.
+    /// The other members, as a bit set.
     pub(crate) fn others(&self) -> u8 {
         self.members & !bit(self.me)
     }

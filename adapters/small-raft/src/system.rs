@@ -20,7 +20,7 @@ const TICKS: [u32; 2] = [20, 10];
 /// Servers that stopped, by node: their memory is used again.
 type Stopped = Rc<RefCell<[Vec<Server>; NODES_MAX]>>;
 
-/// A running server in the world. What it is made of goes back to the system when it stops.
+/// A running server. When it stops, its buffers go back to the system for reuse.
 #[derive(Debug)]
 pub struct Node {
     server: Server,
@@ -36,7 +36,7 @@ impl Node {
 
 impl Node {
     /// A node in the memory of one that stopped, if there is one.
-    fn again(me: NodeId, stopped: &Stopped) -> Self {
+    fn recycled(me: NodeId, stopped: &Stopped) -> Self {
         let server = stopped.borrow_mut()[usize::from(me)].pop().unwrap_or_default();
         Self { server, stopped: Rc::clone(stopped) }
     }
@@ -44,7 +44,7 @@ impl Node {
 
 impl Clone for Node {
     fn clone(&self) -> Self {
-        let mut node = Self::again(self.server.me, &self.stopped);
+        let mut node = Self::recycled(self.server.me, &self.stopped);
         node.server.copy(&self.server);
         node
     }
@@ -111,7 +111,7 @@ impl System for SmallRaft {
     }
 
     fn boot(&self, cx: &mut Context<Message>) -> Result<Node, BootError> {
-        let mut node = Node::again(cx.me(), &self.stopped);
+        let mut node = Node::recycled(cx.me(), &self.stopped);
         if !node.server.start(self.vocabulary.nodes, self.bug, cx)? {
             return Err(BootError("a disk record cannot be read".to_owned()));
         }

@@ -1,4 +1,4 @@
-//! What is seen of a server.
+//! The state of a server that checkers, lenses and reports see.
 
 use crate::log::Slot;
 use crate::message::{Message, Payload, bit};
@@ -6,7 +6,7 @@ use crate::server::{Role, Server};
 use misrule_models::{Fields, NodeId};
 use std::fmt::{self, Display};
 
-/// What is seen of a server.
+/// A server's view.
 #[derive(Debug, Default)]
 pub struct View {
     log: Vec<Slot>,
@@ -15,10 +15,10 @@ pub struct View {
 }
 misrule_world::clone_in_place!(View { log, held, state });
 
-/// The numbers of a view.
+/// The scalar fields of a view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Seen {
-    /// What the server is.
+    /// The server's role.
     pub role: Role,
     /// Its term.
     pub term: u32,
@@ -46,7 +46,7 @@ pub struct Seen {
     pub reads: u32,
     /// Its last round of heartbeats as a leader.
     pub round: u32,
-    /// The members it goes by: bit set.
+    /// Its current members, as a bit set.
     pub members: u8,
     /// Whether it is one of them, and so may ask for votes.
     pub may_campaign: bool,
@@ -86,7 +86,7 @@ impl View {
         };
     }
 
-    /// The numbers.
+    /// The scalar fields.
     pub fn state(&self) -> &Seen {
         &self.state
     }
@@ -101,7 +101,7 @@ impl View {
     }
 }
 
-/// How many entries a log shows at its end.
+/// How many of a log's last entries a report shows.
 const SHOWN: usize = 12;
 
 impl Fields for View {

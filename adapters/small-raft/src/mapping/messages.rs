@@ -14,16 +14,16 @@ pub(super) fn to_entry(entry: Entry) -> LogEntry {
     LogEntry { term: entry.term, value }
 }
 
-/// An acknowledgement up to `matched`, or a rejection.
+/// An acknowledgment up to `matched`, or a rejection.
 pub(super) fn reply(term: u32, matched: Option<u32>) -> model::Message {
     model::Message::AppendReply { term, matched, hint: (0, 0) }
 }
 
 /// Buffers for the entries of messages, so that a step allocates nothing.
 #[derive(Debug, Default)]
-pub(super) struct Spare(Vec<Vec<LogEntry>>);
+pub(super) struct BufferPool(Vec<Vec<LogEntry>>);
 
-impl Spare {
+impl BufferPool {
     pub(super) fn translate(&mut self, message: &Message) -> model::Message {
         match *message {
             Message::RequestVote { term, last_index, last_term } => {

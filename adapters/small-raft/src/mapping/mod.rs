@@ -6,7 +6,7 @@
 //! The server and the model differ in three ways:
 //!
 //! - Every `Appended` carries a round of heartbeats. While a read waits for that round, it is also a `HeartbeatReply`.
-//! - A leader counts acknowledgements from non-members, and the model drops them. The mapping delivers the newest one again
+//! - A leader counts acknowledgments from non-members, and the model drops them. The mapping delivers the newest one again
 //!   when its sender joins, as if the network had delayed it.
 //! - A crash may keep any prefix of the unsynced records, and the model's disk keeps none. Such a restart is the deviation
 //!   [`KEPT_UNSYNCED`]. It does not excuse a vote that nobody has asked for.
@@ -18,7 +18,7 @@ use crate::message::{Message, Payload, bit};
 use crate::server::{NODES_MAX, Role};
 use crate::system::SmallRaft;
 use crate::view::{Seen as Numbers, View};
-use messages::{Spare, to_entry};
+use messages::{BufferPool, to_entry};
 use misrule_models::raft::{
     self as model, Action, Configuration, Envelope, Membership, Projection, Reads, Rules, State, Volatile,
 };
@@ -86,7 +86,7 @@ pub(crate) struct Steps {
     known: [Known; NODES_MAX],
     /// Oldest first.
     reads: Vec<Read>,
-    spare: Spare,
+    spare: BufferPool,
     judges: bool,
     checks_votes: bool,
 }
@@ -97,7 +97,13 @@ impl Steps {
         let judges = setup.settings.word("model") == "judge" && !setup.contract.disk.lies;
         let is_intact = setup.contract.disk.media.outcomes().next().is_none();
         let checks_votes = judges && is_intact && setup.settings.is_on("restored-vote");
-        Self { known: Default::default(), reads: Vec::new(), spare: Spare::default(), judges, checks_votes }
+        Self {
+            known: Default::default(),
+            reads: Vec::new(),
+            spare: BufferPool::default(),
+            judges,
+            checks_votes,
+        }
     }
 
     fn step(&mut self, seen: &Seen<'_, SmallRaft>, node: NodeId, out: &mut Events) {
@@ -110,7 +116,8 @@ impl Steps {
             *asked = term.max(*asked);
         }
         let syncs = matches!(seen.input, Some(Input::Local(_)));
-        // A sync that is cut short counts only if other nodes can tell. The next start shows the rest.
+        // An interrupted sync counts only if the server has sent messages after it. Otherwise the next start
+        // shows what was stored.
         let is_cut_short = seen.died || now.halted;
         if syncs && (!is_cut_short || !seen.sends.is_empty()) {
             known.disk = stored(before);
@@ -136,7 +143,7 @@ impl Steps {
             _ => {
                 self.input(seen, node, before, view, out);
                 self.decided(seen, node, before, now, out);
-                self.said(seen, node, before, view, out);
+                self.map_sends(seen, node, before, view, out);
             }
         }
     }
@@ -200,7 +207,7 @@ impl Steps {
         }
     }
 
-    /// What a leader or a candidate concluded from its input.
+    /// Maps an election win, a commit, a step-down and confirmed reads.
     fn decided(
         &mut self,
         seen: &Seen<'_, SmallRaft>,
@@ -238,7 +245,7 @@ impl Steps {
     }
 
     /// The messages that the server sent or queued.
-    fn said(
+    fn map_sends(
         &mut self,
         seen: &Seen<'_, SmallRaft>,
         from: NodeId,
@@ -249,7 +256,7 @@ impl Steps {
         // Queued messages leave last, all at once, and were checked when they were queued.
         let released = if view.held().is_empty() { before.held as usize } else { 0 };
         for (to, message) in &seen.sends[..seen.sends.len().saturating_sub(released)] {
-            // Sending entries changes nothing in the model, so only a judge needs to see it.
+            // Sending entries changes nothing in the model, so it matters only if refusals are failures.
             if self.judges || !matches!(message, Message::Append { .. }) {
                 let message = self.spare.translate(message);
                 out.push(Event::Action(Action::Send(Envelope { from, to: *to, message })));
@@ -369,7 +376,7 @@ impl Mapping<SmallRaft> for Steps {
     }
 
     fn fork(&self) -> Option<Self> {
-        Some(Self { reads: self.reads.clone(), spare: Spare::default(), ..*self })
+        Some(Self { reads: self.reads.clone(), spare: BufferPool::default(), ..*self })
     }
 
     fn judges(&self) -> bool {
