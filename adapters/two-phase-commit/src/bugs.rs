@@ -65,7 +65,8 @@ pub const BUGS: [(Bug, &str, &str); 15] = [
     (
         Bug::DuplicateVoteCountsTwice,
         "duplicate-vote-counts-twice",
-        "The coordinator counts votes and not voters, so that a vote that arrives twice stands for two managers.",
+        "The coordinator counts votes and not voters, so that a vote that arrives twice stands for two \
+         managers.",
     ),
     (
         Bug::GroupCommitMixesOutcomes,
@@ -80,7 +81,8 @@ pub const BUGS: [(Bug, &str, &str); 15] = [
     (
         Bug::TimeoutAfterCommit,
         "timeout-after-commit",
-        "A coordinator that restarted after its decision to commit, with acknowledgements missing, times out and aborts.",
+        "A coordinator that restarted after its decision to commit, with acknowledgements missing, times \
+         out and aborts.",
     ),
     (
         Bug::StaleVoteCounted,
@@ -90,7 +92,8 @@ pub const BUGS: [(Bug, &str, &str); 15] = [
     (
         Bug::StaleAckCounted,
         "stale-ack-counted",
-        "An acknowledgement of an older transaction counts for the one that took its place, which ends too early.",
+        "An acknowledgement of an older transaction counts for the one that took its place, which ends too \
+         early.",
     ),
     (
         Bug::HeuristicAbortInDoubt,
@@ -100,24 +103,27 @@ pub const BUGS: [(Bug, &str, &str); 15] = [
     (
         Bug::ReorderedAbortAfterRestart,
         "reordered-abort-after-restart",
-        "A coordinator that restarted committed and has sent the commit again obeys a late vote against, of a transaction that was aborted before.",
+        "A coordinator that restarted committed and has sent the commit again obeys a late vote against, of \
+         a transaction that was aborted before.",
     ),
     // https://github.com/scalar-labs/scalardb/pull/2135
     (
         Bug::GivenUpCommittedWithGroup,
         "given-up-committed-with-group",
-        "A transaction that was given up, and whose last votes came before the flush, is announced as committed if the flush commits two others (transactions=3).",
+        "A transaction that was given up, and whose last votes came before the flush, is announced as \
+         committed if the flush commits two others (transactions=3).",
     ),
     // https://github.com/cockroachdb/cockroach/issues/110185
     (
         Bug::LateVotesUndoRecovery,
         "late-votes-undo-recovery",
-        "A coordinator that restarts again and finds a transaction aborted by its first restart commits it after all once all votes come late.",
+        "A coordinator that restarts again and finds a transaction aborted by its first restart commits it \
+         after all once all votes come late.",
     ),
 ];
 
 impl Bug {
-    /// The bug of that name; none for every other word.
+    /// The bug with this name, or [`Bug::None`].
     pub fn named(name: &str) -> Self {
         BUGS.iter().find(|(_, known, _)| *known == name).map_or(Self::None, |(bug, ..)| *bug)
     }

@@ -2,7 +2,7 @@
 
 use crate::projection::{Each, Projection};
 use crate::properties::Properties;
-use crate::recovery::Begun;
+use crate::recovery::Liveness;
 use crate::state::{LANES_MAX, NODES_MAX};
 use crate::system::TwoPhaseCommit;
 use misrule_models::LensSet;
@@ -19,7 +19,7 @@ pub struct TwoPhaseChecker {
     checkers: Properties,
     projection: Projection,
     lenses: LensSet<Projection>,
-    begun: Begun,
+    begun: Liveness,
 }
 
 /// What the checker remembers of an execution.
@@ -57,12 +57,12 @@ impl TwoPhaseChecker {
             checkers: Properties::new(managers),
             projection: Projection::new(transactions, reads),
             lenses: at_impl,
-            begun: Begun::new(managers),
+            begun: Liveness::new(managers),
         })
     }
 
     /// Keys of the lenses at `@impl`.
-    fn look(&mut self, seen: &Seen<'_, TwoPhaseCommit>, report: &mut Report) {
+    fn add_keys(&mut self, seen: &Seen<'_, TwoPhaseCommit>, report: &mut Report) {
         if !seen.watch.keys || seen.touched == 0 || self.lenses.is_empty() {
             return;
         }
@@ -74,7 +74,7 @@ impl TwoPhaseChecker {
 impl Checker<TwoPhaseCommit> for TwoPhaseChecker {
     fn reset(&mut self, seen: &Seen<'_, TwoPhaseCommit>, report: &mut Report) {
         self.checkers.reset();
-        self.look(seen, report);
+        self.add_keys(seen, report);
     }
 
     fn after(&mut self, seen: &Seen<'_, TwoPhaseCommit>, report: &mut Report) {
@@ -85,7 +85,7 @@ impl Checker<TwoPhaseCommit> for TwoPhaseChecker {
         if let Choice::Recover { .. } = seen.choice {
             self.begun.take(seen.views);
         }
-        self.look(seen, report);
+        self.add_keys(seen, report);
     }
 
     fn reads_io(&self) -> bool {

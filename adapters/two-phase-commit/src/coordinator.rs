@@ -31,7 +31,7 @@ impl Lane {
     }
 }
 
-/// Boots the coordinator: what was begun and not decided is aborted.
+/// Boots the coordinator, and aborts all undecided transactions.
 pub(crate) fn boot(node: &mut Node, cx: &mut Context<Message>) -> Result<(), DiskError> {
     for at in 0..node.lanes().len() {
         if node.lanes[at].phase == Phase::Preparing {
@@ -117,7 +117,7 @@ fn repeats(lane: &Lane) -> bool {
     lane.recovered && lane.phase == Phase::Committed && lane.count > 0
 }
 
-/// Counts a vote; returns what is to be recorded.
+/// Counts a vote. Returns the record to log, if the vote decides the transaction.
 fn vote(bug: Bug, lane: &mut Lane, from: NodeId, yes: bool, everyone: u16) -> Option<Record> {
     if bug == Bug::ReorderedAbortAfterRestart && repeats(lane) && !yes {
         return Some(Record::Abort);
@@ -156,7 +156,7 @@ fn give_up(node: &mut Node, cx: &mut Context<Message>) -> Result<(), DiskError> 
     Ok(())
 }
 
-/// What `timeout-after-commit` takes for a transaction that still waits.
+/// Whether the bug `timeout-after-commit` mistakes this transaction for one that waits for votes.
 fn doubtful(node: &Node, at: usize, cx: &Context<Message>) -> bool {
     let lane = &node.lanes[at];
     node.bug == Bug::TimeoutAfterCommit
@@ -166,7 +166,7 @@ fn doubtful(node: &Node, at: usize, cx: &Context<Message>) -> bool {
         && lane.acks != everyone(cx)
 }
 
-/// Sends again what was not answered.
+/// Resends the unanswered messages.
 fn resend(node: &mut Node, cx: &mut Context<Message>) {
     let everyone = everyone(cx);
     for at in 0..node.lanes().len() {

@@ -1,23 +1,24 @@
-//! Which messages wait for whom, counted as they come and go: links are long, and a step changes little of them.
+//! Counts the messages in flight to each node. The counts are updated incrementally, because links are long
+//! and a step changes little.
 
 use crate::state::{LANES_MAX, Message, NODES_MAX};
 use crate::system::TwoPhaseCommit;
 use misrule_models::{NodeId, relation};
 use misrule_world::{Choice, Input, MessageId, Seen, bits};
 
-/// Kinds of messages times relations of rounds.
+/// The number of message classes: 8 kinds, each from an older, the same or a newer round than the receiver's.
 const SORTS: usize = 24;
 
 /// For each receiver and lane how many messages of each sort wait: `kind * 3 + relation of the rounds`.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Inboxes {
     counts: [[[u16; SORTS]; LANES_MAX]; NODES_MAX],
-    /// The receivers' rounds that the relations are to.
+    /// The receivers' rounds with which the messages were compared.
     rounds: [[u32; LANES_MAX]; NODES_MAX],
 }
 
 impl Inboxes {
-    /// Takes over what a step did to the links, where `sent` says what it put there.
+    /// Updates the counts after a step that has sent the messages `sent`.
     pub(crate) fn refresh(&mut self, seen: &Seen<'_, TwoPhaseCommit>, sent: &[MessageId]) {
         let first = seen.node.is_none() && seen.touched.count_ones() as usize == seen.views.len();
         for to in bits(seen.touched) {

@@ -1,14 +1,14 @@
 //! Two-phase commit as a target: a sample implementation of our own, well written, with planted bugs.
 //!
-//! One coordinator (node 1 in text) and some resource managers run transactions: a few at once, each in a lane,
-//! one after another in each lane. What must survive is in a log of records that is synced before anybody is
-//! told of it, by a local step `flush` that may cover several transactions (group commit). Everything is sent
-//! again until it is answered, so that transactions end under loss, duplication, reordering and the crash of
-//! any node.
+//! One coordinator (n1) and some resource managers run a few transactions at once. Each occupies a slot,
+//! called a lane, and the successive transactions of a lane are its rounds. Nodes log their state and sync it
+//! before they send anything that depends on it. The sync is a local step `flush`, which may cover several
+//! transactions (group commit). Each message is resent until it is answered, so transactions end despite
+//! loss, duplication, reordering and the crash of any node.
 //!
-//! What lives where: `state` is what nodes say and know, `coordinator` and `manager` the protocol; [`model`] the
-//! abstract protocol, `mapping` what joins the two; `properties` what must hold without a model, `projection`
-//! what lenses see, `recovery` what is promised once faults have stopped; [`BUGS`] what can be planted.
+//! `state` has the messages and a node's state, and `coordinator` and `manager` the protocol. [`model`] is
+//! the abstract protocol, and `mapping` translates steps into its actions. `properties` checks safety without
+//! the model, `recovery` checks liveness, and `projection` feeds the lenses. [`BUGS`] lists the planted bugs.
 //!
 //! What this implementation leaves out: clients are told nothing; the log is never cut; a manager never
 //! decides alone once it has voted yes, so that a coordinator that stays away blocks it.

@@ -1,8 +1,8 @@
 //! A resource manager: votes, and does what was decided.
 //!
-//! Its vote is on disk before it is sent, and so is an outcome before it is acknowledged. While it waits for
-//! an outcome it asks the coordinator and the other managers from time to time. A manager that was told the
-//! outcome passes it on; one that voted against keeps silent, since what is known then is not yet decided.
+//! A manager syncs its vote before it sends it, and an outcome before it acknowledges it. While it waits for
+//! an outcome, it periodically asks the coordinator and the other managers. A manager passes on only an
+//! outcome that it has received. Its own vote against is not a decision yet, so it stays silent about that.
 
 use crate::bugs::Bug;
 use crate::state::{ASK_OUTCOME, COORDINATOR, FLUSH, Lane, Message, Node, Phase, Record, Txn, VOTE};
@@ -35,7 +35,7 @@ pub(crate) fn handle(
     Ok(())
 }
 
-/// Is asked to prepare.
+/// Handles a request to prepare.
 fn prepare(node: &mut Node, txn: Txn, cx: &mut Context<Message>) -> Result<(), DiskError> {
     let Some(lane) = node.lane(txn) else { return Ok(()) };
     if lane.round < txn.round {
@@ -58,7 +58,7 @@ fn prepare(node: &mut Node, txn: Txn, cx: &mut Context<Message>) -> Result<(), D
     Ok(())
 }
 
-/// Is told the outcome.
+/// Handles the outcome of a transaction.
 fn decision(node: &mut Node, txn: Txn, commit: bool, cx: &mut Context<Message>) -> Result<(), DiskError> {
     let Some(lane) = node.lane(txn) else { return Ok(()) };
     if lane.round > txn.round {
@@ -86,7 +86,7 @@ fn decision(node: &mut Node, txn: Txn, commit: bool, cx: &mut Context<Message>) 
     }
 }
 
-/// Is asked for the outcome by another manager.
+/// Handles another manager's question about an outcome.
 fn answer(node: &mut Node, from: NodeId, txn: Txn, cx: &mut Context<Message>) {
     let Some(lane) = node.lane(txn) else { return };
     if lane.round == txn.round && lane.phase.decided() && lane.told {

@@ -1,15 +1,15 @@
 //! Reads steps of the implementation as actions of the model.
 //!
-//! What a node's disk says for sure is its state in the model: a record counts from the sync on, which is also
-//! when others are told. So every action is a change of a [`Lane`] between two views, and the flush is where
-//! most happen. A record that survives a crash without a sync counts too: its action is put before the crash,
-//! as if the sync had just returned.
+//! A node's state in the model is its durable state: a record counts once it is synced, which is also when
+//! other nodes hear of it. So every action is a change of a [`Lane`] between two views, and most happen in a
+//! flush. An unsynced record that survives a crash counts too: its action comes before the crash, as if the
+//! sync had just returned.
 //!
 //! Several transactions are the instances of a family ([`crate::model`]). There are no declared deviations but that of crash points:
 //! - a begun transaction found undecided at a restart is aborted, which the model allows at any time;
 //! - a vote against is `RmAbort`, and the abort that follows `TmAbort`;
 //! - managers pass on only outcomes that they were told, so that the model's message was sent;
-//! - requests, questions, acknowledgements and repeated messages change nothing that the model speaks of.
+//! - requests, questions, acknowledgments and repeated messages change nothing that the model speaks of.
 
 use crate::model::{Action, State, Transactions};
 use crate::state::{COORDINATOR, Lane, Message, Phase, Record, View};
@@ -38,7 +38,7 @@ impl Mapping<TwoPhaseCommit> for Steps {
         match seen.choice {
             _ if seen.died => out.push(Event::Action(Action::Crash(node))),
             Choice::Crash { keep, .. } => {
-                // Of a log a crash keeps a prefix.
+                // A crash keeps a prefix of the unsynced records.
                 let kept = keep.as_prefix().unwrap_or(u16::MAX);
                 for (at, lane) in after.lanes().iter().enumerate() {
                     if let Some(record) = lane.pending.filter(|_| lane.pending_at <= kept) {
@@ -60,8 +60,8 @@ impl Mapping<TwoPhaseCommit> for Steps {
         self.before[usize::from(node)] = *after;
     }
 
-    /// Of a node that is down the view may not show what its crash kept. After the deviation of one node, `only`,
-    /// the model knows better.
+    /// The view of a crashed node may not show which records survived. So after a deviation of the node
+    /// `only`, the model keeps its own state of the other crashed nodes.
     fn project(&self, seen: &Seen<'_, TwoPhaseCommit>, state: &mut State, only: Option<NodeId>) {
         for lane in 0..state.count {
             let at = usize::from(lane);
@@ -125,7 +125,7 @@ fn changed(node: NodeId, at: usize, before: &Lane, after: &Lane, out: &mut Vec<E
     out.push(Event::Action(recorded(node, at, after.round, record)));
 }
 
-/// What a manager's lane is in the model, in a transaction of its own lane's round.
+/// The model's state of a manager, for the current transaction of its lane.
 fn resource_manager(lane: &Lane) -> ResourceManager {
     match lane.phase {
         Phase::Idle | Phase::Preparing => ResourceManager::Working,
@@ -135,7 +135,7 @@ fn resource_manager(lane: &Lane) -> ResourceManager {
     }
 }
 
-/// What a coordinator's lane is in the model.
+/// The model's state of the coordinator, for one lane.
 fn coordinator(lane: &Lane) -> Coordinator {
     match lane.phase {
         Phase::Committed => Coordinator::Committed,
@@ -176,7 +176,7 @@ fn project(seen: &Seen<'_, TwoPhaseCommit>, at: usize, round: u32, state: &mut I
     }
 }
 
-/// Keeps what the model knows of the nodes that are down, but of `only`.
+/// Keeps the model's state of all crashed nodes except `only`.
 fn keep_stopped(seen: &Seen<'_, TwoPhaseCommit>, only: NodeId, before: &Instance, state: &mut Instance) {
     let down = |node: &NodeId| *node != only && seen.up & (1 << node) == 0;
     for manager in (1..=seen.system.managers()).filter(down) {
@@ -193,7 +193,7 @@ fn unsent(seen: &Seen<'_, TwoPhaseCommit>, node: NodeId, state: &State) -> Optio
     for (_, message) in seen.sends {
         let Some(txn) = message.txn() else { continue };
         let running = &state.lanes[usize::from(txn.lane)];
-        // About an older transaction: its answer is known to everybody, and nobody acts on it.
+        // All nodes know the outcome of an older transaction, and none acts on its messages.
         if txn.round < running.round {
             continue;
         }

@@ -7,8 +7,8 @@
 //!
 //! # What this model leaves out
 //! - Everything that [`two_phase_commit`] leaves out.
-//! - Acknowledgements: `Begin` is enabled once every manager has the outcome of the transaction before, which
-//!   is what the acknowledgements stand for.
+//! - Acknowledgments: `Begin` is enabled once every manager has the outcome of the transaction before, which
+//!   is what the acknowledgments stand for.
 //! - Which free lane a transaction takes, and clients.
 //! - Messages about older transactions of a lane: nobody may act on them.
 
@@ -181,7 +181,7 @@ impl Model for Transactions {
             self.one.enabled(&running.state, &mut actions);
             for action in &actions {
                 match *action {
-                    // Once, from the first instance.
+                    // Crashes and restarts affect all instances, so list them only for the first.
                     One::Crash(node) if at == 0 => out.push(Action::Crash(node)),
                     One::Restart(node) if at == 0 => out.push(Action::Restart(node)),
                     One::Crash(_) | One::Restart(_) => {}
@@ -235,7 +235,7 @@ impl Instances for Transactions {
     }
 }
 
-/// Those of one transaction, in their order, and one more.
+/// The transitions of one transaction, in their order, and then `Begin`.
 static TRANSITIONS: [&str; One::NAMES.len() + 1] = {
     let mut names = ["Begin"; One::NAMES.len() + 1];
     let mut at = 0;
@@ -246,19 +246,19 @@ static TRANSITIONS: [&str; One::NAMES.len() + 1] = {
     names
 };
 
-/// Whether the property that has this position among those of one transaction holds in every instance.
+/// Whether the single-transaction property at `position` holds in every instance.
 fn every(model: &Transactions, state: &State, position: usize) -> bool {
     let property = &model.one.properties()[position];
     state.lanes().iter().all(|lane| (property.holds)(&model.one, &lane.state))
 }
 
-/// Whether it holds in some instance.
+/// Whether the single-transaction property at `position` holds in some instance.
 fn some(model: &Transactions, state: &State, position: usize) -> bool {
     let property = &model.one.properties()[position];
     state.lanes().iter().any(|lane| (property.holds)(&model.one, &lane.state))
 }
 
-/// Those of one transaction, in their order, and one more.
+/// The properties of one transaction, in their order, and then `lane-used-again`.
 static PROPERTIES: [Property<Transactions>; 6] = [
     Property { name: "consistent", kind: Kind::Always, holds: |model, state| every(model, state, 0) },
     Property {

@@ -18,17 +18,17 @@ use std::hash::Hasher;
 pub(crate) struct Projection {
     lanes: [Transaction; LANES_MAX],
     count: u8,
-    /// Where some lens wants to know which messages wait.
+    /// Present only if a lens reads the messages in flight.
     inboxes: Option<Inboxes>,
 }
 
 impl Projection {
-    /// Of so many lanes; `reads_inboxes` where some lens wants to know which messages wait.
+    /// A projection of `count` lanes. `reads_inboxes` says whether a lens reads the messages in flight.
     pub(crate) fn new(count: u8, reads_inboxes: bool) -> Self {
         Self { count, inboxes: reads_inboxes.then(Inboxes::default), ..Self::default() }
     }
 
-    /// Takes over what a step changed; a step that touches every node sets everything.
+    /// Updates the nodes that a step has touched.
     pub(crate) fn refresh(&mut self, seen: &Seen<'_, TwoPhaseCommit>, sent: &[MessageId]) {
         for (at, transaction) in self.lanes[..usize::from(self.count)].iter_mut().enumerate() {
             transaction.refresh(seen, at);
@@ -57,13 +57,13 @@ pub(crate) struct Transaction {
     waiting: [u32; NODES_MAX],
     /// Nodes whose lane changed in the last step, or that stopped or started.
     changed: u64,
-    /// Nodes for which other messages wait than before, in kinds and relations, or that changed.
-    stirred: u64,
+    /// The nodes in `changed`, and those whose set of waiting messages has changed.
+    changed_with_inbox: u64,
     delivered: Option<Delivered>,
 }
 
 impl Transaction {
-    /// Takes over what the step did to the nodes' lane numbered `at`.
+    /// Updates the lane numbered `at` of each node that the step has touched.
     fn refresh(&mut self, seen: &Seen<'_, TwoPhaseCommit>, at: usize) {
         self.count = seen.views.len() as NodeId;
         self.changed = self.up ^ seen.up;
@@ -86,13 +86,13 @@ impl Transaction {
         if seen.node.is_none() && seen.input.is_none() && seen.touched.count_ones() == u32::from(self.count) {
             self.changed = seen.touched;
         }
-        self.stirred = self.changed;
+        self.changed_with_inbox = self.changed;
     }
 
-    /// Notes that for `to` wait those messages.
+    /// Records the set of messages that wait for `to`.
     fn inbox(&mut self, to: NodeId, waiting: u32) {
         if std::mem::replace(&mut self.waiting[usize::from(to)], waiting) != waiting {
-            self.stirred |= 1 << to;
+            self.changed_with_inbox |= 1 << to;
         }
     }
 
@@ -168,7 +168,8 @@ impl Replicas for Transaction {
     }
 }
 
-/// Messages of older rounds are kept, as relation 0: acting on them is what goes wrong here.
+/// Messages of older rounds are kept, as relation 0, because acting on them is a typical bug of this
+/// protocol.
 impl Inbox for Transaction {
     fn waiting(&self, to: NodeId, each: &mut dyn FnMut(WaitingMessage)) {
         let set = self.waiting[usize::from(to)];
@@ -226,7 +227,7 @@ impl<L> Each<L> {
 
     /// A lens over nodes and what waits for them.
     pub(crate) fn inbox(lens: L) -> Self {
-        Self { lens, touched: |transaction| transaction.stirred }
+        Self { lens, touched: |transaction| transaction.changed_with_inbox }
     }
 }
 

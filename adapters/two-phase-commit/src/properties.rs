@@ -19,20 +19,20 @@ struct Outcomes {
 #[derive(Clone, Debug)]
 pub(crate) struct Properties {
     lanes: [Outcomes; LANES_MAX],
-    /// For each node and lane, the last outcome or promise it stood for: round and phase. A promise is kept
-    /// until the outcome is known.
-    stood: Vec<[(u32, Phase); LANES_MAX]>,
+    /// For each node and lane, the last round and phase in which it was prepared or decided. A prepared node
+    /// must stay so until it knows the outcome.
+    promised: Vec<[(u32, Phase); LANES_MAX]>,
 }
 
 impl Properties {
     pub(crate) fn new(managers: NodeId) -> Self {
-        Self { lanes: Default::default(), stood: vec![Default::default(); usize::from(managers) + 1] }
+        Self { lanes: Default::default(), promised: vec![Default::default(); usize::from(managers) + 1] }
     }
 
     /// A new execution.
     pub(crate) fn reset(&mut self) {
         self.lanes = Default::default();
-        self.stood.fill(Default::default());
+        self.promised.fill(Default::default());
     }
 
     /// Counts the votes among the messages of a step that a crash has cut short. No view shows them.
@@ -52,30 +52,30 @@ impl Properties {
         let node = seen.node.filter(|node| seen.up & (1 << node) != 0)?;
         let everyone = ((1_u32 << (seen.system.managers() + 1)) - 2) as u16;
         for (at, lane) in seen.views[usize::from(node)].lanes().iter().enumerate() {
-            let stood = &mut self.stood[usize::from(node)][at];
-            let changed = lane.round == stood.0 && lane.phase != stood.1;
-            if stood.1.decided() && (lane.round < stood.0 || changed) {
+            let promised = &mut self.promised[usize::from(node)][at];
+            let changed = lane.round == promised.0 && lane.phase != promised.1;
+            if promised.1.decided() && (lane.round < promised.0 || changed) {
                 return Some(Violation::new(
                     "durability",
                     "outcome-kept",
                     format!(
                         "n{} had {:?} t{}.{} and now has {:?} t{}.{}",
                         node + 1,
-                        stood.1,
+                        promised.1,
                         at + 1,
-                        stood.0,
+                        promised.0,
                         lane.phase,
                         at + 1,
                         lane.round
                     ),
                 ));
             }
-            if stood.1 == Phase::Prepared && lane.round > stood.0 {
-                let text = format!("n{} is prepared in t{}.{} and leaves it", node + 1, at + 1, stood.0);
+            if promised.1 == Phase::Prepared && lane.round > promised.0 {
+                let text = format!("n{} is prepared in t{}.{} and leaves it", node + 1, at + 1, promised.0);
                 return Some(Violation::new("durability", "prepared-kept", text));
             }
             if lane.phase.decided() || lane.phase == Phase::Prepared {
-                *stood = (lane.round, lane.phase);
+                *promised = (lane.round, lane.phase);
             }
             let known = &mut self.lanes[at];
             if lane.phase != Phase::Idle || lane.voted {

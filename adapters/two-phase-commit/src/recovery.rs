@@ -1,28 +1,28 @@
-//! What two-phase commit promises once faults have stopped.
+//! The liveness check of two-phase commit.
 //!
-//! The coordinator must come back: a manager that has voted yes cannot go on without it (the protocol blocks). With it
-//! every transaction ends at every node that is back, whichever managers stay away: votes that are missing abort it,
-//! and who waits for an outcome asks. A transaction that began since ends too, where all managers are back: a manager
-//! that stays away does not acknowledge, so that its lane is not free again.
+//! The coordinator must come back, because a manager that has voted yes blocks without it. Then every open
+//! transaction must end at every running node, whichever managers stay down: missing votes abort it, and a
+//! waiting manager asks for the outcome. A new transaction must end only if all managers are back, since a
+//! lane is not free until all have acknowledged.
 
 use crate::state::{COORDINATOR, LANES_MAX, Lane, Phase, View};
 use crate::system::TwoPhaseCommit;
 use misrule_world::{Core, NodeId, Recovering, Recovers, Recovery};
 
-/// Rounds of the timers vote-timeout, resend and ask-outcome. A vote is there after three: the way to the manager, its
-/// flush, the way back.
+/// The periods of the timers `vote-timeout`, `resend` and `ask-outcome`, in rounds. A vote takes three
+/// rounds: the request, the manager's flush, and the reply.
 const TIMER_ROUNDS: [u32; 3] = [12, 4, 6];
 
 /// The rounds of the lanes of each node when the recovery began.
 #[derive(Debug)]
-pub(crate) struct Begun(Vec<[u32; LANES_MAX]>);
+pub(crate) struct Liveness(Vec<[u32; LANES_MAX]>);
 
-impl Begun {
+impl Liveness {
     pub(crate) fn new(managers: NodeId) -> Self {
         Self(vec![[0; LANES_MAX]; usize::from(managers) + 1])
     }
 
-    /// Takes note of where each node is.
+    /// Records the current round of each node's lanes.
     pub(crate) fn take(&mut self, views: &[View]) {
         for (begun, view) in self.0.iter_mut().zip(views) {
             *begun = view.lanes.map(|lane| lane.round);
@@ -49,7 +49,7 @@ fn is_open(lane: &Lane) -> bool {
     lane.pending.is_some() || matches!(lane.phase, Phase::Preparing | Phase::Prepared)
 }
 
-impl Recovers<TwoPhaseCommit> for Begun {
+impl Recovers<TwoPhaseCommit> for Liveness {
     fn policy(&self) -> Recovery {
         Recovery {
             may_stay_down: self.managers(),

@@ -1,4 +1,4 @@
-//! What nodes say and know: messages, records on disk, the state of one node.
+//! Messages, disk records, and the state of one node.
 
 use crate::bugs::Bug;
 use misrule_world::{Context, DiskError, DiskHandle, Fields, NodeId};
@@ -20,7 +20,7 @@ pub(crate) const RESEND: u8 = 1;
 /// Timer of a manager: asks everybody for the outcome.
 pub(crate) const ASK_OUTCOME: u8 = 2;
 
-/// Local step: syncs the disk and then says what the records allow to say (group commit).
+/// The local step that syncs the disk, and then sends the messages that waited for it (group commit).
 pub(crate) const FLUSH: u8 = 0;
 
 /// Draw of a manager: 0 is a vote against.
@@ -47,7 +47,7 @@ impl Debug for Txn {
 /// What nodes send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// A manager passes a client's wish for a transaction on to the coordinator.
+    /// A manager forwards a client's request for a transaction to the coordinator.
     Submit,
     /// The coordinator asks for a vote.
     Prepare(Txn),
@@ -93,7 +93,7 @@ impl Message {
     }
 }
 
-/// How far a node is with the transaction of a lane, as far as its disk says.
+/// The durable phase of a transaction at one node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Phase {
     /// Nothing is on disk.
@@ -154,7 +154,7 @@ impl Record {
 pub struct Lane {
     /// The round; 0 before the first.
     pub round: u32,
-    /// What the disk says for sure, and what was therefore said to others.
+    /// The durable phase, which is the one that other nodes may have heard of.
     pub phase: Phase,
     /// A record that waits for the sync. Nobody is told of it before.
     pub pending: Option<Record>,
@@ -168,11 +168,11 @@ pub struct Lane {
     pub voted: bool,
     /// Manager: has the outcome from the coordinator, not from its own vote.
     pub told: bool,
-    /// The node has restarted since the disk came to say what it says.
+    /// Whether the node has restarted since it reached this phase.
     pub recovered: bool,
-    /// How many votes were counted, how often the outcome was asked for or sent again: what planted bugs go by.
+    /// For planted bugs: how many votes were counted, or how often the outcome was asked for or resent.
     pub count: u8,
-    /// Coordinator: whose votes came too late, and itself after a second restart: what planted bugs go by.
+    /// For planted bugs: the managers whose votes came too late, plus the coordinator after a second restart.
     pub late: u16,
 }
 

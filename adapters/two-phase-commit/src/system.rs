@@ -67,8 +67,8 @@ impl System for TwoPhaseCommit {
         } else {
             manager::handle(node, &input, cx)
         };
-        // Whether a failed write is on the disk is not known before the next start, and a second sync may claim
-        // what the first one lost: the node says nothing more.
+        // After a disk error the node stays silent. Only the next start shows whether a failed write reached
+        // the disk, and a second sync may report success for data that the first one lost.
         node.stopped = done.is_err();
     }
 
