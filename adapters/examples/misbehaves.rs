@@ -1,5 +1,5 @@
-//! A target whose requests each make one of the checkers that every target has fail: two nodes that count, and a
-//! model of the count. `adapters/tests/it/checkers.rs` replays schedules on it.
+//! A target whose requests each fail one of the built-in checkers: two nodes that count, and a model of the
+//! count. `adapters/tests/it/checkers.rs` replays schedules on it.
 
 use misrule::{
     Argument, BootError, Checker, Choice, Context, Event, Fields, Follower, Input, Kind, LensSet, Mapping,

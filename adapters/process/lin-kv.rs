@@ -29,8 +29,10 @@ impl Node {
             }
             "ask" => {
                 let reply = self.execute(&body["request"]);
-                let told = json!({ "type": "tell", "client": body["client"], "request": body["request"], "reply": reply });
-                Some((from.to_owned(), told))
+                let response = json!({
+                    "type": "tell", "client": body["client"], "request": body["request"], "reply": reply
+                });
+                Some((from.to_owned(), response))
             }
             "tell" => {
                 self.remember(&body["request"], &body["reply"]);

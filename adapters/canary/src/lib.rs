@@ -51,7 +51,7 @@ enum AtBound {
 struct PingPong {
     vocabulary: Vocabulary,
     at_bound: AtBound,
-    misdeed: Option<Misdeed>,
+    misbehavior: Option<Misbehavior>,
 }
 
 /// A node.
@@ -62,7 +62,7 @@ struct Node {
     repeats: u32,
 }
 
-/// So many repeats in one life of a node are rare.
+/// A node misbehaves at this many repeats since its start, which few executions reach.
 const REPEATS_MAX: u32 = 150;
 
 /// The projection of a node.
@@ -82,10 +82,10 @@ impl Fields for View {
 struct Count(u32);
 
 impl PingPong {
-    fn new(at_bound: AtBound, misdeed: Option<Misdeed>) -> Self {
+    fn new(at_bound: AtBound, misbehavior: Option<Misbehavior>) -> Self {
         let vocabulary =
             Vocabulary { nodes: 2, kinds: vec!["Count"], timers: vec!["resend"], ..Vocabulary::default() };
-        Self { vocabulary, at_bound, misdeed }
+        Self { vocabulary, at_bound, misbehavior }
     }
 }
 
@@ -112,8 +112,8 @@ impl System for PingPong {
             Input::Message { message: Count(count), .. } => {
                 node.repeats += u32::from(node.count == count);
                 node.count = count;
-                if let Some(misdeed) = self.misdeed.filter(|_| node.repeats == REPEATS_MAX) {
-                    misdeed();
+                if let Some(misbehavior) = self.misbehavior.filter(|_| node.repeats == REPEATS_MAX) {
+                    misbehavior();
                 }
                 let next =
                     if self.at_bound == AtBound::StartsAgain && count >= COUNT_MAX { 0 } else { count + 1 };
@@ -178,8 +178,8 @@ impl Checker<PingPong> for Bound {
     }
 }
 
-/// What a target can do to its process, by name.
-const MISDEEDS: [(&str, Misdeed); 7] = [
+/// The ways in which a target can harm its process, by name.
+const MISBEHAVIORS: [(&str, Misbehavior); 7] = [
     ("aborts", || std::process::abort()),
     ("overflows-stack", || {
         std::hint::black_box(deeper(0));
@@ -198,9 +198,10 @@ const MISDEEDS: [(&str, Misdeed); 7] = [
     }),
 ];
 
-type Misdeed = fn();
+type Misbehavior = fn();
 
-/// The one misdeed that leaves the process alone: the count beyond the bound is an error, and no failure.
+/// The only misbehavior that leaves the process alone: a count beyond the bound is then an error, not a
+/// failure.
 const UNSUPPORTED: &str = "calls-unsupported";
 
 fn deeper(depth: u64) -> u64 {
@@ -208,7 +209,8 @@ fn deeper(depth: u64) -> u64 {
     if frame[0] == u64::MAX { 0 } else { deeper(frame[0] + 1) + frame[1] }
 }
 
-/// Takes long, once in a process, and asks whether to stop as a checker does. That is no hang.
+/// Runs for a long time, once per process, and polls for cancellation as a checker does. That must not count
+/// as a hang.
 #[expect(clippy::disallowed_methods, reason = "it must outlast --hang-after on any machine")]
 fn search(time: Duration) {
     static ONCE: Once = Once::new();
@@ -235,15 +237,16 @@ fn canary(name: &'static str, at_bound: AtBound) -> Target {
             }
         }
         let word = setup.settings.word("misbehaves");
-        let misdeed = MISDEEDS.iter().find(|(name, _)| *name == word).map(|(_, misdeed)| *misdeed);
-        Ok((PingPong::new(at_bound, misdeed), Bound { lenses, is_unsupported: word == UNSUPPORTED }))
+        let misbehavior =
+            MISBEHAVIORS.iter().find(|(name, _)| *name == word).map(|(_, misbehavior)| *misbehavior);
+        Ok((PingPong::new(at_bound, misbehavior), Bound { lenses, is_unsupported: word == UNSUPPORTED }))
     })
     .version(env!("CARGO_PKG_VERSION"))
     .contract("reorder+loss+dup")
     .properties(&[("count-bounded", "No node counts beyond the bound.")])
     .setting(Setting::words(
         "misbehaves",
-        std::iter::once("no").chain(MISDEEDS.map(|(name, _)| name)).chain([UNSUPPORTED]).collect(),
+        std::iter::once("no").chain(MISBEHAVIORS.map(|(name, _)| name)).chain([UNSUPPORTED]).collect(),
         "no",
         "what the target does to its process after some repeated messages",
     ))

@@ -1,7 +1,7 @@
 //! A replicated key-value service on tokio as a target. `service.rs` is the service, as one would write it without misrule;
 //! this file is its adapter.
 
-// What the service uses in the place of tokio's own.
+// The service uses these in place of tokio's own.
 use misrule_tokio::{fs, net, select, spawn};
 
 mod service;
@@ -48,7 +48,7 @@ pub fn tokio_kv() -> Target {
         let has_directories = node.setting(TOKIO_RULES) != "1";
         async move {
             if has_directories {
-                // As whoever installs the service would.
+                // Create the data directory, as an installer would.
                 fs::create_dir_all("data").await?;
                 sync_folder(".".as_ref()).await?;
             }

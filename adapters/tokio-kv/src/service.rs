@@ -22,7 +22,7 @@ pub(crate) const CLIENTS: u16 = 7000;
 /// The node before this one in the chain connects here.
 const CHAIN: u16 = 7001;
 
-/// How long a node waits before it connects again, and between two signs of life.
+/// The delay before a reconnect, and between two keepalives.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// A bug to plant.
@@ -175,7 +175,8 @@ impl Node {
         Ok("OK".to_owned())
     }
 
-    /// Stores a write, unless it should be at a place that is taken. Returns how many there are.
+    /// Stores a write, unless `place` names another position than the next. Returns the number of stored
+    /// writes.
     async fn store(&self, place: Option<usize>, entry: Entry) -> io::Result<usize> {
         let mut file = self.file.lock().await;
         let count = *self.stored.borrow();
@@ -196,7 +197,7 @@ impl Node {
         Ok(count + 1)
     }
 
-    /// The writes from a place on, as the next node wants them.
+    /// Encodes the writes from position `place` on, for the next node.
     fn lines_from(&self, place: usize) -> Vec<String> {
         let entries = self.entries.lock().expect("no task panics with the lock");
         let new = entries.iter().enumerate().skip(place);
@@ -210,7 +211,8 @@ impl Node {
         let greeting = if self.config.bug == Bug::GreetingHasNoDeadline {
             lines.next(&mut reader).await?
         } else {
-            // The next node may have crashed before it said anything, and nobody tells this one, which says nothing either.
+            // The next node may crash before its greeting. This node sends nothing meanwhile, so no reset
+            // would wake it.
             timeout(5 * PAUSE, lines.next(&mut reader)).await??
         };
         let mut sent = number(greeting)?;
@@ -221,7 +223,8 @@ impl Node {
             select! {
                 line = lines.next(&mut reader) => {
                     let count = number(line?)?;
-                    self.acknowledged.send_if_modified(|last| std::mem::replace(last, count.max(*last)) < count);
+                    self.acknowledged
+                        .send_if_modified(|last| std::mem::replace(last, count.max(*last)) < count);
                 }
                 _ = stored.changed() => {}
                 // If the next node has started again, it resets the connection now.

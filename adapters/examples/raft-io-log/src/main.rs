@@ -26,7 +26,7 @@ struct Store {
 }
 
 impl Store {
-    /// Applies a record: at once where the crate writes it, and again after a crash. Its length says what it is.
+    /// Applies a record, when the crate writes it and again after a crash. Its length gives its kind.
     fn apply(&mut self, record: &[u64]) -> Result<()> {
         match *record {
             [] => Ok(()),
@@ -147,7 +147,7 @@ impl System for Cluster {
             }),
             // A node whose disk fails does nothing until it is started again.
             Err(Error::Storage { .. }) => server.halted = true,
-            // It does not lead, or another change of the members is under way.
+            // The node does not lead, or another membership change is under way.
             Err(Error::NotLeader { .. } | Error::ConfigInProgress) => {}
             Err(error) => panic!("{error}"),
         }

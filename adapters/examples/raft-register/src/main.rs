@@ -97,13 +97,13 @@ impl Node {
     }
 }
 
-/// Puts an entry into the log: whatever stands there and behind it is gone.
+/// Puts an entry into the log, in place of all entries from its index on.
 fn store(storage: &MemStorage, log: &mut Log, entry: &RaftEntry) {
     storage.wl().append(std::slice::from_ref(entry)).expect("entries follow each other");
     log.put(entry.index, entry.term, &entry.data[..]);
 }
 
-/// A record on the disk: a tag, and what the crate wants to be kept.
+/// A record on the disk: a tag, and an entry or a hard state.
 fn record(tag: u8, message: &impl protobuf::Message) -> Vec<u8> {
     let mut bytes = vec![tag];
     message.write_to_vec(&mut bytes).expect("memory takes all");
@@ -145,10 +145,10 @@ impl System for Register {
         if node.halted {
             return;
         }
-        // What the crate refuses, such as a request where nobody leads, it drops: clients ask again.
+        // The crate drops inputs that it refuses, such as a request without a leader. Clients retry.
         let _ = match input {
             Input::Message { message, .. } => {
-                // Word of the leader puts the next election off, but not of one that was replaced.
+                // A message from the current leader postpones the next election.
                 let leads = matches!(message.msg_type, Type::MsgAppend | Type::MsgHeartbeat);
                 if leads && message.term >= node.raft.raft.term {
                     cx.set_timer(ELECTION);
@@ -196,7 +196,7 @@ impl System for Register {
     }
 }
 
-/// All that the kit for replicated logs needs.
+/// Describes a node to the checkers for replicated logs.
 impl Replicated for Register {
     fn replica(&self, view: &View) -> Replica {
         view.replica

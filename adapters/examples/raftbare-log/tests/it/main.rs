@@ -20,8 +20,8 @@ fn a_known_failure_does_not_end_the_search() {
 fn the_lens_of_waiting_messages_sees_a_branch_as_its_replay() {
     let directory = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("raftbare-waiting");
     _ = std::fs::remove_dir_all(&directory);
-    let fuzz = "fuzz --strategy frontier --lens waiting@impl --seed 1 --steps 6000 --workers 0 --stop-after 0 \
-                --no-minimize --no-explain --snapshots compare --out";
+    let fuzz = "fuzz --strategy frontier --lens waiting@impl --seed 1 --steps 6000 --workers 0 --stop-after \
+        0 --no-minimize --no-explain --snapshots compare --out";
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_raftbare-log"));
     let output = command.args(fuzz.split(' ')).arg(&directory).output().unwrap();
     let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
