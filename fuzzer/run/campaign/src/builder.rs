@@ -61,7 +61,7 @@ impl Campaign {
     /// Overrides what the network, disks and clocks guarantee: `"fifo,no-crash"`. A second call overrides only the
     /// parts that it names.
     pub fn contract(mut self, words: &str) -> Self {
-        // Bad words stay, so that `run` reports them.
+        // If the words of an earlier call are invalid, keep them, so that `run` reports them.
         if let Ok(earlier) = self.target.contract.overridden(self.options.contract.as_deref().unwrap_or("")) {
             self.target.contract = earlier;
             self.options.contract = Some(words.to_owned());
@@ -229,13 +229,14 @@ impl Campaign {
         }
     }
 
-    /// Like [`run`](Self::run), but returns what keeps the campaign from running.
+    /// Like [`run`](Self::run), but returns an error instead of panicking.
     ///
     /// # Errors
     /// An option that the target does not take, a schedule or a specification that cannot be read, an evaluation error in the
     /// specification, a call of a node that is not simulated, or a file that cannot be written.
     pub fn try_run(self) -> Result<CampaignResult, Error> {
-        // Executions seed the random generators of their thread. Those of the test must stay random.
+        // Executions seed the random generators of their thread. A separate thread keeps the test's own
+        // generators random.
         let name = thread::current().name().unwrap_or("campaign").to_owned();
         thread::scope(|scope| {
             let thread =
@@ -275,7 +276,7 @@ impl Campaign {
         Ok(result)
     }
 
-    /// A budget of nothing would pass without testing.
+    /// Refuses a budget of zero, which would pass without testing anything.
     fn check_budgets(&self) -> Result<(), Error> {
         let Options { steps, executions, time, steps_max, .. } = self.options;
         if steps == Some(0) || executions == Some(0) || time == Some(Duration::ZERO) {

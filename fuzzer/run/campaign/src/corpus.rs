@@ -6,7 +6,7 @@ use misrule_files::listing::schedules_in;
 use misrule_files::schedules::{self, Loaded};
 use misrule_files::spec::Spec;
 use misrule_files::{commands, folder};
-use misrule_host::brake::Brake;
+use misrule_host::deadline::Deadline;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
@@ -34,7 +34,7 @@ impl Corpus {
             if coverage::is_named_by_content(&path)
                 && header.as_ref().is_some_and(|it| it.expect == Expectation::None)
             {
-                // `--corpus` was given this directory.
+                // The file belongs to a coverage corpus: the user passed this directory to `--corpus`.
                 continue;
             }
             if header.is_some_and(|header| commands::of(plan.target, &header.settings) != own) {
@@ -56,14 +56,14 @@ impl Corpus {
 }
 
 /// The schedules as the search replays them.
-pub(crate) fn entries(corpus: &[Loaded<'_>], brake: &Brake) -> Vec<Entry> {
+pub(crate) fn entries(corpus: &[Loaded<'_>], deadline: &Deadline) -> Vec<Entry> {
     let entry = |loaded: &Loaded<'_>| Entry {
         name: loaded.path.clone(),
         setup: loaded.setup.clone(),
         seed: loaded.file.header.seed,
         schedule: loaded.file.schedule.clone(),
         expect: loaded.file.header.expect.clone(),
-        target: Some(brake.on(&loaded.attached)),
+        target: Some(deadline.wrap_target(&loaded.attached)),
     };
     corpus.iter().map(entry).collect()
 }

@@ -1,4 +1,5 @@
-//! Minimizes a schedule that ends its process. Each attempt runs in a worker, which writes down what it executes.
+//! Minimizes a schedule that ends its process. Each attempt runs in a worker, which records its choices in a
+//! journal.
 
 use crate::options::Limits;
 use crate::pool::{Event, Order, Pool, read_journal};
@@ -71,7 +72,7 @@ pub fn minimize(
 /// Runs attempts in a worker.
 struct Attempter<'a> {
     pool: Pool,
-    /// The fingerprint of the death that counts.
+    /// The fingerprint of the failure to reproduce.
     wanted: String,
     spec: Option<Spec>,
     journal: &'a Path,

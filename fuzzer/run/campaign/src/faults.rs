@@ -5,7 +5,8 @@ use crate::vary;
 use misrule_search::Summary;
 use misrule_world::{ChoiceKind, Contract, DiskEvents, DiskOutcome, FaultProfile, On, Role};
 
-/// Their words, as in the summary's other counts. `crash-point` stands for a crash inside a call.
+/// The names of those faults, as in the summary's other counts. `crash-point` stands for a crash inside a
+/// call.
 pub fn never_happened(summary: &Summary, plan: &Plan<'_>) -> Vec<&'static str> {
     let contracts = vary::contracts(&plan.search.varied, plan.setup.contract);
     missing(summary, &contracts, plan.search.faults)
@@ -14,7 +15,8 @@ pub fn never_happened(summary: &Summary, plan: &Plan<'_>) -> Vec<&'static str> {
 fn missing(summary: &Summary, contracts: &[Contract], profile: FaultProfile) -> Vec<&'static str> {
     let is_allowed = |kind| profile.draws(kind) && contracts.iter().any(|contract| contract.allows(kind));
     let has_happened = |kind: ChoiceKind| summary.choices[kind as usize].applied > 0;
-    // Faults of links mean nothing to a system without messages, and those of disks to one that never writes.
+    // Network faults do not apply to a system without messages, nor disk faults to a system that never
+    // writes.
     let applies = |kind: ChoiceKind| {
         has_happened(ChoiceKind::Deliver) || !matches!(kind.row().on, On::Link | On::Message)
     };
@@ -31,9 +33,9 @@ fn missing(summary: &Summary, contracts: &[Contract], profile: FaultProfile) -> 
         words.push("crash-point");
     }
     for (outcome, word) in DiskOutcome::ALL {
-        let may_strike =
+        let is_possible =
             is_allowed(ChoiceKind::Disk) && contracts.iter().any(|contract| contract.disk.allows(outcome));
-        if may_strike && !events.contains(outcome.into()) {
+        if is_possible && !events.contains(outcome.into()) {
             words.push(word);
         }
     }

@@ -1,4 +1,4 @@
-//! What a campaign counted while its specification followed, for the terminal, programs and the page.
+//! The statistics of a campaign's specification, for the terminal, JSON and the campaign's page.
 
 use crate::plan::Plan;
 use crate::watch::count;
@@ -15,9 +15,9 @@ pub struct Followed {
     counts: SpecCounts,
     /// All executions of the campaign.
     executions: u64,
-    /// What the specification has and misrule skips.
+    /// Notes on the parts of the specification that misrule skips.
     notes: Vec<String>,
-    /// The properties that are not checked whole, unless the user has accepted that.
+    /// The properties that are only partly checked. Empty with `--skip-liveness`.
     unchecked: Vec<String>,
 }
 
@@ -56,7 +56,7 @@ impl Followed {
             .then(|| format!("a campaign cannot check all of {names}; --skip-liveness accepts that"))
     }
 
-    /// What keeps a campaign without a failure from meaning much.
+    /// Warnings that the specification checked too little for a pass to mean much.
     pub(crate) fn problems(&self) -> Vec<String> {
         let all = self.counts.executions;
         if all == 0 && self.executions > 0 {

@@ -46,7 +46,7 @@ pub(crate) fn without_adaptive(
     Ok(((!names.is_empty()).then(|| names.join(",")), !words.is_empty()))
 }
 
-/// The value of `--lens` that asks for these.
+/// The value of `--lens` that selects these lenses.
 pub(crate) fn spelled(lenses: &[String], adapts: bool) -> String {
     match (lenses, adapts) {
         ([], _) => "none".to_owned(),
@@ -63,11 +63,11 @@ pub(crate) fn resolved(
     lens: Option<&str>,
     strategy: &str,
 ) -> Result<Vec<String>, Error> {
-    let may_model_judge = asked.conformance != Some(Conformance::Off) && asked.until.is_empty();
-    let mut lenses = resolve::lenses(attached, settings, lens, strategy, may_model_judge)?;
+    let may_model_refuse = asked.conformance != Some(Conformance::Off) && asked.until.is_empty();
+    let mut lenses = resolve::lenses(attached, settings, lens, strategy, may_model_refuse)?;
     if asked.corpus.is_some() && lens.is_none() && lenses.is_empty() {
         // The strategy needs no coverage, but the corpus does.
-        lenses = resolve::lenses(attached, settings, None, STRATEGIES[0].name, may_model_judge)?;
+        lenses = resolve::lenses(attached, settings, None, STRATEGIES[0].name, may_model_refuse)?;
     }
     if let Some(goal) = asked.goal.as_ref().filter(|_| !lenses.is_empty()) {
         goals::add_lenses(attached, settings, goal, &mut lenses);
@@ -96,7 +96,7 @@ pub fn in_words(summary: &Summary) -> String {
     format!("guiding    {}; {lens} {word} after {} steps\n", guiding(summary).join(", "), grouped(*steps))
 }
 
-/// What guides the search and each change of that, for programs.
+/// The guiding lenses and each change of granularity, as JSON.
 pub fn as_json(summary: &Summary) -> Value {
     let change = |(steps, change): &(u64, Change)| {
         let (word, lens, facet) = parts(*change, summary);

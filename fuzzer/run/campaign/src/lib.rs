@@ -9,7 +9,7 @@
 //! | layer | modules |
 //! | --- | --- |
 //! | a campaign in a test | `builder`, `regressions`, `result` |
-//! | what commands call | `run`, [`regress`], [`survey`], [`fatal`], [`minimizing`] |
+//! | what commands call | `run`, [`regress`], [`corpus_coverage`], [`fatal`], [`minimizing`] |
 //! | the campaign loop | `supervisor`, `store`, [`steady`], [`problems`], [`followed`] |
 //! | worker processes | [`pool`] |
 //! | what a worker does with one file | `entry`, `corpus`, [`coverage`] |
@@ -21,6 +21,7 @@
 
 mod builder;
 mod corpus;
+pub mod corpus_coverage;
 pub mod coverage;
 mod entry;
 pub mod exchange;
@@ -39,11 +40,10 @@ pub mod regress;
 mod regressions;
 mod result;
 mod run;
-mod scout;
 pub mod steady;
 mod store;
 mod supervisor;
-pub mod survey;
+mod unseeded;
 pub mod vary;
 mod verdict;
 pub mod watch;

@@ -1,11 +1,11 @@
-//! Minimizing in this process: tells on the terminal how far it is, and says when its best schedule is worth
-//! a file.
+//! Minimizes in this process. Shows the progress on the terminal, and decides when to save the best schedule
+//! so far.
 
 use misrule_engine::{Attempts, Budget, Failure};
 use misrule_files::failures::{Saved, Saver};
 use misrule_files::folder::{AS_FOUND, MINIMIZED, Name};
-use misrule_host::brake::{Brake, MINIMIZE_FOR};
 use misrule_host::clock::Stopwatch;
+use misrule_host::deadline::{Deadline, MINIMIZE_FOR};
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_host::session::Session;
@@ -13,12 +13,12 @@ use misrule_report::terminal::grouped;
 use misrule_world::{Choice, Run, Violation};
 use std::time::Duration;
 
-/// Between two progress lines on a terminal, where the line is rewritten, and between two files.
+/// The interval between updates of the progress line on a terminal, and between saves.
 const EVERY: Duration = Duration::from_millis(500);
-/// Between two progress lines elsewhere.
+/// The interval between progress lines if standard error is not a terminal.
 const LINE_EVERY: Duration = Duration::from_secs(10);
 
-/// A minimization that goes on.
+/// The progress of a running minimization.
 pub struct Minimizing {
     property: String,
     steps_found: usize,
@@ -31,7 +31,7 @@ pub struct Minimizing {
 }
 
 impl Minimizing {
-    /// A minimization that begins now, of a failure with so many steps.
+    /// Starts tracking the minimization of a failure that has `steps` steps.
     pub fn new(violation: &Violation, steps: usize, quiet: bool) -> Self {
         Self {
             property: violation.property.clone(),
@@ -44,8 +44,9 @@ impl Minimizing {
         }
     }
 
-    /// Tells of an attempt now and then. Returns the best schedule when it is shorter than the one before.
-    pub fn tell(&mut self, session: &mut Session<'_>, attempts: &Attempts<'_>) -> Option<Vec<Choice>> {
+    /// Prints the progress if that is due. Then also returns the best schedule, if it is shorter than the
+    /// last one returned.
+    pub fn update(&mut self, session: &mut Session<'_>, attempts: &Attempts<'_>) -> Option<Vec<Choice>> {
         let elapsed = self.stopwatch.elapsed();
         if elapsed < self.next {
             return None;
@@ -59,7 +60,7 @@ impl Minimizing {
             grouped(attempts.executions),
             elapsed.as_secs()
         );
-        // Progress is a service: that nobody can read it is no reason to stop.
+        // A failure to print progress is no reason to stop.
         if session.rewrite && !self.quiet {
             let _ = session.err.rewrite(&line);
         } else if !self.quiet && elapsed >= self.next_line {
@@ -93,23 +94,23 @@ pub fn examine(
     // The process may be killed while it minimizes.
     saver.keep(violation, choices, AS_FOUND)?;
     let mut minimizing = Minimizing::new(violation, choices.len(), quiet);
-    let mut trouble = None;
-    let brake = Brake::for_processes(saver.target, MINIMIZE_FOR);
+    let mut write_error = None;
+    let deadline = Deadline::if_slow(saver.target, MINIMIZE_FOR);
     let mut goes_on = |attempts: &Attempts<'_>| {
-        if let Some(better) = minimizing.tell(session, attempts) {
-            trouble = saver.keep(violation, &better, MINIMIZED).err();
+        if let Some(better) = minimizing.update(session, attempts) {
+            write_error = saver.keep(violation, &better, MINIMIZED).err();
         }
-        trouble.is_none() && !interrupt::requested() && !brake.is_pulled()
+        write_error.is_none() && !interrupt::requested() && !deadline.is_expired()
     };
     let found = choices.to_vec();
     let failure =
         Failure::examine(run, saver.seed, violation.clone(), found, Budget::default(), &mut goes_on);
     minimizing.end(session);
 
-    let brake = Brake::for_processes(saver.target, Duration::MAX);
+    let deadline = Deadline::if_slow(saver.target, Duration::MAX);
     let slot = saver.slot(&Name::new(number, violation));
-    let mut saved = saver.save(&failure, slot, &brake)?;
-    if let Some(error) = trouble.or(saved.problem.take().map(Error::Write)) {
+    let mut saved = saver.save(&failure, slot, &deadline)?;
+    if let Some(error) = write_error.or(saved.problem.take().map(Error::Write)) {
         return Err(error);
     }
     saver.discard(violation);

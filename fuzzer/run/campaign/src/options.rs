@@ -1,4 +1,4 @@
-//! What a campaign is asked to do, in the words of the flags of `fuzz`.
+//! The options of a campaign, which mirror the flags of `fuzz`.
 
 use misrule_files::spec::{Given, Spec};
 use misrule_host::session::Session;
@@ -23,7 +23,7 @@ pub struct Options {
     pub strategy: Option<String>,
     /// Lenses and signals, joined by commas.
     pub lens: Option<String>,
-    /// Contract words, over those of the target.
+    /// Contract words that override those of the target.
     pub contract: Option<String>,
     /// A fault profile: its name, its weights, or its file.
     pub faults: String,
@@ -57,7 +57,8 @@ pub struct Options {
     /// Whether a campaign may pass though it cannot check the liveness in the specification's properties.
     #[serde(default)]
     pub skip_liveness: bool,
-    /// Its files. The supervisor reads them, and everybody else gets this text.
+    /// The text of the specification. The supervisor reads the files; workers and other machines get this
+    /// copy.
     #[serde(default)]
     pub spec_text: Option<Spec>,
     /// Operators of the specification that guide the search. A plan has them among its lenses.
@@ -93,7 +94,7 @@ pub struct Options {
     /// Where to serve metrics.
     #[serde(skip)]
     pub metrics: Option<String>,
-    /// Whether other machines may read both.
+    /// Whether other machines may read the live page and the metrics.
     #[serde(skip)]
     pub public: bool,
     /// Who reads the result.

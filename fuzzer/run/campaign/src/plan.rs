@@ -9,7 +9,7 @@ use misrule_files::folder::{Folder, write};
 use misrule_files::resolve;
 use misrule_files::schedules::Loaded;
 use misrule_files::spec::{self, Skipped, Spec};
-use misrule_host::brake::Brake;
+use misrule_host::deadline::Deadline;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_host::{build, clock};
@@ -26,29 +26,29 @@ use std::time::Duration;
 /// The options of the campaign, in its run directory.
 pub const CAMPAIGN: &str = "campaign.toml";
 
-/// What a campaign is to do.
+/// A campaign with every option resolved.
 pub struct Plan<'a> {
     /// The target.
     pub target: &'a Target,
     /// The target as it runs: with the specification, if there is one.
     pub attached: Target,
-    /// Holds its runs.
-    pub(crate) brake: Brake,
-    /// What the specification has and misrule skips.
+    /// Cancels the executions of `attached`.
+    pub(crate) deadline: Deadline,
+    /// The parts of the specification that misrule skips.
     pub skipped: Skipped,
-    /// What it is opened with.
+    /// The settings, contract and lenses that the target is opened with.
     pub setup: Setup,
     /// The options with all defaults filled in. They resolve to the same plan in any directory.
     pub options: Options,
-    /// The same, as the search reads them.
+    /// The options in the form that the search reads.
     pub search: misrule_search::Options,
-    /// How many processes work for it; 0 if this one does.
+    /// The number of worker processes. With 0, this process runs the jobs.
     pub workers: usize,
     /// Whether `--vary` was given, even if there is nothing to draw.
     pub(crate) wants_to_vary: bool,
-    /// For how long it searches. The rest of its `--time`, if any, is for minimizing.
+    /// The time limit of the search. Any rest of `--time` is for minimizing.
     pub(crate) search_time: Option<Duration>,
-    /// The fault profile as it was asked for, perhaps by its file.
+    /// The value of `--faults` as given, which may name a file.
     faults: String,
     started: String,
 }
@@ -91,7 +91,8 @@ impl<'a> Plan<'a> {
             recovery: asked.recovery,
             snapshots: asked.snapshots,
             seeds: Arc::default(),
-            // A campaign that can be resumed keeps them in any case, for when the code has changed.
+            // A resumable campaign always keeps its finds, so that a new campaign can start from them after
+            // the code has changed.
             keeps_finds: asked.corpus.is_some() || workers > 0,
         };
         let options = Options {
@@ -111,12 +112,12 @@ impl<'a> Plan<'a> {
         };
         setup.lenses = lenses;
         let skipped = options.spec_text.as_ref().map(Spec::skipped).unwrap_or_default();
-        let brake = Brake::default();
-        let attached = brake.on(&attached);
+        let deadline = Deadline::default();
+        let attached = deadline.wrap_target(&attached);
         Ok(Self {
             target,
             attached,
-            brake,
+            deadline,
             skipped,
             setup,
             options,
@@ -142,7 +143,7 @@ impl<'a> Plan<'a> {
         self.options.spec_text.as_ref()
     }
 
-    /// What saves the failures of this campaign into `folder`.
+    /// A saver that writes this campaign's failures into `folder`.
     pub(crate) fn saver<'s>(
         &'s self,
         corpus: &'s [Loaded<'s>],
@@ -178,7 +179,7 @@ impl<'a> Plan<'a> {
         })
     }
 
-    /// Opens the target once, so that what cannot run is refused before a directory is made.
+    /// Opens the target once, so that invalid options are refused before a directory is made.
     pub(crate) fn check(&self) -> Result<(), Error> {
         let mut run = self.open(Combination::default())?;
         goals::check(&self.attached, &self.setup, &self.options, &mut *run)?;
@@ -202,13 +203,13 @@ impl<'a> Plan<'a> {
         setup.map_err(|error| Error::Usage(error.to_string()))
     }
 
-    /// Opens their world, with the campaign's lenses.
+    /// Opens the target with this combination and the campaign's lenses.
     pub(crate) fn open(&self, combination: Combination) -> Result<Box<dyn Run>, Error> {
         let run = misrule_search::open(&self.attached, &self.setup_of(combination)?);
         run.map_err(|error| Error::Usage(error.to_string()))
     }
 
-    /// The names of the target with these settings.
+    /// The target's vocabulary with this combination.
     pub(crate) fn vocabulary(&self, combination: Combination) -> Result<Vocabulary, Error> {
         let run = self.target.open(&Setup { lenses: Vec::new(), ..self.setup_of(combination)? });
         Ok(run.map_err(|error| Error::Usage(error.to_string()))?.vocabulary().clone())
@@ -251,7 +252,8 @@ impl<'a> Plan<'a> {
     pub(crate) fn in_words(&self, folder: &Folder, corpus: usize) -> String {
         let options = &self.options;
         let search = &self.search;
-        // Most settings of process targets are for Maelstrom's flags, and stay as they are.
+        // Most settings of process targets mirror Maelstrom's flags and keep their defaults, so those are not
+        // shown.
         let changed = resolve::stated(self.target, &self.setup.settings);
         let varies = |name: &str| search.varied.axes.iter().any(|axis| axis.name() == name);
         let is_shown = |it: &&(String, String)| {
@@ -369,7 +371,7 @@ fn spec_of(session: &Session<'_>, asked: &Options) -> Result<Option<Spec>, Error
     asked.spec.read(session)
 }
 
-/// The seed of a campaign that names none. All who join one get the same.
+/// The seed of a campaign without `--seed`. All machines that join one campaign get the same seed.
 fn drawn_seed(asked: &Options, now: Duration) -> u64 {
     match &asked.join {
         Some(url) => stable_hash(&url.rsplit('/').next()) >> 32,
@@ -377,16 +379,17 @@ fn drawn_seed(asked: &Options, now: Duration) -> u64 {
     }
 }
 
-/// Whether `--conformance` switches anything but a specification: a model, or the comparison of state machines
-/// that every replicated log declares as a cheap one.
-fn is_judged(target: &Target, settings: &Settings) -> bool {
+/// Whether `--conformance` controls a check other than a specification: a model, or the comparison of state
+/// machines that every replicated log declares as a cheap model.
+fn has_conformance_check(target: &Target, settings: &Settings) -> bool {
     resolve::is_followed(target, settings) || target.has_cheap_model
 }
 
-/// By default, a model follows every execution. But a refusal ends an execution, so half of them go without
-/// it if the campaign waits for something else. A specification is too slow to follow all.
+/// By default, a model follows every execution. But a refusal ends an execution, so with `--until` or
+/// `--goal`, half of the executions run without the model. A specification is too slow to follow all
+/// executions.
 fn conformance(asked: &Options, target: &Target, settings: &Settings) -> Conformance {
-    let is_cheap = is_judged(target, settings) && !target.has_observer();
+    let is_cheap = has_conformance_check(target, settings) && !target.has_observer();
     let follows_all = is_cheap && asked.until.is_empty() && asked.goal.is_none();
     asked.conformance.unwrap_or(if follows_all { Conformance::Always } else { Conformance::Sampled })
 }
@@ -402,7 +405,7 @@ fn check_together(
         _ if asked.stop_after == 0 && !asked.until.is_empty() => {
             "--until says when to stop, and --stop-after 0 never does".to_owned()
         }
-        (Conformance::Always, false) if !is_judged(target, settings) => {
+        (Conformance::Always, false) if !has_conformance_check(target, settings) => {
             format!("--conformance always: no model follows `{}` with these settings", target.name)
         }
         (Conformance::Off, true) if !has_spec_lens(lenses) => {

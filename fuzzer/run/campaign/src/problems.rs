@@ -1,4 +1,4 @@
-//! What a campaign exercised, and what it should have seen and has not.
+//! Counts the faults, requests and goals of a campaign, and warns about gaps in them.
 
 use crate::goals::{self, Unreached};
 use crate::plan::Plan;
@@ -13,18 +13,19 @@ use misrule_world::{
 use std::collections::BTreeMap;
 
 /// Campaigns of fewer steps are too short to say that something was never seen.
-const STEPS_TO_TELL: u64 = 1_000_000;
+const LONG_CAMPAIGN_STEPS: u64 = 1_000_000;
 
 /// After this many steps, some message should have arrived.
-const STEPS_TO_HEAR: u64 = 10_000;
+const WARM_UP_STEPS: u64 = 10_000;
 
 /// One success in this many requests is worth a warning.
 const RARELY: u64 = 100;
 
 /// Fewer requests of one kind are too few to say that none succeeds.
-const REQUESTS_TO_TELL: u64 = 30;
+const REQUESTS_MIN: u64 = 30;
 
-/// What a long campaign should have seen and has not.
+/// Warnings about undecided checks, rare successes and, in a long campaign, goals and faults that never
+/// occurred.
 pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &Unreached) -> Vec<String> {
     let mut problems = Vec::new();
     for (name, executions) in undecided(summary) {
@@ -36,7 +37,8 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
     }
     if summary.recovery.inconclusive > 0 {
         problems.push(format!(
-            "{} of {} progress checks were inconclusive: at their limit, the nodes may only have needed more time",
+            "{} of {} progress checks were inconclusive: at their limit, the nodes may only have needed \
+             more time",
             grouped(summary.recovery.inconclusive),
             grouped(summary.recovery.executions)
         ));
@@ -50,7 +52,7 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
             grouped(calls.asked)
         ));
     }
-    if summary.steps < STEPS_TO_TELL {
+    if summary.steps < LONG_CAMPAIGN_STEPS {
         return problems;
     }
     let steps = grouped(summary.steps);
@@ -76,7 +78,7 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
     problems
 }
 
-/// Says so if clients asked and never had a success. Their checkers then had nothing to check.
+/// A warning if no request of a client succeeded. The checkers then had nothing to check.
 fn nothing_succeeded(summary: &Summary, traffic: &[&Traffic]) -> Option<String> {
     let requests = || traffic.iter().flat_map(|traffic| &traffic.requests);
     let calls = summary.calls;
@@ -87,7 +89,8 @@ fn nothing_succeeded(summary: &Summary, traffic: &[&Traffic]) -> Option<String> 
     };
     (asked > 0 && succeeded == 0).then(|| {
         format!(
-            "no request of a client ever succeeded ({} asked, {} failed): this campaign tested next to nothing",
+            "no request of a client ever succeeded ({} asked, {} failed): this campaign tested next to \
+             nothing",
             grouped(asked),
             grouped(calls.failed)
         )
@@ -102,15 +105,18 @@ pub(crate) fn never_succeeded<'a>(traffic: impl Iterator<Item = &'a Traffic>) ->
         *asked += requests.asked;
         *succeeded += requests.succeeded;
     }
-    sums.retain(|_, (asked, succeeded)| *asked >= REQUESTS_TO_TELL && *succeeded == 0);
-    let told = |(name, (asked, _))| format!("no `{name}` request ever succeeded ({} asked)", grouped(asked));
-    sums.into_iter().map(told).collect()
+    sums.retain(|_, (asked, succeeded)| *asked >= REQUESTS_MIN && *succeeded == 0);
+    let sentence =
+        |(name, (asked, _))| format!("no `{name}` request ever succeeded ({} asked)", grouped(asked));
+    sums.into_iter().map(sentence).collect()
 }
 
-/// Why a campaign without a failure is no pass either. For nodes that are processes, the progress check is the main one.
+/// Why a campaign without a failure is inconclusive. For nodes that are processes, the progress check is the
+/// main check.
 pub(crate) fn decided_nothing(summary: &Summary, target: &Target, traffic: &[&Traffic]) -> Option<String> {
     let recovery = summary.recovery;
-    // Among servers that is a wrong request of the user's. Other targets have always passed with a warning.
+    // If the user configures the requests, as for servers, one that never succeeds is misconfigured. Other
+    // targets pass with a warning.
     let never = never_succeeded(traffic.iter().copied())
         .pop()
         .filter(|_| target.capabilities().has_configured_requests);
@@ -138,7 +144,7 @@ pub(crate) fn silence(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
         return Some(format!("no step was possible; {ADVICE}"));
     }
     let happened = |kind: ChoiceKind| summary.choices[kind as usize].applied > 0;
-    if summary.steps < STEPS_TO_HEAR || happened(ChoiceKind::Deliver) || happened(ChoiceKind::Request) {
+    if summary.steps < WARM_UP_STEPS || happened(ChoiceKind::Deliver) || happened(ChoiceKind::Request) {
         return None;
     }
     let vocabulary = plan.vocabulary(Combination::default()).ok()?;
@@ -161,22 +167,23 @@ pub(crate) fn unchecked(target: &Target) -> Option<String> {
     })
 }
 
-/// For a service that writes files: says so if its default disk never tears or reorders a write. Whoever has
-/// named another disk has chosen it.
-pub(crate) fn kind_disk(plan: &Plan<'_>) -> Option<String> {
+/// For a service that writes files: a warning if its default disk never tears or reorders a write. A user who
+/// named another disk gets no warning.
+pub(crate) fn lenient_disk(plan: &Plan<'_>) -> Option<String> {
     let contract = &plan.setup.contract;
     let is_default = contract.disk == plan.target.contract.disk
         && plan.search.varied.axes.iter().all(|axis| axis.subject != Subject::Contract);
-    let is_kind = contract.disk.survive == Survive::None;
-    (is_default && is_kind && contract.allows(ChoiceKind::Crash)).then(|| {
+    let is_lenient = contract.disk.survive == Survive::None;
+    (is_default && is_lenient && contract.allows(ChoiceKind::Crash)).then(|| {
         format!(
-            "the service writes files, and under `{}` a crash never tears or reorders a write; run `--contract posix-min` too",
+            "the service writes files, and under `{}` a crash never tears or reorders a write; run \
+             `--contract posix-min` too",
             contract.disk.preset.word()
         )
     })
 }
 
-/// The values of `--vary` that no execution ran with, or no progress check although all were to have one.
+/// Warnings about values of `--vary` that got no execution, or no progress check despite `--recovery always`.
 pub(crate) fn never_drawn(summary: &Summary, plan: &Plan<'_>) -> Vec<String> {
     if plan.wants_to_vary && plan.search.varied.is_empty() {
         return vec![
@@ -208,14 +215,15 @@ pub(crate) fn never_drawn(summary: &Summary, plan: &Plan<'_>) -> Vec<String> {
         .collect()
 }
 
-/// An adapter that never defers ignores the setting for batches. Other local steps of its nodes hide that.
+/// A warning if batches are on but the adapter never defers, so that the setting has no effect. Any other
+/// local step suppresses the warning.
 pub(crate) fn never_deferred(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
     let axes = &plan.search.varied.axes;
     let steps = match axes.iter().position(|axis| axis.subject == Subject::Setting(Batches::SETTING)) {
         Some(at) => summary.covered.of(at, axes[at].values.iter().position(|value| value == "on")?).steps,
         None => Batches::are_on(&plan.setup.settings).then_some(summary.steps)?,
     };
-    if steps < STEPS_TO_HEAR || summary.choices[ChoiceKind::Local as usize].applied > 0 {
+    if steps < WARM_UP_STEPS || summary.choices[ChoiceKind::Local as usize].applied > 0 {
         return None;
     }
     let has_batches = plan.vocabulary(Combination::default()).ok()?.locals.contains(&Batches::STEP);
@@ -224,20 +232,21 @@ pub(crate) fn never_deferred(summary: &Summary, plan: &Plan<'_>) -> Option<Strin
     })
 }
 
-/// Says why the search has replayed its way back. That costs time, and misses nothing.
+/// A warning that the search had to replay prefixes instead of using snapshots. That costs time, but no
+/// coverage.
 pub(crate) fn lost_snapshots(summary: &Summary) -> Option<String> {
     let cause = summary.snapshots.off.as_ref()?;
     Some(format!("snapshots are off, which slows the search down: {cause}"))
 }
 
-/// Lenses that have no room for new states: they guide nothing any more.
+/// Warnings about lenses that have reached their limit of coverage points, and no longer guide the search.
 pub(crate) fn full_lenses(lenses: &[String], summary: &Summary) -> Vec<String> {
     let full = lenses.iter().zip(&summary.keys_beyond).filter(|(_, beyond)| **beyond > 0);
     full.map(|(lens, _)| format!("the lens `{lens}` is full: a coarser one would guide the search better"))
         .collect()
 }
 
-/// What the campaign could do, in groups: how often it did, or why it never did.
+/// Counts of faults, requests, goals and model steps, with the reason for each fault that never happened.
 pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exercised> {
     let contracts = vary::contracts(&campaign.options.varied, campaign.setup.contract);
     let is_allowed = |kind| contracts.iter().any(|contract| contract.allows(kind));
@@ -265,11 +274,11 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
         (true, "Goals, by executions that reached them", named(&goals::counted(campaign.target, tally))),
         (is_followed, "Steps of the model", named(&tally.transitions)),
     ];
-    let groups = groups.into_iter().filter(|(is_told, _, counts)| *is_told && !counts.is_empty());
+    let groups = groups.into_iter().filter(|(is_shown, _, counts)| *is_shown && !counts.is_empty());
     groups.map(|(_, what, counts)| Exercised { what: what.to_owned(), counts }).collect()
 }
 
-/// Properties that did not always know, and in how many executions.
+/// The properties that were sometimes undecided, each with the number of such executions.
 pub fn undecided(summary: &Summary) -> impl Iterator<Item = (&'static str, u64)> {
     summary.tally.undecided.iter().copied().filter(|(_, executions)| *executions > 0)
 }
@@ -339,15 +348,15 @@ mod tests {
     #[test]
     fn a_campaign_without_a_request_that_succeeds_is_no_pass() {
         let mut outcome = Outcome::default();
-        for (asked, answered, failed, is_told) in
+        for (asked, answered, failed, is_shown) in
             [(100, 7, 7, true), (1, 0, 0, true), (100, 8, 7, false), (0, 0, 0, false)]
         {
             outcome.summary.calls.asked = asked;
             outcome.summary.calls.answered = answered;
             outcome.summary.calls.failed = failed;
-            let told = super::nothing_succeeded(&outcome.summary, &[]);
+            let sentence = super::nothing_succeeded(&outcome.summary, &[]);
             let counts = format!("no request of a client ever succeeded ({asked} asked, {failed} failed)");
-            assert_eq!(told.map(|told| told.starts_with(&counts)), is_told.then_some(true));
+            assert_eq!(sentence.map(|sentence| sentence.starts_with(&counts)), is_shown.then_some(true));
             let is_rare = inspect(&outcome, false).0
                 == ["only 1 of 100 requests succeeded, so the checkers saw little"];
             assert_eq!(is_rare, answered > failed);
@@ -364,9 +373,12 @@ mod tests {
             });
             Traffic { requests: requests.into(), ..Traffic::default() }
         };
-        let told = |all: &[Traffic]| super::never_succeeded(all.iter());
-        assert_eq!(told(&[traffic(29, 0)]), [""; 0]);
-        assert_eq!(told(&[traffic(29, 0), traffic(1, 1)]), ["no `send` request ever succeeded (30 asked)"]);
+        let sentence = |all: &[Traffic]| super::never_succeeded(all.iter());
+        assert_eq!(sentence(&[traffic(29, 0)]), [""; 0]);
+        assert_eq!(
+            sentence(&[traffic(29, 0), traffic(1, 1)]),
+            ["no `send` request ever succeeded (30 asked)"]
+        );
     }
 
     #[test]

@@ -1,17 +1,17 @@
 //! One campaign from its options to its verdict.
 
 use crate::corpus::{self, Corpus};
-use crate::coverage::{self, Growth, Keeper, Seeds};
+use crate::coverage::{self, CorpusWriter, Growth, Seeds};
 use crate::followed::Followed;
 use crate::goals::{self, Unreached, Witness};
 use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
-use crate::pool::{Brief, Pool};
+use crate::pool::{CampaignConfig, Pool};
 use crate::problems;
-use crate::scout::{Scouted, Size, scout};
-use crate::steady::{Pace, Steady};
+use crate::steady::{SteadyExecution, SteadyOptions};
 use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
+use crate::unseeded::{CorpusSize, UnseededResult, search_unseeded};
 use crate::verdict::Verdict;
 use crate::watch::{Pages, Server, write_report};
 use crate::watchdog::Watchdog;
@@ -32,10 +32,10 @@ const SEARCH_AFTER_FAILURE: Duration = Duration::from_secs(5);
 
 /// A campaign that has ended.
 pub struct Finished<'a> {
-    /// What it was to do.
+    /// The resolved options.
     pub plan: Plan<'a>,
     /// The steady execution that ran before it.
-    pub steady: Option<Steady>,
+    pub steady: Option<SteadyExecution>,
     /// Its run directory.
     pub folder: Folder,
     /// Its counts and failures.
@@ -48,15 +48,15 @@ pub struct Finished<'a> {
     pub witness: Option<Witness>,
     /// How far the specification followed, if there is one. The outcome has only the other counts.
     pub followed: Option<Followed>,
-    /// What nodes that are processes have counted.
+    /// The message and request counts of nodes that are processes.
     pub traffic: Traffic,
-    /// What it did to its coverage corpus.
+    /// The additions to the coverage corpus.
     pub growth: Growth,
     /// The verdict.
     pub verdict: Verdict,
-    /// What it missed, and what could not be written.
+    /// Warnings about gaps in the testing, and about failed writes.
     pub problems: Vec<String>,
-    /// The first thing that could not be written.
+    /// The first failed write.
     pub error: Option<Error>,
     /// Wall time of this process's part.
     pub seconds: f64,
@@ -94,7 +94,7 @@ pub fn run_after_steady<'a>(
     session: &mut Session<'_>,
     target: &'a Target,
     options: &Options,
-    pace: Pace,
+    steady_options: SteadyOptions,
 ) -> Result<Finished<'a>, Error> {
     let mut plan = plan(session, target, options)?;
     // The campaign would refuse the directory too, but only after the steady execution has taken its time.
@@ -106,7 +106,7 @@ pub fn run_after_steady<'a>(
     if session.program.is_some() {
         interrupt::install();
     }
-    let steady = Steady::execute(session, &plan, pace)?;
+    let steady = SteadyExecution::execute(session, &plan, steady_options)?;
     if options.audience == Audience::Terminal {
         writeln!(session.out, "{}", steady.in_words())?;
     }
@@ -157,34 +157,36 @@ pub fn pull<'a>(
 pub(crate) fn run_plan<'a>(
     session: &mut Session<'_>,
     mut plan: Plan<'a>,
-    steady: Option<Steady>,
+    steady: Option<SteadyExecution>,
     purpose: Purpose,
 ) -> Result<Finished<'a>, Error> {
     let options = &plan.options;
     let files = Corpus::read(session, &plan)?;
     let corpus = files.load(plan.target)?;
-    let entries = corpus::entries(&corpus, &plan.brake);
+    let entries = corpus::entries(&corpus, &plan.deadline);
     plan.check()?;
     let resumes = matches!(options.start, Start::Resume(_));
     if plan.workers == 0 && (resumes || options.join.is_some()) {
         return Err(Error::Usage("--resume and --join need at least one worker".to_owned()));
     }
-    // What is refused must leave nothing behind.
+    // Bind before the directory is made, so that a refused address leaves no files behind.
     let web = serve(options.web.as_ref(), options.public)?;
     let metrics = serve(options.metrics.as_ref(), options.public)?;
-    // From here on there is a directory to finish. A test shares its signals with other tests, so it has no handler.
+    // From here on, Ctrl-C must let the campaign finish its directory. A test shares its signals with other
+    // tests, so it installs no handler.
     if session.program.is_some() {
         interrupt::install();
     }
     let folder = folder_of(session, &plan)?;
-    let size = Size::worth_scouting(session, &plan, &entries);
-    // A campaign that scouts is new, so its store cannot refuse it.
+    let size = CorpusSize::for_unseeded_search(session, &plan, &entries);
+    // Only a new campaign searches without seeds. Its store cannot refuse it, so it can be announced before
+    // the store is opened.
     let is_announced = size.is_some();
-    let mut scouted = Scouted::default();
+    let mut unseeded = UnseededResult::default();
     if let Some(size) = size {
         announce(session, &plan, &folder, corpus.len())?;
         let _watchdog = watchdog(session, &plan, &folder, Duration::ZERO);
-        scouted = scout(
+        unseeded = search_unseeded(
             session,
             &plan,
             &files,
@@ -193,7 +195,7 @@ pub(crate) fn run_plan<'a>(
             size,
         )?;
     }
-    let opened = Store::open(session, &plan, &folder, &corpus, purpose, scouted.needs_seeds());
+    let opened = Store::open(session, &plan, &folder, &corpus, purpose, unseeded.needs_seeds());
     let (store, mut seeds) = opened.inspect_err(|_| {
         if !resumes {
             folder.discard();
@@ -203,7 +205,7 @@ pub(crate) fn run_plan<'a>(
     if !is_announced {
         announce(session, &plan, &folder, corpus.len())?;
     }
-    if options.audience == Audience::Terminal && scouted.needs_seeds() {
+    if options.audience == Audience::Terminal && unseeded.needs_seeds() {
         write!(session.out, "{}", plan.seeds_in_words())?;
     }
     if let Some(web) = &web {
@@ -217,16 +219,18 @@ pub(crate) fn run_plan<'a>(
     }
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
-    let pool = Pool::new(session, plan.workers, options.limits, Some(Brief::of(&plan, &files, &saver)));
-    let keeper = Keeper::new(session, &plan, &folder, seeds.problems.clone(), scouted.needs_seeds());
-    let watchdog = watchdog(session, &plan, &folder, scouted.time);
+    let pool =
+        Pool::new(session, plan.workers, options.limits, Some(CampaignConfig::of(&plan, &files, &saver)));
+    let corpus_writer =
+        CorpusWriter::new(session, &plan, &folder, seeds.problems.clone(), unseeded.needs_seeds());
+    let watchdog = watchdog(session, &plan, &folder, unseeded.time);
     let mut view = View::new(session, options, &folder, web.into_iter().chain(metrics).collect())?;
-    tell_of_corpora(&mut view, &plan, &files, &corpus, &seeds)?;
-    scouted.in_words().map_or(Ok(()), |text| view.note(&text))?;
-    let supervisor = Supervisor::new(&plan, campaign, &saver, store, keeper, pool, view);
-    let mut ended = supervisor.run(purpose, scouted)?;
+    warn_of_corpora(&mut view, &plan, &files, &corpus, &seeds)?;
+    unseeded.in_words().map_or(Ok(()), |text| view.note(&text))?;
+    let supervisor = Supervisor::new(&plan, campaign, &saver, store, corpus_writer, pool, view);
+    let mut ended = supervisor.run(purpose, unseeded)?;
     drop(watchdog);
-    unless_unevaluated(session, &plan, &folder, &mut ended)?;
+    check_evaluated(session, &plan, &folder, &mut ended)?;
     if let Some(steady) = &steady {
         ended.error =
             ended.error.or(steady.report(session, &saver, options.audience, &mut ended.saved).err());
@@ -242,7 +246,7 @@ fn folder_of(session: &Session<'_>, plan: &Plan<'_>) -> Result<Folder, Error> {
     }
 }
 
-/// Writes what the campaign is to its directory, and tells the user.
+/// Writes the campaign's options to its directory, and prints them.
 fn announce(session: &mut Session<'_>, plan: &Plan<'_>, folder: &Folder, corpus: usize) -> Result<(), Error> {
     folder.set_latest();
     plan.write_manifest(folder, None)?;
@@ -256,7 +260,7 @@ fn announce(session: &mut Session<'_>, plan: &Plan<'_>, folder: &Folder, corpus:
 }
 
 /// A specification that cannot be evaluated is bad input: there is no verdict to print.
-fn unless_unevaluated(
+fn check_evaluated(
     session: &Session<'_>,
     plan: &Plan<'_>,
     folder: &Folder,
@@ -273,8 +277,8 @@ fn serve(address: Option<&String>, is_public: bool) -> Result<Option<Server>, Er
     server.transpose().map_err(|error| Error::Usage(error.to_string()))
 }
 
-/// Says what the campaign does not use of its corpora.
-fn tell_of_corpora(
+/// Prints notes and warnings about the parts of the corpora that the campaign does not use.
+fn warn_of_corpora(
     view: &mut View<'_, '_>,
     plan: &Plan<'_>,
     files: &Corpus,
@@ -312,16 +316,27 @@ fn watchdog(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder, spent: Dura
     })
 }
 
-/// Decides the verdict and writes the last files. A full disk must not keep the result from being told.
+/// Decides the verdict and writes the last files. Errors are collected, so that a full disk does not hide the
+/// result.
 fn conclude<'a>(
     session: &Session<'_>,
     plan: Plan<'a>,
-    steady: Option<Steady>,
+    steady: Option<SteadyExecution>,
     folder: Folder,
     ended: Ended,
     purpose: Purpose,
 ) -> Finished<'a> {
-    let Ended { mut outcome, mut saved, witness, moment, growth, can_resume, error, missing, doubts } = ended;
+    let Ended {
+        mut outcome,
+        mut saved,
+        witness,
+        moment,
+        growth,
+        can_resume,
+        error,
+        missing,
+        inconclusive_reasons,
+    } = ended;
     let writes_files = Traffic::has_file_write(&outcome.summary.tally);
     let traffic = Traffic::take(&mut outcome.summary.tally);
     let followed = Followed::take(&mut outcome.summary, &plan);
@@ -333,24 +348,24 @@ fn conclude<'a>(
     let all_traffic: Vec<&Traffic> =
         [&traffic].into_iter().chain(steady.iter().map(|it| &it.traffic)).collect();
     problems.extend(problems::never_succeeded(all_traffic.iter().copied()));
-    problems.extend(steady.iter().flat_map(Steady::problems));
+    problems.extend(steady.iter().flat_map(SteadyExecution::problems));
     let may_pass = !outcome.interrupted && outcome.failures.is_empty() && saved.is_empty();
     problems.extend(problems::never_drawn(summary, &plan).into_iter().filter(|_| may_pass));
     problems.extend(problems::never_deferred(summary, &plan).filter(|_| may_pass));
     let idle = problems::decided_nothing(summary, plan.target, &all_traffic).filter(|_| may_pass);
     let silence = problems::silence(summary, &plan).filter(|_| may_pass);
-    let steady_verdict = steady.as_ref().map_or(Verdict::Pass, Steady::verdict);
+    let steady_verdict = steady.as_ref().map_or(Verdict::Pass, SteadyExecution::verdict);
     let unchecked = followed.as_ref().and_then(Followed::unchecked).filter(|_| may_pass);
-    let is_in_doubt = idle.is_some()
+    let is_inconclusive = idle.is_some()
         || unchecked.is_some()
         || (silence.is_some() && problems::is_silence_inconclusive(summary, plan.target))
         || steady_verdict == Verdict::Unknown
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)
         || (plan.options.strict && (!problems.is_empty() || silence.is_some()))
-        || !doubts.is_empty()
+        || !inconclusive_reasons.is_empty()
         || (purpose == Purpose::Pull && missing.is_some());
-    let verdict = match Verdict::of(&outcome, is_in_doubt) {
+    let verdict = match Verdict::of(&outcome, is_inconclusive) {
         Verdict::Pass | Verdict::Unknown if !saved.is_empty() || steady_verdict == Verdict::Fail => {
             Verdict::Fail
         }
@@ -359,8 +374,9 @@ fn conclude<'a>(
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
     problems.extend(problems::lost_snapshots(summary));
     problems.extend(problems::unchecked(&plan.attached).filter(|_| may_pass));
-    problems.extend(problems::kind_disk(&plan).filter(|_| may_pass && writes_files));
-    problems.extend(idle.into_iter().chain(silence).chain(unchecked).chain(doubts).chain(missing));
+    problems.extend(problems::lenient_disk(&plan).filter(|_| may_pass && writes_files));
+    problems
+        .extend(idle.into_iter().chain(silence).chain(unchecked).chain(inconclusive_reasons).chain(missing));
     let mut errors: Vec<Error> = error.into_iter().collect();
     for saved in &mut saved {
         let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure));

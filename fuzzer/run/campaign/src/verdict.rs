@@ -1,9 +1,9 @@
-//! What a campaign says of its target, as a word and as an exit code.
+//! The verdict of a campaign, as a word and as an exit code.
 
 use misrule_host::exit;
 use misrule_search::Outcome;
 
-/// What a campaign says of its target.
+/// The verdict of a campaign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// Nothing was found.
@@ -28,12 +28,12 @@ impl Verdict {
         }
     }
 
-    pub(crate) fn of(outcome: &Outcome, is_in_doubt: bool) -> Self {
+    pub(crate) fn of(outcome: &Outcome, is_inconclusive: bool) -> Self {
         if outcome.interrupted {
             Self::Interrupted
         } else if !outcome.failures.is_empty() {
             Self::Fail
-        } else if is_in_doubt {
+        } else if is_inconclusive {
             Self::Unknown
         } else {
             Self::Pass

@@ -10,8 +10,8 @@ use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
 /// How long a command has to end by itself.
-const PATIENCE: Duration = Duration::from_millis(4_700);
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const GRACE: Duration = Duration::from_millis(4_700);
+const POLL_EVERY: Duration = Duration::from_millis(50);
 
 /// Watches until it is dropped.
 pub struct Watchdog {
@@ -19,13 +19,14 @@ pub struct Watchdog {
 }
 
 impl Watchdog {
-    /// Exits soon after a signal or `time`. `last_words` says what has been saved, and gives the exit code for `time`. A test
-    /// shares its process, and gets none.
+    /// Starts a thread that exits the process soon after a signal or `time`. `on_timeout` returns a
+    /// description of the saved results, and the exit code to use if `time` ran out. Returns `None` in a
+    /// test, which shares its process.
     pub fn start(
         session: &Session<'_>,
         time: Option<Duration>,
         is_json: bool,
-        last_words: impl FnOnce() -> (String, u8) + Send + 'static,
+        on_timeout: impl FnOnce() -> (String, u8) + Send + 'static,
     ) -> Option<Self> {
         session.program.as_ref()?;
         // Nothing is sent: the thread ends when the sender is dropped.
@@ -33,10 +34,10 @@ impl Watchdog {
         let begun = Stopwatch::start();
         let watch = move || {
             let mut ending: Option<Stopwatch> = None;
-            while dropped.recv_timeout(LOOK_EVERY) == Err(RecvTimeoutError::Timeout) {
+            while dropped.recv_timeout(POLL_EVERY) == Err(RecvTimeoutError::Timeout) {
                 let is_ending = interrupt::requested() || time.is_some_and(|time| begun.elapsed() >= time);
-                if is_ending && ending.get_or_insert_with(Stopwatch::start).elapsed() >= PATIENCE {
-                    let (saved, code) = last_words();
+                if is_ending && ending.get_or_insert_with(Stopwatch::start).elapsed() >= GRACE {
+                    let (saved, code) = on_timeout();
                     exit(&saved, if interrupt::requested() { INTERRUPTED } else { code }, is_json);
                 }
             }

@@ -43,7 +43,8 @@ pub fn check_consent(session: &Session<'_>, loaded: &Loaded<'_>, trust: bool) ->
     let command = foreign(session, loaded.target, &loaded.file.header.settings, Path::new(&loaded.path));
     let Some(command) = command.filter(|_| !trust) else { return Ok(()) };
     Err(Error::Usage(format!(
-        "{} is outside corpus/ and runs/, and its steps cannot be shown without running `{command}`; add --trust to run it",
+        "{} is outside corpus/ and runs/, and its steps cannot be shown without running `{command}`; add \
+         --trust to run it",
         loaded.path
     )))
 }
@@ -53,7 +54,7 @@ pub fn announce(session: &mut Session<'_>, loaded: &Loaded<'_>) -> Result<(), Er
     announce_of(session, loaded.target, &loaded.file.header.settings, Path::new(&loaded.path))
 }
 
-/// The same for a schedule that has these settings.
+/// Like [`announce`], for a schedule that is not loaded and has these settings.
 pub fn announce_of(
     session: &mut Session<'_>,
     target: &Target,

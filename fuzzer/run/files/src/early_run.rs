@@ -68,7 +68,7 @@ fn failure(finding: &Value) -> FailureStatus {
 
 fn sample(line: &Value, failures: &[FailureStatus]) -> Sample {
     let seconds = line["seconds"].as_f64().unwrap_or_default();
-    // Each entry is a lens, a facet and its cells.
+    // Each entry is a lens, a facet and its number of coverage points.
     let cells = line["cells"].as_array().into_iter().flatten().map(|entry| number(&entry[2]));
     Sample {
         seconds,

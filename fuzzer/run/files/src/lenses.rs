@@ -1,4 +1,4 @@
-//! `lenses.jsonl`, format 1: cells over time, and what each stands for.
+//! `lenses.jsonl`, format 1: coverage points over time, and how many executions reach each.
 //!
 //! The file numbers lenses and facets from 0. Each line has a `type`:
 //!
@@ -20,7 +20,7 @@ use std::path::Path;
 pub const LENSES: &str = "lenses.jsonl";
 /// The format that this build writes, and the newest that it reads.
 const FORMAT: u32 = 1;
-/// Larger files are none of ours: a hundred samples or so, of at most some hundred facets.
+/// Larger files are refused. A real one has about a hundred samples of at most a few hundred facets.
 const BYTES_MAX: u64 = 64 << 20;
 
 /// A line of the file.
@@ -43,7 +43,8 @@ pub struct Run {
     /// For each lens, keys that were not kept because it was full.
     pub keys_beyond: Vec<u64>,
     pub executions: u64,
-    /// Executions that could enter cells: those that lenses looked at, and those of the corpus that fed the campaign.
+    /// Executions that could reach coverage points: those that ran with lenses, and those of the corpus that
+    /// fed the campaign.
     pub executions_entering: u64,
     pub steps: u64,
     /// Steps that the model was asked to follow.
@@ -58,11 +59,12 @@ pub struct Sample {
     pub executions: u64,
     pub steps: u64,
     pub seconds: f64,
-    /// Lens, facet and cells of each facet that has any. 32 bits, so that sums cannot overflow.
+    /// The lens, facet and number of coverage points, for each facet that has any. Counts have 32 bits, so
+    /// that sums cannot overflow.
     pub cells: Vec<(u8, u8, u32)>,
 }
 
-/// The cells of a facet at the end.
+/// The final coverage of a facet.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Facet {
     pub lens: u8,
@@ -70,10 +72,10 @@ pub struct Facet {
     #[serde(rename = "facet")]
     pub number: u8,
     pub cells: u64,
-    /// The median number of executions that entered a cell, and the largest.
+    /// The median number of executions that reached a coverage point. `max` is the largest.
     pub median: u64,
     pub max: u64,
-    /// At position `i`, the cells that `2^i` to `2^(i+1) - 1` executions entered.
+    /// At position `i`, the number of coverage points that `2^i` to `2^(i+1) - 1` executions reached.
     pub executions: Vec<u64>,
 }
 
@@ -81,13 +83,13 @@ pub struct Facet {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Record {
     pub run: Run,
-    /// By growing steps; the last one is the end.
+    /// Ordered by steps. The last sample is the end of the run.
     pub samples: Vec<Sample>,
     pub facets: Vec<Facet>,
 }
 
 impl Record {
-    /// What a campaign has counted.
+    /// The record of a campaign with this summary.
     pub fn of(target: &str, guidance: &str, summary: &Summary) -> Self {
         let transitions = summary.tally.transitions.iter().map(|(name, n)| ((*name).to_owned(), *n));
         let sample = |sample: &misrule_search::Sample| Sample {
@@ -137,7 +139,7 @@ impl Record {
         Ok(text)
     }
 
-    /// Reads the file of a run. `shown` is the folder as people call it.
+    /// Reads the file of a run. `shown` is the directory's path for error messages.
     pub fn read(folder: &Path, shown: &Path) -> Result<Self, Error> {
         let place = shown.join(LENSES).display().to_string();
         let missing = |error: std::io::Error| {
@@ -186,7 +188,7 @@ impl Record {
         Ok(record)
     }
 
-    /// What is wrong with what was read last.
+    /// Validates the line that was read last, and returns the error if there is one.
     fn problem(&self) -> Option<&'static str> {
         let lenses = self.run.lens.len();
         if self.run.format > FORMAT {
@@ -195,9 +197,10 @@ impl Record {
         if self.run.keys_beyond.len() != lenses {
             return Some("`keys_beyond` and `lens` are not of the same length");
         }
-        let strange = |lens: u8| usize::from(lens) >= lenses;
-        let in_sample = self.samples.last().is_some_and(|s| s.cells.iter().any(|(lens, ..)| strange(*lens)));
-        if in_sample || self.facets.last().is_some_and(|facet| strange(facet.lens)) {
+        let is_unknown = |lens: u8| usize::from(lens) >= lenses;
+        let in_sample =
+            self.samples.last().is_some_and(|s| s.cells.iter().any(|(lens, ..)| is_unknown(*lens)));
+        if in_sample || self.facets.last().is_some_and(|facet| is_unknown(facet.lens)) {
             return Some("there is no lens of that position");
         }
         match &self.samples[..] {
@@ -236,8 +239,8 @@ mod tests {
         assert_eq!(error(&lines[1..]), (1, 1, "the first line must be of type `run`".to_owned()));
         assert_eq!(error(&[lines[0], lines[0]]).0, 2);
         assert_eq!(error(&[lines[0], lines[2], lines[1]]), (3, 1, "steps go back".to_owned()));
-        let strange = lines[3].replace("\"lens\":0", "\"lens\":7");
-        assert_eq!(error(&[lines[0], &strange]).2, "there is no lens of that position");
+        let is_unknown = lines[3].replace("\"lens\":0", "\"lens\":7");
+        assert_eq!(error(&[lines[0], &is_unknown]).2, "there is no lens of that position");
         let newer = lines[0].replace("\"format\":1", "\"format\":2");
         assert_eq!(error(&[&newer]).2, "a newer misrule has written this");
         let cut = &lines[1][..lines[1].len() / 2];

@@ -28,7 +28,7 @@ pub fn any_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathB
             Ok(entries) => entries,
             Err(error) if error.kind() == ErrorKind::NotFound => continue,
             Err(error) if is_shortage(&error) => return Err(Error::unreadable(&folder, &error)),
-            // A file that was named itself; or a directory that cannot be read, which the replay then says.
+            // The user named a file, or the directory is unreadable. The replay reports the latter.
             Err(_) => {
                 found.push(folder);
                 continue;

@@ -33,8 +33,8 @@ fn numbered(session: &Session<'_>, file: &Path) -> Option<PathBuf> {
     Some(failures.join(name).join(file.file_name()?))
 }
 
-/// The directory of the failure with this name, or whose fingerprint begins so, in the newest run that has one. Of several with
-/// one fingerprint, that is the first.
+/// The directory of the failure whose name is `wanted`, or whose fingerprint starts with it, in the newest
+/// run that has one. If several failures of that run share the fingerprint, returns the first.
 fn find(session: &Session<'_>, wanted: &str) -> Result<PathBuf, Error> {
     let mut all = Vec::new();
     for target in directories(&session.at(Path::new("runs"))) {

@@ -1,4 +1,4 @@
-//! Turns what was asked for into what a target is opened with.
+//! Resolves the settings, contracts, faults, strategies and lenses that flags and headers name.
 
 use crate::folder;
 use misrule_engine::PROPERTIES;
@@ -13,7 +13,7 @@ use misrule_world::text::{parse_faults, parse_profiles, utf8};
 use misrule_world::{Contract, FaultProfile, Setting, Settings, TOKIO_RULES, Target};
 use std::path::Path;
 
-/// The target's settings with `given` over the defaults.
+/// The target's default settings, overridden by `given`.
 pub fn settings(target: &Target, given: &[(String, String)]) -> Result<Settings, Error> {
     let is_twice =
         |(at, (name, _)): (usize, &(String, String))| given[..at].iter().any(|(known, _)| known == name);
@@ -56,7 +56,7 @@ pub fn drop_unknown(target: &Target, given: &mut Vec<(String, String)>) {
     given.retain(|one| Settings::resolve(&target.settings, std::slice::from_ref(one)).is_ok());
 }
 
-/// A contract with the words of `--contract` over it.
+/// The contract `base`, overridden by the words of `--contract`.
 pub fn contract(base: Contract, given: Option<&str>) -> Result<Contract, Error> {
     let Some(words) = given else { return Ok(base) };
     if words.split(',').all(|word| word.trim().is_empty()) {
@@ -125,7 +125,8 @@ pub fn is_followed(target: &Target, settings: &Settings) -> bool {
     target.is_modelled(settings)
 }
 
-/// What a failure of the target can be called: its properties, then the checkers and properties of every target.
+/// The names that a failure can have: the target's properties, then the checkers and properties common to all
+/// targets.
 pub fn properties(target: &Target) -> Vec<&'static str> {
     let common = PROPERTIES.iter().flat_map(|(checker, names)| std::iter::once(checker).chain(*names));
     let mut all: Vec<_> = target.properties.iter().map(|(name, _)| *name).collect();
@@ -149,7 +150,8 @@ pub fn until(target: &Target, names: &[String], more: &[String]) -> Result<(), E
     };
     let unknown = Error::unknown("property", name, known);
     Err(Error::Usage(format!(
-        "{unknown}. Use `model` for any step that the model refuses, or give all 16 lowercase digits of a fingerprint"
+        "{unknown}. Use `model` for any step that the model refuses, or give all 16 lowercase digits of a \
+         fingerprint"
     )))
 }
 
@@ -162,21 +164,21 @@ pub fn usable(target: &Target, settings: &Settings) -> Vec<&'static str> {
 /// Full names of lenses, signals last. A name without `@` is the model's lens if there is one that follows the target
 /// with these settings, else the implementation's, else a signal.
 ///
-/// A lens at the model runs it in every guided execution, and a step that it refuses ends the execution. So unless
-/// `may_model_judge`, the default lenses read the implementation where they can.
+/// A lens of the model runs the model in every guided execution, and a step that the model refuses ends the
+/// execution. So unless `may_model_refuse`, the default lenses read the implementation where they can.
 pub fn lenses(
     target: &Target,
     settings: &Settings,
     given: Option<&str>,
     guidance: &str,
-    may_model_judge: bool,
+    may_model_refuse: bool,
 ) -> Result<Vec<String>, Error> {
     let listens = StrategyEntry::named(guidance).map_or(Listens::Nothing, |strategy| strategy.listens);
     let mut chosen: Vec<String> = Vec::new();
     let usable = usable(target, settings);
     let unfollowed = is_unfollowed(target, settings);
     match given {
-        None => chosen = default_lenses(target, &usable, listens, may_model_judge),
+        None => chosen = default_lenses(target, &usable, listens, may_model_refuse),
         Some("none" | "") => {}
         Some(names) => {
             for name in names.split(',').map(str::trim) {
@@ -216,7 +218,8 @@ fn lacks_predicates(target: &Target, name: &str) -> Option<Error> {
     (is_named(&name) && !target.lenses.iter().any(is_named)).then_some(Error::Usage(text))
 }
 
-/// Whether the target has the lens of facets that the full name spells: where it has `pairs`, it has parts of it.
+/// Whether `full` names a lens of facets that the target has. A target with the lens `pairs` also has its
+/// subsets.
 fn has_facets(target: &Target, full: &str) -> bool {
     let at = |view: &str, pairs: &str| Facets::at(full, view).is_some() && target.lenses.contains(&pairs);
     at("model", "pairs@model") || at("impl", "pairs@impl")
@@ -228,10 +231,11 @@ fn picks_predicates(target: &Target, full: &str) -> bool {
     Granularity::is_named(name) && target.lenses.contains(&format!("{}@{view}", Granularity::LENS).as_str())
 }
 
-/// What a strategy learns from where no lens is named.
-fn default_lenses(target: &Target, usable: &[&str], listens: Listens, may_model_judge: bool) -> Vec<String> {
-    let is_preferred = |full: &&str| model_lens_name(full).is_some() == may_model_judge;
-    // The first of these that the target has, else its first lens; of the preferred view if it has any.
+/// The lenses of a strategy if the user names none.
+fn default_lenses(target: &Target, usable: &[&str], listens: Listens, may_model_refuse: bool) -> Vec<String> {
+    let is_preferred = |full: &&str| model_lens_name(full).is_some() == may_model_refuse;
+    // Picks the first of `names` that the target has, or else its first lens. Lenses of the preferred view,
+    // model or implementation, take priority.
     let best = |names: &[&str]| {
         let rank = |full: &str| names.iter().position(|name| full.split('@').next() == Some(name));
         // A view of a specification makes it follow every execution, which is too slow for a default.

@@ -1,4 +1,4 @@
-//! Schedule files: read with their target, replayed, checked, written.
+//! Reads, replays, checks and prints schedule files.
 
 use crate::folder;
 use crate::named;
@@ -24,17 +24,17 @@ pub struct Loaded<'a> {
     pub target: &'a Target,
     /// The specification that follows it.
     pub spec: Option<Spec>,
-    /// What the header records of a specification.
+    /// The header's lines about a specification.
     pub recorded: Option<SpecLines>,
     /// The target as it runs: with that specification.
     pub attached: Target,
-    /// What the header opens it with.
+    /// The settings and contract from the header.
     pub setup: Setup,
     /// The opened target.
     pub run: Box<dyn Run>,
     /// Header and choices.
     pub file: ScheduleFile,
-    /// What the file was before it was converted.
+    /// The file's original format, and the changes that converting it made.
     pub origin: Origin,
     /// The former defaults that the file implies by not stating them.
     implied: Vec<(String, String)>,
@@ -104,7 +104,7 @@ fn check_target(name: &str, only: &Target) -> Result<(), Error> {
     if name == only.name { Ok(()) } else { Err(other()) }
 }
 
-/// Reads a schedule of this target from text that stands in `shown`.
+/// Parses a schedule of this target. `shown` names the file in error messages.
 pub fn parse_of<'a>(
     shown: String,
     bytes: &[u8],
@@ -120,15 +120,15 @@ pub fn header_of(bytes: &[u8]) -> Option<Header> {
 }
 
 /// Whether the nodes of a schedule's target are processes; false if the file cannot be read.
-pub fn has_processes(session: &Session<'_>, path: &Path) -> bool {
+pub fn starts_programs(session: &Session<'_>, path: &Path) -> bool {
     let header = folder::read(session, path).ok().and_then(|bytes| header_of(&bytes));
     header.is_some_and(|header| {
         session.target(&header.target).is_ok_and(|target| target.capabilities().starts_programs)
     })
 }
 
-/// Reads a schedule from text that stands in `shown`, whose target `find` finds by its name. `spec` follows it, whatever the header
-/// names.
+/// Parses a schedule. `shown` names the file in error messages, and `find` looks up the target by name.
+/// `spec` replaces any specification that the header names.
 pub fn parse<'a>(
     shown: String,
     bytes: &[u8],
@@ -150,20 +150,20 @@ pub fn parse<'a>(
     let recorded = body.spec().map(|(lines, _)| lines.clone());
     let run = target.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
     let written = text::parse_written(header, body, run.vocabulary()).map_err(|error| bad(&error))?;
-    // An old schedule is converted by what the target alone does.
+    // Converting an old schedule runs the target without the specification.
     let Upgraded { setup, mut run, mut file, origin } = upgrade(target, setup, run, &written);
     let attached = spec::attached(target, spec.as_ref(), &[])?;
     if spec.is_some() {
         run = attached.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
     }
     if spec.as_ref().is_some_and(Spec::is_only) != recorded.as_ref().is_some_and(|lines| lines.only) {
-        // That was recorded with other checkers.
+        // The trace hash was recorded with other checkers.
         file.header.trace_hash = None;
     }
     Ok(Loaded { path: shown, target, spec, recorded, attached, setup, run, file, origin, implied })
 }
 
-/// What a header opens its target with, or line, column and text of what is wrong.
+/// The setup that a header describes, or the line, column and text of its error.
 fn setup_of(target: &Target, header: &Header, lines: &HeaderLines) -> Result<Setup, (usize, usize, String)> {
     let settings = Settings::resolve(&target.settings, &header.settings).map_err(|error| {
         let (SettingError::Unknown { name: wrong, .. } | SettingError::Value { name: wrong, .. }) = &error;
@@ -176,29 +176,29 @@ fn setup_of(target: &Target, header: &Header, lines: &HeaderLines) -> Result<Set
     Ok(Setup { settings, contract, lenses: Vec::new() })
 }
 
-/// What a replay showed, checked by the header.
+/// The result of a replay, compared with the schedule's header.
 pub struct Checked {
     /// `pass`, `fail`, `other`, `drift`, `diverged` or `unknown`.
     pub verdict: &'static str,
     /// The exit code of that verdict.
     pub code: u8,
-    /// What happened.
+    /// The replay itself.
     pub replay: Replay,
-    /// What differs from the header, for people.
+    /// Sentences about how the replay differs from the header.
     pub notes: Vec<String>,
     /// An evaluation error of the specification, or a call that is not simulated. The verdict means nothing then.
     error: Option<Error>,
 }
 
 impl Checked {
-    /// Itself, unless the replay ended in an error.
+    /// Returns the error that ended the replay, or else `self`.
     pub fn evaluated(mut self) -> Result<Self, Error> {
         self.error.take().map_or(Ok(self), Err)
     }
 }
 
 impl Loaded<'_> {
-    /// Opens the target again, with settings and contract of the command line over those of the schedule.
+    /// Opens the target again. The given settings and contract override those of the schedule.
     pub fn reopen(&mut self, set: &[(String, String)], contract: Option<&str>) -> Result<(), Error> {
         let mut given = self.file.header.settings.clone();
         for (name, value) in set {
@@ -208,7 +208,7 @@ impl Loaded<'_> {
         let settings = resolve::settings(self.target, &given)?;
         let contract = resolve::contract(self.setup.contract, contract)?;
         self.setup = Setup { settings, contract, lenses: Vec::new() };
-        // That was recorded with others.
+        // The trace hash was recorded with another setup.
         self.file.header.trace_hash = None;
         self.run = self.attached.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
         Ok(())
@@ -219,7 +219,8 @@ impl Loaded<'_> {
         print_file(&*self.run, &self.file, self.spec.as_ref())
     }
 
-    /// The same, to replace the file. Former defaults stay implied: stated, they would give it to another test.
+    /// Like [`text`](Self::text), for overwriting the file. Former defaults stay implied: a test replays only
+    /// the schedules with its own settings, so stating them would detach the file from its test.
     pub fn text_in_place(&self) -> String {
         let mut file = self.file.clone();
         file.header.settings.retain(|setting| !self.implied.contains(setting));
@@ -257,8 +258,8 @@ impl Loaded<'_> {
     pub fn check_survives(&self, program: &str) -> Result<(), Error> {
         let path = quoted(&self.path);
         let text = format!(
-            "{path} ends its process, so its steps cannot be shown; `{program} replay {path}` runs it in another process, \
-             and `{program} minimize {path}` makes it smaller"
+            "{path} ends its process, so its steps cannot be shown; `{program} replay {path}` runs it in \
+             another process, and `{program} minimize {path}` makes it smaller"
         );
         if self.ends_process() { Err(Error::Usage(text)) } else { Ok(()) }
     }
@@ -269,7 +270,7 @@ impl Loaded<'_> {
         Source::named(Source::Process.checker(), property).is_some()
     }
 
-    /// Replays the schedule and checks what it shows by the header.
+    /// Replays the schedule, and compares the result with the header.
     pub fn replay(&mut self, keep: bool, each: &mut dyn FnMut(u32, &Step)) -> Checked {
         // The failure that is recorded must not hide a refusal of a specification that was asked for.
         let is_spec_new = self.spec.is_some() && self.recorded.is_none();
@@ -315,7 +316,7 @@ impl Loaded<'_> {
             notes.push(format!("the header expects {property} ({fingerprint})"));
         }
         let gave_up = gave_up.map(|why| format!("inconclusive: the specification stopped following: {why}"));
-        if let (None, Some(why)) = (&shown, self.refutes_nothing(&replay).or(gave_up)) {
+        if let (None, Some(why)) = (&shown, self.why_inconclusive(&replay).or(gave_up)) {
             notes.push(why);
             if code == OK {
                 verdict = "unknown";
@@ -335,9 +336,9 @@ impl Loaded<'_> {
                 verdict = "diverged";
                 code = DIVERGED;
                 notes.push(format!(
-                    "same version, other trace: the schedule was edited, the target was changed without a new \
-                     version, or it is not deterministic (hash order, a clock, a thread); which step differs \
-                     cannot be told from a hash. Next: misrule check {}",
+                    "same version, other trace: the schedule was edited, the target was changed without a \
+                     new version, or it is not deterministic (hash order, a clock, a thread); which step \
+                     differs cannot be told from a hash. Next: misrule check {}",
                     self.target.name
                 ));
             }
@@ -346,8 +347,8 @@ impl Loaded<'_> {
         Checked { verdict, code, replay, notes, error }
     }
 
-    /// Why a replay without a violation is no pass either, if it is none.
-    fn refutes_nothing(&self, replay: &Replay) -> Option<String> {
+    /// Why a replay without a violation is inconclusive. `None` if it passes.
+    fn why_inconclusive(&self, replay: &Replay) -> Option<String> {
         if let Some(why) = replay.inconclusive() {
             return Some(why);
         }

@@ -3,7 +3,7 @@
 use crate::schedules::Loaded;
 use misrule_engine::explain::{self, Change as Differs};
 use misrule_engine::{Class, Replay, Source, Trace, classify};
-use misrule_host::brake::{Brake, EXPLAIN_FOR};
+use misrule_host::deadline::{Deadline, EXPLAIN_FOR};
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Fate, Field, Message, Step, words};
 use misrule_world::text::choice_line;
@@ -20,7 +20,7 @@ pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabula
     let told = &step.told;
     let numbering = vocabulary.numbering();
     let changes = match told.node {
-        // Their fields name their nodes.
+        // The fields of a cluster already contain their nodes' names.
         _ if has_cluster_timers => told.changes.iter().map(|change| field(None, change)).collect(),
         Some(node) => told.changes.iter().map(|change| field(Some(numbering.name(node)), change)).collect(),
         None => start(&told.changes, numbering),
@@ -54,7 +54,8 @@ fn field(node: Option<String>, change: &Change) -> Field {
     Field::new(name, change.before.clone(), change.after.clone())
 }
 
-/// The start tells the views of all nodes one after another: each begins with the same field.
+/// Assigns the changes of step 0 to nodes. That step lists the views of all nodes in order, and each view
+/// begins with the same field.
 fn start(changes: &[Change], numbering: Numbering) -> Vec<Field> {
     let first = changes.first().map(|change| change.field.as_str());
     let mut node = 0;
@@ -90,7 +91,8 @@ fn taken(choice: Choice) -> Option<(Message, Fate)> {
     choice.message().map(|id| (message(id), fate))
 }
 
-/// Splits a message after its first line: the rest explains a refusal, or is a node's log. That of a panic stays whole.
+/// Splits a message after its first line. The rest explains a refusal, or is a node's log. The message of a
+/// panic is not split.
 pub fn split<'a>(checker: &str, message: &'a str) -> (&'a str, &'a str) {
     let is_panic = [Source::Panic, Source::CheckerPanic].iter().any(|source| source.checker() == checker);
     message.split_once('\n').filter(|_| !is_panic).unwrap_or((message, ""))
@@ -101,18 +103,19 @@ pub fn headline(violation: &Violation) -> &str {
     split(violation.checker, &violation.message).0
 }
 
-/// The lines after that. Stack traces are often indented with tabs.
+/// The lines after the [`headline`]. Tabs, which often indent stack traces, become spaces.
 pub fn reasons(violation: &Violation) -> Vec<String> {
     split(violation.checker, &violation.message).1.lines().map(|line| line.replace('\t', "    ")).collect()
 }
 
-/// A violation as it stands above a table of steps.
+/// Formats a violation as the heading of a table of steps.
 pub fn violation(violation: &Violation) -> String {
     report::terminal::violation(&violation.property, headline(violation))
         + &report::terminal::reasons(&reasons(violation))
 }
 
-/// What a replay shows, without why. Where nothing failed, there are only the steps and what they ran on.
+/// The report of a replay, without cause or explanation. If nothing failed, it has only the steps and the
+/// setup.
 pub fn replayed(
     target: &Target,
     setup: &Setup,
@@ -128,7 +131,7 @@ pub fn replayed(
         property: text(|violation| &violation.property),
         message: text(headline),
         reasons: violation.map(reasons).unwrap_or_default(),
-        has_processes: target.capabilities().starts_programs,
+        starts_programs: target.capabilities().starts_programs,
         target: format!("{} {}", target.name, target.version),
         contract: setup.contract.to_string(),
         settings: setup.settings.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
@@ -143,24 +146,24 @@ pub fn replayed(
 /// The failure that the replay of a schedule shows.
 pub fn failure(loaded: &mut Loaded<'_>, replay: &Replay, program: &str) -> Option<report::Failure> {
     let violation = replay.violation.as_ref()?;
-    let brake = Brake::for_processes(loaded.target, EXPLAIN_FOR);
-    let mut run = brake.hold(&mut *loaded.run, loaded.target.capabilities().is_slow);
+    let deadline = Deadline::if_slow(loaded.target, EXPLAIN_FOR);
+    let mut run = deadline.wrap_run(&mut *loaded.run, loaded.target.capabilities().is_slow);
     let verdict = classify(&mut run, loaded.file.header.seed, violation, &replay.choices);
-    classified(loaded, replay, verdict, program, &brake)
+    classified(loaded, replay, verdict, program, &deadline)
 }
 
-/// Like [`failure`], if the class is known. The explanation leaves out what `brake` gives no time for.
+/// Like [`failure`], if the class is known. The explanation may be incomplete if `deadline` expires.
 pub fn classified(
     loaded: &mut Loaded<'_>,
     replay: &Replay,
     (class, evidence): (Class, String),
     program: &str,
-    brake: &Brake,
+    deadline: &Deadline,
 ) -> Option<report::Failure> {
     let violation = replay.violation.as_ref()?;
     let seed = loaded.file.header.seed;
     let shown = replayed(&loaded.attached, &loaded.setup, &*loaded.run, seed, replay);
-    let mut run = brake.hold(&mut *loaded.run, loaded.target.capabilities().is_slow);
+    let mut run = deadline.wrap_run(&mut *loaded.run, loaded.target.capabilities().is_slow);
     Some(report::Failure {
         meaning: meaning(&loaded.attached, &violation.property).to_owned(),
         class: class.name().to_owned(),

@@ -1,10 +1,10 @@
-//! How a campaign stands: the content of `status.json`, and a line of `stats.jsonl`.
+//! The status of a campaign: the content of `status.json`, and a line of `stats.jsonl`.
 
 use misrule_report::Exercised;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// A running campaign writes its status each second.
+/// An older status means that the campaign has stopped. A running campaign writes its status each second.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// The current state of a campaign. The supervisor fills it in a few times a second.
@@ -25,27 +25,27 @@ pub struct Status {
     pub steps_limit: Option<u64>,
     /// Executions that the campaign may take, if there is a limit.
     pub executions_limit: Option<u64>,
-    /// Different states that lenses have seen.
+    /// Coverage points so far.
     pub cells: u64,
     /// The lenses that guide the search, as of the last generation.
     pub guiding: Vec<String>,
-    /// Seconds since the last new state.
+    /// Seconds since the last new coverage point.
     pub seconds_since_new: f64,
-    /// What the last minute added.
+    /// The progress of the last minute.
     pub recent: Recent,
     /// Finished generations.
     pub generations: u32,
     /// New failures and those that the corpus records, in the order in which they were found.
     pub failures: Vec<FailureStatus>,
-    /// What it could do and how often it did, as of the last generation.
+    /// Counts of faults, requests, goals and model steps, as of the last generation.
     pub exercised: Vec<Exercised>,
     /// Workers by name.
     pub workers: Vec<WorkerStatus>,
-    /// Whether it has run all that there is in the scope of its strategy.
+    /// Whether the campaign has run every schedule in the scope of its strategy.
     pub exhausted: bool,
     /// Why the campaign has ended, if it has.
     pub ended: Option<String>,
-    /// What went wrong and did not stop the campaign, each once.
+    /// Distinct warnings so far.
     pub warnings: Vec<String>,
 }
 
@@ -60,7 +60,7 @@ impl Status {
         self.workers.iter().map(|worker| u64::from(worker.restarts)).sum()
     }
 
-    /// Whether the campaign runs, if its status file is so old.
+    /// Whether the campaign is still running, given the age of its status file.
     pub fn is_running(&self, age: Duration) -> bool {
         self.ended.is_none() && age < SILENCE_MAX
     }
@@ -75,7 +75,7 @@ pub struct Recent {
     pub executions: u64,
     /// New steps.
     pub steps: u64,
-    /// New states.
+    /// New coverage points.
     pub cells: u64,
 }
 
@@ -123,7 +123,7 @@ pub struct Sample {
     pub executions: u64,
     /// Executed steps so far.
     pub steps: u64,
-    /// States so far.
+    /// Coverage points so far.
     pub cells: u64,
     /// New failures so far.
     pub failures: u64,

@@ -15,7 +15,7 @@ impl Stopwatch {
         Self(Instant::now())
     }
 
-    /// The same, as if it had started this much earlier.
+    /// A stopwatch that started `time` before this one.
     #[must_use]
     pub fn earlier_by(self, time: Duration) -> Self {
         Self(self.0.checked_sub(time).unwrap_or(self.0))
@@ -33,7 +33,8 @@ pub fn cpu_seconds() -> f64 {
     (own + snapshots::cpu_time()).as_secs_f64()
 }
 
-/// The same of another process, in ticks of 10 ms. It lacks snapshots that were given up. `None` without Linux's `/proc`.
+/// Like [`cpu_seconds`] for another process, with a resolution of 10 ms. Snapshot processes that have ended
+/// are not counted. `None` without Linux's `/proc`.
 pub fn cpu_time_of(process: u32) -> Option<Duration> {
     let (_, own) = name_and_cpu_time(process)?;
     let holders = snapshot_holders(process).into_iter().filter_map(name_and_cpu_time);
@@ -71,7 +72,7 @@ fn name_and_cpu_time(process: u32) -> Option<(String, Duration)> {
     Some((name.to_owned(), Duration::from_millis(ticks? * 10)))
 }
 
-/// Lets other processes run.
+/// Sleeps for `time`.
 #[expect(clippy::disallowed_methods, reason = "between polls of child processes")]
 pub fn pause(time: Duration) {
     std::thread::sleep(time);
@@ -117,7 +118,8 @@ mod tests {
         use std::io::{BufRead, BufReader};
         use std::process::{Command, Stdio};
         // The subshell takes the holder's name, and prints how long it has waited for a processor.
-        let script = "(printf snapshots >/proc/self/comm; read -r line </proc/self/schedstat; echo $line; read -r line); :";
+        let script = "(printf snapshots >/proc/self/comm; read -r line </proc/self/schedstat; echo $line; \
+            read -r line); :";
         let mut shell = Command::new("sh");
         let mut parent =
             shell.args(["-c", script]).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();

@@ -110,7 +110,7 @@ pub fn is_shortage(error: &io::Error) -> bool {
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            // Files hold words of any length.
+            // A message may quote a word from an input file, which can have any length.
             Self::Usage(text) | Self::Input(text) | Self::Write(text) => {
                 let end = text.char_indices().nth(CHARS_MAX).map_or(text.len(), |(end, _)| end);
                 write!(f, "{}{}", &text[..end], if end < text.len() { "…" } else { "" })

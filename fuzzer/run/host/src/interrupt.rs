@@ -8,19 +8,20 @@ use std::sync::{Arc, LazyLock, Once};
 
 static REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
-/// Listens for Ctrl-C and termination from now on, and for the end of the terminal unless `nohup` started this process.
+/// Installs handlers for `SIGINT`, `SIGTERM` and `SIGHUP`. A signal that is ignored, as under `nohup`, stays
+/// ignored.
 pub fn install() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
         for signal in [SIGINT, SIGTERM, SIGHUP].into_iter().filter(|signal| !is_ignored(*signal)) {
-            // Without a handler Ctrl-C stops at once: nothing that was saved is lost.
+            // If this fails, Ctrl-C ends the process at once, which loses nothing that was already saved.
             let _ = register_conditional_shutdown(signal, i32::from(INTERRUPTED), Arc::clone(&REQUESTED));
             let _ = register(signal, Arc::clone(&REQUESTED));
         }
     });
 }
 
-/// Whether whoever started this process wants it to ignore a signal, as far as Linux tells.
+/// Whether this process inherited `signal` as ignored. Always false without Linux's `/proc`.
 fn is_ignored(signal: i32) -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
@@ -28,14 +29,14 @@ fn is_ignored(signal: i32) -> bool {
         .is_some_and(|mask| mask >> (signal - 1) & 1 == 1)
 }
 
-/// Whether to finish and save.
+/// Whether a signal has asked this process to save its results and end.
 pub fn requested() -> bool {
     REQUESTED.load(Ordering::Relaxed)
 }
 
 /// Asks a child to end as after Ctrl-C. A shell may have set `SIGINT` to be ignored, so this sends `SIGTERM`.
 pub fn send(child: &std::process::Child) {
-    // It may just have ended.
+    // The child may have exited already.
     let _ =
         rustix::process::kill_process(rustix::process::Pid::from_child(child), rustix::process::Signal::TERM);
 }

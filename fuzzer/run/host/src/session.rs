@@ -1,4 +1,4 @@
-//! What a command runs in: targets, streams, working directory, style. Tests make their own.
+//! The environment of a command: targets, streams, working directory and style. Tests make their own.
 
 use crate::exit::Error;
 use misrule_report::Style;
@@ -9,8 +9,8 @@ use std::fmt::{self, Write as _};
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
-/// A stream that people read on a terminal. Whatever files, targets and names hold, control characters arrive as
-/// escapes; colors and rewritten lines go through [`styled`](Self::styled).
+/// A stream that people read on a terminal. It escapes control characters, which files, targets and names may
+/// contain. Colors and rewritten lines go through [`styled`](Self::styled).
 pub struct Screen<'a>(pub &'a mut dyn Write);
 
 impl Screen<'_> {
@@ -27,7 +27,7 @@ impl Screen<'_> {
         self.styled(&lines.join("\n"))
     }
 
-    /// Writes text with escape sequences of our own, in which everything else is [clean].
+    /// Writes text that has misrule's own escape sequences. The caller must [clean] all other parts of it.
     ///
     /// # Errors
     /// The stream cannot be written.
@@ -54,7 +54,7 @@ impl Screen<'_> {
     }
 }
 
-/// What a command runs in.
+/// The environment of a command.
 pub struct Session<'a> {
     /// The registered targets.
     pub targets: &'a [Target],
@@ -68,7 +68,7 @@ pub struct Session<'a> {
     pub style: Style,
     /// Whether `err` is a terminal, on which a line may be rewritten.
     pub rewrite: bool,
-    /// This program, for a fresh process; none inside tests.
+    /// The path of this executable, for starting child processes. `None` inside tests.
     pub program: Option<PathBuf>,
     /// The program's name, for commands to paste.
     pub name: String,
@@ -150,7 +150,7 @@ pub fn style_here() -> Style {
     style(io::stdout().is_terminal(), |name| std::env::var(name).ok())
 }
 
-/// A stream whose reader may go away, as in `misrule show x | head`: what cannot be read is dropped.
+/// A stream that discards its output once the reader has closed the pipe, as in `misrule show x | head`.
 pub struct Quiet<W>(pub W);
 
 impl<W: Write> Write for Quiet<W> {
@@ -177,7 +177,7 @@ pub fn write_json(session: &mut Session<'_>, value: &Value) -> Result<(), Error>
     Ok(write!(session.out, "{}", plain(&format!("{value:#}\n")))?)
 }
 
-/// JSON without control characters. It allows some as they are, but a terminal must not get them.
+/// Escapes the control characters that JSON allows unescaped, because they must not reach a terminal.
 pub fn plain(json: &str) -> String {
     let mut plain = String::with_capacity(json.len());
     for c in json.chars() {
@@ -190,7 +190,7 @@ pub fn plain(json: &str) -> String {
     plain
 }
 
-/// A value of the last line: quoted where it would not be one word.
+/// A value for a `key=value` line, quoted unless it is a single word.
 pub fn word(value: &str) -> String {
     if value.is_empty() || value.contains(|c: char| c.is_whitespace() || c.is_control() || c == '"') {
         format!("{value:?}")

@@ -8,7 +8,7 @@ const WINDOWS_1252: [char; 32] = [
     '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\0', 'ž', 'Ÿ',
 ];
 
-/// The first bytes of files that are given in place of a text file, and what to say about them.
+/// The magic bytes of formats that users pass by mistake, each with its error message.
 const NOT_TEXT: [(&[u8], &str); 6] = [
     (b"\xff\xfe\0\0", "the file is UTF-32; save it as UTF-8"),
     (b"\0\0\xfe\xff", "the file is UTF-32; save it as UTF-8"),
@@ -44,8 +44,8 @@ pub fn place(text: &str, byte: usize) -> (usize, usize) {
     (1 + before.matches('\n').count(), 1 + before[line_start..].chars().count())
 }
 
-/// Decodes UTF-8 or UTF-16, with or without a byte order mark, or Windows-1252. The result has no byte order mark.
-/// If all lines end in CR alone, they end in LF.
+/// Decodes UTF-8 or UTF-16, with or without a byte order mark, or Windows-1252. The result has no byte order
+/// mark. If all lines end in CR alone, those become LF.
 ///
 /// # Errors
 /// The bytes are in none of these encodings, or in a mix of them.
@@ -54,7 +54,8 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, NotText> {
         return Err(NotText::after("", *cause));
     }
     let mut text = match bytes[..] {
-        // Without a mark, the first two characters tell: all our formats begin with ASCII.
+        // Without a byte order mark, the first two characters reveal UTF-16: all our formats begin with
+        // ASCII.
         [0xff, 0xfe, ..] | [1..0x80, 0, 1..0x80, 0, ..] => utf16(&bytes, u16::from_le_bytes)?,
         [0xfe, 0xff, ..] | [0, 1..0x80, 0, 1..0x80, ..] => utf16(&bytes, u16::from_be_bytes)?,
         _ => String::from_utf8(bytes).or_else(|error| windows_1252(error.as_bytes()))?,
@@ -76,7 +77,8 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, NotText> {
     }
 }
 
-/// Decodes bytes that are not valid UTF-8. If some of their non-ASCII characters are, this would garble those.
+/// Decodes bytes that are not valid UTF-8. Fails if they also contain valid non-ASCII UTF-8, which this
+/// decoding would garble.
 fn windows_1252(bytes: &[u8]) -> Result<String, NotText> {
     let is_mixed = bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii());
     let letter = |byte: u8| match byte {
@@ -117,7 +119,7 @@ pub fn unfenced(text: String) -> String {
     format!("{before}{inside}")
 }
 
-/// Names what a word processor, a chat program or a web page left in a line that does not parse.
+/// A hint for a line that does not parse because a word processor, chat program or web page has altered it.
 pub fn pasted(line: &str) -> Option<String> {
     if is_fence(line) {
         return Some("this is a Markdown fence; keep only the text inside it".to_owned());

@@ -6,11 +6,12 @@ use misrule_report::{
 use std::path::Path;
 
 /// Text that would do harm if a browser took it for markup, or be drawn from right to left.
-const HOSTILE: &str = "</script><script>document.title='taken'</script><img src=x onerror=\"document.title='taken'\"><!-- \u{202e}txt";
+const HOSTILE: &str = "</script><script>document.title='taken'</script><img src=x \
+    onerror=\"document.title='taken'\"><!-- \u{202e}txt";
 
 /// A long message with semicolons both inside and outside quotes.
-const QUOTED: &str = "n2 has lost the committed entry \"set a; set b\"; n1 still has \"set a; set b\" at index 1; \
-                      n3 crashed before it stored anything";
+const QUOTED: &str = "n2 has lost the committed entry \"set a; set b\"; n1 still has \"set a; set b\" at \
+    index 1; n3 crashed before it stored anything";
 
 fn main() -> std::io::Result<()> {
     let folder = std::env::args().nth(1).unwrap_or_else(|| ".".to_owned());

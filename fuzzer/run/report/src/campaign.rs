@@ -12,31 +12,31 @@ const SCRIPT: &str = include_str!("campaign.js");
 /// What the page of a campaign shows. Texts may have names between backticks.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Campaign {
-    /// What ran, above the title.
+    /// The target, seed and versions, shown above the title.
     pub about: String,
     /// The result in a few words.
     pub title: String,
     /// Whether it runs, or why it ended.
     pub state: String,
-    /// What could not be read, so that the page lacks it.
+    /// Notices about files that could not be read.
     pub notices: Vec<String>,
-    /// Figures, and what each counts.
+    /// Key figures, each with its label.
     pub figures: Vec<(String, String)>,
     /// Failures, new ones first.
     pub failures: Vec<FailureEntry>,
     /// Whether to continue, the answer first.
     pub advice: Vec<Advice>,
-    /// How it went.
+    /// Charts of the campaign's progress over time.
     pub charts: Vec<Chart>,
-    /// What it could do, in groups.
+    /// Counts of faults, requests, goals and model steps, in groups.
     pub exercised: Vec<Exercised>,
     /// What each worker does; empty after the end.
     pub workers: Vec<[String; 4]>,
     /// The command that resumes it; empty if it cannot be resumed.
     pub resume: String,
-    /// All options, as a file has them, and the command that runs the campaign in that file.
+    /// The options as TOML, and the command that runs a campaign from that file.
     pub settings: (String, String),
-    /// Where the final page will be, if the campaign runs and this page is to follow it.
+    /// For a live page, which updates itself: the path at which the final page will be written.
     pub live: Option<String>,
 }
 
@@ -47,9 +47,9 @@ pub struct FailureEntry {
     pub number: u32,
     /// The property that does not hold.
     pub property: String,
-    /// What broke.
+    /// The checker's message.
     pub message: String,
-    /// Its own page, from here.
+    /// The relative URL of the failure's page.
     pub link: Option<String>,
     /// Cause, time, count and size, as far as they are known.
     pub facts: Vec<String>,
@@ -70,12 +70,12 @@ pub struct Advice {
     pub reason: String,
 }
 
-/// A group of things that a campaign could do.
+/// A group of events that a campaign counts, such as its faults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exercised {
-    /// What they have in common.
+    /// The group's title.
     pub what: String,
-    /// Each by name, how often it happened, and why it never did if that is known.
+    /// For each event: its name, its count, and the reason for a count of 0 if that is known.
     pub counts: Vec<(String, u64, String)>,
 }
 
@@ -103,8 +103,8 @@ pub fn campaign_page(campaign: &Campaign) -> String {
     if let Some(path) = &campaign.live {
         let _ = writeln!(
             out,
-            "<p class=\"notice lost\" hidden>The campaign has ended, or does not answer. This is what it showed last; \
-             its final page is <code>{}</code>.</p>\n<script>\n{SCRIPT}</script>",
+            "<p class=\"notice lost\" hidden>The campaign has ended, or does not answer. This is what it \
+             showed last; its final page is <code>{}</code>.</p>\n<script>\n{SCRIPT}</script>",
             escape(path)
         );
     }
@@ -137,8 +137,8 @@ fn failures(campaign: &Campaign, out: &mut String) {
         }
         let _ = writeln!(
             out,
-            "<h2>{title}</h2>\n<p class=\"hint\">Each name links to the failure's steps. The command replays them.</p>\n\
-             <ol class=\"failures\">"
+            "<h2>{title}</h2>\n<p class=\"hint\">Each name links to the failure's steps. The command \
+             replays them.</p>\n<ol class=\"failures\">"
         );
         for entry in entries {
             let property = escape(&entry.property);
@@ -161,7 +161,7 @@ fn failures(campaign: &Campaign, out: &mut String) {
     }
 }
 
-/// Bars for what happened. What never did comes first.
+/// Draws a bar for each event's count. Events that never happened come first.
 fn exercised(campaign: &Campaign, out: &mut String) {
     if campaign.exercised.is_empty() {
         return;
@@ -197,7 +197,10 @@ fn workers(campaign: &Campaign, out: &mut String) {
     if campaign.workers.is_empty() {
         return;
     }
-    out.push_str("<h2>Workers</h2>\n<table class=\"workers\">\n<tr><th>worker</th><th>speed</th><th>task</th><th>restarts</th></tr>\n");
+    out.push_str(
+        "<h2>Workers</h2>\n<table class=\"workers\">\n\
+         <tr><th>worker</th><th>speed</th><th>task</th><th>restarts</th></tr>\n",
+    );
     for worker in &campaign.workers {
         let cells: Vec<String> = worker.iter().map(|cell| format!("<td>{}</td>", escape(cell))).collect();
         let _ = writeln!(out, "<tr>{}</tr>", cells.concat());
@@ -209,11 +212,12 @@ fn settings((options, line): &(String, String), out: &mut String) {
     if options.is_empty() {
         return;
     }
-    // Lines stay lines; all else that controls a page is escaped.
+    // Escape line by line, because `escape` would also escape the line breaks.
     let options: Vec<String> = options.lines().map(escape).collect();
     let _ = writeln!(
         out,
-        "<h2>Run it again</h2>\n<p>Put these options into <code>misrule.toml</code>, then:</p>{}\n<pre>{}</pre>",
+        "<h2>Run it again</h2>\n<p>Put these options into <code>misrule.toml</code>, \
+         then:</p>{}\n<pre>{}</pre>",
         command(line),
         options.join("\n")
     );

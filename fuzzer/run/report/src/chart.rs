@@ -6,7 +6,7 @@ use std::fmt::Write;
 /// The style of pages with charts: colors, headings and figures.
 pub const STYLE: &str = include_str!("chart.css");
 
-/// What a chart's vertical axis is.
+/// The kind of a chart's vertical axis.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Vertical {
     /// From 0 to 1; curves are steps.
@@ -19,21 +19,21 @@ pub enum Vertical {
 /// Curves over one axis of time.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Chart {
-    /// What it shows.
+    /// The title.
     pub title: String,
     /// How to read it; may be empty.
     pub caption: String,
-    /// What the horizontal axis is, with its unit.
+    /// The label of the horizontal axis, with its unit.
     pub horizontal: String,
-    /// Where it ends.
+    /// The largest value on the horizontal axis.
     pub horizontal_end: f64,
-    /// Whether it is linear, from 0 on. Otherwise it is logarithmic.
+    /// Whether the horizontal axis is linear and starts at 0. Otherwise it is logarithmic.
     pub linear: bool,
-    /// What the vertical axis is.
+    /// The kind of the vertical axis.
     pub vertical: Vertical,
     /// The curves, at most eight that can be told apart.
     pub curves: Vec<Curve>,
-    /// Moments that a line from top to bottom marks, from left to right, each with a short label.
+    /// Positions that get a vertical line, from left to right, each with a short label.
     pub moments: Vec<(f64, String)>,
 }
 
@@ -42,11 +42,11 @@ pub struct Chart {
 pub struct Curve {
     /// Its name for the legend; a curve without one is not in it.
     pub name: String,
-    /// Color and dashes, counted from 0: the same for the same thing on all charts of a page.
+    /// The index of the curve's color and dash pattern. Use one index for a series on all charts of a page.
     pub look: usize,
     /// Its points, from left to right.
     pub points: Vec<CurvePoint>,
-    /// Where something ended without a result.
+    /// The positions of censored observations, which ended without a result. Each gets a tick.
     pub marks: Vec<f64>,
 }
 
@@ -63,7 +63,7 @@ pub struct CurvePoint {
     pub high: f64,
 }
 
-/// Size of a chart and of what is around the axes.
+/// The size of a chart, and the margins around its axes.
 const WIDTH: f64 = 460.0;
 const HEIGHT: f64 = 270.0;
 const LEFT: f64 = 52.0;
@@ -72,7 +72,7 @@ const TOP: f64 = 10.0;
 const BOTTOM: f64 = 40.0;
 
 /// Colors, and as many kinds of dashes.
-const COLOURS: usize = 8;
+const COLORS: usize = 8;
 
 /// More curves than this on one chart have no bands: bands over bands cannot be told apart.
 const BANDS_MAX: usize = 4;
@@ -80,9 +80,9 @@ const BANDS_MAX: usize = 4;
 /// The widest part of the axis of time: five powers of ten.
 const DECADES_MAX: f64 = 5.0;
 
-/// Where a chart's values are on the picture.
+/// Maps a chart's values to SVG coordinates.
 struct Scale {
-    /// Both ends, or their logarithms.
+    /// The ends of the horizontal axis, or their logarithms.
     from: f64,
     to: f64,
     linear: bool,
@@ -95,7 +95,7 @@ impl Scale {
         let values = chart.curves.iter().flat_map(|curve| &curve.points).map(|point| point.high);
         let top = match chart.vertical {
             Vertical::Share => 1.0,
-            // Four parts of a count are whole numbers.
+            // At least 4, so that the grid lines at each quarter do not show fractions of one.
             Vertical::Count => round_up(values.fold(4.0, f64::max)),
         };
         if chart.linear {
@@ -120,7 +120,7 @@ impl Scale {
     }
 }
 
-/// The next number of one digit, as 1, 2, 4, 6 or 8 with zeros: it divides well.
+/// Rounds up to 1, 2, 4, 6 or 8 times a power of ten, which gives round grid lines.
 fn round_up(value: f64) -> f64 {
     let power = 10.0_f64.powf(value.log10().floor());
     let digits = [1.0, 2.0, 4.0, 6.0, 8.0, 10.0];
@@ -132,7 +132,8 @@ pub fn draw(chart: &Chart, out: &mut String) {
     let scale = Scale::of(chart);
     let _ = write!(
         out,
-        "<figure>\n<figcaption>{}</figcaption>\n<svg role=\"img\" aria-label=\"{}\" viewBox=\"0 0 {WIDTH} {HEIGHT}\">\n",
+        "<figure>\n<figcaption>{}</figcaption>\n<svg role=\"img\" aria-label=\"{}\" viewBox=\"0 0 {WIDTH} \
+         {HEIGHT}\">\n",
         escape(&chart.title),
         escape(&chart.title)
     );
@@ -150,7 +151,8 @@ pub fn draw(chart: &Chart, out: &mut String) {
     for curve in chart.curves.iter().filter(|curve| !curve.name.is_empty()) {
         let _ = writeln!(
             out,
-            "<li><svg viewBox=\"0 0 34 10\" aria-hidden=\"true\"><path class=\"curve {}\" d=\"M1 5H33\"/></svg> {}</li>",
+            "<li><svg viewBox=\"0 0 34 10\" aria-hidden=\"true\"><path class=\"curve {}\" d=\"M1 \
+             5H33\"/></svg> {}</li>",
             look(curve),
             escape(&curve.name)
         );
@@ -180,7 +182,7 @@ fn moments(chart: &Chart, scale: &Scale, out: &mut String) {
 
 /// The classes of a curve: its color and its dashes. 64 curves differ in one of the two.
 fn look(curve: &Curve) -> String {
-    format!("c{} d{}", curve.look % COLOURS, (curve.look + curve.look / COLOURS) % COLOURS)
+    format!("c{} d{}", curve.look % COLORS, (curve.look + curve.look / COLORS) % COLORS)
 }
 
 fn axes(chart: &Chart, scale: &Scale, out: &mut String) {
@@ -195,7 +197,8 @@ fn axes(chart: &Chart, scale: &Scale, out: &mut String) {
         };
         let _ = writeln!(
             out,
-            "<path class=\"grid\" d=\"M{LEFT} {y:.1}H{right}\"/><text class=\"y\" x=\"{:.1}\" y=\"{:.1}\">{label}</text>",
+            "<path class=\"grid\" d=\"M{LEFT} {y:.1}H{right}\"/><text class=\"y\" x=\"{:.1}\" \
+             y=\"{:.1}\">{label}</text>",
             LEFT - 6.0,
             y + 4.0
         );
@@ -204,7 +207,8 @@ fn axes(chart: &Chart, scale: &Scale, out: &mut String) {
         let x = scale.x(value);
         let _ = writeln!(
             out,
-            "<path class=\"grid\" d=\"M{x:.1} {TOP}V{bottom}\"/><text class=\"x\" x=\"{x:.1}\" y=\"{:.1}\">{}</text>",
+            "<path class=\"grid\" d=\"M{x:.1} {TOP}V{bottom}\"/><text class=\"x\" x=\"{x:.1}\" \
+             y=\"{:.1}\">{}</text>",
             bottom + 15.0,
             number(value)
         );
@@ -218,7 +222,8 @@ fn axes(chart: &Chart, scale: &Scale, out: &mut String) {
     );
 }
 
-/// On a linear axis, a few round numbers. Otherwise powers of ten, with 2 and 5 of them where that leaves few.
+/// The positions of ticks: a few round numbers on a linear axis, and powers of ten on a logarithmic one. A
+/// narrow logarithmic axis also gets their multiples by 2 and 5.
 fn ticks(scale: &Scale) -> Vec<f64> {
     if scale.linear {
         let step = round_up(scale.to / 5.0);
@@ -243,19 +248,19 @@ fn ticks(scale: &Scale) -> Vec<f64> {
     ticks
 }
 
-/// A number as short as it can be read.
+/// A short label for a number: `1.5M`, `20k`, `0.01`.
 fn number(value: f64) -> String {
     if value >= 1e6 {
         format!("{}M", value / 1e6)
     } else if value >= 10_000.0 {
         format!("{}k", value / 1e3)
     } else {
-        // Rounds what powers of ten leave behind.
+        // Removes the floating-point error of powers of ten.
         format!("{}", (value * 1e6).round() / 1e6)
     }
 }
 
-/// The corners of a curve: of steps where it is a share, which begins at 1.
+/// The vertices of a curve's path. A share is drawn as a step function that starts at 1.
 fn corners(chart: &Chart, curve: &Curve, scale: &Scale, of: impl Fn(&CurvePoint) -> f64) -> Vec<(f64, f64)> {
     let mut corners = Vec::new();
     let mut last = match chart.vertical {
@@ -273,7 +278,7 @@ fn corners(chart: &Chart, curve: &Curve, scale: &Scale, of: impl Fn(&CurvePoint)
         }
         corners.push((x, y));
     }
-    // Where nothing is left the curve has ended.
+    // A share that has reached 0 is not extended to the right edge.
     let ended = curve.points.last().is_some_and(|point| point.y <= 0.0);
     if let Some(last) = last.filter(|_| !ended) {
         corners.push((WIDTH - RIGHT, last));
@@ -287,7 +292,7 @@ fn band(chart: &Chart, curve: &Curve, scale: &Scale, out: &mut String) {
     }
     let mut around = corners(chart, curve, scale, |point| point.high);
     around.extend(corners(chart, curve, scale, |point| point.low).into_iter().rev());
-    let _ = writeln!(out, "<path class=\"band c{}\" d=\"{}z\"/>", curve.look % COLOURS, path(&around));
+    let _ = writeln!(out, "<path class=\"band c{}\" d=\"{}z\"/>", curve.look % COLORS, path(&around));
 }
 
 fn line(chart: &Chart, curve: &Curve, scale: &Scale, out: &mut String) {
@@ -309,7 +314,7 @@ fn line(chart: &Chart, curve: &Curve, scale: &Scale, out: &mut String) {
     for mark in &curve.marks {
         let x = scale.x(*mark);
         let y = height(*mark);
-        let color = curve.look % COLOURS;
+        let color = curve.look % COLORS;
         let _ = writeln!(out, "<path class=\"mark c{color}\" d=\"M{x:.1} {:.1}V{:.1}\"/>", y - 5.0, y + 5.0);
     }
 }

@@ -87,7 +87,7 @@ fn difference(a: &Step, b: &Step, style: Style, out: &mut String) {
         let _ = writeln!(out, "\n{:<NAME$}  {:<VALUE$}  {:<VALUE$}  b", "field", "before", "a");
     }
     for [name, before, a, b] in fields {
-        // Of long values, the part is shown where the two differ.
+        // For long values, show the part where the two differ.
         let from = a.chars().zip(b.chars()).take_while(|(a, b)| a == b).count().saturating_sub(VALUE / 2);
         let from = if a.chars().count().max(b.chars().count()) > VALUE { from } else { 0 };
         let [before, a, b] = [before, a, b].map(|value| cut(&value, from, VALUE));
@@ -130,11 +130,11 @@ fn cut(text: &str, from: usize, width: usize) -> String {
 
 /// Puts steps with the same choice side by side, as many as possible in order (the longest common subsequence).
 fn align<'a>(a: &'a [Step], b: &'a [Step]) -> Vec<(Option<&'a Step>, Option<&'a Step>)> {
-    // A message is named by the step that sent it, and those numbers move. This compares text, because
-    // a `trace.jsonl` has nothing else.
+    // A message's name has the number of the step that sent it, which differs between traces, so that part is
+    // ignored. Choices are compared as text, because a `trace.jsonl` has nothing else.
     let name = |step: &'a Step| step.choice.rsplit_once('@').map_or(&step.choice[..], |(name, _)| name);
     let same = |i: usize, j: usize| name(&a[i]) == name(&b[j]);
-    // How many pairs there are from here on.
+    // `pairs[i][j]` is the length of the longest common subsequence of `a[i..]` and `b[j..]`.
     let mut pairs = vec![vec![0_u32; b.len() + 1]; a.len() + 1];
     for i in (0..a.len()).rev() {
         for j in (0..b.len()).rev() {

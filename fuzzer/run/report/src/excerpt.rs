@@ -1,4 +1,5 @@
-//! Which steps of a trace a page has: all of a short one; of a long one those that matter, and the last ones.
+//! Selects the steps for a failure's page: all steps of a short trace, or the relevant and the last steps of
+//! a long one.
 
 use crate::choice::Choice;
 use crate::page_step::PageStep;
@@ -12,7 +13,7 @@ const BYTES_MAX: usize = 6 << 20;
 /// A short schedule is shown whole if no explanation says which steps matter.
 const SHORT: usize = 30;
 
-/// A step, or what several steps that are left out have changed together.
+/// A step, or the combined changes of several omitted steps.
 #[derive(Serialize)]
 #[serde(untagged)]
 pub(crate) enum Entry<'a> {
@@ -20,33 +21,34 @@ pub(crate) enum Entry<'a> {
     Gap { number: usize, left_out: usize, changes: Vec<Field>, model: Vec<Field> },
 }
 
-/// The numbers of the steps that matter. Where the failure does not say so: a short schedule, or the faults and the
-/// messages that led to the violation.
-pub(crate) fn matter(failure: &Failure) -> Vec<usize> {
+/// The numbers of the relevant steps. If the explanation names none, these are all steps of a short schedule,
+/// or else the crashes and the chain of messages that led to the violation.
+pub(crate) fn relevant_steps(failure: &Failure) -> Vec<usize> {
     let scheduled = || failure.steps.iter().filter(|step| !step.recovery && step.number > 0);
-    let mut matter: BTreeSet<usize> = failure.explanation.steps.iter().copied().collect();
-    if matter.is_empty() && scheduled().count() <= SHORT {
-        matter.extend(scheduled().map(|step| step.number));
-    } else if matter.is_empty() {
+    let mut relevant: BTreeSet<usize> = failure.explanation.steps.iter().copied().collect();
+    if relevant.is_empty() && scheduled().count() <= SHORT {
+        relevant.extend(scheduled().map(|step| step.number));
+    } else if relevant.is_empty() {
         let numbers = |number: usize| failure.steps.binary_search_by_key(&number, |step| step.number);
         let sender =
             |at: &usize| numbers(failure.steps[*at].message()?.step?).ok().filter(|sender| sender < at);
         let last = failure.violates.and_then(|number| numbers(number).ok());
-        matter.extend(std::iter::successors(last, sender).map(|at| failure.steps[at].number));
+        relevant.extend(std::iter::successors(last, sender).map(|at| failure.steps[at].number));
         let crashes =
             |step: &&Step| matches!(step.typed, Some(Choice::Crash { .. } | Choice::CrashAt { .. }));
-        matter.extend(scheduled().filter(crashes).map(|step| step.number).take(SHORT));
+        relevant.extend(scheduled().filter(crashes).map(|step| step.number).take(SHORT));
     }
-    matter.extend(failure.explanation.late.iter().flat_map(|late| [late.sent, late.newer_taken, late.taken]));
-    matter.extend(failure.violates);
-    matter.into_iter().collect()
+    relevant
+        .extend(failure.explanation.late.iter().flat_map(|late| [late.sent, late.newer_taken, late.taken]));
+    relevant.extend(failure.violates);
+    relevant.into_iter().collect()
 }
 
 /// The start, the steps that matter, and then as many as there is room for, the last ones first.
-pub(crate) fn excerpt<'a>(steps: &'a [Step], matter: &[usize]) -> Vec<Entry<'a>> {
+pub(crate) fn excerpt<'a>(steps: &'a [Step], relevant: &[usize]) -> Vec<Entry<'a>> {
     let mut kept = BTreeSet::new();
     let mut bytes = 0;
-    let first = (0..steps.len()).filter(|at| *at == 0 || matter.binary_search(&steps[*at].number).is_ok());
+    let first = (0..steps.len()).filter(|at| *at == 0 || relevant.binary_search(&steps[*at].number).is_ok());
     for at in first.chain((0..steps.len()).rev()) {
         if kept.insert(at) {
             bytes += size(&steps[at]);
@@ -93,7 +95,7 @@ fn gap<'a>(steps: &[Step]) -> Entry<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Entry, STEPS_MAX, excerpt, matter};
+    use super::{Entry, STEPS_MAX, excerpt, relevant_steps};
     use crate::choice::{Choice, sent};
     use crate::values::{Explanation, Failure, Field, Step};
 
@@ -149,11 +151,11 @@ mod tests {
             steps[number].typed = Some(choice);
         }
         let mut failure = Failure { steps, violates: Some(59), ..Failure::default() };
-        assert_eq!(matter(&failure), [9, 20, 40, 59]);
+        assert_eq!(relevant_steps(&failure), [9, 20, 40, 59]);
         failure.explanation = Explanation { steps: vec![3], ..Explanation::default() };
-        assert_eq!(matter(&failure), [3, 59]);
+        assert_eq!(relevant_steps(&failure), [3, 59]);
         failure = Failure { steps: self::steps(5), ..Failure::default() };
-        assert_eq!(matter(&failure), [1, 2, 3, 4]);
-        assert!(matter(&Failure::default()).is_empty());
+        assert_eq!(relevant_steps(&failure), [1, 2, 3, 4]);
+        assert!(relevant_steps(&Failure::default()).is_empty());
     }
 }

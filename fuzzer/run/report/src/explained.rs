@@ -5,7 +5,7 @@ use crate::choice::Choice;
 use crate::clauses;
 use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
-use crate::words::{answers, change, event, exchange, sentence, value, within, wrap};
+use crate::words::{answers, change, event, exchange, sentence, value, without_node, wrap};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
@@ -14,7 +14,7 @@ const WIDTH: usize = 79;
 const EVENT_CHARS_MAX: usize = 38;
 /// Where the text behind a heading begins.
 const MARGIN: usize = 11;
-/// More steps than this lose those in the middle.
+/// At most this many steps are shown. Steps in the middle are omitted.
 const STEPS_MAX: usize = 24;
 /// At most this many differences between two messages are shown.
 const PARTS_MAX: usize = 3;
@@ -58,18 +58,18 @@ fn waits(failure: &Failure) -> (&str, Vec<&str>) {
     if is_stall { clauses::list(&failure.message) } else { (&failure.message, Vec::new()) }
 }
 
-/// The steps that matter, with what each did. Returns how many there are.
+/// Writes a row for each relevant step, and returns the number of rows.
 fn steps(failure: &Failure, style: Style, out: &mut String) -> usize {
-    // Every fault matters, and a schedule that is not minimized may have a million.
+    // A set, because every fault is relevant, and a schedule that is not minimized may have a million.
     let numbers: BTreeSet<usize> = failure.explanation.steps.iter().copied().collect();
-    let matter: Vec<&Step> = failure.steps.iter().filter(|step| numbers.contains(&step.number)).collect();
-    let all = if matter.is_empty() {
+    let relevant: Vec<&Step> = failure.steps.iter().filter(|step| numbers.contains(&step.number)).collect();
+    let all = if relevant.is_empty() {
         failure.steps.iter().filter(|step| step.number > 0).collect()
     } else {
-        matter.clone()
+        relevant.clone()
     };
     let left_out = all.len().saturating_sub(STEPS_MAX);
-    // The end is where it breaks.
+    // Keep more steps at the end, where the violation is.
     let cut = STEPS_MAX / 3..STEPS_MAX / 3 + left_out;
     let shown: Vec<&Step> =
         all.iter().enumerate().filter(|(at, _)| !cut.contains(at)).map(|(_, step)| *step).collect();
@@ -84,18 +84,18 @@ fn steps(failure: &Failure, style: Style, out: &mut String) -> usize {
             let _ = writeln!(out, "{}", style.paint(DIM, &text));
         }
         next = step.number + 1;
-        row(step, failure, &matter, width, style, out);
+        row(step, failure, &relevant, width, style, out);
     }
     shown.len()
 }
 
-fn row(step: &Step, failure: &Failure, matter: &[&Step], width: usize, style: Style, out: &mut String) {
+fn row(step: &Step, failure: &Failure, relevant: &[&Step], width: usize, style: Style, out: &mut String) {
     let is_last = failure.violates == Some(step.number);
     let mark = if is_last { style.paint(RED, ">") } else { " ".to_owned() };
     let event = clean(&event(step));
     let _ = write!(out, " {mark}{:>4}  {:<3} {event:<width$}", step.number, step.place());
     let indent = MARGIN + 1 + width + 2;
-    let effect = wrap(&effect(step, failure, matter), WIDTH.saturating_sub(indent));
+    let effect = wrap(&effect(step, failure, relevant), WIDTH.saturating_sub(indent));
     for (at, line) in effect.iter().enumerate().filter(|(_, line)| !line.is_empty()) {
         if at > 0 || event.chars().count() > width {
             let _ = write!(out, "\n{:indent$}{line}", "");
@@ -107,47 +107,53 @@ fn row(step: &Step, failure: &Failure, matter: &[&Step], width: usize, style: St
     out.push('\n');
 }
 
-/// What a step did, as far as it matters for the failure.
-fn effect(step: &Step, failure: &Failure, matter: &[&Step]) -> String {
-    // What matters at one node does at the others.
-    let matters = |name: &str| failure.explanation.fields.iter().any(|field| within(field) == name);
+/// The last column of a row: the step's effects that are relevant to the failure.
+fn effect(step: &Step, failure: &Failure, relevant: &[&Step]) -> String {
+    // A field that is relevant at one node is relevant at all nodes.
+    let is_relevant = |name: &str| failure.explanation.fields.iter().any(|field| without_node(field) == name);
     // The length of a log says less than the log.
-    let has_log = step.changes.iter().any(|field| within(&field.name) == "log");
+    let has_log = step.changes.iter().any(|field| without_node(&field.name) == "log");
     let repeats =
         |name: &str| name.ends_with("hash") || name.ends_with("digest") || has_log && name == "length";
-    let changes: Vec<&Field> = step.changes.iter().filter(|field| !repeats(within(&field.name))).collect();
-    let change = if failure.has_processes { exchange } else { change };
-    // A step of no node may change several.
+    let changes: Vec<&Field> =
+        step.changes.iter().filter(|field| !repeats(without_node(&field.name))).collect();
+    let change = if failure.starts_programs { exchange } else { change };
+    // A step that belongs to no node may change several nodes, so each change names its node.
     let change = |field: &Field| match (step.node, field.name.split_once('.')) {
-        (None, Some((node, _))) if failure.has_processes => format!("{node} {}", change(field)),
+        (None, Some((node, _))) if failure.starts_programs => format!("{node} {}", change(field)),
         _ => change(field),
     };
-    let mut told: Vec<String> =
-        changes.iter().filter(|field| matters(within(&field.name))).map(|field| change(field)).collect();
-    told.extend(sends(step, matter));
-    if told.is_empty() {
-        told.extend(changes.iter().take(2).map(|field| change(field)));
+    let mut parts: Vec<String> = changes
+        .iter()
+        .filter(|field| is_relevant(without_node(&field.name)))
+        .map(|field| change(field))
+        .collect();
+    parts.extend(sends(step, relevant));
+    if parts.is_empty() {
+        parts.extend(changes.iter().take(2).map(|field| change(field)));
     }
-    told.extend(answers(step));
-    told.extend(step.effects.iter().filter(|line| line.ends_with("passes its crash point")).cloned());
-    clean(&told.join(", "))
+    parts.extend(answers(step));
+    parts.extend(step.effects.iter().filter(|line| line.ends_with("passes its crash point")).cloned());
+    clean(&parts.join(", "))
 }
 
 /// The messages that a step sent to other steps that matter: `sends Vote to n1, n3`. Before a late crash
 /// point, a message matters even if nobody gets it.
-fn sends(step: &Step, matter: &[&Step]) -> Vec<String> {
-    let previous = matter.iter().rfind(|it| it.number < step.number && it.node == step.node);
+fn sends(step: &Step, relevant: &[&Step]) -> Vec<String> {
+    let previous = relevant.iter().rfind(|it| it.number < step.number && it.node == step.node);
     let crashes_late =
         previous.is_some_and(|it| matches!(it.typed, Some(Choice::CrashAt { is_late: true, .. })));
-    let mut told: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    let mut by_kind: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for sent in &step.sent {
-        let taker = matter.iter().find(|taker| taker.taken.is_some_and(|(taken, _)| taken == *sent));
-        if taker.is_some() || crashes_late {
-            let kind = taker.and_then(|taker| taker.message()).map_or("a message", |sent| &sent.kind);
-            told.entry(kind).or_default().push(step.name_of(sent.to));
+        let receiver =
+            relevant.iter().find(|receiver| receiver.taken.is_some_and(|(taken, _)| taken == *sent));
+        if receiver.is_some() || crashes_late {
+            let kind =
+                receiver.and_then(|receiver| receiver.message()).map_or("a message", |sent| &sent.kind);
+            by_kind.entry(kind).or_default().push(step.name_of(sent.to));
         }
     }
-    told.into_iter().map(|(kind, to)| format!("sends {kind} to {}", to.join(", "))).collect()
+    by_kind.into_iter().map(|(kind, to)| format!("sends {kind} to {}", to.join(", "))).collect()
 }
 
 /// The message that came late, and the newer one.
@@ -181,7 +187,7 @@ fn facts(failure: &Failure, shown: usize, out: &mut String) {
     let needs =
         if explanation.needs.is_empty() { "no fault".to_owned() } else { explanation.needs.join(", ") };
     if failure.violates.is_some() {
-        // Only a minimal schedule has nothing that is not needed.
+        // Only a minimal schedule is known to need all of its faults.
         section(if failure.minimal { "needs" } else { "with" }, &needs, out);
     }
     if !failure.contract.is_empty() {
@@ -221,12 +227,12 @@ fn settings(failure: &Failure, out: &mut String) {
         section("settings", &clean(&text), out);
     }
     // The minimizer returns a drawn setting to its usual value if it can, and shrinks it from there.
-    let told = failure.settings_needed.as_ref().unwrap_or(drawn);
+    let listed = failure.settings_needed.as_ref().unwrap_or(drawn);
     let change = |(name, to): &(String, String)| {
         let usual = failure.settings_usual.iter().find(|(known, _)| known == name).map(|(_, usual)| usual);
         let found = failure.shrunk.iter().find(|it| it[0] == *name).map(|it| &it[1]);
         let now = format!("{name}={to}");
-        let from = usual.filter(|_| !told.contains(&now)).or(found)?;
+        let from = usual.filter(|_| !listed.contains(&now)).or(found)?;
         (from != to).then(|| format!("{now} (was {from})"))
     };
     let changes: Vec<String> = failure.settings.iter().filter_map(change).collect();

@@ -2,7 +2,7 @@
 //! markup.
 
 use crate::clauses;
-use crate::excerpt::{Entry, excerpt, matter};
+use crate::excerpt::{Entry, excerpt, relevant_steps};
 use crate::explained;
 use crate::page_step::PageStep;
 use crate::terminal::Style;
@@ -10,7 +10,7 @@ use crate::values::{Failure, Step};
 use serde::Serialize;
 
 const STYLE: &str = include_str!("page/page.css");
-/// In the order of reading; they share one scope.
+/// The page's scripts, concatenated into one scope.
 const SCRIPT: &str = concat!(
     "(() => {\n\"use strict\";\n",
     include_str!("page/words.js"),
@@ -23,7 +23,7 @@ const SCRIPT: &str = concat!(
     "})();\n"
 );
 
-/// `text` with what HTML would interpret replaced; control characters become visible escapes.
+/// Escapes `text` for HTML. Control characters become visible escapes.
 pub fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
@@ -40,7 +40,7 @@ pub fn escape(text: &str) -> String {
     out
 }
 
-/// Text in which names stand between backticks.
+/// Like [`escape`], and turns text between backticks into `<code>`.
 pub fn prose(text: &str) -> String {
     let escaped = escape(text);
     let mut out = String::with_capacity(escaped.len());
@@ -101,7 +101,7 @@ pub fn live_page(failure: &Failure, choices: &[Step]) -> String {
     page(failure, Some(&next_steps(failure, choices)))
 }
 
-/// The answer to that request, as JSON.
+/// The JSON response to the request that a [`live_page`] posts.
 pub fn live_data(failure: &Failure, choices: &[Step]) -> String {
     data(failure, Some(&next_steps(failure, choices)))
 }
@@ -127,7 +127,7 @@ fn escape_lines(text: &str) -> String {
 
 /// JSON that is safe inside a `script` element.
 fn data(failure: &Failure, choices: Option<&[Step]>) -> String {
-    let matter = matter(failure);
+    let matter = relevant_steps(failure);
     let (headline, details) = clauses::headline(&failure.message);
     let passing = failure.explanation.passing.iter().flat_map(|passing| &passing.steps);
     let data = Data {
@@ -143,7 +143,7 @@ fn data(failure: &Failure, choices: Option<&[Step]>) -> String {
         choices: choices.map(|steps| steps.iter().map(|step| step.choice.as_str()).collect()),
         next: choices.unwrap_or_default().iter().map(PageStep::of).collect(),
     };
-    // Strings, numbers and lists: there is nothing that could fail.
+    // Serializing strings, numbers and lists cannot fail.
     serde_json::to_string(&data).unwrap_or_default().replace('<', "\\u003c")
 }
 

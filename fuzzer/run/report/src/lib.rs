@@ -9,7 +9,8 @@
 //!
 //! let changes = vec![Field::new("n2.count", "4", "5")];
 //! let sent = Sent { link: Link { from: 0, to: 1 }, kind: "Count".into(), step: Some(0) };
-//! let step = Step { number: 1, node: Some(1), typed: Some(Choice::Deliver(sent)), changes, ..Step::default() };
+//! let typed = Some(Choice::Deliver(sent));
+//! let step = Step { number: 1, node: Some(1), typed, changes, ..Step::default() };
 //! let found = Failure {
 //!     property: "count-bounded".into(),
 //!     message: "a node counts 5".into(),

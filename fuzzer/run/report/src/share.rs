@@ -17,7 +17,7 @@ pub fn wilson(part: u64, whole: u64) -> RangeInclusive<f64> {
     let center = share + Z * Z / (2.0 * n);
     let scale = 1.0 + Z * Z / n;
     let half = Z * (share * (1.0 - share) / n + Z * Z / (4.0 * n * n)).sqrt();
-    // The ends are exact there; rounding would leave a trace.
+    // For a share of 0 or 1, the bound is exact, but the formula would have a rounding error.
     let low = if part == 0 { 0.0 } else { (center - half) / scale };
     let high = if part == whole { 1.0 } else { (center + half) / scale };
     low..=high

@@ -19,16 +19,16 @@ pub enum Style {
 /// How much of a trace to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
-    /// Long traces lose their middle, long values their end, both with a notice.
+    /// Omits the middle of long traces and the start of long values, and marks each omission.
     Short,
     /// Everything, with what each step did.
     Full,
 }
 
-/// For what is wrong.
+/// The color of failures and warnings.
 pub const RED: &str = "1;31";
 const CYAN: &str = "36";
-/// For what is the same each time.
+/// The color of labels and other secondary text.
 pub const DIM: &str = "2";
 
 /// Lines are broken between fields beyond this width.
@@ -71,7 +71,8 @@ pub fn violation(property: &str, message: &str) -> String {
     format!("violation  {}: {}\n\n", clean(property), clean(message))
 }
 
-/// The lines that explain a refusal or come from a node's log, and an empty one; nothing if there are none. Long lines continue further right.
+/// Formats the lines that explain a refusal or come from a node's log, followed by a blank line. Long lines
+/// wrap with an indent. Empty if there are no lines.
 pub fn reasons(lines: &[String]) -> String {
     let mut out = String::new();
     for line in lines.iter().map(|line| clean(line)) {
@@ -93,7 +94,7 @@ pub fn steps(steps: &[Step], violates: Option<usize>, detail: Detail, style: Sty
         width: widest.min(CHOICE_WIDTH_MAX),
         number_width: largest.to_string().len().max(2),
         violates,
-        tells_answers: detail == Detail::Short
+        shows_answers: detail == Detail::Short
             && steps.iter().any(|step| matches!(step.typed, Some(Choice::Wait { .. }))),
         detail,
         style,
@@ -125,7 +126,7 @@ impl Line<'_> {
         let _ = write!(self.out, "\n{:width$}", "", width = self.column);
     }
 
-    /// Appends `shown`, which is `text` perhaps with colors, behind `gap` spaces or on the next line.
+    /// Appends `shown` after `gap` spaces, or on the next line. `text` is `shown` without colors.
     fn item(&mut self, gap: usize, text: &str, shown: &str) {
         let length = text.chars().count();
         let start = self.indent + 2;
@@ -145,8 +146,9 @@ struct Table {
     width: usize,
     number_width: usize,
     violates: Option<usize>,
-    /// No field of a server shows its replies.
-    tells_answers: bool,
+    /// Whether rows list the replies to clients. Servers need that, because none of their fields shows a
+    /// reply.
+    shows_answers: bool,
     detail: Detail,
     style: Style,
 }
@@ -163,7 +165,7 @@ impl Table {
         out.push_str(&choice);
         let margin = self.number_width + 9;
         let mut line = Line { out, indent: margin + self.width, column: margin + choice.chars().count() };
-        // The start sets every field; only the steps after it tell of changes.
+        // The start sets every field, so the short form omits its changes.
         if step.number > 0 || self.detail == Detail::Full {
             let changes = self.fields(&step.changes, "");
             let model = self.fields(&step.model, "model.");
@@ -179,7 +181,7 @@ impl Table {
                 line.item(if at == 0 { 2 } else { 1 }, text, &self.style.paint(CYAN, text));
             }
         }
-        for answer in answers(step).map(|answer| clean(&answer)).filter(|_| self.tells_answers) {
+        for answer in answers(step).map(|answer| clean(&answer)).filter(|_| self.shows_answers) {
             line.item(2, &answer, &answer);
         }
         if bad {
@@ -210,7 +212,7 @@ impl Table {
         let value = |text: &str| match clean(text) {
             text if text.is_empty() => "-".to_owned(),
             text if self.detail == Detail::Short && text.chars().count() > VALUE_CHARS_MAX => {
-                // What changed is mostly at the end of a log, so that is what stays.
+                // A log usually changes at its end, so keep the end.
                 let skip = text.chars().count() - VALUE_CHARS_MAX;
                 format!("…{}", text.chars().skip(skip).collect::<String>())
             }
@@ -220,8 +222,8 @@ impl Table {
     }
 }
 
-/// Rows with their columns under each other, the first `words` of them aligned to the left. What is wider than a terminal
-/// sticks out.
+/// Formats rows as a table. The first `words` columns are aligned left, and the others right. No column is
+/// padded beyond the width of a terminal.
 pub fn table(rows: &[Vec<String>], words: usize) -> String {
     let mut out = String::new();
     for row in rows {

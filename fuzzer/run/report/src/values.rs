@@ -1,4 +1,4 @@
-//! What reports are made of.
+//! The plain values from which reports are made.
 
 use crate::choice::{Choice, Sent};
 use serde::Serialize;
@@ -13,7 +13,7 @@ pub struct Failure {
     pub checker: String,
     /// The property that does not hold.
     pub property: String,
-    /// What was seen, for people.
+    /// The first line of the checker's message.
     pub message: String,
     /// Why a specification refuses the step, or the end of a node's log, in lines that keep their layout.
     pub reasons: Vec<String>,
@@ -38,16 +38,16 @@ pub struct Failure {
     /// The unusual values that its execution drew, such as `nodes=5`.
     #[serde(skip)]
     pub settings_drawn: Vec<String>,
-    /// Those that it needs, if the minimizer has tried them all.
+    /// The drawn values that the failure needs, if the minimizer has tried them all.
     #[serde(skip)]
     pub settings_needed: Option<Vec<String>>,
     /// The usual value of each drawn setting.
     #[serde(skip)]
     pub settings_usual: Vec<(String, String)>,
-    /// Whether the nodes are processes.
+    /// Whether the target's nodes are programs that run as child processes.
     #[serde(skip)]
-    pub has_processes: bool,
-    /// The schedule's seed of draws.
+    pub starts_programs: bool,
+    /// The seed of the target's own random draws.
     #[serde(skip)]
     pub seed: u64,
     /// How many nodes there are.
@@ -120,7 +120,7 @@ pub struct Passing {
 pub struct Step {
     /// Its number; 0 is the start.
     pub number: usize,
-    /// The node that it was about, counted from 0.
+    /// The node at which the step happened, counted from 0.
     pub node: Option<u8>,
     /// The choice as a line of a schedule, for display.
     pub choice: String,
@@ -142,7 +142,7 @@ pub struct Step {
     pub sent: Vec<Message>,
     /// The message that the choice was about, and what became of it.
     pub taken: Option<(Message, Fate)>,
-    /// Whether it is a step of a recovery: computed, no line of the schedule.
+    /// Whether the step belongs to a recovery. Such steps are computed, and have no line in the schedule.
     pub recovery: bool,
     /// Whether the first node is called `n0`, and not `n1`.
     #[serde(skip)]
@@ -160,7 +160,7 @@ impl Step {
         format!("n{}", self.number_of(node))
     }
 
-    /// The node that it was about, for people: `n1`, or `-` where it was about none.
+    /// The name of the step's node, such as `n1`, or `-` if it has none.
     pub fn place(&self) -> String {
         self.node.map_or_else(|| "-".to_owned(), |node| self.name_of(node))
     }
@@ -171,8 +171,9 @@ impl Step {
         format!("{}{}{label}", if self.recovery { "~ " } else { "" }, self.choice)
     }
 
-    /// The step, with its message called by the label in this effect of that message, if it has one. The packet of a tokio
-    /// service has: `got 1->2 kv.Store/Put (48 bytes), port 32769 to 7000`. Traces keep messages only as text.
+    /// Names the step's message by the label in `effect`, if there is one. Packets of a tokio service have
+    /// labels: `got 1->2 kv.Store/Put (48 bytes), port 32769 to 7000`. The label is parsed, because traces
+    /// keep messages only as text.
     #[must_use]
     pub fn labelled(mut self, effect: Option<&String>) -> Self {
         let label = effect.and_then(|effect| {
@@ -218,7 +219,7 @@ impl Step {
 }
 
 impl Failure {
-    /// How small the schedule is: its steps, and those of the recovery that ends it.
+    /// The length of the schedule in words, with the length of its recovery if it has one.
     pub(crate) fn size(&self) -> String {
         let last = |recovery| {
             self.steps.iter().rfind(|step| step.recovery == recovery).map_or(0, |step| step.number)
@@ -237,7 +238,7 @@ pub struct Message {
     pub from: u8,
     /// Receiver.
     pub to: u8,
-    /// Tells it apart from all others of the link.
+    /// Identifies the message on its link.
     pub number: u64,
 }
 

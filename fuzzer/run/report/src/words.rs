@@ -124,19 +124,20 @@ pub fn message(step: &Step) -> String {
 
 /// A change without its node: `log 1 -> 1 2`.
 pub(crate) fn change(field: &Field) -> String {
-    format!("{} {} -> {}", within(&field.name), value(&field.before), value(&field.after))
+    format!("{} {} -> {}", without_node(&field.name), value(&field.before), value(&field.after))
 }
 
-/// The fields of a process tell its last exchange, which has nothing to do with the one before.
+/// Like [`change`] for a node that is a process. Its fields `served` and `replied` describe its last
+/// exchange, which is unrelated to the previous one, so only the new value is shown.
 pub(crate) fn exchange(field: &Field) -> String {
-    if matches!(within(&field.name), "served" | "replied") && field.after.contains([' ', '_']) {
+    if matches!(without_node(&field.name), "served" | "replied") && field.after.contains([' ', '_']) {
         return field.after.chars().take(EXCHANGE_CHARS_MAX).collect();
     }
     change(field)
 }
 
 /// The name of a field without its node.
-pub(crate) fn within(name: &str) -> &str {
+pub(crate) fn without_node(name: &str) -> &str {
     name.split_once('.').map_or(name, |(_, name)| name)
 }
 

@@ -20,7 +20,7 @@ const LENSES: &str = "lenses";
 const COVERS: &str = "covers";
 const VARIED: &str = "varied";
 
-/// What the files of one campaign share.
+/// Formats the corpus files of one campaign.
 pub(super) struct Writer<'a> {
     pub(super) target: &'a Target,
     pub(super) setup: &'a Setup,
@@ -69,7 +69,7 @@ pub(crate) fn name(text: &str) -> String {
     format!("{:016x}.schedule", xxh3_64(text.as_bytes()))
 }
 
-/// Whether a file has such a name.
+/// Whether a file's name has the form that [`name`] returns.
 pub(crate) fn is_named_by_content(path: &Path) -> bool {
     let stem = path.file_stem().map(OsStr::as_encoded_bytes).unwrap_or_default();
     stem.len() == 16 && stem.iter().all(u8::is_ascii_hexdigit)
@@ -80,7 +80,7 @@ pub(super) fn lenses(text: &str) -> impl Iterator<Item = &str> {
     names(text, LENSES)
 }
 
-/// The settings that its campaign varied.
+/// The settings that the file's campaign varied.
 pub(super) fn varied(text: &str) -> impl Iterator<Item = &str> {
     names(text, VARIED)
 }
@@ -98,7 +98,7 @@ pub(super) fn has_notes(file: &ScheduleFile) -> bool {
     !file.comments.iter().all(|comment| is_ours(&comment.text))
 }
 
-/// The points of these lenses that a file records, each after the number of its step.
+/// The coverage points of these lenses that a file records, as pairs of step and point.
 pub(super) fn points(file: &ScheduleFile, lenses: &[String]) -> Vec<(u32, Point)> {
     let point = |word: &str| {
         let mut parts = word.rsplitn(3, '/');
@@ -132,7 +132,7 @@ pub(super) fn header<'a>(path: &Path, bytes: &'a [u8]) -> Result<(Header, text::
         .map_err(|error| Error::parse(&path.display().to_string(), &error))
 }
 
-/// What a header says on this build. A setting that is gone is left out.
+/// Resolves a header's settings for this build, ignoring those that no longer exist.
 pub(super) fn settings(target: &Target, header: &Header) -> Settings {
     let mut header = header.clone();
     add_former_settings(target, &mut header);

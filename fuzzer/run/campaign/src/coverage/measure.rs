@@ -1,4 +1,4 @@
-//! Executes one file of a coverage corpus, and tells what it reaches.
+//! Executes one file of a coverage corpus, and measures its coverage.
 
 use super::file::{self, Writer};
 use super::seeds;
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// What files must share for their coverage to be compared.
+/// The target and setup that files must share for their coverage to be comparable.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Group {
     /// The target.
@@ -31,7 +31,7 @@ pub struct Group {
 
 /// The group of a file on this build, and the lenses that it names.
 pub(crate) fn group_of(session: &Session<'_>, path: &Path) -> Result<(Group, Vec<String>), Error> {
-    let (mut group, lenses) = alone(session, path)?;
+    let (mut group, lenses) = exact_group_of(session, path)?;
     group.settings.retain(|(name, _)| !group.varied.contains(name));
     if group.varied.iter().any(|name| name == Axis::CONTRACT) {
         group.contract = session.target(&group.target)?.contract.to_string();
@@ -39,8 +39,8 @@ pub(crate) fn group_of(session: &Session<'_>, path: &Path) -> Result<(Group, Vec
     Ok((group, lenses))
 }
 
-/// The same, with the file's own values of the varied settings.
-fn alone(session: &Session<'_>, path: &Path) -> Result<(Group, Vec<String>), Error> {
+/// Like [`group_of`], but keeps the file's own values of the varied settings.
+fn exact_group_of(session: &Session<'_>, path: &Path) -> Result<(Group, Vec<String>), Error> {
     let bytes = folder::read(session, path)?;
     let (header, body) = file::header(path, &bytes)?;
     let line = body.header_lines().target;
@@ -50,7 +50,8 @@ fn alone(session: &Session<'_>, path: &Path) -> Result<(Group, Vec<String>), Err
     let contract =
         Contract::default().overridden(&header.contract).map_or(header.contract, |it| it.to_string());
     let text = String::from_utf8_lossy(&bytes);
-    // Text may be a command. Only those of a group are announced, so no comment may take one out of it.
+    // A text setting may be a command. The user is shown only the group's commands, so a `# varied` comment
+    // must not remove one from the group.
     let is_text =
         |name: &&str| target.settings.iter().any(|it| it.name == *name && it.kind == SettingKind::Text);
     let varied = file::varied(&text).filter(|name| !is_text(name)).map(str::to_owned).collect();
@@ -71,10 +72,10 @@ pub(crate) struct Measure {
     spec: Option<Spec>,
 }
 
-/// What the execution of a file has shown.
+/// The result of executing a file.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Measured {
-    /// Its points, each after its step.
+    /// The coverage that it reaches, as pairs of step and point.
     pub(crate) reached: Vec<(u32, Point)>,
     /// The points that its comments record, each with its line.
     pub(crate) recorded: Vec<(Point, usize)>,
@@ -82,10 +83,10 @@ pub(crate) struct Measured {
     pub(crate) is_repaired: bool,
     /// Whether it is a regression test.
     pub(crate) is_test: bool,
-    /// Whether it has comments of its user.
+    /// Whether the user has added comments to it.
     pub(crate) has_notes: bool,
     pub(crate) failure: Option<String>,
-    /// The file for the points that were asked for, if it reaches all of them.
+    /// The text of a file that records only the points to keep, if the execution reaches all of them.
     pub(crate) text: Option<String>,
 }
 
@@ -118,9 +119,13 @@ impl Measure {
         how.open(target, own).map(|_| how)
     }
 
-    /// What one of the group's files runs with.
+    /// The group, with this file's own values of the varied settings.
     fn own(&self, session: &Session<'_>, path: &Path) -> Result<Group, Error> {
-        if self.group.varied.is_empty() { Ok(self.group.clone()) } else { Ok(alone(session, path)?.0) }
+        if self.group.varied.is_empty() {
+            Ok(self.group.clone())
+        } else {
+            Ok(exact_group_of(session, path)?.0)
+        }
     }
 
     fn attached(&self, target: &Target) -> Result<Target, Error> {
@@ -137,7 +142,8 @@ impl Measure {
         Ok(Opened { group, vocabulary: run.vocabulary().clone(), setup, run })
     }
 
-    /// Executes a file, and makes its text for `keep`. `opened` only saves time.
+    /// Executes a file. With `keep`, also makes a new text that records only those points. `opened` caches
+    /// the world between calls.
     pub(crate) fn run(
         &self,
         session: &Session<'_>,

@@ -5,29 +5,30 @@
 //!
 //! Files hold choices, not recipes: a recipe means nothing to another build's sampler.
 //!
-//! This module reads and writes single files. [`survey`](crate::survey) works on a whole directory.
+//! This module reads and writes single files. [`corpus_coverage`](crate::corpus_coverage) works on a whole
+//! directory.
 
+mod corpus_writer;
 pub(crate) mod file;
-mod keeper;
 mod measure;
 mod seeds;
 
+pub(crate) use corpus_writer::CorpusWriter;
+pub use corpus_writer::Growth;
 pub(crate) use file::is_named_by_content;
-pub use keeper::Growth;
-pub(crate) use keeper::Keeper;
 pub use measure::Group;
 pub(crate) use measure::{Measure, Measured, Opened, group_of};
-pub(crate) use seeds::{Seeds, is_asked};
+pub(crate) use seeds::{Seeds, is_valid_request};
 
 /// Where a campaign without `--corpus` keeps its finds, in its run directory.
 pub(crate) const OWN: &str = "corpus";
 
 /// The most warnings about the files of one corpus.
-const TOLD_MAX: usize = 20;
+const WARNINGS_MAX: usize = 20;
 
 /// The first of these problems, and how many more there are.
 pub fn abridged(problems: &[String]) -> Vec<String> {
-    let more = problems.len().checked_sub(TOLD_MAX).filter(|more| *more > 0);
+    let more = problems.len().checked_sub(WARNINGS_MAX).filter(|more| *more > 0);
     let more = more.map(|more| format!("{more} more files; --json names all"));
-    problems.iter().take(TOLD_MAX).cloned().chain(more).collect()
+    problems.iter().take(WARNINGS_MAX).cloned().chain(more).collect()
 }

@@ -24,13 +24,13 @@ pub(crate) struct Seeds {
     pub(crate) all: Vec<Seed>,
     /// Why files are not used, one line for each.
     pub(crate) problems: Vec<String>,
-    /// Whether they are those of a campaign that has begun before, and not read from `--corpus`.
+    /// Whether the seeds come from the store of a resumed or joined campaign, and not from `--corpus`.
     pub(crate) are_stored: bool,
 }
 
 impl Seeds {
-    /// Reads the campaign's `--corpus`. A seed keeps those of its settings that the campaign might draw. For the others,
-    /// and for its faults, it gets the campaign's.
+    /// Reads the campaign's `--corpus`. A seed keeps each of its settings that the campaign might draw. Its
+    /// other settings and its fault profile are replaced by the campaign's.
     pub(crate) fn read(session: &Session<'_>, plan: &Plan<'_>) -> Result<Self, Error> {
         let mut seeds = Self::default();
         let Some(directory) = &plan.options.corpus else { return Ok(seeds) };
@@ -52,7 +52,8 @@ impl Seeds {
     }
 }
 
-/// The combination that is nearest to a file's header, and the names that go with it. `None` if the usual one must do.
+/// The combination that is nearest to a file's header, with its vocabulary. `None` means the usual
+/// combination.
 fn drawn_by(session: &Session<'_>, plan: &Plan<'_>, path: &Path) -> Option<(Combination, Vocabulary)> {
     if plan.search.varied.is_empty() {
         return None;
@@ -86,7 +87,8 @@ pub(super) fn read(
     let format = body.format();
     let (file, written) = match parse_foreign(header, body, own) {
         Ok(read) => read,
-        // It names messages by position, and is converted by running it. No such file has nodes that are processes.
+        // An early file names messages by position, and is converted by running it. Targets that start
+        // programs have no such files.
         Err(_) if format == 1 && !target.capabilities().starts_programs => {
             (schedules::parse_of(shown, &bytes, target, None)?.file, own.clone())
         }
@@ -96,11 +98,12 @@ pub(super) fn read(
     let mut script = Script::new(choices, own, &written);
     let drawn = ChoiceKind::all().filter(|kind| faults.draws(*kind)).collect::<Vec<_>>();
     let mut used = BTreeSet::new();
-    script.retain(|choice| drawn.contains(&choice.kind()) && is_asked(*choice, own, &mut used));
+    script.retain(|choice| drawn.contains(&choice.kind()) && is_valid_request(*choice, own, &mut used));
     Ok((Seed { draws: file.header.seed, script, ..Seed::default() }, file))
 }
 
-/// A request of nobody becomes one of a client, if this build has clients: a history would miss it.
+/// Assigns a request without a client to the first client, if this build has clients. Otherwise the history
+/// would lack the request.
 fn with_client(mut choice: Choice, own: &Vocabulary) -> Choice {
     if let Choice::Request { operation, client: client @ NO_CLIENT, .. } = &mut choice
         && own.clients > 0
@@ -113,7 +116,7 @@ fn with_client(mut choice: Choice, own: &Vocabulary) -> Choice {
 
 /// Whether clients of this build could make the choice. Checkers rely on that: an operation that is turned off is never asked
 /// for, and a fresh value is not among the `used` ones.
-pub(crate) fn is_asked(choice: Choice, own: &Vocabulary, used: &mut BTreeSet<u32>) -> bool {
+pub(crate) fn is_valid_request(choice: Choice, own: &Vocabulary, used: &mut BTreeSet<u32>) -> bool {
     let Choice::Request { operation, argument, .. } = choice else { return true };
     let Some(operation) = own.operations.get(usize::from(operation)).filter(|it| it.weight > 0) else {
         return false;

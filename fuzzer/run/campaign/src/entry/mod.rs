@@ -25,11 +25,11 @@ use std::path::Path;
 /// What a replay showed, compared with what the header records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// It fails, and so it is recorded.
+    /// It fails as recorded.
     Fails,
-    /// It passes, and so it is recorded.
+    /// It passes as recorded.
     Passes,
-    /// It passes now, and a failure was recorded. The header says so now.
+    /// It recorded a failure but passes, and its header was updated.
     Updated,
     /// It no longer behaved as recorded, and the file has a repair now.
     Repaired,
@@ -45,9 +45,9 @@ pub enum Outcome {
     Diverged,
     /// No progress after faults stopped, but none is promised; or misrule cannot tell.
     Unknown,
-    /// The file is no schedule that can be replayed.
+    /// The file cannot be parsed or replayed.
     Unreadable,
-    /// This build lacks its target, and its directory says that it may.
+    /// This build lacks its target, and a file `OPTIONAL` in its directory allows that.
     Skipped,
 }
 
@@ -76,11 +76,12 @@ impl Outcome {
 pub struct Tested {
     /// Its path as given.
     pub file: String,
-    /// What it showed.
+    /// The outcome of its replay.
     pub outcome: Outcome,
-    /// What is to be said about it, beginning with the file; empty where it behaves as recorded and nothing has changed.
+    /// A message that starts with the file's path. Empty if the schedule behaves as recorded and nothing has
+    /// changed.
     pub text: String,
-    /// How long that took.
+    /// The duration of the replay and any repair.
     pub seconds: f64,
     /// The error that its replay ended in, such as a call that is not simulated.
     pub error: Option<String>,
@@ -88,7 +89,8 @@ pub struct Tested {
     pub diff: Option<String>,
 }
 
-/// Replays a schedule. Calls `alive` after each step. Only trouble of the machine is an error.
+/// Replays a schedule, and calls `alive` after each step. Returns an error only if the machine fails, as with
+/// a full disk.
 pub(crate) fn test(
     session: &Session<'_>,
     path: &Path,
@@ -126,7 +128,8 @@ pub(crate) fn test(
     })
 }
 
-/// The outcome of a replay. With `update`, the header follows a fixed bug, and a specification whose change made no difference.
+/// The outcome of a replay. With `update`, rewrites the header if the bug is fixed, or if the specification
+/// has changed without affecting the result.
 fn conclude(
     session: &Session<'_>,
     path: &Path,
@@ -134,7 +137,7 @@ fn conclude(
     checked: &Checked,
     update: bool,
 ) -> (Outcome, String) {
-    match (judge(loaded, checked), loaded.spec_note()) {
+    match (compare_with_header(loaded, checked), loaded.spec_note()) {
         ((Outcome::PassesNow, _), _) if update => guard(session, path, loaded, checked),
         ((outcome @ (Outcome::Fails | Outcome::Passes), _), Some(note)) => {
             let next = match (loaded.has_spec_changed(), update) {
@@ -148,7 +151,7 @@ fn conclude(
             (outcome, format!("{}: {note}{next}", loaded.path))
         }
         ((outcome, text), Some(note)) if !text.contains(&note) => (outcome, format!("{text}; {note}")),
-        (judged, _) => judged,
+        (compared, _) => compared,
     }
 }
 
@@ -163,7 +166,7 @@ fn left_out(session: &Session<'_>, path: &Path) -> Option<String> {
         .then(|| format!("{}: skipped: this build has no target `{target}`. {why}", path.display()))
 }
 
-/// What to say of a schedule whose replay ended its process.
+/// The result for a schedule whose replay ended its process.
 pub(crate) fn died(session: &Session<'_>, path: &Path, violation: &Violation, seconds: f64) -> Tested {
     let file = path.display().to_string();
     let header = read(session, path).and_then(|bytes| {
@@ -177,14 +180,14 @@ pub(crate) fn died(session: &Session<'_>, path: &Path, violation: &Violation, se
     Tested { file, outcome, text, seconds, error: None, diff: None }
 }
 
-/// What to say of a schedule whose nodes are processes, and kept their worker waiting for too long.
+/// The result for a schedule whose nodes are processes and kept their worker waiting for too long.
 pub(crate) fn too_slow(path: &Path, seconds: f64) -> Tested {
     let file = path.display().to_string();
     let text = format!("{file}: inconclusive: a step took too long for --hang-after");
     Tested { file, outcome: Outcome::Unknown, text, seconds, error: None, diff: None }
 }
 
-fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {
+fn compare_with_header(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {
     let path = &loaded.path;
     let expect = &loaded.file.header.expect;
     let notes = || format!("{path}: {}: {}", checked.verdict, checked.notes.join("; "));
@@ -195,9 +198,9 @@ fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {
         ("unknown", ..) => (Outcome::Unknown, notes()),
         (_, None, Expectation::Fail { property, fingerprint }) => {
             let text = format!(
-                "{path}: passes now, but `expect fail {property} {fingerprint}` is recorded. Is the bug fixed? Then keep \
-                 the schedule as a guard: change that line to `expect pass` and drop the `trace` line, or add --update. \
-                 If not, `regress --repair` looks for it nearby"
+                "{path}: passes now, but `expect fail {property} {fingerprint}` is recorded. Is the bug \
+                 fixed? Then keep the schedule as a guard: change that line to `expect pass` and drop the \
+                 `trace` line, or add --update. If not, `regress --repair` looks for it nearby"
             );
             (Outcome::PassesNow, text)
         }

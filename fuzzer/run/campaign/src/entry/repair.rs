@@ -3,7 +3,7 @@
 use super::search::{Repair, Search, Wanted};
 use super::states::{Recorder, States, record_states};
 use super::{Outcome, Tested, failing, test};
-use crate::coverage::is_asked;
+use crate::coverage::is_valid_request;
 use misrule_engine::{Fingerprint, Script};
 use misrule_files::schedules::{self, Loaded};
 use misrule_host::clock::Stopwatch;
@@ -21,7 +21,7 @@ use std::time::Duration;
 /// How schedules are repaired.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Repairing {
-    /// How long the search for one may take.
+    /// The time limit of the search for one repair.
     pub time: Duration,
     /// Whether files are written.
     pub update: bool,
@@ -39,7 +39,7 @@ impl Repairing {
         let since = Stopwatch::start();
         let loaded = schedules::load_foreign(session, path).ok().filter(|(loaded, _)| !loaded.ends_process());
         let repaired = loaded.and_then(|(loaded, written)| {
-            Subject { how: self, session, path, loaded, written, tested }.repair(alive)
+            FileRepair { how: self, session, path, loaded, written, tested }.repair(alive)
         });
         let updates = self.update && tested.outcome != Outcome::Unreadable;
         let done = match repaired {
@@ -51,8 +51,8 @@ impl Repairing {
     }
 }
 
-/// One file, read with the names that it was written with.
-struct Subject<'a, 's> {
+/// A file under repair, with the vocabulary that it was written with.
+struct FileRepair<'a, 's> {
     how: Repairing,
     session: &'a Session<'s>,
     path: &'a Path,
@@ -61,7 +61,7 @@ struct Subject<'a, 's> {
     tested: &'a Tested,
 }
 
-impl Subject<'_, '_> {
+impl FileRepair<'_, '_> {
     /// `None` if there is nothing to repair.
     fn repair(mut self, alive: &mut dyn FnMut()) -> Option<Tested> {
         let outcome = self.tested.outcome;
@@ -106,28 +106,31 @@ impl Subject<'_, '_> {
             (Ok(repair), _) => self.apply(&repair, record.is_some()),
             (Err(_), None) if outcome == Outcome::PassesNow && self.how.update => return None,
             (Err(_), None) if outcome == Outcome::PassesNow => {
-                let text = "passes now, and no schedule nearby fails. If the bug is fixed, --update makes it a guard";
-                self.told(outcome, format!("{}: {text}", self.loaded.path))
+                let text = "passes now, and no schedule nearby fails. If the bug is fixed, --update makes \
+                    it a guard";
+                self.result(outcome, format!("{}: {text}", self.loaded.path))
             }
-            (Err(why), late) => self.lost(&(why + &late.unwrap_or_default())),
+            (Err(why), late) => self.unrepairable(&(why + &late.unwrap_or_default())),
         })
     }
 
-    /// Its choices for a search, and the recovery that ends them.
+    /// The file's choices as a script for the search, and the recovery that ends them.
     fn script(&mut self) -> (Script, Option<Choice>) {
         let choices = self.choices();
         let recovery = choices.last().copied().filter(|last| matches!(last, Choice::Recover { .. }));
         let own = self.loaded.run.vocabulary();
         let mut script = Script::new(choices, own, &self.written);
         let mut used = BTreeSet::new();
-        // A request that a person wrote may break these rules on purpose, but not one that stands in for another.
+        // A handwritten request may break the rules of `is_valid_request` on purpose. A request whose
+        // operation may have been substituted must follow them.
         if self.written.operations != own.operations {
-            script.retain(|choice| is_asked(*choice, own, &mut used));
+            script.retain(|choice| is_valid_request(*choice, own, &mut used));
         }
         (script, recovery)
     }
 
-    /// The schedule as it is fitted shows a failure that it does not record. That must not be repaired away.
+    /// Reports that the fitted schedule shows a failure that the file does not record. A repair must not hide
+    /// that failure.
     fn fails_otherwise(mut self, other: &Repair) -> Tested {
         let expect = self.loaded.file.header.expect.clone();
         self.rewrite(other, expect.clone());
@@ -135,7 +138,7 @@ impl Subject<'_, '_> {
         let (outcome, text) = failing(&self.loaded.path, &expect, violation);
         Tested {
             diff: Some(self.diff()),
-            ..self.told(outcome, format!("{text}. That needs these changes, which are never written"))
+            ..self.result(outcome, format!("{text}. That needs these changes, which are never written"))
         }
     }
 
@@ -190,18 +193,18 @@ impl Subject<'_, '_> {
             .then_some(())?;
         let choices = self.choices();
         record_states(&mut self.loaded, &choices).then_some(())?;
-        let said = match self.write() {
+        let message = match self.write() {
             Ok(()) => "its states are recorded now".to_owned(),
             Err(error) => error.to_string(),
         };
-        Some(self.told(Outcome::Passes, format!("{}: {said}", self.loaded.path)))
+        Some(self.result(Outcome::Passes, format!("{}: {message}", self.loaded.path)))
     }
 
-    fn told(&self, outcome: Outcome, text: String) -> Tested {
+    fn result(&self, outcome: Outcome, text: String) -> Tested {
         Tested { outcome, text, ..self.tested.clone() }
     }
 
-    fn lost(&self, why: &str) -> Tested {
+    fn unrepairable(&self, why: &str) -> Tested {
         let (outcome, text) = match self.tested.outcome {
             Outcome::Passes => {
                 (Outcome::Drifted, format!("{}: passes, but misses recorded states", self.loaded.path))
@@ -209,7 +212,7 @@ impl Subject<'_, '_> {
             Outcome::PassesNow => (Outcome::PassesNow, format!("{}: passes now", self.loaded.path)),
             outcome => (outcome, self.tested.text.clone()),
         };
-        self.told(outcome, format!("{text}; cannot be repaired: {why}"))
+        self.result(outcome, format!("{text}; cannot be repaired: {why}"))
     }
 
     /// Makes the new file, checks it by a replay, and writes it if that is wanted.
@@ -234,7 +237,9 @@ impl Subject<'_, '_> {
             (None, "pass") => {
                 "a schedule nearby passes and has all its steps; no states were recorded".to_owned()
             }
-            (_, verdict) => return self.lost(&format!("the replay of the repair ends as `{verdict}`")),
+            (_, verdict) => {
+                return self.unrepairable(&format!("the replay of the repair ends as `{verdict}`"));
+            }
         };
         let diff = self.diff();
         let path = &self.loaded.path;
@@ -243,13 +248,15 @@ impl Subject<'_, '_> {
             Some(Err(error)) => (Outcome::Repairable, error.to_string()),
             None => (Outcome::Repairable, "--update writes it".to_owned()),
         };
-        Tested { diff: Some(diff), ..self.told(outcome, format!("{path}: {what}; {next}")) }
+        Tested { diff: Some(diff), ..self.result(outcome, format!("{path}: {what}; {next}")) }
     }
 }
 
-/// Keeps each comment at its line. One whose line is gone gets a line of its own there.
+/// Moves each comment along with its line. If the line is gone, the comment gets a line of its own in that
+/// place.
 fn move_comments(comments: &mut [Comment], old: &[String], new: &[String]) {
-    // For each number of old lines, the number of new ones, and whether the last of them stayed.
+    // `places[n]` has the number of new lines that correspond to the first `n` old lines, and whether old
+    // line `n` still has a counterpart.
     let mut places = vec![(0, true)];
     for change in capture_diff_slices(Algorithm::Myers, old, new) {
         let (tag, from, to) = change.as_tag_tuple();

@@ -11,12 +11,12 @@ use misrule_search::{Campaign, Found, Observer, Progress, RecoveryWhen, Seed, Sn
 use misrule_world::{Choice, Setup, Violation, Watch};
 use std::time::Duration;
 
-/// Steps of one search near a schedule. An execution counts as 50 more.
+/// The step budget of one search near a schedule. Each execution costs 50 steps on top of its own.
 const NEAR_STEPS: u64 = 1_000_000;
-/// Steps of the guided search that follows it; fewer if the bug is probably fixed.
+/// The step budget of the guided search that follows: normally, and if the bug is probably fixed.
 const GUIDED_STEPS: (u64, u64) = (5_000_000, 200_000);
-/// After the first repair of a guard, this many candidates may still beat it with more of the old steps.
-const RIVALS: u32 = 1_000;
+/// After the first repair of a guard, this many more candidates run, in case one keeps more of the old steps.
+const EXTRA_CANDIDATES: u32 = 1_000;
 /// A panic may have moved to any line up to this one.
 const LINES_MAX: u32 = 50_000;
 
@@ -32,8 +32,8 @@ impl<'a> Wanted<'a> {
         Self { fingerprint, known: Vec::new() }
     }
 
-    /// Whether a violation is that failure. The fingerprint of a panic has its line, which may have changed: with `may_move`, a
-    /// panic in the same file counts.
+    /// Whether a violation is the recorded failure. A panic's fingerprint depends on its line number, which
+    /// may have changed. With `may_move`, any panic in the same file matches.
     pub(super) fn is(&mut self, violation: &Violation, may_move: bool) -> bool {
         let own = Fingerprint::of(violation);
         let wanted = u64::from_str_radix(self.fingerprint, 16).map(Fingerprint);
@@ -57,7 +57,7 @@ pub(super) struct Repair {
     pub(super) choices: Vec<Choice>,
     /// The seed of the target's own draws.
     pub(super) seed: u64,
-    /// How they fail, unless they are a guard.
+    /// The violation that the choices cause. `None` for a guard.
     pub(super) violation: Option<Violation>,
     /// Whether the guided search found them, which may have gone far from the schedule.
     pub(super) is_far: bool,
@@ -82,14 +82,15 @@ pub(super) struct Search<'a, 'l> {
     pub(super) time: Duration,
     /// How many candidates have run.
     pub(super) tried: u64,
-    /// Whether the time has ended a part of it.
+    /// Whether the time limit has cut a part of the search short.
     pub(super) was_late: bool,
     pub(super) alive: &'a mut dyn FnMut(),
 }
 
 impl Search<'_, '_> {
-    /// The schedule as it is fitted, if that fails, and whether that is the wanted failure. One checker may hide another. A panic
-    /// may have moved only here, and only if it comes with the last step: any other is a new one.
+    /// Runs the schedule as fitted to this build. If it fails, returns it, and whether the failure is the
+    /// wanted one. One checker may hide another, so each watch is tried. Only here does a panic at another
+    /// line match, and only in the last step; any other panic is a new failure.
     pub(super) fn fitted(&mut self, mut wanted: Option<&mut Wanted<'_>>) -> Option<(Repair, bool)> {
         let seed = self.loaded.file.header.seed;
         let mut other = None;
@@ -115,7 +116,7 @@ impl Search<'_, '_> {
         other
     }
 
-    /// What executions may compute, cheapest first.
+    /// The watches to try, cheapest first.
     fn watches(&self) -> &'static [Watch] {
         let is_plain = !self.loaded.target.has_model() && self.loaded.spec.is_none();
         if is_plain { &[FULL] } else { &[PLAIN, FULL] }
@@ -155,7 +156,7 @@ impl Search<'_, '_> {
         let has_record = record.is_some();
         let mut best = 0;
         let mut found = None;
-        let mut more = if self.loaded.target.capabilities().is_slow { 1 } else { RIVALS };
+        let mut more = if self.loaded.target.capabilities().is_slow { 1 } else { EXTRA_CANDIDATES };
         self.near(FULL, (NEAR_STEPS, self.time), false, &mut |candidate| {
             let execution = candidate.execution;
             if execution.violation.is_some() {
@@ -183,7 +184,10 @@ impl Search<'_, '_> {
         found.map(|(_, choices)| Repair { choices, seed, violation: None, is_far: false }).ok_or_else(|| {
             match has_record {
                 _ if best == all => "no schedule nearby ends with its last step".to_owned(),
-                true => format!("the best schedule nearby reaches {best} of its {all} recorded states. To go by its steps alone, delete its lines `# states`"),
+                true => format!(
+                    "the best schedule nearby reaches {best} of its {all} recorded states. To \
+                    go by its steps alone, delete its lines `# states`"
+                ),
                 false => format!(
                     "it records no states, and the best schedule nearby has {best} of its {all} steps"
                 ),
@@ -191,13 +195,14 @@ impl Search<'_, '_> {
         })
     }
 
-    /// Runs candidates until `judge` has enough, or they have used the steps or the time. One runs in any case.
+    /// Runs candidates until `score` returns [`Worth::Enough`], or the steps or the time are used up. At
+    /// least one runs.
     fn near(
         &mut self,
         watch: Watch,
         (steps, time): (u64, Duration),
         has_tails: bool,
-        judge: &mut dyn FnMut(&Candidate<'_>) -> Worth,
+        score: &mut dyn FnMut(&Candidate<'_>) -> Worth,
     ) {
         let Self { loaded, script, recovery, since, tried, was_late, alive, .. } = self;
         let drifted =
@@ -208,7 +213,7 @@ impl Search<'_, '_> {
             let execution = candidate.execution;
             spent +=
                 u64::from(50 + execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps));
-            let worth = judge(&candidate);
+            let worth = score(&candidate);
             let is_late = spent < steps && since.elapsed() >= time;
             *tried += 1;
             *was_late = *was_late || is_late;
@@ -236,21 +241,22 @@ impl Search<'_, '_> {
         let mut snapshots = Snapshots::default();
         let since = self.since;
         let time = self.time;
-        let mut looking =
-            Looking { wanted, found: None, is_late: &|| since.elapsed() >= time, alive: self.alive };
-        while let Some(work) = tasks.next_work().filter(|_| looking.found.is_none() && !(looking.is_late)()) {
+        let mut observer =
+            StopAtFailure { wanted, found: None, is_late: &|| since.elapsed() >= time, alive: self.alive };
+        while let Some(work) = tasks.next_work().filter(|_| observer.found.is_none() && !(observer.is_late)())
+        {
             // Other failures are not minimized.
             if let Work::Task(_) = work {
-                let done = tasks.job(work)?.run(&campaign, &mut snapshots, &mut looking).ok()?;
+                let done = tasks.job(work)?.run(&campaign, &mut snapshots, &mut observer).ok()?;
                 tasks.put(work, done, Duration::ZERO);
             }
         }
         self.was_late |= since.elapsed() >= time;
-        let Found { choices, seed, violation, .. } = looking.found?;
+        let Found { choices, seed, violation, .. } = observer.found?;
         Some(Repair { choices, seed: seed?, violation: Some(violation), is_far: true })
     }
 
-    /// The repair with fewer choices. That may take as long again as the search.
+    /// Minimizes the repair, with a fresh time limit as long as that of the search.
     fn minimized(&mut self, repair: Repair) -> Repair {
         let Some(fingerprint) = repair.violation.as_ref().map(Fingerprint::of) else { return repair };
         let since = Stopwatch::start();
@@ -277,14 +283,14 @@ impl Search<'_, '_> {
 }
 
 /// Stops a campaign at the wanted failure.
-struct Looking<'a, 'w> {
+struct StopAtFailure<'a, 'w> {
     wanted: &'a mut Wanted<'w>,
     found: Option<Found>,
     is_late: &'a dyn Fn() -> bool,
     alive: &'a mut dyn FnMut(),
 }
 
-impl Observer for Looking<'_, '_> {
+impl Observer for StopAtFailure<'_, '_> {
     fn progress(&mut self, _: &Progress) -> bool {
         (self.alive)();
         self.found.is_some() || (self.is_late)()

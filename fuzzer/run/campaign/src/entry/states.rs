@@ -9,7 +9,7 @@ use misrule_world::{Choice, Comment, CommentPlace, Report, Run, ScheduleFile, Se
 use std::collections::BTreeSet;
 
 const STATES: &str = "states";
-/// Stands in for a lens: each value that a field of a node's view takes.
+/// The name of a pseudo-lens, whose states are the values of the fields in the nodes' views.
 const VIEWS: &str = "views";
 const PER_LINE: usize = 12;
 
@@ -50,7 +50,7 @@ impl States {
     }
 }
 
-/// A world that tells the states of an execution.
+/// Executes choices, and collects the states that they pass through.
 pub(super) struct Recorder {
     lens: String,
     run: Box<dyn Run>,
@@ -58,14 +58,15 @@ pub(super) struct Recorder {
 }
 
 impl Recorder {
-    /// With the lens of a record, if this build has it.
+    /// A recorder with the lens of `states`, if this build has that lens.
     pub(super) fn of(loaded: &Loaded<'_>, states: &States) -> Option<Self> {
         let lens = Some(states.lens.as_str()).filter(|lens| *lens != VIEWS);
         Self::new(loaded, lens.map_or(Some(Vec::new()), |lens| lenses(loaded, Some(lens)))?)
     }
 
-    /// With the lens of states that the default search uses, or with the views of nodes. Processes show no state but
-    /// their messages, so a record would not survive a new name.
+    /// A recorder with the default search's lens of states, or else with the nodes' views. `None` for
+    /// processes: their only visible state is their messages, so renaming a message would invalidate the
+    /// record.
     pub(super) fn usual(loaded: &Loaded<'_>) -> Option<Self> {
         let mut lenses = lenses(loaded, None).filter(|_| !loaded.target.capabilities().starts_programs)?;
         lenses.retain(|lens| SIGNALS.iter().all(|(signal, _)| signal != lens));

@@ -1,4 +1,5 @@
-//! Where the supervisors of one campaign meet: the run directory, or a Redis server.
+//! The key-value stores through which supervisors keep and share results: the run directory, or a Redis
+//! server.
 
 mod folder;
 #[cfg(feature = "redis")]
@@ -13,8 +14,8 @@ pub use redis::Redis;
 use misrule_host::exit::Error;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Named values in groups. A value that is put stays as it was put first. Whatever is lost can be computed again, so no
-/// method waits long: it fails, and the supervisor tries again later.
+/// A write-once store of named values in groups. A lost value can be computed again, so no method waits long:
+/// it fails, and the supervisor retries later.
 ///
 /// Groups and values are named with up to 100 letters, digits, `-` and `_`. Other names are refused, and left out of lists.
 pub trait Exchange {
@@ -22,38 +23,38 @@ pub trait Exchange {
     ///
     /// # Errors
     /// The value could not be stored.
-    fn put(&mut self, group: &str, name: &str, value: &[u8]) -> Result<Put, Trouble>;
+    fn put(&mut self, group: &str, name: &str, value: &[u8]) -> Result<Put, ExchangeError>;
 
     /// The names in a group.
     ///
     /// # Errors
     /// The group could not be read.
-    fn names(&mut self, group: &str) -> Result<BTreeSet<String>, Trouble>;
+    fn names(&mut self, group: &str) -> Result<BTreeSet<String>, ExchangeError>;
 
     /// A value, or `None` if the name has none.
     ///
     /// # Errors
     /// The value could not be read, or it is damaged. A damaged value is moved away, so that it can be put again.
-    fn get(&mut self, group: &str, name: &str) -> Result<Option<Vec<u8>>, Trouble>;
+    fn get(&mut self, group: &str, name: &str) -> Result<Option<Vec<u8>>, ExchangeError>;
 
     /// Removes a group that nobody needs any more.
     ///
     /// # Errors
     /// It could not be removed.
-    fn remove(&mut self, group: &str) -> Result<(), Trouble>;
+    fn remove(&mut self, group: &str) -> Result<(), ExchangeError>;
 
-    /// Reserves a name for this supervisor for 30 seconds, or longer if it has it already, with a note that the others can
-    /// read. Saves work and guarantees nothing: two supervisors may compute the same value.
+    /// Takes or renews a lease of 30 seconds on a name, with a note that other supervisors can read. A lease
+    /// only avoids duplicate work: two supervisors may still compute the same value.
     ///
     /// # Errors
-    /// Nobody could be asked.
-    fn claim(&mut self, name: &str, note: &str) -> Result<bool, Trouble>;
+    /// The server could not be reached.
+    fn claim(&mut self, name: &str, note: &str) -> Result<bool, ExchangeError>;
 
     /// All names that are reserved now, with their notes.
     ///
     /// # Errors
-    /// Nobody could be asked.
-    fn claims(&mut self) -> Result<BTreeMap<String, String>, Trouble>;
+    /// The server could not be reached.
+    fn claims(&mut self) -> Result<BTreeMap<String, String>, ExchangeError>;
 
     /// Lets the next call try at once, however recently one has failed.
     fn retry(&mut self) {}
@@ -64,20 +65,20 @@ pub trait Exchange {
 
 /// The campaign at a Redis server.
 #[cfg(feature = "redis")]
-pub(crate) fn connect(address: &str) -> Result<Box<dyn Exchange>, Trouble> {
+pub(crate) fn connect(address: &str) -> Result<Box<dyn Exchange>, ExchangeError> {
     Ok(Box::new(Redis::connect(address)?))
 }
 
 /// An error that names the missing feature.
 #[cfg(not(feature = "redis"))]
-pub(crate) fn connect(_address: &str) -> Result<Box<dyn Exchange>, Trouble> {
-    Err(Trouble::new(
+pub(crate) fn connect(_address: &str) -> Result<Box<dyn Exchange>, ExchangeError> {
+    Err(ExchangeError::new(
         "this program cannot talk to Redis: enable the feature `redis` of its dependency `misrule`"
             .to_owned(),
     ))
 }
 
-/// What became of a value that was put.
+/// The result of [`Exchange::put`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Put {
     /// It is the first of its name.
@@ -91,26 +92,26 @@ pub enum Put {
 /// Why an exchange failed, and what is lost by it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
-pub struct Trouble {
+pub struct ExchangeError {
     text: String,
     /// Whether this machine has run out of something.
     is_shortage: bool,
 }
 
-impl Trouble {
+impl ExchangeError {
     pub(crate) fn new(text: String) -> Self {
         Self { text, is_shortage: false }
     }
 }
 
-impl From<Trouble> for Error {
-    fn from(trouble: Trouble) -> Self {
-        if trouble.is_shortage { Self::Write(trouble.text) } else { Self::Usage(trouble.text) }
+impl From<ExchangeError> for Error {
+    fn from(error: ExchangeError) -> Self {
+        if error.is_shortage { Self::Write(error.text) } else { Self::Usage(error.text) }
     }
 }
 
 impl Put {
-    /// What became of `value`, if the name had this one.
+    /// The result of putting `value` under a name that already holds `first`.
     fn after(first: &[u8], value: &[u8]) -> Self {
         if first == value { Self::Same } else { Self::Different }
     }
@@ -122,16 +123,16 @@ fn is_name(text: &str) -> bool {
     (1..=100).contains(&text.len()) && text.bytes().all(fits)
 }
 
-fn check_names(names: &[&str]) -> Result<(), Trouble> {
+fn check_names(names: &[&str]) -> Result<(), ExchangeError> {
     match names.iter().find(|name| !is_name(name)) {
-        Some(name) => {
-            Err(Trouble::new(format!("{name:?} is no name: use up to 100 letters, digits, `-` and `_`")))
-        }
+        Some(name) => Err(ExchangeError::new(format!(
+            "{name:?} is no name: use up to 100 letters, digits, `-` and `_`"
+        ))),
         None => Ok(()),
     }
 }
 
-/// The names among what a group has.
+/// Keeps only the valid names in a group's listing.
 fn only_names(found: Vec<Vec<u8>>) -> BTreeSet<String> {
     found.into_iter().filter_map(|name| String::from_utf8(name).ok()).filter(|name| is_name(name)).collect()
 }

@@ -70,8 +70,8 @@ fn removes_groups(exchange: &mut dyn Exchange) {
 fn refuses_names_that_are_paths(exchange: &mut dyn Exchange) {
     for name in ["", ".", "..", "../x", "a/b", "/x", "a:b", "a b", "a\0", "ä", "x".repeat(101).as_str()] {
         for (group, value) in [(name, "0"), ("results-1", name)] {
-            let trouble = exchange.put(group, value, b"x").unwrap_err();
-            assert!(trouble.text.contains(&format!("{name:?}")), "{trouble}");
+            let error = exchange.put(group, value, b"x").unwrap_err();
+            assert!(error.text.contains(&format!("{name:?}")), "{error}");
             assert!(exchange.get(group, value).is_err(), "{name:?}");
         }
         assert!(exchange.names(name).is_err(), "{name:?}");

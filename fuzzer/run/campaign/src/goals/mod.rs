@@ -33,7 +33,8 @@ pub fn names(target: &Target) -> Vec<&'static str> {
 #[derive(Debug, Default)]
 pub(crate) struct Unreached {
     pub(crate) names: Vec<&'static str>,
-    /// Those among them that the model or a checker looks for. Goals in code cannot know whether the settings rule them out.
+    /// The unreached goals that the model or a checker declares. Goals in code are excluded, because the
+    /// settings may rule them out.
     pub(crate) expected: Vec<&'static str>,
     /// Whether some are left out because only the model could have seen them, and it never ran.
     pub(crate) lacks_model: bool,
@@ -51,7 +52,7 @@ impl Unreached {
     }
 }
 
-/// What `--until` can call the failures of `always!` in the target's code.
+/// The names by which `--until` can refer to failures of `always!` in the target's code.
 pub fn invariants(target: &Target) -> Vec<String> {
     let mut names: Vec<String> = catalog(target, Kind::Always).into_iter().map(property).collect();
     if target.capabilities().announces_goals || !names.is_empty() {
@@ -60,7 +61,8 @@ pub fn invariants(target: &Target) -> Vec<String> {
     names
 }
 
-/// Adds what a search needs to concentrate on a goal: the signal, and a lens that runs the model if the goal is not in the code.
+/// Adds the lenses that a search for `goal` needs: the signal of goals, and a lens that runs the model if the
+/// goal is not in the code.
 pub(crate) fn add_lenses(target: &Target, settings: &Settings, goal: &str, lenses: &mut Vec<String>) {
     if !catalog(target, Kind::Sometimes).contains(&goal) && !has_model_lens(lenses) {
         let first =

@@ -39,17 +39,17 @@ impl Witness {
     ) -> Result<Option<Self>, Error> {
         let setup = saver.own_setup()?;
         let run = open(saver.target, &setup).map_err(|error| Error::Internal(error.to_string()))?;
-        let mut seeking = Seeking { run, goal, before: 0, hides_failure: false };
+        let mut goal_run = GoalRun { run, goal, before: 0, hides_failure: false };
         let fingerprint = Fingerprint::of(&reached(goal));
         // Prefer a schedule that passes. Run the model only if the goal is one of its own.
-        let ways = [(false, false), (false, true), (true, false), (true, true)];
-        let minimized = ways.into_iter().find_map(|(hides_failure, model)| {
-            seeking.hides_failure = hides_failure;
+        let modes = [(false, false), (false, true), (true, false), (true, true)];
+        let minimized = modes.into_iter().find_map(|(hides_failure, model)| {
+            goal_run.hides_failure = hides_failure;
             let watch = Watch { model, ..Watch::default() };
-            minimize(&mut seeking, saver.seed, watch, choices, fingerprint, budget, goes_on)
+            minimize(&mut goal_run, saver.seed, watch, choices, fingerprint, budget, goes_on)
         });
         let Some(minimized) = minimized else { return Ok(None) };
-        let mut run = seeking.run;
+        let mut run = goal_run.run;
         let schedule = Schedule { choices: minimized.choices, tail: None };
         let replay = replay_recorded(&mut *run, saver.seed, &schedule, None, false, &mut |_, _| {});
         let failed = replay.violation.as_ref().filter(|violation| observe::error_of(violation).is_none());
@@ -73,7 +73,7 @@ fn reached(goal: &str) -> Violation {
 }
 
 /// A run that fails when it reaches a goal, since the minimizer shortens failures.
-struct Seeking<'a> {
+struct GoalRun<'a> {
     run: Box<dyn Run>,
     goal: &'a str,
     /// How many earlier executions reached it.
@@ -82,8 +82,8 @@ struct Seeking<'a> {
     hides_failure: bool,
 }
 
-impl Seeking<'_> {
-    fn look(&self, report: &mut Report) {
+impl GoalRun<'_> {
+    fn check_goal(&self, report: &mut Report) {
         let counts = report.violation.is_none() || self.hides_failure;
         if counts && times_reached(&*self.run, self.goal) > self.before {
             report.violation = Some(reached(self.goal));
@@ -91,19 +91,19 @@ impl Seeking<'_> {
     }
 }
 
-impl Run for Seeking<'_> {
+impl Run for GoalRun<'_> {
     misrule_world::forward_run!(run);
 
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
         self.before = times_reached(&*self.run, self.goal);
         self.run.reset(seed, watch, report);
-        self.look(report);
+        self.check_goal(report);
     }
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
         self.run.step(choice, report);
         if report.effect == Effect::Applied {
-            self.look(report);
+            self.check_goal(report);
         }
     }
 
@@ -117,6 +117,6 @@ impl Run for Seeking<'_> {
 
     fn recover(&mut self, core: u32, report: &mut Report) {
         self.run.recover(core, report);
-        self.look(report);
+        self.check_goal(report);
     }
 }

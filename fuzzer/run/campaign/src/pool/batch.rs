@@ -1,4 +1,4 @@
-//! Spreads file jobs over workers. A worker may die of one job, and the others go on.
+//! Distributes file jobs over workers. If a job kills its worker, the other jobs continue.
 
 use super::{Answer, Event, FileJob, Order, Outcome, Pool};
 use crate::options::Limits;
@@ -9,25 +9,27 @@ use misrule_host::session::Session;
 use misrule_world::Violation;
 use std::collections::BTreeMap;
 
-/// Takes the position of a job, its outcome or how its worker died, and the seconds that it took.
+/// A callback that gets a job's index, its outcome or the cause of its worker's death, and its duration in
+/// seconds.
 pub(crate) type Take<'a> = dyn FnMut(usize, Result<Outcome, Violation>, f64) -> Result<(), Error> + 'a;
 
-/// Does one job for each entry of `has_processes`, in any order; fewer after Ctrl-C.
+/// Does one job for each entry of `starts_programs`, in any order; fewer after Ctrl-C.
 pub(crate) fn run_file_jobs(
     session: &Session<'_>,
     limits: Limits,
-    has_processes: &[bool],
+    starts_programs: &[bool],
     job: &dyn Fn(usize) -> FileJob,
     take: &mut Take<'_>,
 ) -> Result<(), Error> {
-    let count = has_processes.len();
+    let count = starts_programs.len();
     let Some(mut pool) = Pool::new(session, limits.workers(session).min(count), limits, None) else {
         return run_here(session, count, job, take);
     };
     interrupt::install();
-    // Nodes that are processes come first: a worker limits its memory once it runs other code under test.
+    // Jobs that start programs come first. Any other job makes its worker set a memory limit, which programs
+    // would inherit.
     let mut order: Vec<usize> = (0..count).collect();
-    order.sort_by_key(|at| !has_processes[*at]);
+    order.sort_by_key(|at| !starts_programs[*at]);
     let mut waiting = order.into_iter();
     let mut running = BTreeMap::new();
     let mut done = 0;
@@ -36,8 +38,11 @@ pub(crate) fn run_file_jobs(
             && let Some(at) = waiting.next()
         {
             running.insert(worker, (at, Stopwatch::start()));
-            pool.expect_processes(worker, has_processes[at]);
-            pool.start(worker, &Order::FileJob { job: job(at).into(), has_processes: has_processes[at] })?;
+            pool.set_hang_timeout(worker, starts_programs[at]);
+            pool.start(
+                worker,
+                &Order::FileJob { job: job(at).into(), starts_programs: starts_programs[at] },
+            )?;
         }
         let Some((worker, event)) = pool.next()? else { continue };
         let outcome = match event {

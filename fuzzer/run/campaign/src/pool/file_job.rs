@@ -15,13 +15,13 @@ use std::path::Path;
 pub(crate) enum FileJob {
     /// Replay a file and compare it with its header; with `update`, record that it passes now. `spec` replaces its own.
     Replay { file: OsString, update: bool, spec: Option<Spec> },
-    /// Repair a file whose replay has shown this.
+    /// Repair a file whose replay gave `tested`.
     Repair { file: OsString, tested: Tested, how: Repairing },
     /// Execute a file of a coverage corpus.
     Measure { how: Measure, file: OsString, keep: Option<BTreeSet<Point>> },
 }
 
-/// What a job gives.
+/// The result of a file job.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Outcome {
     Tested(Tested),
@@ -34,7 +34,8 @@ impl FileJob {
         Self::Measure { how: how.clone(), file: OsString::from(file), keep }
     }
 
-    /// Does it, or says what the machine lacks. `opened` only saves time. `alive` is called after each step or execution.
+    /// Runs the job. An error describes a failure of the machine. `opened` caches the world between jobs, and
+    /// `alive` is called after each step or execution.
     pub(super) fn run(
         self,
         session: &Session<'_>,

@@ -1,11 +1,12 @@
-//! What goes through the pipes between a supervisor and its workers: a byte for the kind, four for the length, the content.
+//! The frames on the pipes between a supervisor and its workers: one byte for the kind, four for the length,
+//! then the content.
 
 use std::io::{self, Read, Write};
 
-/// What a frame is.
+/// The kind of a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// To a worker: the greeting, then each order.
+    /// To a worker: its configuration, then each order.
     Order,
     /// To a worker: end the order.
     Stop,
@@ -34,7 +35,7 @@ pub(super) fn read_frame(from: &mut impl Read) -> io::Result<(Kind, Vec<u8>)> {
     let kind = *KINDS.get(usize::from(head[0])).ok_or_else(|| io::Error::other("no frame"))?;
     let length = u32::from_le_bytes([head[1], head[2], head[3], head[4]]);
     let mut content = Vec::new();
-    // Memory grows with what arrives, not with what a damaged length says.
+    // The length may be damaged, so allocate only as bytes arrive.
     if from.take(u64::from(length)).read_to_end(&mut content)? < length as usize {
         return Err(io::ErrorKind::UnexpectedEof.into());
     }

@@ -1,4 +1,4 @@
-//! Writes down what each execution is about to do, for targets that end their process.
+//! A write-ahead journal of choices. If the target kills its process, the journal has the schedule.
 
 use misrule_engine::Combination;
 use misrule_search::codec;
@@ -7,10 +7,11 @@ use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-/// The number of finished executions stands before the seed, the combination and the choices of the one that runs.
+/// The size of the header, which counts finished executions. The seed, combination and choices of the running
+/// execution follow it.
 const HEAD: u64 = 8;
 
-/// The target, each of its executions written to `path` while it runs.
+/// Wraps the target so that each execution is journaled to `path`.
 pub(crate) fn journaled(
     target: &Target,
     path: PathBuf,
@@ -33,24 +34,24 @@ pub(crate) fn journaled(
 
 /// Notes that this many executions have finished.
 pub(crate) fn note_finished(path: &Path, executions: u64) {
-    // What is missing here only makes the campaign repeat more.
+    // Errors are ignored: a lost count only makes the campaign repeat more work.
     if let Ok(file) = File::options().write(true).open(path) {
         let _ = file.write_all_at(&executions.to_le_bytes(), 0);
     }
 }
 
-/// What a journal held when its process ended.
+/// The content of a journal when its process ended.
 #[derive(Default)]
-pub(crate) struct Noted {
+pub(crate) struct JournalContent {
     /// How many executions had finished.
     pub(crate) finished: u64,
-    /// The seed of the one that ran, its settings and its choices.
+    /// The seed of the execution that was running. The next two fields describe that execution too.
     pub(crate) seed: Option<u64>,
     pub(crate) combination: Combination,
     pub(crate) choices: Vec<Choice>,
 }
 
-pub(crate) fn read_journal(path: &Path) -> Option<Noted> {
+pub(crate) fn read_journal(path: &Path) -> Option<JournalContent> {
     let bytes = std::fs::read(path).ok()?;
     let (head, rest) = bytes.split_first_chunk()?;
     let (seed, rest) = codec::take(rest).map_or((None, rest), |(seed, rest)| (Some(seed), rest));
@@ -60,7 +61,7 @@ pub(crate) fn read_journal(path: &Path) -> Option<Noted> {
         choices.push(choice);
         rest = more;
     }
-    Some(Noted { finished: u64::from_le_bytes(*head), seed, combination, choices })
+    Some(JournalContent { finished: u64::from_le_bytes(*head), seed, combination, choices })
 }
 
 struct Journal {

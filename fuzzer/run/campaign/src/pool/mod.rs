@@ -1,5 +1,5 @@
-//! Worker processes. Each does one order at a time, and may die of it. Campaigns, regression runs and the minimizer all drive them
-//! through `Pool`.
+//! Worker processes. A worker executes one `Order` at a time, and the target may kill it. Campaigns,
+//! regression runs and the minimizer all drive workers through `Pool`.
 
 mod batch;
 mod file_job;
@@ -13,9 +13,9 @@ mod worker;
 
 pub(crate) use batch::run_file_jobs;
 pub(crate) use file_job::{FileJob, Outcome};
-pub(crate) use journal::{Noted, read_journal};
+pub(crate) use journal::{JournalContent, read_journal};
 pub(crate) use processes::running;
-pub(crate) use protocol::{Answer, Brief, Order, Progress};
+pub(crate) use protocol::{Answer, CampaignConfig, Order, Progress};
 pub(crate) use worker::{Supervision, Worker};
 pub use worker::{is_worker, serve};
 
@@ -26,8 +26,8 @@ use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::codec::{decode, encode};
 use misrule_world::Violation;
-use processes::{Death, How, Processes};
-use protocol::Greeting;
+use processes::{Death, ExitCause, Processes};
+use protocol::WorkerConfig;
 use shortage::{NO_MEMORY, Shortages};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -35,20 +35,20 @@ use std::time::Duration;
 /// How long [`Pool::next`] waits, so that callers can look at the clock and at Ctrl-C.
 const TICK: Duration = Duration::from_millis(100);
 
-/// How often an order is repeated because somebody killed its worker. After that, the target is taken to cause it.
+/// How often an order is retried after its worker was killed from outside. After that, the target is blamed.
 const KILLS_MAX: u32 = 8;
 
 /// A worker whose nodes are processes may be silent this many times longer.
-const PROCESSES_SLOWER: u32 = 60;
+const PROGRAMS_TIMEOUT_FACTOR: u32 = 60;
 
 /// The property that a silent worker breaks.
 const ENDS: &str = "execution-ends";
 
 /// What happened to an order.
 pub(crate) enum Event {
-    /// It goes on.
+    /// The worker reports progress.
     Progress(Progress),
-    /// It is done.
+    /// The worker has finished the order.
     Answer(Answer),
     /// The target ended the worker. The next order starts a new one.
     Died(Violation),
@@ -56,18 +56,18 @@ pub(crate) enum Event {
     Lost,
 }
 
-/// An order that a worker has.
-struct Open {
+/// An order that a worker has not answered yet.
+struct PendingOrder {
     bytes: Vec<u8>,
     kills: u32,
     /// When it was stopped.
     stopped: Option<Stopwatch>,
 }
 
-/// Processes that work for this one.
+/// The worker processes of this process.
 pub(crate) struct Pool {
     processes: Processes,
-    open: BTreeMap<usize, Open>,
+    open: BTreeMap<usize, PendingOrder>,
     restarts: Vec<u32>,
     hang_after: Duration,
     shortages: Shortages,
@@ -79,11 +79,11 @@ impl Pool {
         session: &Session<'_>,
         size: usize,
         limits: Limits,
-        campaign: Option<Brief>,
+        campaign: Option<CampaignConfig>,
     ) -> Option<Self> {
         let program = session.program.clone().filter(|_| size > 0)?;
-        let greeting = encode(&Greeting { memory: limits.memory, campaign });
-        let processes = Processes::new(program, greeting, size, limits.hang_after);
+        let config = encode(&WorkerConfig { memory: limits.memory, campaign });
+        let processes = Processes::new(program, config, size, limits.hang_after);
         Some(Self {
             processes,
             open: BTreeMap::new(),
@@ -104,10 +104,10 @@ impl Pool {
     }
 
     pub(crate) fn start(&mut self, worker: usize, order: &Order) -> Result<(), Error> {
-        self.send(worker, Open { bytes: encode(order), kills: 0, stopped: None })
+        self.send(worker, PendingOrder { bytes: encode(order), kills: 0, stopped: None })
     }
 
-    fn send(&mut self, worker: usize, open: Open) -> Result<(), Error> {
+    fn send(&mut self, worker: usize, open: PendingOrder) -> Result<(), Error> {
         let started = self.processes.start(worker, &open.bytes);
         self.open.insert(worker, open);
         started.map_err(|error| Error::Write(format!("a worker process cannot be started: {error}")))
@@ -121,21 +121,23 @@ impl Pool {
         }
     }
 
-    /// A worker that has not answered this long after it was stopped. None while events wait: its answer may be among them.
-    pub(crate) fn overdue(&mut self, patience: Duration) -> Option<usize> {
-        let is_overdue = |open: &Open| open.stopped.is_some_and(|since| since.elapsed() > patience);
+    /// A worker that has not answered within `timeout` of being stopped. `None` while events are queued,
+    /// because its answer may be among them.
+    pub(crate) fn overdue(&mut self, timeout: Duration) -> Option<usize> {
+        let is_overdue = |open: &PendingOrder| open.stopped.is_some_and(|since| since.elapsed() > timeout);
         let overdue = self.open.iter().find(|(_, open)| is_overdue(open)).map(|(worker, _)| *worker);
         overdue.filter(|_| !self.processes.has_events())
     }
 
-    /// How long a worker has said nothing, although it had a processor.
+    /// The time since a worker's last frame, without the time that it waited for a processor.
     pub(crate) fn silence(&self, worker: usize) -> Duration {
         self.processes.silence(worker)
     }
 
-    /// Says whether a worker's next orders run nodes that are processes. Those cannot make it hang, but they can make it slow.
-    pub(crate) fn expect_processes(&mut self, worker: usize, has_processes: bool) {
-        let factor = if has_processes { PROCESSES_SLOWER } else { 1 };
+    /// Sets a worker's hang timeout for its next orders. Nodes that are programs get a longer one: they
+    /// cannot make the worker hang, but they can make it slow.
+    pub(crate) fn set_hang_timeout(&mut self, worker: usize, starts_programs: bool) {
+        let factor = if starts_programs { PROGRAMS_TIMEOUT_FACTOR } else { 1 };
         self.processes.silence_max[worker] = self.hang_after.saturating_mul(factor);
     }
 
@@ -161,12 +163,12 @@ impl Pool {
                 let Some(open) = self.open.remove(&worker) else { return Ok(None) };
                 let is_killed = matches!(
                     death.how,
-                    How::Signal(libc::SIGHUP | libc::SIGINT | libc::SIGKILL | libc::SIGTERM)
+                    ExitCause::Signal(libc::SIGHUP | libc::SIGINT | libc::SIGKILL | libc::SIGTERM)
                 );
                 if is_killed && open.stopped.is_some() {
                     Event::Lost
                 } else if is_killed && open.kills < KILLS_MAX {
-                    return self.send(worker, Open { kills: open.kills + 1, ..open }).map(|()| None);
+                    return self.send(worker, PendingOrder { kills: open.kills + 1, ..open }).map(|()| None);
                 } else if let Some(cause) = self.shortages.cause(&death) {
                     return Err(Error::Write(format!("{CANNOT_WORK}{cause}")));
                 } else if death.was_ready {
@@ -182,26 +184,33 @@ impl Pool {
 
 const CANNOT_WORK: &str = "a worker cannot work: ";
 
-/// Whether a worker was killed for its silence. With nodes that are processes, that says nothing about them.
+/// Whether a worker was killed for exceeding its hang timeout. If the nodes are processes, that is not their
+/// failure.
 pub(crate) fn was_silent(death: &Violation) -> bool {
     death.property == ENDS
 }
 
-/// What the target did to its process.
+/// Converts a worker's death into a violation of the target.
 fn violation(death: &Death) -> Violation {
     let lines = || death.errors.lines().filter(|line| !line.starts_with("note: "));
-    let said = lines().find(|line| line.contains(NO_MEMORY)).or_else(|| lines().next_back());
-    let said = said.map(|line| format!(": {line}")).unwrap_or_default();
+    let last_line = lines().find(|line| line.contains(NO_MEMORY)).or_else(|| lines().next_back());
+    let last_line = last_line.map(|line| format!(": {line}")).unwrap_or_default();
     let (property, what) = match death.how {
         _ if death.errors.contains("has overflowed its stack") => {
             ("stack-bounded", "the stack overflows".to_owned())
         }
         _ if death.errors.contains(NO_MEMORY) => {
-            ("memory-bounded", format!("the process has no memory left{said}"))
+            ("memory-bounded", format!("the process has no memory left{last_line}"))
         }
-        How::Silent => (ENDS, "the step does not end: a loop that calls nothing of the world".to_owned()),
-        How::Signal(signal) => ("process-survives", format!("the process dies of signal {signal}{said}")),
-        How::Exit(code) => ("process-survives", format!("the process exits with code {code}{said}")),
+        ExitCause::Silent => {
+            (ENDS, "the step does not end: a loop that calls nothing of the world".to_owned())
+        }
+        ExitCause::Signal(signal) => {
+            ("process-survives", format!("the process dies of signal {signal}{last_line}"))
+        }
+        ExitCause::Exit(code) => {
+            ("process-survives", format!("the process exits with code {code}{last_line}"))
+        }
     };
     Violation::new(Source::Process.checker(), property, what)
 }

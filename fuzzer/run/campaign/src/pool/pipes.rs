@@ -2,7 +2,7 @@
 
 use super::frame::{Kind, read_frame, write_frame};
 use super::protocol::{Progress, REPORT_EVERY};
-use misrule_host::pulse;
+use misrule_host::heartbeat;
 use misrule_search::codec::encode;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::fs::File;
@@ -14,7 +14,7 @@ use std::sync::OnceLock;
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
 pub(super) fn limit_memory(bytes: u64) -> io::Result<()> {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    // Somebody may have set a lower limit, which nobody can raise.
+    // An inherited hard limit may be lower, and cannot be raised.
     let bytes = getrlimit(Resource::As).maximum.map_or(bytes, |maximum| maximum.min(bytes));
     Ok(setrlimit(Resource::As, Rlimit { current: Some(bytes), maximum: Some(bytes) })?)
 }
@@ -59,8 +59,8 @@ impl Pipes {
         let input = File::from(rustix::io::dup(rustix::stdio::stdin())?);
         let output = File::from(rustix::io::dup(rustix::stdio::stdout())?);
         rustix::stdio::dup2_stdout(rustix::stdio::stderr())?;
-        let _ = LINE.set(Self { input: input.try_clone()?, output: output.try_clone()? });
-        pulse::connect(beat, REPORT_EVERY);
+        let _ = HEARTBEAT_PIPES.set(Self { input: input.try_clone()?, output: output.try_clone()? });
+        heartbeat::connect(beat, REPORT_EVERY);
         Ok(Self { input, output })
     }
 
@@ -69,7 +69,7 @@ impl Pipes {
     pub(super) fn order(&mut self) -> Option<Vec<u8>> {
         loop {
             if let (Kind::Order, bytes) = read_frame(&mut self.input).ok()? {
-                pulse::begin_order();
+                heartbeat::begin_order();
                 return Some(bytes);
             }
         }
@@ -82,14 +82,14 @@ impl Pipes {
     }
 }
 
-/// The same pipes, for code that runs in the middle of an execution.
-static LINE: OnceLock<Pipes> = OnceLock::new();
+/// A copy of the pipes, for heartbeats in the middle of an execution.
+static HEARTBEAT_PIPES: OnceLock<Pipes> = OnceLock::new();
 
-/// Sends a pulse. Returns whether a stop has arrived.
+/// Sends a heartbeat. Returns whether a request to stop has arrived.
 ///
 /// The worker's own thread waits for the execution, so no other frame is being written or read.
 fn beat() -> bool {
-    let Some(Pipes { input, output }) = LINE.get() else { return false };
+    let Some(Pipes { input, output }) = HEARTBEAT_PIPES.get() else { return false };
     // The next report notices a supervisor that is gone.
     let _ = write_frame(&mut &*output, Kind::Progress, &encode(&Progress::Alive));
     // Nothing but a stop arrives while an order runs.

@@ -12,17 +12,17 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-/// How much of what a worker wrote to standard error is kept.
+/// How many of the last bytes of a worker's standard error are kept.
 const ERRORS_KEPT: usize = 4_096;
-/// How often silent workers are looked for.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// The interval between checks for hung workers.
+const POLL_EVERY: Duration = Duration::from_millis(200);
 /// How long idle workers get to end before they are killed.
 const ENDS_WITHIN: Duration = Duration::from_millis(500);
 
 /// What happened to a worker.
 #[derive(Debug)]
 pub(super) enum Event {
-    /// It said something about its job, and goes on with it.
+    /// The worker reports progress on its job.
     Progress(Vec<u8>),
     /// It has finished its job.
     Done(Vec<u8>),
@@ -33,9 +33,9 @@ pub(super) enum Event {
 /// How a worker died.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Death {
-    /// How.
-    pub(super) how: How,
-    /// The end of what it wrote to standard error.
+    /// The signal, exit code or timeout.
+    pub(super) how: ExitCause,
+    /// The end of its standard error.
     pub(super) errors: String,
     /// Whether it had begun to take orders.
     pub(super) was_ready: bool,
@@ -43,12 +43,12 @@ pub(super) struct Death {
 
 /// How a process ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum How {
+pub(super) enum ExitCause {
     /// By a signal: 6 for an abort, 9 if somebody killed it, 11 for an invalid access.
     Signal(i32),
     /// It exited by itself with this code.
     Exit(i32),
-    /// It said nothing for too long and was killed.
+    /// It exceeded its hang timeout, and was killed.
     Silent,
 }
 
@@ -62,28 +62,29 @@ fn listen(reader: impl FnOnce() + Send + 'static) -> io::Result<JoinHandle<()>> 
     thread::Builder::new().spawn(reader)
 }
 
-/// Processes that work for this one.
+/// The worker processes, by slot.
 pub(super) struct Processes {
     program: PathBuf,
     /// The first frame to each new process.
-    greeting: Vec<u8>,
-    /// For each worker: if it says nothing for this long, it hangs.
+    config: Vec<u8>,
+    /// The hang timeout of each worker.
     pub(super) silence_max: Vec<Duration>,
     workers: Vec<Option<Worker>>,
-    sender: Sender<Heard>,
-    receiver: Receiver<Heard>,
-    /// What `has_events` took from the receiver, which has no way to peek. It is the next to be read.
-    peeked: Option<Heard>,
+    sender: Sender<Received>,
+    receiver: Receiver<Received>,
+    /// The next frame, if `has_events` has taken it from the receiver, which cannot peek.
+    peeked: Option<Received>,
     started: u64,
 }
 
 struct Worker {
-    /// Tells its frames from those of a dead one in its place.
+    /// A serial number, which distinguishes this worker's frames from those of a dead worker in the same
+    /// slot.
     number: u64,
     child: Child,
     stdin: ChildStdin,
-    heard: Instant,
-    /// How long it had waited for a processor then.
+    last_frame: Instant,
+    /// The worker's total wait for a processor at the time of `last_frame`.
     waited: Duration,
     busy: bool,
     is_ready: bool,
@@ -91,38 +92,38 @@ struct Worker {
 }
 
 /// A frame of a worker, or the end of its output.
-struct Heard {
-    place: usize,
+struct Received {
+    slot: usize,
     number: u64,
     frame: Option<(Kind, Vec<u8>)>,
 }
 
 impl Processes {
-    /// Room for this many processes of `program`. Each starts with its first job.
-    pub(super) fn new(program: PathBuf, greeting: Vec<u8>, workers: usize, silence_max: Duration) -> Self {
+    /// Makes `workers` slots for processes of `program`. Each process starts with its first job.
+    pub(super) fn new(program: PathBuf, config: Vec<u8>, workers: usize, silence_max: Duration) -> Self {
         let (sender, receiver) = channel();
         let silence_max = vec![silence_max; workers];
         let workers = (0..workers).map(|_| None).collect();
-        Self { program, greeting, silence_max, workers, sender, receiver, peeked: None, started: 0 }
+        Self { program, config, silence_max, workers, sender, receiver, peeked: None, started: 0 }
     }
 
     /// Gives a worker its next job.
-    pub(super) fn start(&mut self, place: usize, job: &[u8]) -> io::Result<()> {
-        if self.workers[place].is_none() {
-            self.workers[place] = Some(self.spawn(place)?);
+    pub(super) fn start(&mut self, slot: usize, job: &[u8]) -> io::Result<()> {
+        if self.workers[slot].is_none() {
+            self.workers[slot] = Some(self.spawn(slot)?);
         }
-        if let Some(worker) = &mut self.workers[place] {
+        if let Some(worker) = &mut self.workers[slot] {
             worker.busy = true;
-            worker.is_heard();
-            // A worker that has died in the meantime is told of by `next`.
+            worker.reset_silence();
+            // If the worker has died in the meantime, `next` reports that.
             let _ = write_frame(&mut worker.stdin, Kind::Order, job);
         }
         Ok(())
     }
 
-    /// Asks a worker to end its job early; what it has done so far comes as [`Event::Done`].
-    pub(super) fn stop(&mut self, place: usize) {
-        if let Some(worker) = self.workers[place].as_mut().filter(|worker| worker.busy) {
+    /// Asks a worker to end its job early. Its partial result arrives as [`Event::Done`].
+    pub(super) fn stop(&mut self, slot: usize) {
+        if let Some(worker) = self.workers[slot].as_mut().filter(|worker| worker.busy) {
             let _ = write_frame(&mut worker.stdin, Kind::Stop, &[]);
         }
     }
@@ -132,19 +133,19 @@ impl Processes {
         let until = now() + wait;
         loop {
             let left = until.saturating_duration_since(now());
-            let heard = match self.peeked.take() {
-                Some(heard) => Ok(heard),
-                None => self.receiver.recv_timeout(left.min(LOOK_EVERY)),
+            let received = match self.peeked.take() {
+                Some(received) => Ok(received),
+                None => self.receiver.recv_timeout(left.min(POLL_EVERY)),
             };
-            match heard {
-                Ok(heard) => {
-                    if let Some(event) = self.take(heard) {
+            match received {
+                Ok(received) => {
+                    if let Some(event) = self.take(received) {
                         return Some(event);
                     }
                 }
                 Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
-                    if let Some(place) = (0..self.workers.len()).find(|place| self.is_silent(*place)) {
-                        return Some((place, Event::Died(self.reap(place, true))));
+                    if let Some(slot) = (0..self.workers.len()).find(|slot| self.is_silent(*slot)) {
+                        return Some((slot, Event::Died(self.reap(slot, true))));
                     }
                     if left.is_zero() {
                         return None;
@@ -155,16 +156,16 @@ impl Processes {
     }
 
     /// Whether a worker hangs. One that waits for a processor does not.
-    fn is_silent(&self, place: usize) -> bool {
-        let max = self.silence_max[place];
-        self.workers[place]
+    fn is_silent(&self, slot: usize) -> bool {
+        let max = self.silence_max[slot];
+        self.workers[slot]
             .as_ref()
-            .is_some_and(|worker| worker.busy && worker.heard.elapsed() > max && worker.silence() > max)
+            .is_some_and(|worker| worker.busy && worker.last_frame.elapsed() > max && worker.silence() > max)
     }
 
-    /// The silence of a worker that has begun to take orders.
-    pub(super) fn silence(&self, place: usize) -> Duration {
-        self.workers[place].as_ref().filter(|worker| worker.is_ready).map(Worker::silence).unwrap_or_default()
+    /// How long a worker has been silent. Zero until it is ready for orders.
+    pub(super) fn silence(&self, slot: usize) -> Duration {
+        self.workers[slot].as_ref().filter(|worker| worker.is_ready).map(Worker::silence).unwrap_or_default()
     }
 
     /// Whether [`next`](Self::next) has something to read.
@@ -175,10 +176,10 @@ impl Processes {
         self.peeked.is_some()
     }
 
-    fn take(&mut self, heard: Heard) -> Option<(usize, Event)> {
-        let Heard { place, number, frame } = heard;
-        let worker = self.workers[place].as_mut().filter(|worker| worker.number == number)?;
-        worker.is_heard();
+    fn take(&mut self, received: Received) -> Option<(usize, Event)> {
+        let Received { slot, number, frame } = received;
+        let worker = self.workers[slot].as_mut().filter(|worker| worker.number == number)?;
+        worker.reset_silence();
         let event = match frame {
             Some((Kind::Progress, bytes)) => Event::Progress(bytes),
             Some((Kind::Done, bytes)) => {
@@ -192,41 +193,43 @@ impl Processes {
             Some((Kind::Order | Kind::Stop, _)) => return None,
             None => {
                 let was_busy = worker.busy;
-                let death = self.reap(place, false);
-                // One that dies without a job costs nothing: the next job starts another.
-                return was_busy.then_some((place, Event::Died(death)));
+                let death = self.reap(slot, false);
+                // The death of an idle worker is not reported: the next job starts a new one.
+                return was_busy.then_some((slot, Event::Died(death)));
             }
         };
-        Some((place, event))
+        Some((slot, event))
     }
 
     /// Ends a process, if it has not ended itself, and says how it died.
-    pub(super) fn reap(&mut self, place: usize, silent: bool) -> Death {
-        let Some(mut worker) = self.workers[place].take() else {
-            return Death { how: How::Silent, errors: String::new(), was_ready: false };
+    pub(super) fn reap(&mut self, slot: usize, silent: bool) -> Death {
+        let Some(mut worker) = self.workers[slot].take() else {
+            return Death { how: ExitCause::Silent, errors: String::new(), was_ready: false };
         };
         if silent {
             let _ = worker.child.kill();
         }
         let status = worker.child.wait();
         let how = match status {
-            _ if silent => How::Silent,
-            Ok(status) => status.signal().map_or_else(|| How::Exit(status.code().unwrap_or(-1)), How::Signal),
-            Err(_) => How::Exit(-1),
+            _ if silent => ExitCause::Silent,
+            Ok(status) => status
+                .signal()
+                .map_or_else(|| ExitCause::Exit(status.code().unwrap_or(-1)), ExitCause::Signal),
+            Err(_) => ExitCause::Exit(-1),
         };
-        log::info!("a worker has ended worker={place} how={how:?}");
+        log::info!("a worker has ended worker={slot} how={how:?}");
         let errors = worker.errors.lock().unwrap_or_else(PoisonError::into_inner);
         Death { how, errors: String::from_utf8_lossy(&errors).trim().to_owned(), was_ready: worker.is_ready }
     }
 
-    fn spawn(&mut self, place: usize) -> io::Result<Worker> {
+    fn spawn(&mut self, slot: usize) -> io::Result<Worker> {
         let mut child = Command::new(running(&self.program))
             .arg0(&self.program)
             .arg(ARGUMENT)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
-            // What it says last is what people read.
+            // Reports quote the end of standard error, where a backtrace would hide the message.
             .env("RUST_BACKTRACE", "0")
             // Ctrl-C is for the supervisor, which asks its workers to end.
             .process_group(0)
@@ -236,7 +239,7 @@ impl Processes {
         let mut stdout = child.stdout.take().ok_or_else(missing)?;
         let mut stderr = child.stderr.take().ok_or_else(missing)?;
         self.started += 1;
-        log::info!("started a worker worker={place} process={}", child.id());
+        log::info!("started a worker worker={slot} process={}", child.id());
         let number = self.started;
         let sender = self.sender.clone();
         let errors = Arc::default();
@@ -253,11 +256,11 @@ impl Processes {
         let listening = listener.and_then(|listener| {
             listen(move || {
                 while let Ok(frame) = read_frame(&mut stdout) {
-                    let _ = sender.send(Heard { place, number, frame: Some(frame) });
+                    let _ = sender.send(Received { slot, number, frame: Some(frame) });
                 }
-                // Its last words are part of how it died.
+                // Read standard error to its end first, because it explains the worker's death.
                 let _ = listener.join();
-                let _ = sender.send(Heard { place, number, frame: None });
+                let _ = sender.send(Received { slot, number, frame: None });
             })
         });
         if let Err(error) = listening {
@@ -266,12 +269,12 @@ impl Processes {
             return Err(error);
         }
         // If it has died already, `next` reports that.
-        let _ = write_frame(&mut stdin, Kind::Order, &self.greeting);
+        let _ = write_frame(&mut stdin, Kind::Order, &self.config);
         Ok(Worker {
             number,
             child,
             stdin,
-            heard: now(),
+            last_frame: now(),
             waited: Duration::ZERO,
             busy: false,
             is_ready: false,
@@ -288,13 +291,13 @@ pub(crate) fn running(program: &Path) -> &Path {
 }
 
 impl Worker {
-    /// How long it has said nothing, without the time that it waited for a processor.
+    /// The time since the last frame, without the time that the worker waited for a processor.
     fn silence(&self) -> Duration {
-        self.heard.elapsed().saturating_sub(time_waited_by(self.child.id()).saturating_sub(self.waited))
+        self.last_frame.elapsed().saturating_sub(time_waited_by(self.child.id()).saturating_sub(self.waited))
     }
 
-    fn is_heard(&mut self) {
-        self.heard = now();
+    fn reset_silence(&mut self) {
+        self.last_frame = now();
         self.waited = time_waited_by(self.child.id());
     }
 }

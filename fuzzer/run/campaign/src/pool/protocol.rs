@@ -1,4 +1,4 @@
-//! What a supervisor and its workers tell each other.
+//! The messages between a supervisor and its workers.
 
 use super::file_job::{FileJob, Outcome};
 use crate::corpus::Corpus;
@@ -18,18 +18,18 @@ use std::time::Duration;
 /// How often a job reports its progress.
 pub(super) const REPORT_EVERY: Duration = Duration::from_millis(200);
 
-/// The first thing that a worker hears.
+/// The first message to a worker.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Greeting {
-    /// Its memory, in MiB.
+pub(super) struct WorkerConfig {
+    /// The worker's memory limit, in MiB.
     pub(super) memory: u64,
     /// The campaign that it works for, if any.
-    pub(super) campaign: Option<Brief>,
+    pub(super) campaign: Option<CampaignConfig>,
 }
 
 /// All that a worker needs to know of its campaign.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Brief {
+pub(crate) struct CampaignConfig {
     pub(super) target: String,
     pub(super) options: Options,
     pub(super) corpus: Corpus,
@@ -40,7 +40,7 @@ pub(crate) struct Brief {
     pub(super) is_colored: bool,
 }
 
-impl Brief {
+impl CampaignConfig {
     pub(crate) fn of(plan: &Plan<'_>, corpus: &Corpus, saver: &Saver<'_>) -> Self {
         Self {
             target: plan.target.name.to_owned(),
@@ -54,7 +54,7 @@ impl Brief {
     }
 }
 
-/// What a worker is to do. A journal is a file that gets each choice before it runs.
+/// A request to a worker. A journal is a file to which each choice is written before it runs.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Order {
     /// Do a job of the campaign.
@@ -63,13 +63,13 @@ pub(crate) enum Order {
     Save(Box<Failure>, Slot),
     /// Minimize and save an execution that reached the campaign's goal.
     Witness(Reaching),
-    /// Do a job.
-    FileJob { job: Box<FileJob>, has_processes: bool },
+    /// Do a job on one file, outside a campaign.
+    FileJob { job: Box<FileJob>, starts_programs: bool },
     /// Execute the text of a schedule, and repair choices that do not fit.
     Attempt { schedule: String, spec: Option<Spec>, journal: OsString },
 }
 
-/// What a worker says while it works. One that says nothing for too long is killed.
+/// A progress report of a busy worker. A worker that sends none for too long is killed.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Progress {
     /// A replay or an execution still runs.
@@ -82,10 +82,10 @@ pub(crate) enum Progress {
     Shortest(Vec<Choice>),
 }
 
-/// What became of an order.
+/// A worker's response to an order.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Answer {
-    /// The result of a job. If it was stopped, that is no function of the job.
+    /// The result of a job. If the job was stopped, the result depends on timing.
     Done { done: Done, was_stopped: bool },
     /// The job met an evaluation error of the specification, or a call that is not simulated.
     NotEvaluated(String),
@@ -95,7 +95,7 @@ pub(crate) enum Answer {
     Saved(Result<Box<Saved>, String>),
     /// The schedule that reaches the goal, if it does so again, or why it could not be saved.
     Witness(Result<Option<Witness>, String>),
-    /// What the job gave.
+    /// The result of a file job.
     FileJob(Box<Result<Outcome, String>>),
     /// The attempt did not end the process.
     Survived,

@@ -1,6 +1,6 @@
-//! Tells a worker that died for what the machine lacks from one that the target has killed.
+//! Decides whether a worker died because the machine ran out of a resource, or because of the target.
 
-use super::processes::{Death, How};
+use super::processes::{Death, ExitCause};
 use misrule_host::exit::UNWRITTEN;
 use misrule_world::machine::NoThread;
 use rustix::process::{Resource, getrlimit};
@@ -9,7 +9,7 @@ use rustix::process::{Resource, getrlimit};
 pub(super) const NO_MEMORY: &str = "memory allocation of";
 
 pub(super) struct Shortages {
-    /// The MiB that `--memory` grants the target. It is to blame only if it wants more.
+    /// The MiB that `--memory` grants the target. The target is blamed only if it needs more.
     memory: u64,
     /// How many processes Linux had killed for lack of memory before the first worker started.
     oom_kills: u64,
@@ -20,7 +20,7 @@ impl Shortages {
         Self { memory, oom_kills: oom_kills() }
     }
 
-    /// What the machine lacked, if a worker ended for that.
+    /// Describes the shortage that ended a worker, if one did.
     pub(super) fn cause(&self, death: &Death) -> Option<String> {
         self.cause_with(death, oom_kills())
     }
@@ -34,15 +34,17 @@ impl Shortages {
                 "it has no memory left: `ulimit {flag}` allows {limit} MiB of its {memory}; {advice}"
             ));
         }
-        // The count is the whole machine's, so it must cover every attempt at the order.
-        if death.how == How::Signal(libc::SIGKILL) && oom_kills > self.oom_kills + u64::from(super::KILLS_MAX)
+        // The count of kills is for the whole machine, so it is evidence only if it grew by one for every
+        // attempt at the order.
+        if death.how == ExitCause::Signal(libc::SIGKILL)
+            && oom_kills > self.oom_kills + u64::from(super::KILLS_MAX)
         {
             return Some(format!(
                 "Linux kills it for lack of memory before it has its {memory} MiB; {advice}"
             ));
         }
-        // The code alone does not tell, since a target may exit with it too.
-        let last = death.errors.lines().last().filter(|_| death.how == How::Exit(UNWRITTEN.into()))?;
+        // The exit code alone is not enough, since a target may exit with it too.
+        let last = death.errors.lines().last().filter(|_| death.how == ExitCause::Exit(UNWRITTEN.into()))?;
         let cause = last.strip_prefix("error: ")?;
         (!death.was_ready || cause.starts_with(NoThread::TEXT)).then(|| cause.to_owned())
     }
@@ -55,7 +57,7 @@ fn lowest_limit() -> Option<(&'static str, u64)> {
     limits.into_iter().filter_map(|(flag, bytes)| Some((flag, bytes? >> 20))).min_by_key(|(_, limit)| *limit)
 }
 
-/// It also counts the kills for a container's limit.
+/// How many processes Linux has killed for lack of memory, including kills for a container's limit.
 fn oom_kills() -> u64 {
     let counts = std::fs::read_to_string("/proc/vmstat").unwrap_or_default();
     counts.lines().find_map(|line| line.strip_prefix("oom_kill ")?.parse().ok()).unwrap_or(0)
@@ -64,13 +66,13 @@ fn oom_kills() -> u64 {
 #[cfg(test)]
 mod tests {
     use super::super::KILLS_MAX;
-    use super::{Death, How, Shortages};
+    use super::{Death, ExitCause, Shortages};
 
     #[test]
     fn linux_is_blamed_only_if_it_has_killed_at_every_attempt() {
         let shortages = Shortages { memory: 100, oom_kills: 7 };
         let cause = |signal, kills: u64| {
-            let death = Death { how: How::Signal(signal), errors: String::new(), was_ready: true };
+            let death = Death { how: ExitCause::Signal(signal), errors: String::new(), was_ready: true };
             shortages.cause_with(&death, 7 + kills)
         };
         let attempts = u64::from(KILLS_MAX) + 1;

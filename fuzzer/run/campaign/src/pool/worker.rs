@@ -1,9 +1,9 @@
-//! Does orders: in a worker process, or in the supervisor's own if the campaign has no workers.
+//! Executes orders, in a worker process or, if the campaign has no workers, in the supervisor's process.
 
 use super::frame::Kind;
 use super::journal::{journaled, note_finished};
 use super::pipes::{Pipes, limit_memory};
-use super::protocol::{Answer, Brief, Greeting, Order, Progress, REPORT_EVERY};
+use super::protocol::{Answer, CampaignConfig, Order, Progress, REPORT_EVERY, WorkerConfig};
 use crate::corpus;
 use crate::coverage::Opened;
 use crate::goals::Witness;
@@ -12,10 +12,10 @@ use misrule_engine::{Attempts, Class, Combination, Execution, Misfit, Mode, exec
 use misrule_files::failures::Saver;
 use misrule_files::folder::Folder;
 use misrule_files::schedules;
-use misrule_host::brake::{Brake, MINIMIZE_EXACT_FOR, MINIMIZE_FOR};
 use misrule_host::clock::Stopwatch;
+use misrule_host::deadline::{Deadline, MINIMIZE_EXACT_FOR, MINIMIZE_FOR};
 use misrule_host::exit::Error;
-use misrule_host::pulse;
+use misrule_host::heartbeat;
 use misrule_host::session::Session;
 use misrule_report::Style;
 use misrule_search::codec::{decode, encode};
@@ -29,7 +29,7 @@ use std::time::Duration;
 /// The only argument of a worker process.
 pub(super) const ARGUMENT: &str = "--misrule-worker";
 
-/// The supervisor, as an order sees it.
+/// The interface through which a running order reaches its supervisor.
 pub(crate) trait Supervision {
     fn report(&mut self, progress: Progress);
     /// Whether to end the order now. Called after each execution.
@@ -40,17 +40,18 @@ pub(crate) trait Supervision {
     }
 }
 
-/// Does the orders of a campaign.
+/// Executes the orders of a campaign.
 #[derive(Clone, Copy)]
 pub(crate) struct Worker<'a> {
     pub(crate) campaign: Campaign<'a>,
     pub(crate) saver: &'a Saver<'a>,
-    /// Holds the campaign's target and corpus.
-    pub(crate) brake: &'a Brake,
+    /// Cancels executions of the campaign's target and corpus.
+    pub(crate) deadline: &'a Deadline,
 }
 
 impl Worker<'_> {
-    /// How long a failure of processes may be minimized. Only an execution that repeats itself is sure to repay the work.
+    /// The time limit for minimizing a failure of a slow target. A long limit is sure to pay off only if the
+    /// execution replays exactly.
     fn minimizes_for(&self, found: &Found) -> Duration {
         let is_exact = found.captured.as_ref().is_some_and(misrule_engine::Capture::is_exact);
         match (is_exact, self.campaign.counts_on_arrival() && self.campaign.goes_on_after(found)) {
@@ -60,30 +61,36 @@ impl Worker<'_> {
         }
     }
 
-    pub(crate) fn obey(
+    pub(crate) fn execute(
         self,
         order: Order,
         snapshots: &mut Snapshots,
         supervisor: &mut dyn Supervision,
     ) -> Result<Answer, Error> {
-        let brake = self.brake;
-        let has_processes = self.campaign.target.capabilities().is_slow;
+        let deadline = self.deadline;
+        let is_slow = self.campaign.target.capabilities().is_slow;
         let left = supervisor.time_left();
-        // Other targets are examined in whole executions, so that their reports never depend on the clock.
-        brake.arm(match &order {
+        // Failures of fast targets are examined in whole executions, so that their reports never depend on
+        // the clock.
+        deadline.set(match &order {
             Order::Run { job: Job::Task(_), .. } => Some(left),
-            Order::Run { job: Job::Minimize(found), .. } if has_processes => {
+            Order::Run { job: Job::Minimize(found), .. } if is_slow => {
                 Some(left.min(self.minimizes_for(found)))
             }
-            Order::Save(..) if has_processes => Some(left),
+            Order::Save(..) if is_slow => Some(left),
             _ => None,
         });
-        // A supervisor kills a worker that is too late. It cannot kill itself.
-        if !has_processes && matches!(order, Order::Run { job: Job::Minimize(_), .. } | Order::Save(..)) {
-            brake.set_deadline(left);
+        // A supervisor kills a worker that is too late. Without workers it cannot, so it needs this limit.
+        if !is_slow && matches!(order, Order::Run { job: Job::Minimize(_), .. } | Order::Save(..)) {
+            deadline.set_hard_limit(left);
         }
-        let mut reporter =
-            Reporter { supervisor, brake, journal: None, reported: Stopwatch::start(), was_stopped: false };
+        let mut reporter = Reporter {
+            supervisor,
+            deadline,
+            journal: None,
+            reported: Stopwatch::start(),
+            was_stopped: false,
+        };
         match order {
             Order::Run { job, journal } => {
                 let journal = journal.map(PathBuf::from);
@@ -99,14 +106,14 @@ impl Worker<'_> {
                 let snapshots = if watched.is_some() { &mut Snapshots::default() } else { snapshots };
                 // A task may wait for the process that holds its snapshots.
                 let mut done =
-                    cancel::during(&brake.check(), || job.run(&campaign, snapshots, &mut reporter));
-                if brake.has_cut() {
-                    // They may have been cut short too.
+                    cancel::during(&deadline.check(), || job.run(&campaign, snapshots, &mut reporter));
+                if deadline.has_canceled() {
+                    // The snapshots may come from a canceled execution.
                     *snapshots = Snapshots::default();
                 }
                 if let Ok(Done::Minimize(failure)) = &mut done
-                    && brake.has_cut()
-                    && !has_processes
+                    && deadline.has_canceled()
+                    && !is_slow
                 {
                     // Replays that were cut short look like those of a target that is not deterministic.
                     failure.class = Class::Unsure;
@@ -121,14 +128,14 @@ impl Worker<'_> {
                 }
             }
             Order::Save(failure, slot) => {
-                let saved = self.saver.of(failure.seed, failure.combination).save(&failure, slot, brake);
+                let saved = self.saver.of(failure.seed, failure.combination).save(&failure, slot, deadline);
                 Ok(Answer::Saved(saved.map(Box::new).map_err(|error| error.to_string())))
             }
             Order::Witness(Reaching { seed, combination, choices }) => {
                 let options = self.campaign.options;
                 let goal = options.goal.as_deref().ok_or_else(wrong_order)?;
                 let begun = Stopwatch::start();
-                let is_late = || has_processes && begun.elapsed() >= MINIMIZE_FOR;
+                let is_late = || is_slow && begun.elapsed() >= MINIMIZE_FOR;
                 let mut goes_on = |_: &Attempts<'_>| !reporter.tick(|| Progress::Alive) && !is_late();
                 let saved = Witness::save(
                     &self.saver.of(Some(seed), combination),
@@ -161,10 +168,10 @@ fn wrong_order() -> Error {
     Error::Internal("a worker got an order that is not for it".to_owned())
 }
 
-/// Tells the supervisor what a job does.
+/// Forwards a job's progress to the supervisor.
 struct Reporter<'a> {
     supervisor: &'a mut dyn Supervision,
-    brake: &'a Brake,
+    deadline: &'a Deadline,
     journal: Option<PathBuf>,
     reported: Stopwatch,
     was_stopped: bool,
@@ -195,11 +202,11 @@ impl Observer for Reporter<'_> {
     }
 
     fn has_cut(&self) -> bool {
-        self.brake.has_cut()
+        self.deadline.has_canceled()
     }
 
     fn minimizing(&mut self, attempts: &Attempts<'_>) -> bool {
-        self.tick(|| Progress::Shortest(attempts.choices())) || self.brake.is_pulled()
+        self.tick(|| Progress::Shortest(attempts.choices())) || self.deadline.is_expired()
     }
 }
 
@@ -208,27 +215,29 @@ pub fn is_worker() -> bool {
     std::env::args_os().nth(1).is_some_and(|argument| argument == ARGUMENT)
 }
 
-/// Does orders until the supervisor is gone; then the process exits. Returns only what keeps it from starting.
+/// Executes orders until the supervisor is gone, and then exits the process. Returns only if the worker
+/// cannot start.
 pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
     let mut pipes = Pipes::open()
         .map_err(|error| Error::Internal(format!("a worker has no pipes: {error}")).caused_by(&error))?;
-    let Greeting { memory, campaign } =
+    let WorkerConfig { memory, campaign } =
         decode(&pipes.order().unwrap_or_else(|| exit(0))).ok_or_else(wrong_order)?;
     let mut process = Process { session, pipes, memory: Some(memory << 20), opened: None };
-    let Some(Brief { target, options, corpus, seeds, folder, program, is_colored }) = campaign else {
+    let Some(CampaignConfig { target, options, corpus, seeds, folder, program, is_colored }) = campaign
+    else {
         process.work(None)
     };
     let mut plan = Plan::resolve(session, session.target(&target)?, &options)?;
     plan.search.seeds = seeds.into();
     plan.search.keeps_finds = true;
     let corpus = corpus.load(plan.target)?;
-    let entries = corpus::entries(&corpus, &plan.brake);
+    let entries = corpus::entries(&corpus, &plan.deadline);
     let folder = Folder::existing(session, Path::new(&folder));
     let style = if is_colored { Style::Color } else { Style::Plain };
     let saver = plan.saver(&corpus, &folder, program.as_deref(), style);
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
-    process.work(Some(Worker { campaign, saver: &saver, brake: &plan.brake }))
+    process.work(Some(Worker { campaign, saver: &saver, deadline: &plan.deadline }))
 }
 
 /// This process as a worker.
@@ -247,8 +256,10 @@ impl Process<'_, '_> {
         let mut snapshots = Snapshots::default();
         while let Some(order) = self.pipes.order() {
             let order = decode(&order).ok_or_else(wrong_order);
-            // Panics of the target are caught inside executions. This one is ours, and must not pass for a failure.
-            let answer = match catch_unwind(AssertUnwindSafe(|| self.obey(order?, worker, &mut snapshots))) {
+            // Panics of the target are caught inside executions. A panic here is misrule's own, and must not
+            // be reported as a failure.
+            let answer = match catch_unwind(AssertUnwindSafe(|| self.execute(order?, worker, &mut snapshots)))
+            {
                 Ok(answer) => answer.map_err(|error| error.to_string()),
                 // The worker ends with the cause as its last line, where the supervisor looks for it.
                 Err(payload) if payload.is::<misrule_world::machine::NoThread>() => {
@@ -264,12 +275,12 @@ impl Process<'_, '_> {
             };
             self.pipes.write(Kind::Done, &encode(&answer));
         }
-        // This waits for their process, so that its CPU time counts as the campaign's.
+        // This waits for the snapshot process, so that its CPU time counts as the campaign's.
         drop(snapshots);
         exit(0)
     }
 
-    fn obey(
+    fn execute(
         &mut self,
         order: Order,
         worker: Option<Worker<'_>>,
@@ -277,8 +288,8 @@ impl Process<'_, '_> {
     ) -> Result<Answer, Error> {
         let session = self.session;
         match order {
-            Order::FileJob { job, has_processes } => {
-                self.confine(has_processes)?;
+            Order::FileJob { job, starts_programs } => {
+                self.apply_memory_limit(starts_programs)?;
                 let mut opened = self.opened.take();
                 let mut reported = Stopwatch::start();
                 let outcome = job.run(session, &mut opened, &mut || {
@@ -294,7 +305,7 @@ impl Process<'_, '_> {
                 let loaded = schedules::parse("attempt".to_owned(), schedule.as_bytes(), spec, |name| {
                     session.target(name)
                 })?;
-                self.confine(loaded.target.capabilities().starts_programs)?;
+                self.apply_memory_limit(loaded.target.capabilities().starts_programs)?;
                 let run = journaled(&loaded.attached, journal.into(), |_| Combination::default())
                     .open(&loaded.setup);
                 let mut run = run.map_err(|error| Error::Internal(error.to_string()))?;
@@ -305,15 +316,15 @@ impl Process<'_, '_> {
             }
             Order::Run { .. } | Order::Save(..) | Order::Witness(_) => {
                 let worker = worker.ok_or_else(wrong_order)?;
-                self.confine(worker.campaign.target.capabilities().starts_programs)?;
-                worker.obey(order, snapshots, self)
+                self.apply_memory_limit(worker.campaign.target.capabilities().starts_programs)?;
+                worker.execute(order, snapshots, self)
             }
         }
     }
 
     /// Limits memory before code under test runs here. Nodes that are processes would inherit the limit, so they get none.
-    fn confine(&mut self, has_processes: bool) -> Result<(), Error> {
-        let limited = self.memory.take_if(|_| !has_processes).map_or(Ok(()), limit_memory);
+    fn apply_memory_limit(&mut self, starts_programs: bool) -> Result<(), Error> {
+        let limited = self.memory.take_if(|_| !starts_programs).map_or(Ok(()), limit_memory);
         limited.map_err(|error| Error::Internal(format!("the memory of a worker cannot be limited: {error}")))
     }
 }
@@ -324,6 +335,6 @@ impl Supervision for Process<'_, '_> {
     }
 
     fn wants_stop(&mut self) -> bool {
-        pulse::is_stopped()
+        heartbeat::is_stopped()
     }
 }

@@ -45,7 +45,7 @@ fn folder(tested: &Tested) -> String {
     Path::new(&tested.file).parent().unwrap_or(Path::new("")).display().to_string()
 }
 
-/// The attributes with numbers that suites have.
+/// The attributes of a suite that hold its counts and time.
 fn totals(tested: &[Tested]) -> String {
     let codes = || tested.iter().map(|tested| tested.outcome.word_and_code().1);
     let errors = codes().filter(|code| *code == INPUT).count();
@@ -54,7 +54,7 @@ fn totals(tested: &[Tested]) -> String {
     format!(" tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\" time=\"{seconds:.3}\"", tested.len())
 }
 
-/// Text for XML, which has no control characters and not these two either.
+/// Escapes text for XML, which forbids control characters, U+FFFE and U+FFFF.
 fn safe(text: &str) -> String {
     escape(&clean(text)).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
 }

@@ -1,4 +1,5 @@
-//! Regression runs: replays schedules and compares each with its header. A worker may die of one, and the others go on.
+//! Regression runs: replays schedules and compares each with its header. If a schedule kills its worker, the
+//! others still run.
 
 mod junit;
 
@@ -25,13 +26,14 @@ pub fn replay_all(
     update: bool,
     spec: Option<&Spec>,
 ) -> Result<Vec<Tested>, Error> {
-    let has_processes: Vec<bool> = files.iter().map(|file| schedules::has_processes(session, file)).collect();
+    let starts_programs: Vec<bool> =
+        files.iter().map(|file| schedules::starts_programs(session, file)).collect();
     let job = |at: usize| FileJob::Replay { file: files[at].clone().into(), update, spec: spec.cloned() };
     let mut tested = BTreeMap::new();
-    run_file_jobs(session, limits, &has_processes, &job, &mut |at, outcome, seconds| {
+    run_file_jobs(session, limits, &starts_programs, &job, &mut |at, outcome, seconds| {
         let result = match outcome {
             Ok(outcome) => as_tested(outcome)?,
-            Err(death) if has_processes[at] && was_silent(&death) => entry::too_slow(&files[at], seconds),
+            Err(death) if starts_programs[at] && was_silent(&death) => entry::too_slow(&files[at], seconds),
             Err(death) => entry::died(session, &files[at], &death, seconds),
         };
         tested.insert(at, result);
@@ -52,18 +54,18 @@ pub fn repair_all(
         |it: &Tested| it.error.is_none() && !matches!(it.outcome, Outcome::Skipped | Outcome::Unknown);
     let open: Vec<(usize, Tested)> =
         tested.iter().cloned().enumerate().filter(|(_, it)| is_open(it)).collect();
-    let has_processes: Vec<bool> =
-        open.iter().map(|(at, _)| schedules::has_processes(session, &files[*at])).collect();
+    let starts_programs: Vec<bool> =
+        open.iter().map(|(at, _)| schedules::starts_programs(session, &files[*at])).collect();
     let job = |at: usize| FileJob::Repair {
         file: files[open[at].0].clone().into(),
         tested: open[at].1.clone(),
         how,
     };
-    run_file_jobs(session, limits, &has_processes, &job, &mut |at, outcome, _| {
+    run_file_jobs(session, limits, &starts_programs, &job, &mut |at, outcome, _| {
         let tested = &mut tested[open[at].0];
         match outcome {
             Ok(outcome) => *tested = as_tested(outcome)?,
-            // Its replay has said so already.
+            // The replay has already reported that the schedule fails.
             Err(_) if matches!(tested.outcome, Outcome::Fails | Outcome::FailsOtherwise) => {}
             Err(death) => {
                 let said = if tested.text.is_empty() { &tested.file } else { &tested.text };

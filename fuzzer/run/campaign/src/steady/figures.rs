@@ -1,6 +1,6 @@
-//! What a steady execution measured, in words and as JSON.
+//! The measurements of a steady execution, as text and as JSON.
 
-use super::Steady;
+use super::SteadyExecution;
 use misrule_engine::Failure;
 use misrule_files::shown::headline;
 use misrule_report::terminal::{clean, grouped};
@@ -15,7 +15,7 @@ fn ratio(part: u64, whole: u64) -> Option<f64> {
     (whole > 0).then(|| part as f64 / whole as f64)
 }
 
-/// The value below which this many percent lie, of values in order with their counts.
+/// A percentile of a histogram, which is given as sorted pairs of value and count.
 fn quantile(counted: &[(u64, u64)], percent: u64) -> Option<u64> {
     let all: u64 = counted.iter().map(|(_, count)| count).sum();
     let rank = (all * percent / 100).min(all.checked_sub(1)?);
@@ -26,7 +26,7 @@ fn quantile(counted: &[(u64, u64)], percent: u64) -> Option<u64> {
     })
 }
 
-impl Steady {
+impl SteadyExecution {
     fn operations(&self) -> u64 {
         self.traffic.requests.iter().map(|requests| requests.asked).sum()
     }
@@ -49,13 +49,13 @@ impl Steady {
         QUANTILES.into_iter().map(one).collect()
     }
 
-    /// Lines for people.
+    /// The measurements as lines for the terminal.
     pub(crate) fn in_words(&self) -> String {
-        let pace = &self.pace;
+        let options = &self.options;
         let traffic = &self.traffic;
         let took = self.took.as_secs_f64();
-        let seconds = pace.seconds;
-        let rate = pace.rate;
+        let seconds = options.seconds;
+        let rate = options.rate;
         let operations = grouped(self.operations());
         let mut out =
             format!("steady      {seconds} s at {rate} requests/s without faults, in {took:.1} s\n");
@@ -86,7 +86,7 @@ impl Steady {
         out
     }
 
-    /// The same for programs.
+    /// The measurements as JSON.
     pub fn json(&self) -> Value {
         let messages = |count| json!({ "count": count, "per_operation": self.per_operation(count) });
         let latencies = self.latencies().map(|all| {
@@ -96,13 +96,16 @@ impl Steady {
             "verdict": self.verdict().word_and_code().0,
             "property": self.failure.as_ref().map(|failure| &failure.violation.property),
             "stopped": self.is_stopped(),
-            "load_seconds": self.pace.seconds,
-            "rate": self.pace.rate,
+            "load_seconds": self.options.seconds,
+            "rate": self.options.rate,
             "seconds": self.took.as_secs_f64(),
             "operations": self.operations(),
             "succeeded": self.succeeded(),
             "ok_fraction": self.share(),
-            "messages": { "all": messages(self.traffic.messages), "servers": messages(self.traffic.between_nodes) },
+            "messages": {
+                "all": messages(self.traffic.messages),
+                "servers": messages(self.traffic.between_nodes),
+            },
             "stable_latencies_ms": latencies,
         })
     }

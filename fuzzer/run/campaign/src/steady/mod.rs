@@ -1,5 +1,6 @@
-//! One execution at a steady pace and without faults, before a campaign on nodes that are processes. Messages per operation,
-//! latencies and availability mean something only there.
+//! The steady execution: one execution with a constant request rate and no faults, before a campaign on nodes
+//! that are processes. Messages per operation, latencies and availability are meaningful only under those
+//! conditions.
 
 mod figures;
 
@@ -9,8 +10,8 @@ use crate::verdict::Verdict;
 use misrule_engine::{Capturing, Execution, Failure, Misfit, Mode, RecoveryEnd, Watcher, execute};
 use misrule_files::failures::{Draws, Saved, Saver, Slot};
 use misrule_files::{resolve, spec};
-use misrule_host::brake::Brake;
 use misrule_host::clock::Stopwatch;
+use misrule_host::deadline::Deadline;
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_host::session::Session;
@@ -21,9 +22,9 @@ use std::time::Duration;
 /// When the wall time is over, the nodes get this long for one more reply or step. If none comes, a node may hang.
 const LAST_REPLY: Duration = Duration::from_secs(2);
 
-/// What the steady execution is asked to do.
+/// The options of the steady execution.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Pace {
+pub struct SteadyOptions {
     /// How long clients send requests, on the nodes' clock.
     pub seconds: u64,
     /// Requests per second, above 0.
@@ -32,24 +33,24 @@ pub struct Pace {
     pub patience: Duration,
     /// The share of requests that must succeed.
     pub availability: Option<f64>,
-    /// What it prints to standard error.
+    /// The logs to print to standard error.
     pub logs: Logs,
 }
 
-/// What is printed of each step.
+/// Selects the lines that are printed for each step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Logs {
     /// The nodes' standard error.
     pub nodes: bool,
     /// Messages between nodes, when they are sent.
     pub sent: bool,
-    /// The same, when they arrive.
+    /// Messages between nodes, when they arrive.
     pub received: bool,
 }
 
 /// A steady execution that has ended.
-pub struct Steady {
-    pace: Pace,
+pub struct SteadyExecution {
+    options: SteadyOptions,
     setup: Setup,
     pub(crate) traffic: Traffic,
     took: Duration,
@@ -60,21 +61,25 @@ pub struct Steady {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     Complete,
-    /// Its progress check could not tell.
+    /// The progress check was inconclusive.
     Inconclusive,
-    /// By the wall time or a signal.
+    /// The time limit or a signal stopped it.
     Stopped,
-    /// By the wall time, while no node replied or a step did not end.
+    /// The time limit stopped it while no node replied or a step did not end.
     Stuck,
 }
 
-impl Steady {
+impl SteadyExecution {
     /// Runs it with the target and the settings of a campaign.
-    pub(crate) fn execute(session: &mut Session<'_>, plan: &Plan<'_>, pace: Pace) -> Result<Self, Error> {
+    pub(crate) fn execute(
+        session: &mut Session<'_>,
+        plan: &Plan<'_>,
+        options: SteadyOptions,
+    ) -> Result<Self, Error> {
         let mut set = plan.options.set.clone();
         set.retain(|(name, _)| !["load", "interval"].contains(&name.as_str()));
-        set.push(("load".to_owned(), pace.seconds.to_string()));
-        set.push(("interval".to_owned(), format!("{:.0}", (1e6 / pace.rate).clamp(1.0, 3.6e9))));
+        set.push(("load".to_owned(), options.seconds.to_string()));
+        set.push(("interval".to_owned(), format!("{:.0}", (1e6 / options.rate).clamp(1.0, 3.6e9))));
         let settings = resolve::settings(plan.target, &set)?;
         let setup = Setup { settings, contract: plan.usual_contract(), lenses: Vec::new() };
         let mut run = plan.attached.open(&setup).map_err(|error| Error::Usage(error.to_string()))?;
@@ -86,19 +91,19 @@ impl Steady {
         let started = Stopwatch::start();
         let mut execution = Execution::default();
         let timer = Timer {
-            brake: &plan.brake,
+            deadline: &plan.deadline,
             started,
-            patience: pace.patience,
+            patience: options.patience,
             is_waiting: false,
             has_stopped: false,
         };
         let mut logger =
-            Logger { session, logs: pace.logs, numbering, capturing: Capturing::default(), timer };
-        plan.brake.arm(Some(pace.patience.saturating_add(LAST_REPLY)));
+            Logger { session, logs: options.logs, numbering, capturing: Capturing::default(), timer };
+        plan.deadline.set(Some(options.patience.saturating_add(LAST_REPLY)));
         execute(&mut *run, mode, &choices, None, &mut logger, &mut Report::default(), &mut execution);
-        let is_stopped = plan.brake.has_cut();
+        let is_stopped = plan.deadline.has_canceled();
         let took = started.elapsed();
-        plan.brake.arm(None);
+        plan.deadline.set(None);
         let failure = execution.violation.filter(|_| !is_stopped);
         failure.iter().try_for_each(|violation| spec::evaluated(plan.spec(), violation))?;
         let failure = failure
@@ -114,7 +119,7 @@ impl Steady {
             Some(RecoveryEnd::Inconclusive) => End::Inconclusive,
             _ => End::Complete,
         };
-        Ok(Self { pace, setup, traffic, took, end, failure })
+        Ok(Self { options, setup, traffic, took, end, failure })
     }
 
     /// Whether it has found a failure.
@@ -126,19 +131,19 @@ impl Steady {
         matches!(self.end, End::Stopped | End::Stuck)
     }
 
-    /// What a pass does not cover.
+    /// A note on the checks that were skipped because the execution was stopped.
     pub fn note(&self) -> Option<&'static str> {
         self.is_stopped()
             .then_some("the steady execution was stopped, so its final reads never ran or were not checked")
     }
 
-    /// The share of requests that must succeed, if too few did or the execution was stopped before that could be judged.
+    /// The share of requests that must succeed, if too few did or the execution was stopped early.
     fn unmet_availability(&self) -> Option<f64> {
         let is_unmet = |least: &f64| self.share() < *least || (self.is_stopped() && *least > 0.0);
-        self.pace.availability.filter(|least| self.failure.is_none() && is_unmet(least))
+        self.options.availability.filter(|least| self.failure.is_none() && is_unmet(least))
     }
 
-    /// What it says of the target. The successes in a part of the execution decide nothing.
+    /// The verdict on the target. The share of successes in a stopped execution decides nothing.
     pub(crate) fn verdict(&self) -> Verdict {
         match (self.unmet_availability().is_some(), self.is_stopped()) {
             _ if self.failure.is_some() => Verdict::Fail,
@@ -149,7 +154,7 @@ impl Steady {
         }
     }
 
-    /// What the summary of the campaign must repeat.
+    /// Warnings for the campaign's summary.
     pub(crate) fn problems(&self) -> impl Iterator<Item = String> {
         let unavailable = self.unmet_availability().map(|least| {
             let part = if self.is_stopped() { " before it was stopped, which decides nothing" } else { "" };
@@ -162,14 +167,16 @@ impl Steady {
             End::Complete | End::Stopped => None,
             End::Inconclusive => Some("the progress check was inconclusive".to_owned()),
             End::Stuck => Some(format!(
-                "it was stopped after over {} s without a reply; a node may hang, or a wrong reply may take long to refute",
+                "it was stopped after over {} s without a reply; a node may hang, or a wrong reply may \
+                 take long to refute",
                 LAST_REPLY.as_secs()
             )),
         };
         unavailable.into_iter().chain(inconclusive).map(|text| format!("steady execution: {text}"))
     }
 
-    /// Writes its failure to a pending directory, in case the process is killed. [`report`](Self::report) tells of a full disk.
+    /// Writes the failure to a pending directory, in case the process is killed. Errors are left for
+    /// [`report`](Self::report) to find.
     pub(crate) fn keep(&self, saver: &Saver<'_>) {
         if let Some(failure) = &self.failure {
             let saver = Saver { setup: &self.setup, drawn: Draws::None, ..*saver };
@@ -208,10 +215,10 @@ impl Steady {
 
 /// Stops the execution between two steps, once its wall time is over and the nodes have shown that they still reply.
 struct Timer<'a> {
-    brake: &'a Brake,
+    deadline: &'a Deadline,
     started: Stopwatch,
     patience: Duration,
-    /// Whether a client has asked since the last reply to any.
+    /// Whether a request was sent since the last reply to any client.
     is_waiting: bool,
     has_stopped: bool,
 }
@@ -222,8 +229,8 @@ impl Timer<'_> {
         let has_reply = events().any(|event| matches!(event, ClientEvent::Answered { .. }));
         let has_request = events().any(|event| matches!(event, ClientEvent::Asked { .. }));
         self.is_waiting = !has_reply && (self.is_waiting || has_request);
-        if !self.is_waiting && self.started.elapsed() >= self.patience && !self.brake.has_cut() {
-            self.brake.limit(Duration::ZERO);
+        if !self.is_waiting && self.started.elapsed() >= self.patience && !self.deadline.has_canceled() {
+            self.deadline.shorten_to(Duration::ZERO);
             self.has_stopped = true;
         }
     }
@@ -267,7 +274,7 @@ impl Watcher for Logger<'_, '_> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Duration, End, Logs, Pace, Setup, Steady, Traffic, Verdict};
+    use super::{Duration, End, Logs, Setup, SteadyExecution, SteadyOptions, Traffic, Verdict};
     use misrule_world::{Contract, Settings};
 
     #[test]
@@ -282,8 +289,10 @@ mod tests {
             let setup =
                 Setup { settings: Settings::default(), contract: Contract::default(), lenses: Vec::new() };
             let took = Duration::ZERO;
-            let pace = Pace { seconds: 1, rate: 1.0, patience: took, availability, logs: Logs::default() };
-            let steady = Steady { pace, setup, traffic: Traffic::default(), took, end, failure: None };
+            let options =
+                SteadyOptions { seconds: 1, rate: 1.0, patience: took, availability, logs: Logs::default() };
+            let steady =
+                SteadyExecution { options, setup, traffic: Traffic::default(), took, end, failure: None };
             assert_eq!(steady.verdict(), verdict, "{end:?}, {availability:?}");
             assert_eq!(steady.problems().count(), usize::from(verdict == Verdict::Unknown));
             assert_eq!(steady.note().is_some(), end != End::Complete);

@@ -1,4 +1,5 @@
-//! What makes two runs one campaign: the options that results depend on, the specification, the corpus, and the code under test.
+//! The identity of a campaign: the options that results depend on, the specification, the corpus, and the
+//! code under test. A run can resume or join only a campaign with the same identity.
 
 use super::programs;
 use crate::corpus;
@@ -14,7 +15,7 @@ use misrule_search::SnapshotUse;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// It is stored as JSON, so that another build can say how it differs.
+/// An identity is stored as JSON, so that another build can read it and name the difference.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Identity {
     pub(super) target: String,
@@ -35,7 +36,7 @@ impl Identity {
         let executable = programs::hash(running(&program));
         Ok(Self {
             target: plan.target.name.to_owned(),
-            // Budgets may change, and so may what affects only speed.
+            // Budgets, and options that affect only speed, are not part of the identity.
             options: Options {
                 stop_after: 0,
                 executions: None,
@@ -66,7 +67,7 @@ impl Identity {
         self.target == theirs.target && self.options.search_keys() == theirs.options.search_keys()
     }
 
-    /// Why this is not the campaign `theirs`.
+    /// An error that names the difference between this identity and `theirs`.
     pub(super) fn refusal(&self, theirs: &Self) -> Error {
         let keys =
             |one: &Self| [vec![("target", one.target.as_str().into())], one.options.search_keys()].concat();
@@ -78,16 +79,18 @@ impl Identity {
             // Another build may have other settings, so this comes first.
             _ if self.executable != theirs.executable => return other_executable(),
             (Some(((key, theirs), (_, mine))), _) => format!(
-                "the campaign has `{key} = {theirs}`, and this is `{key} = {mine}`: leave the option out, or start a new campaign"
+                "the campaign has `{key} = {theirs}`, and this is `{key} = {mine}`: leave the option out, \
+                 or start a new campaign"
             ),
             _ if spec(self) != spec(theirs) => format!(
-                "the specification has changed since the campaign began ({}): restore it from {COPY}/ in the campaign's run \
-                 directory, or start a new campaign",
+                "the specification has changed since the campaign began ({}): restore it from {COPY}/ in \
+                 the campaign's run directory, or start a new campaign",
                 self.options.spec.module.as_deref().unwrap_or_default()
             ),
             (_, Some(path)) => {
                 format!(
-                    "the node program has changed since the campaign began ({path}): restore it, or start a new campaign"
+                    "the node program has changed since the campaign began ({path}): restore it, or start \
+                     a new campaign"
                 )
             }
             _ => "the campaign began with another corpus: copy its corpus/ here, or start a new campaign"
@@ -97,7 +100,7 @@ impl Identity {
 }
 
 fn other_executable() -> Error {
-    let text = "the campaign began with another build of this program, so the code under test may have changed: \
-                use a copy of that executable, or start a new campaign";
+    let text = "the campaign began with another build of this program, so the code under test may have \
+        changed: use a copy of that executable, or start a new campaign";
     Error::Usage(text.to_owned())
 }

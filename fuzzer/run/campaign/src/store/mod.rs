@@ -1,16 +1,16 @@
-//! Where the results of a campaign are kept: in its run directory, so that it can be resumed, and on a server, if other machines
-//! take part. Whatever is lost can be computed again, so a store notes its troubles and carries on.
+//! Stores the results of a campaign: in its run directory, so that it can be resumed, and on a server if
+//! other machines take part. Lost results can be computed again, so the store collects errors and continues.
 
 mod identity;
-mod offer;
 mod programs;
+mod restart;
 mod shared;
 
 pub(crate) use shared::options_at;
 pub use shared::supervisors;
 
 use crate::coverage::Seeds;
-use crate::exchange::{self, Exchange, Put, Trouble};
+use crate::exchange::{self, Exchange, ExchangeError, Put};
 use crate::options::{Purpose, Start};
 use crate::plan::Plan;
 use identity::Identity;
@@ -40,10 +40,11 @@ const MINIMIZED: &str = "minimized";
 /// The group of failures that were found by tasks that did not finish.
 const UNFINISHED: &str = "unfinished";
 
-/// In the name of a result that holds only under one limit of the campaign, that limit follows this.
+/// Precedes the budget in the name of a result that is valid only under that budget.
 const UNDER: &str = "-under-";
 
-/// A checkpoint is kept after this many generations, and the last two stay. Results that both contain are removed.
+/// Generations between checkpoints. The last two checkpoints are kept, and results that both contain are
+/// removed.
 const CHECKPOINT_EVERY: u32 = 8;
 
 /// Everything that must outlive this process.
@@ -51,17 +52,17 @@ pub(crate) struct Store {
     /// The run directory, then the server if there is one. A campaign without workers has neither.
     exchanges: Vec<Box<dyn Exchange>>,
     target: &'static str,
-    /// What others call this supervisor.
+    /// The name of this supervisor on the server.
     name: String,
     identity: Vec<u8>,
     asked: Stopwatch,
     claimed: Stopwatch,
-    /// Work that others do, and since when.
+    /// The jobs that other supervisors have claimed, each with the time since this one noticed.
     elsewhere: BTreeMap<Work, Stopwatch>,
-    troubles: Vec<Trouble>,
+    errors: Vec<ExchangeError>,
     /// Whether a value may have been missed.
     has_failed_to_read: bool,
-    /// `pull` has no limit, and takes the results of any.
+    /// Whether this is `pull`, which has no budget and accepts results from any budget.
     is_pulling: bool,
 }
 
@@ -69,12 +70,12 @@ fn results(generation: u32) -> String {
     format!("results-{generation}")
 }
 
-/// The group of a checkpoint. The next one has the other, and the one after that replaces it.
-fn fold(generation: u32) -> String {
+/// The group of a checkpoint. Checkpoints alternate between two groups.
+fn checkpoint_group(generation: u32) -> String {
     format!("fold-{}", generation / CHECKPOINT_EVERY % 2)
 }
 
-/// Group and name of what a job gives.
+/// The group and name of a job's result.
 fn name(work: Work) -> (String, String) {
     match work {
         Work::Task(Place { generation, shard }) => (results(generation), shard.to_string()),
@@ -118,7 +119,7 @@ impl Store {
             asked: Stopwatch::start(),
             claimed: Stopwatch::start(),
             elsewhere: BTreeMap::new(),
-            troubles: Vec::new(),
+            errors: Vec::new(),
             has_failed_to_read: false,
             is_pulling: purpose == Purpose::Pull,
         };
@@ -129,16 +130,16 @@ impl Store {
         store.exchanges.extend(plan.options.join.as_deref().map(exchange::connect).transpose()?);
         let mut identity = Identity::of(session, plan, corpus)?;
         let is_first = store.get(IDENTITY.0, IDENTITY.1).is_none();
-        let mut entered = store.enter(&read, &mut identity, purpose);
+        let mut entered = store.register(&read, &mut identity, purpose);
         if is_first && entered.is_err() && store.get(IDENTITY.0, IDENTITY.1).is_some() {
             // Another machine has begun the campaign meanwhile, perhaps with other seeds.
-            entered = store.enter(&read, &mut identity, purpose);
+            entered = store.register(&read, &mut identity, purpose);
         }
         let seeds = entered.map_err(|error| {
             let theirs = store.get(IDENTITY.0, IDENTITY.1).and_then(|bytes| Identity::parse(&bytes).ok());
             let has_changed = matches!(plan.options.start, Start::Resume(_))
                 && theirs.is_none_or(|it| identity.has_options_of(&it));
-            match (error, offer::offer(session, plan, folder).filter(|_| has_changed)) {
+            match (error, restart::restart_command(session, plan, folder).filter(|_| has_changed)) {
                 (Error::Usage(text), Some(command)) => {
                     Error::Usage(format!("{text}. To start it from the old coverage:\n  {command}"))
                 }
@@ -148,9 +149,9 @@ impl Store {
         Ok((store, seeds))
     }
 
-    /// Makes both exchanges hold this campaign, and returns its seeds. One that has begun keeps those that it began with: its
-    /// coverage corpus has grown since, and differs between machines.
-    fn enter(
+    /// Registers this campaign in both exchanges, and returns its seeds. An existing campaign keeps its
+    /// original seeds, because its coverage corpus has grown since, and differs between machines.
+    fn register(
         &mut self,
         read: &dyn Fn() -> Result<Seeds, Error>,
         identity: &mut Identity,
@@ -176,7 +177,7 @@ impl Store {
                 (!read.all.is_empty()).then(|| self.put_seeds(&encode(&read.all))).transpose()?;
         }
         self.identity = identity.bytes();
-        // Look at both first: if one has another campaign, the other must not get this one.
+        // Check both exchanges before writing: if one holds another campaign, the other must stay unchanged.
         for claims in [false, true] {
             for exchange in self.exchanges.iter_mut().rev() {
                 if claims {
@@ -202,7 +203,7 @@ impl Store {
     }
 
     /// Stores encoded seeds under their hash wherever they are missing, and returns the hash.
-    fn put_seeds(&mut self, bytes: &[u8]) -> Result<u64, Trouble> {
+    fn put_seeds(&mut self, bytes: &[u8]) -> Result<u64, ExchangeError> {
         let hash = stable_hash(&bytes);
         let name = format!("{hash:016x}");
         for exchange in &mut self.exchanges {
@@ -213,20 +214,23 @@ impl Store {
         Ok(hash)
     }
 
-    /// What has gone wrong since the last call.
-    pub(crate) fn take_troubles(&mut self) -> Vec<Trouble> {
-        std::mem::take(&mut self.troubles)
+    /// The errors since the last call.
+    pub(crate) fn take_errors(&mut self) -> Vec<ExchangeError> {
+        std::mem::take(&mut self.errors)
     }
 
-    /// The tasks of a campaign, with all that is known of them.
+    /// Restores the campaign's tasks from the stored checkpoints and results.
     pub(crate) fn tasks<'a>(&mut self, campaign: Campaign<'a>) -> Tasks<'a> {
-        for generation in self.folds().into_iter().rev() {
-            let Some(checkpoint) = self.load::<Checkpoint>(&fold(generation), &generation.to_string()) else {
+        for generation in self.checkpoint_generations().into_iter().rev() {
+            let Some(checkpoint) =
+                self.load::<Checkpoint>(&checkpoint_group(generation), &generation.to_string())
+            else {
                 continue;
             };
             let mut resumed = Tasks::resume(campaign, checkpoint);
             self.read(&mut resumed);
-            // Without all results of the generation after it, an older one must do.
+            // A checkpoint is usable only with all results of the next generation. Otherwise try an older
+            // one.
             if resumed.next_place().generation > generation + 1 || resumed.is_over() {
                 return resumed;
             }
@@ -237,14 +241,14 @@ impl Store {
     }
 
     /// The generations that have checkpoints.
-    fn folds(&mut self) -> BTreeSet<u32> {
-        let names = [fold(0), fold(CHECKPOINT_EVERY)].map(|group| self.names(&group));
+    fn checkpoint_generations(&mut self) -> BTreeSet<u32> {
+        let names = [checkpoint_group(0), checkpoint_group(CHECKPOINT_EVERY)].map(|group| self.names(&group));
         names.iter().flatten().filter_map(|name| name.parse().ok()).collect()
     }
 
-    fn checked<T>(&mut self, read: Result<T, Trouble>) -> Option<T> {
+    fn checked<T>(&mut self, read: Result<T, ExchangeError>) -> Option<T> {
         self.has_failed_to_read |= read.is_err();
-        read.map_err(|trouble| self.troubles.push(trouble)).ok()
+        read.map_err(|error| self.errors.push(error)).ok()
     }
 
     fn names_at(&mut self, exchange: usize, group: &str) -> Option<BTreeSet<String>> {
@@ -295,7 +299,7 @@ impl Store {
         }
     }
 
-    /// A value that says whose it is: of this campaign, and of this name.
+    /// Encodes a value, and appends a hash that ties it to this campaign and this name.
     fn seal(&self, group: &str, name: &str, value: &impl Serialize) -> Vec<u8> {
         let mut bytes = encode(value);
         let seal = stable_hash(&(&self.identity, group, name, &bytes));
@@ -303,7 +307,8 @@ impl Store {
         bytes
     }
 
-    /// Reads a sealed value. A foreign one is removed with its group, so that it can be put again.
+    /// Reads a sealed value. If the seal does not match, removes the whole group, so that the value can be
+    /// stored again.
     fn load<T: DeserializeOwned>(&mut self, group: &str, name: &str) -> Option<T> {
         let bytes = self.get(group, name)?;
         let is_ours = |(value, seal): &(&[u8], &[u8; 8])| {
@@ -311,11 +316,10 @@ impl Store {
         };
         let value = bytes.split_last_chunk().filter(is_ours).and_then(|(value, _)| decode(value));
         if value.is_none() {
-            self.checked::<()>(Err(Trouble::new(format!(
+            self.checked::<()>(Err(ExchangeError::new(format!(
                 "{group}/{name} is damaged or of another campaign: it is computed again"
             ))));
-            self.troubles
-                .extend(self.exchanges.iter_mut().filter_map(|exchange| exchange.remove(group).err()));
+            self.errors.extend(self.exchanges.iter_mut().filter_map(|exchange| exchange.remove(group).err()));
         }
         value
     }
@@ -331,7 +335,7 @@ impl Store {
         for exchange in &mut self.exchanges {
             match exchange.put(group, name, &value) {
                 Ok(put) => differs |= put == Put::Different,
-                Err(trouble) => self.troubles.push(trouble),
+                Err(error) => self.errors.push(error),
             }
         }
         differs
@@ -343,8 +347,9 @@ impl Store {
         let name = limit.map_or_else(|| name.clone(), |limit| format!("{name}{UNDER}{limit}"));
         let target = self.target;
         if self.save(&group, &name, done) {
-            self.troubles.push(Trouble::new(format!(
-                "the same job gave two results ({group}, {name}): the target is not deterministic. Next: misrule check {target}"
+            self.errors.push(ExchangeError::new(format!(
+                "the same job gave two results ({group}, {name}): the target is not deterministic. Next: \
+                 misrule check {target}"
             )));
         }
     }
@@ -356,17 +361,17 @@ impl Store {
         }
     }
 
-    /// The failures that tasks have found which were stopped, and so left no result.
+    /// The failures from tasks that were stopped, and so stored no result.
     pub(crate) fn unfinished(&mut self) -> Vec<Failure> {
         self.names(UNFINISHED).iter().filter_map(|name| self.load(UNFINISHED, name)).collect()
     }
 
-    /// Keeps a checkpoint now and then, and removes what nobody needs any more.
+    /// Stores a checkpoint if one is due, and removes obsolete results.
     pub(crate) fn checkpoint(&mut self, tasks: &Tasks<'_>) {
         let is_due = |generation: &u32| *generation > 0 && generation.is_multiple_of(CHECKPOINT_EVERY);
         let Some(generation) = tasks.checkpoint_generation().filter(is_due) else { return };
         let Some(checkpoint) = self.exchanges.first().and_then(|_| tasks.checkpoint()) else { return };
-        let group = fold(generation);
+        let group = checkpoint_group(generation);
         let name = generation.to_string();
         let value = self.seal(&group, &name, &checkpoint);
         log::info!("keeps a checkpoint generation={generation} bytes={}", value.len());
@@ -379,6 +384,6 @@ impl Store {
             let before = generation.saturating_sub(2 * CHECKPOINT_EVERY);
             (before..=generation - CHECKPOINT_EVERY).try_for_each(|old| exchange.remove(&results(old)))
         };
-        self.troubles.extend(self.exchanges.iter_mut().map(keep).filter_map(Result::err));
+        self.errors.extend(self.exchanges.iter_mut().map(keep).filter_map(Result::err));
     }
 }

@@ -130,7 +130,8 @@ fn code_in(session: &Session<'_>, directory: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// The code that a script names: by its stem if it lies beside the script, else by a path. Scripts of the system, which lie beside all its programs, are not read.
+/// The code files that a script mentions: by stem if they are beside the script, or else by path. System
+/// scripts are not read, because all of the system's programs are beside them.
 fn mentioned(session: &Session<'_>, script: &Path) -> Vec<PathBuf> {
     let path = session.at(script);
     let directory = script.parent().unwrap_or(Path::new(""));

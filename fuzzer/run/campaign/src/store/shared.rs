@@ -1,7 +1,10 @@
 //! The part of a store that other machines share: claims, their results, and the campaign's time.
 
-use super::{CHECKPOINT_EVERY, IDENTITY, Identity, MINIMIZED, SEEDS, Store, UNFINISHED, fold, name, results};
-use crate::exchange::{self, Exchange, Put, Trouble};
+use super::{
+    CHECKPOINT_EVERY, IDENTITY, Identity, MINIMIZED, SEEDS, Store, UNFINISHED, checkpoint_group, name,
+    results,
+};
+use crate::exchange::{self, Exchange, ExchangeError, Put};
 use crate::options::Options;
 use misrule_engine::Failure;
 use misrule_files::failures::Saver;
@@ -21,17 +24,18 @@ const ASK_EVERY: Duration = Duration::from_millis(500);
 const CLAIM_EVERY: Duration = Duration::from_secs(10);
 /// How long the last upload is tried, if the campaign has that much time left.
 const UPLOAD_FOR: Duration = Duration::from_secs(30);
-/// The least and the most that it waits for one answer.
+/// The bounds on the timeout for one answer during the last upload.
 const ANSWER_WITHIN: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
-/// What the claims of supervisors begin with. Their notes are statuses.
+/// The prefix of the claim that each supervisor holds on its own name. The claim's note is the supervisor's
+/// status.
 const SUPERVISOR: &str = "supervisor-";
 /// The group whose names are times that the campaign has run, in milliseconds. The largest counts.
 const ELAPSED: &str = "elapsed";
-/// It is emptied when it has this many names.
+/// The group [`ELAPSED`] is emptied when it has this many names.
 const ELAPSED_MAX: usize = 100;
-/// The groups with the names of supervisors that have joined, and of those that have uploaded all at their end.
+/// The groups that list the supervisors that have joined, and those that have finished their last upload.
 const JOINED: &str = "joined";
 const LEFT: &str = "left";
 
@@ -43,7 +47,7 @@ pub(super) fn own_name() -> String {
     format!("{SUPERVISOR}{host}-{}-{began:05x}", std::process::id())
 }
 
-/// The supervisors of the campaign at `url` that have shown a sign of life lately.
+/// The recently active supervisors of the campaign at `url`.
 pub fn supervisors(url: &str) -> Result<Vec<(String, Status)>, Error> {
     let claims = exchange::connect(url)?.claims()?;
     let all = claims.into_iter().filter(|(name, _)| name.starts_with(SUPERVISOR));
@@ -58,12 +62,13 @@ pub(crate) fn options_at(url: &str) -> Result<(String, Options), Error> {
 }
 
 impl Store {
-    /// Does something with the server, if there is one. What fails is noted.
-    fn on_server<T>(&mut self, act: impl FnOnce(&mut dyn Exchange) -> Result<T, Trouble>) -> Option<T> {
-        act(&mut **self.exchanges.get_mut(1)?).map_err(|trouble| self.troubles.push(trouble)).ok()
+    /// Calls `act` on the server, if there is one, and records any error.
+    fn on_server<T>(&mut self, act: impl FnOnce(&mut dyn Exchange) -> Result<T, ExchangeError>) -> Option<T> {
+        act(&mut **self.exchanges.get_mut(1)?).map_err(|error| self.errors.push(error)).ok()
     }
 
-    /// Whether this supervisor is to do the work. If another one does it already, its result is waited for.
+    /// Tries to claim a job. If another supervisor has claimed it, returns false and starts waiting for its
+    /// result.
     pub(crate) fn claim(&mut self, work: Work) -> bool {
         let (group, name) = name(work);
         let is_ours = self.on_server(|server| server.claim(&format!("{group}-{name}"), "")).unwrap_or(true);
@@ -73,7 +78,7 @@ impl Store {
         is_ours
     }
 
-    /// Whether others do what the campaign still needs.
+    /// Whether other supervisors are running jobs whose results this one needs.
     pub(crate) fn waits_for_others(&self) -> bool {
         !self.elsewhere.is_empty()
     }
@@ -88,7 +93,8 @@ impl Store {
         (self.exchanges.len() > 1 || self.waits_for_others()) && self.asked.elapsed() >= ASK_EVERY
     }
 
-    /// Takes the results of others, and gives them what they lack. Without a status, this supervisor is not announced.
+    /// Downloads the results of other supervisors, and uploads those that the server lacks. Without a status,
+    /// this supervisor is not announced.
     pub(crate) fn exchange<'a>(
         &mut self,
         tasks: &mut Tasks<'a>,
@@ -97,10 +103,11 @@ impl Store {
         status: Option<&Status>,
     ) {
         self.asked = Stopwatch::start();
-        self.leave_others();
+        self.detach_if_replaced();
         self.read(tasks);
-        self.even_out(tasks.next_place().generation);
-        if self.folds().last().is_some_and(|newest| *newest > tasks.next_place().generation) {
+        self.synchronize(tasks.next_place().generation);
+        if self.checkpoint_generations().last().is_some_and(|newest| *newest > tasks.next_place().generation)
+        {
             // The others are far ahead.
             *tasks = self.tasks(campaign);
         }
@@ -126,9 +133,10 @@ impl Store {
     /// be ready for `--resume`.
     pub(crate) fn join(&mut self) {
         let name = self.name.clone();
-        // The run directory remembers it too, so that a resumed campaign can upload in its name.
+        // The run directory records the name too, so that a resumed campaign can upload on this supervisor's
+        // behalf.
         if let [directory, _] = &mut self.exchanges[..] {
-            self.troubles.extend(directory.put(JOINED, &name, &[]).err());
+            self.errors.extend(directory.put(JOINED, &name, &[]).err());
         }
         self.on_server(|server| server.put(JOINED, &name, &[]));
     }
@@ -143,7 +151,7 @@ impl Store {
         names
     }
 
-    /// Tells the server how this supervisor stands, and how long the campaign has run.
+    /// Publishes this supervisor's status and the campaign's elapsed time.
     fn announce(&mut self, status: &Status) {
         let name = self.name.clone();
         // The server may have been down at the start.
@@ -161,17 +169,17 @@ impl Store {
     }
 
     /// Continues alone if the server has lost its memory and another campaign has taken the name since.
-    fn leave_others(&mut self) {
+    fn detach_if_replaced(&mut self) {
         let identity = self.identity.clone();
         if self.on_server(|server| server.put(IDENTITY.0, IDENTITY.1, &identity)) == Some(Put::Different) {
             self.exchanges.truncate(1);
             let text = "another campaign has taken the name on the server: this one continues alone";
-            self.troubles.push(Trouble::new(text.to_owned()));
+            self.errors.push(ExchangeError::new(text.to_owned()));
         }
     }
 
-    /// Keeps the failures that no stored result has, and uploads all that the server lacks, trying for at most `time`. Says
-    /// what to do if that fails.
+    /// Stores the failures that no stored result has, and uploads everything that the server lacks, trying
+    /// for at most `time`. Returns advice for the user if the upload fails.
     pub(crate) fn finish(
         &mut self,
         tasks: &Tasks<'_>,
@@ -184,14 +192,14 @@ impl Store {
         let since = Stopwatch::start();
         let left = || time.min(UPLOAD_FOR).saturating_sub(since.elapsed());
         while self.exchanges.len() > 1 {
-            let troubles = self.troubles.len();
+            let errors = self.errors.len();
             self.exchanges[1].retry();
             // A command may wait twice: for a connection, and for its answer.
             self.exchanges[1].wait_at_most((left() / 2).clamp(ANSWER_WITHIN.0, ANSWER_WITHIN.1));
-            self.leave_others();
-            self.even_out(tasks.next_place().generation);
+            self.detach_if_replaced();
+            self.synchronize(tasks.next_place().generation);
             self.announce(status);
-            if self.troubles.len() == troubles {
+            if self.errors.len() == errors {
                 let names = self.leaving(saver);
                 if names.iter().all(|name| self.on_server(|server| server.put(LEFT, name, &[])).is_some()) {
                     break;
@@ -201,7 +209,8 @@ impl Store {
                 let program = saver.program.unwrap_or("misrule");
                 let folder = quoted(&saver.folder.shown.display().to_string());
                 return Some(format!(
-                    "the server lacks the last results of this machine; upload them with `{program} fuzz --resume {folder} --join URL`"
+                    "the server lacks the last results of this machine; upload them with `{program} fuzz \
+                     --resume {folder} --join URL`"
                 ));
             }
             pause(RETRY_AFTER);
@@ -209,27 +218,28 @@ impl Store {
         None
     }
 
-    /// Why the results that were read may not be all: the server failed, or a supervisor has not uploaded its last ones.
+    /// Why the results may be incomplete: the server failed, or a supervisor has not finished its last
+    /// upload.
     pub(crate) fn missing(&mut self) -> Option<String> {
         let names = self.on_server(|server| Ok((server.names(JOINED)?, server.names(LEFT)?)));
         let Some((joined, left)) = names.filter(|_| !self.has_failed_to_read) else {
             return Some("not all results could be read from the server".to_owned());
         };
-        let owing: Vec<&str> = joined.difference(&left).map(String::as_str).collect();
-        (!owing.is_empty()).then(|| {
+        let unfinished: Vec<&str> = joined.difference(&left).map(String::as_str).collect();
+        (!unfinished.is_empty()).then(|| {
             format!(
                 "results may be missing: {} still runs, or ended without uploading them",
-                owing.join(", ")
+                unfinished.join(", ")
             )
         })
     }
 
-    /// Puts into each exchange what only the other one has.
-    fn even_out(&mut self, generation: u32) {
+    /// Copies each value that only one exchange has to the other.
+    fn synchronize(&mut self, generation: u32) {
         let recent = (generation.saturating_sub(2 * CHECKPOINT_EVERY)..=generation + 1).map(results);
         for group in recent.chain([
-            fold(0),
-            fold(CHECKPOINT_EVERY),
+            checkpoint_group(0),
+            checkpoint_group(CHECKPOINT_EVERY),
             SEEDS.to_owned(),
             MINIMIZED.to_owned(),
             UNFINISHED.to_owned(),
@@ -242,7 +252,7 @@ impl Store {
             for name in all.iter().flatten().collect::<BTreeSet<_>>() {
                 for lacking in (0..all.len()).filter(|at| !all[*at].contains(name)) {
                     let Some(value) = self.get(&group, name) else { continue };
-                    self.troubles.extend(self.exchanges[lacking].put(&group, name, &value).err());
+                    self.errors.extend(self.exchanges[lacking].put(&group, name, &value).err());
                 }
             }
         }

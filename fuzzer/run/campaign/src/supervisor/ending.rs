@@ -1,8 +1,8 @@
-//! Ends a campaign within five seconds of its time or of a signal. Orders are stopped; a worker that does not answer is killed,
-//! and what it has reported is kept.
+//! Ends a campaign within five seconds of its time limit or of a signal. Orders are stopped. A worker that
+//! does not answer is killed, and its reported progress is kept.
 
 use super::Supervisor;
-use super::orders::{Asked, Attempt};
+use super::orders::{Assignment, Attempt};
 use misrule_engine::Failure;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
@@ -13,8 +13,8 @@ use std::time::Duration;
 
 /// After the time of a campaign, minimizing may continue for this long.
 pub(super) const GRACE: Duration = Duration::from_secs(3);
-/// Processes leave the rest of that for the replay that gives their trace hash.
-pub(super) const GRACE_OF_PROCESSES: Duration = Duration::from_millis(1_500);
+/// The shorter grace of slow targets, which leaves time for the replay that gives the trace hash.
+pub(super) const GRACE_IF_SLOW: Duration = Duration::from_millis(1_500);
 /// This long after the end, failures are saved without a replay.
 const REPLAY_UNTIL: Duration = Duration::from_millis(3_500);
 /// This long after the time of a campaign without workers, a replay is cut short.
@@ -22,12 +22,12 @@ pub(super) const CUT_AFTER: Duration = Duration::from_millis(3_900);
 /// This long after the end, the last upload is given up.
 const UPLOAD_UNTIL: Duration = Duration::from_secs(4);
 /// How long a worker may take to answer a stop.
-const PATIENCE: Duration = Duration::from_secs(2);
-/// The same, once the end is longer ago than that.
-const LAST_PATIENCE: Duration = Duration::from_millis(700);
+const STOP_TIMEOUT: Duration = Duration::from_secs(2);
+/// Replaces [`STOP_TIMEOUT`] once the campaign has been ending for that long.
+const LAST_STOP_TIMEOUT: Duration = Duration::from_millis(700);
 
 impl Supervisor<'_, '_> {
-    /// Whether somebody or something wants all work to end now.
+    /// Whether an error or a signal requires all work to end now.
     pub(super) fn wants_end(&self) -> bool {
         self.error.is_some() || interrupt::requested()
     }
@@ -80,72 +80,77 @@ impl Supervisor<'_, '_> {
         self.ending = self.ending.or_else(|| is_ending.then(Stopwatch::start));
     }
 
-    /// Whether the campaign has no use for an order, or no time.
-    pub(super) fn is_needless(&self, asked: &Asked) -> bool {
-        match asked {
-            Asked::Job(Work::Task(place), Attempt::First) => {
+    /// Whether an order should stop, because its result is not needed or its time is up.
+    pub(super) fn should_stop(&self, assignment: &Assignment) -> bool {
+        match assignment {
+            Assignment::Job(Work::Task(place), Attempt::First) => {
                 self.is_done_searching() || self.tasks.is_needless(*place)
             }
-            // A task that runs again after a death gets some time to reach it.
-            Asked::Job(Work::Task(place), _) => self.is_done_minimizing() || self.tasks.is_needless(*place),
-            Asked::Save(failure, _) if failure.capture().is_none() => self.is_done_replaying(),
-            Asked::Job(Work::Minimize(_), _) if self.campaign.target.capabilities().is_slow => {
-                self.must_end(GRACE_OF_PROCESSES)
+            // A task that reruns after its worker died gets extra time to reach the fatal execution.
+            Assignment::Job(Work::Task(place), _) => {
+                self.is_done_minimizing() || self.tasks.is_needless(*place)
             }
-            Asked::Job(Work::Minimize(_), _) | Asked::Save(..) | Asked::Witness(_) => {
+            Assignment::Save(failure, _) if failure.capture().is_none() => self.is_done_replaying(),
+            Assignment::Job(Work::Minimize(_), _) if self.campaign.target.capabilities().is_slow => {
+                self.must_end(GRACE_IF_SLOW)
+            }
+            Assignment::Job(Work::Minimize(_), _) | Assignment::Save(..) | Assignment::Witness(_) => {
                 self.is_done_minimizing()
             }
         }
     }
 
-    /// Stops those orders, and kills the workers that have not answered.
-    pub(super) fn stop_needless(&mut self) -> Result<(), Error> {
+    /// Stops the orders that [should stop](Self::should_stop), and kills workers that do not answer in time.
+    pub(super) fn stop_unneeded(&mut self) -> Result<(), Error> {
         self.note_ending();
-        let needless = self.asked.iter().filter(|(_, asked)| self.is_needless(asked));
+        let needless = self.assignments.iter().filter(|(_, assignment)| self.should_stop(assignment));
         let needless: Vec<usize> = needless.map(|(worker, _)| *worker).collect();
-        let patience = if self.has_ended_for(PATIENCE) { LAST_PATIENCE } else { PATIENCE };
+        let timeout = if self.has_ended_for(STOP_TIMEOUT) { LAST_STOP_TIMEOUT } else { STOP_TIMEOUT };
         for worker in needless {
             self.pool.iter_mut().for_each(|pool| pool.stop(worker));
         }
         while let Some(pool) = &mut self.pool
-            && let Some(worker) = pool.overdue(patience)
+            && let Some(worker) = pool.overdue(timeout)
         {
-            let is_stuck = pool.silence(worker) > PATIENCE / 2;
+            let is_stuck = pool.silence(worker) > STOP_TIMEOUT / 2;
             pool.abandon(worker);
             self.give_up(worker, is_stuck)?;
         }
         Ok(())
     }
 
-    /// Keeps what a worker has reported before it was killed. `is_stuck` if it had not left a step for a while.
+    /// Keeps the progress that a worker reported before it was killed. `is_stuck` means that it had been in
+    /// one step for a while.
     pub(super) fn give_up(&mut self, worker: usize, is_stuck: bool) -> Result<(), Error> {
         let progress = self.activity.running.get(&worker).copied().unwrap_or_default();
         let shortest = self.shortest.remove(&worker);
         match self.release(worker) {
-            Some(Asked::Job(work @ Work::Task(place), attempt)) => {
+            Some(Assignment::Job(work @ Work::Task(place), attempt)) => {
                 let mut result = TaskResult::abandoned(progress);
                 match attempt {
                     _ if self.tasks.is_needless(place) => {}
-                    Attempt::First if is_stuck && !self.campaign.target.capabilities().is_slow => self.doubt(
-                        "a step was still running at the end, and may hang; to find out, leave more time than twice --hang-after",
-                    ),
+                    Attempt::First if is_stuck && !self.campaign.target.capabilities().is_slow => self
+                        .mark_inconclusive(
+                            "a step was still running at the end, and may hang; to find out, leave more time \
+                         than twice --hang-after",
+                        ),
                     Attempt::First => {}
-                    Attempt::Journal(death) => self.doubt_death(&death),
+                    Attempt::Journal(death) => self.mark_unexplained_death(&death),
                     Attempt::UpTo { death, .. } => result.end_with(*death),
                 }
                 self.take(work, Done::Task(result.into()), true);
             }
-            Some(Asked::Job(Work::Minimize(key), _)) => self.end_minimizing(key, shortest, true),
-            Some(Asked::Save(failure, slot)) => {
+            Some(Assignment::Job(Work::Minimize(key), _)) => self.end_minimizing(key, shortest, true),
+            Some(Assignment::Save(failure, slot)) => {
                 self.take_saved(&failure, self.saver.save_at_once(&failure, slot));
             }
-            Some(Asked::Witness(_)) => self.warn_of_witness()?,
+            Some(Assignment::Witness(_)) => self.warn_of_witness()?,
             None => {}
         }
         Ok(())
     }
 
-    /// Gives a failure whose worker is gone the shortest schedule that it has reported.
+    /// Finishes a minimization whose worker is gone, with the shortest schedule that the worker reported.
     pub(super) fn end_minimizing(&mut self, key: u64, shortest: Option<Vec<Choice>>, was_stopped: bool) {
         let found = self.tasks.found().find(|found| found.key == key);
         // A capture fits only its own schedule.
@@ -163,16 +168,17 @@ impl Supervisor<'_, '_> {
     }
 
     /// Keeps the campaign from passing.
-    pub(super) fn doubt(&mut self, why: &str) {
+    pub(super) fn mark_inconclusive(&mut self, why: &str) {
         let text = format!("inconclusive: {why}");
-        if !self.doubts.contains(&text) {
-            self.doubts.push(text);
+        if !self.inconclusive_reasons.contains(&text) {
+            self.inconclusive_reasons.push(text);
         }
     }
 
-    /// A worker has died, and the campaign ends before it knows of which execution.
-    pub(super) fn doubt_death(&mut self, death: &Violation) {
-        self.doubt(&format!(
+    /// Marks the campaign inconclusive, because a worker died and there is no time to find the fatal
+    /// execution.
+    pub(super) fn mark_unexplained_death(&mut self, death: &Violation) {
+        self.mark_inconclusive(&format!(
             "{} fails, and there was no time to find its schedule: {}",
             death.property, death.message
         ));

@@ -1,21 +1,20 @@
 //! The campaign loop: hands out the jobs of [`Tasks`], to workers or to this process, and keeps their results.
 
 mod ending;
-mod ledger;
 mod orders;
+mod registry;
 mod status;
 mod view;
 
 pub(crate) use view::View;
 
-use crate::coverage::{Growth, Keeper};
+use crate::coverage::{CorpusWriter, Growth};
 use crate::goals::Witness;
 use crate::options::Purpose;
 use crate::plan::Plan;
 use crate::pool::{Pool, Progress, Supervision};
-use crate::scout::Scouted;
 use crate::store::Store;
-use ledger::{Ledger, Moment};
+use crate::unseeded::UnseededResult;
 use misrule_engine::Failure;
 use misrule_files::failures::{Saved, Saver};
 use misrule_files::progress::read_status;
@@ -25,7 +24,8 @@ use misrule_host::interrupt;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, Done, Found, Outcome, Snapshots, Tasks, Work};
 use misrule_world::Choice;
-use orders::Asked;
+use orders::Assignment;
+use registry::{FailureRegistry, Moment};
 use status::Activity;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -41,24 +41,25 @@ pub(crate) struct Supervisor<'m, 's> {
     pool: Option<Pool>,
     /// For the jobs that this process does.
     snapshots: Snapshots,
-    /// What each busy worker was asked.
-    asked: BTreeMap<usize, Asked>,
-    ledger: Ledger<'m>,
-    keeper: Keeper<'m>,
+    /// The assignment of each busy worker.
+    assignments: BTreeMap<usize, Assignment>,
+    registry: FailureRegistry<'m>,
+    corpus_writer: CorpusWriter<'m>,
     witness: Option<Witness>,
     view: View<'m, 's>,
     activity: Activity,
     stopwatch: Stopwatch,
     /// How long the campaign had run before this process took part.
     before: Duration,
-    /// What ends the campaign early: a failure that could not be saved, or a specification that could not be evaluated.
+    /// The error that ends the campaign early: a failure could not be saved, or a specification could not be
+    /// evaluated.
     error: Option<Error>,
-    /// Since when its time is over, or it is asked to end.
+    /// Started when the campaign's time ran out, or it was asked to end.
     ending: Option<Stopwatch>,
     /// The best schedule of each worker that minimizes, in case it must be killed.
     shortest: BTreeMap<usize, Vec<Choice>>,
-    /// Why it cannot pass.
-    doubts: Vec<String>,
+    /// Reasons why the campaign cannot pass.
+    inconclusive_reasons: Vec<String>,
 }
 
 /// How a campaign ended.
@@ -73,8 +74,8 @@ pub(crate) struct Ended {
     pub(crate) error: Option<Error>,
     /// Why the server may lack results.
     pub(crate) missing: Option<String>,
-    /// Why it is no pass, even without a failure.
-    pub(crate) doubts: Vec<String>,
+    /// Reasons why the campaign cannot pass, even without a failure.
+    pub(crate) inconclusive_reasons: Vec<String>,
 }
 
 impl<'m, 's> Supervisor<'m, 's> {
@@ -83,7 +84,7 @@ impl<'m, 's> Supervisor<'m, 's> {
         campaign: Campaign<'m>,
         saver: &'m Saver<'m>,
         mut store: Store,
-        keeper: Keeper<'m>,
+        corpus_writer: CorpusWriter<'m>,
         pool: Option<Pool>,
         view: View<'m, 's>,
     ) -> Self {
@@ -98,9 +99,9 @@ impl<'m, 's> Supervisor<'m, 's> {
             store,
             pool,
             snapshots: Snapshots::default(),
-            asked: BTreeMap::new(),
-            ledger: Ledger::new(saver),
-            keeper,
+            assignments: BTreeMap::new(),
+            registry: FailureRegistry::new(saver),
+            corpus_writer,
             witness: None,
             view,
             activity: Activity::default(),
@@ -108,44 +109,44 @@ impl<'m, 's> Supervisor<'m, 's> {
             error: None,
             ending: None,
             shortest: BTreeMap::new(),
-            doubts: Vec::new(),
+            inconclusive_reasons: Vec::new(),
         }
     }
 
     /// Runs the campaign to its end.
-    pub(crate) fn run(mut self, purpose: Purpose, scouted: Scouted) -> Result<Ended, Error> {
-        self.greet()?;
-        self.stopwatch = self.stopwatch.earlier_by(scouted.time);
-        let doubt = scouted.doubt();
-        for (work, done) in scouted.results {
+    pub(crate) fn run(mut self, purpose: Purpose, unseeded: UnseededResult) -> Result<Ended, Error> {
+        self.announce_resume()?;
+        self.stopwatch = self.stopwatch.earlier_by(unseeded.time);
+        let reason = unseeded.why_inconclusive();
+        for (work, done) in unseeded.results {
             self.take(work, done, false);
         }
         match purpose {
             Purpose::Search => self.store.join(),
             Purpose::Pull => self.tasks.end(),
         }
-        self.admit_settled();
+        self.register_settled();
         loop {
-            self.hand_out()?;
+            self.dispatch()?;
             let is_done = self.is_done_searching() || self.tasks.has_enough();
-            if self.asked.is_empty() && (is_done || !self.store.waits_for_others()) {
+            if self.assignments.is_empty() && (is_done || !self.store.waits_for_others()) {
                 break;
             }
-            self.listen()?;
+            self.poll_workers()?;
             self.exchange(purpose);
             if purpose == Purpose::Search {
                 self.keep_finds();
             }
-            self.stop_needless()?;
+            self.stop_unneeded()?;
         }
         let has_failed =
-            self.tasks.found().chain(self.ledger.sighted()).next().is_some() || self.error.is_some();
-        self.doubts.extend(doubt.filter(|_| !has_failed));
+            self.tasks.found().chain(self.registry.reported()).next().is_some() || self.error.is_some();
+        self.inconclusive_reasons.extend(reason.filter(|_| !has_failed));
         self.finish(purpose)
     }
 
     /// Says where a resumed campaign continues, or why it does not.
-    fn greet(&mut self) -> Result<(), Error> {
+    fn announce_resume(&mut self) -> Result<(), Error> {
         if let Some(limit) = self.plan.options.time.filter(|limit| *limit <= self.before) {
             let limit = limit.as_secs_f64();
             let before = self.before.as_secs_f64();
@@ -166,14 +167,14 @@ impl<'m, 's> Supervisor<'m, 's> {
         if !self.store.is_exchange_due() {
             return;
         }
-        let running: Vec<Work> = self.asked.values().filter_map(Asked::work).collect();
+        let running: Vec<Work> = self.assignments.values().filter_map(Assignment::work).collect();
         let status = (purpose == Purpose::Search).then(|| self.status());
         self.store.exchange(&mut self.tasks, self.campaign, &running, status.as_ref());
         if purpose == Purpose::Pull {
             self.tasks.end();
         }
         self.before += self.store.elapsed().saturating_sub(self.elapsed());
-        self.admit_settled();
+        self.register_settled();
     }
 
     /// Saves all failures, also those that nobody had time to minimize.
@@ -185,20 +186,20 @@ impl<'m, 's> Supervisor<'m, 's> {
         if !is_over {
             self.add_unfinished(&mut outcome.failures);
         }
-        self.ledger.admit(&outcome.failures, self.now());
+        self.registry.register(&outcome.failures, self.now());
         loop {
             while self.save_next()? {}
-            if self.asked.is_empty() {
+            if self.assignments.is_empty() {
                 break;
             }
-            self.listen()?;
-            self.stop_needless()?;
+            self.poll_workers()?;
+            self.stop_unneeded()?;
         }
         if let Some(reaching) = outcome.summary.witness.clone() {
             self.save_witness(reaching)?;
         }
         if is_over {
-            self.ledger.drop_uncounted();
+            self.registry.drop_uncounted();
         }
         let status = self.last_status(&outcome);
         let missing = match purpose {
@@ -211,27 +212,30 @@ impl<'m, 's> Supervisor<'m, 's> {
         self.warn_of_store();
         self.view.end(status)?;
         let can_resume = self.pool.is_some() && !is_over && !self.tasks.has_enough();
-        let Self { ledger, witness, error, doubts, keeper, mut tasks, .. } = self;
-        let (growth, unwritten) =
-            keeper.finish(if purpose == Purpose::Search { tasks.take_finds(true) } else { Vec::new() });
+        let Self { registry, witness, error, inconclusive_reasons, corpus_writer, mut tasks, .. } = self;
+        let (growth, unwritten) = corpus_writer.finish(if purpose == Purpose::Search {
+            tasks.take_finds(true)
+        } else {
+            Vec::new()
+        });
         let error = error.or(unwritten);
         Ok(Ended {
             outcome,
-            saved: ledger.into_saved(),
+            saved: registry.into_saved(),
             witness,
             moment,
             growth,
             can_resume,
             error,
             missing,
-            doubts,
+            inconclusive_reasons,
         })
     }
 
     /// Adds the failures of tasks that have no result: here, before a resume, or on another machine.
     fn add_unfinished(&mut self, failures: &mut Vec<Failure>) {
-        let sighted = self.ledger.sighted().map(Found::as_found);
-        for failure in self.store.unfinished().into_iter().chain(sighted) {
+        let reported = self.registry.reported().map(Found::as_found);
+        for failure in self.store.unfinished().into_iter().chain(reported) {
             if failures.iter().all(|known| known.fingerprint != failure.fingerprint) {
                 failures.push(Failure { known: self.campaign.knows(failure.fingerprint), ..failure });
             }
@@ -253,72 +257,73 @@ impl<'m, 's> Supervisor<'m, 's> {
         self.error = self.error.take().or(result.err());
     }
 
-    /// Takes the result of a job. One that was stopped counts only in this process.
+    /// Takes the result of a job. The result of a stopped job is not stored, so it counts only in this
+    /// process.
     fn take(&mut self, work: Work, done: Done, was_stopped: bool) {
         if !was_stopped {
             self.store.put(work, self.tasks.limit_of(work), &done);
         }
         if self.tasks.put(work, done, self.elapsed()).is_some() {
-            self.activity.learn(&self.tasks.outcome(false).summary, &self.campaign, self.plan);
+            self.activity.update(&self.tasks.outcome(false).summary, &self.campaign, self.plan);
             self.store.checkpoint(&self.tasks);
         }
-        self.admit_settled();
+        self.register_settled();
         self.keep_finds();
     }
 
     /// Adds to the coverage corpus. The campaign goes on if it cannot.
     fn keep_finds(&mut self) {
         let warned =
-            self.keeper.add(self.tasks.take_finds(false)).map_or(Ok(()), |text| self.view.warn(&text));
+            self.corpus_writer.add(self.tasks.take_finds(false)).map_or(Ok(()), |text| self.view.warn(&text));
         self.check(warned);
     }
 
-    fn admit_settled(&mut self) {
+    fn register_settled(&mut self) {
         let now = self.now();
         for found in self.tasks.found() {
-            self.ledger.see(found, now);
+            self.registry.note_reported(found, now);
         }
-        self.ledger.admit(&self.tasks.failures(), now);
+        self.registry.register(&self.tasks.failures(), now);
     }
 
     /// Shows a failure that was saved.
     fn take_saved(&mut self, failure: &Failure, saved: Result<Saved, Error>) {
         let result = saved.and_then(|mut saved| {
             let problem = saved.problem.take();
-            let shown = self.view.tell(&saved.text);
-            self.ledger.saved(failure, saved);
+            let shown = self.view.print_result(&saved.text);
+            self.registry.saved(failure, saved);
             problem.map_or(shown, |problem| Err(Error::Write(problem)))
         });
         self.check(result);
     }
 
     /// Takes note of a worker's progress.
-    fn hear(&mut self, worker: usize, progress: Progress) {
-        let work = self.asked.get(&worker).and_then(Asked::work);
+    fn on_progress(&mut self, worker: usize, progress: Progress) {
+        let work = self.assignments.get(&worker).and_then(Assignment::work);
         let result = match progress {
             Progress::Alive => Ok(()),
             Progress::Task(progress) => {
                 self.activity.running.insert(worker, progress);
                 Ok(())
             }
-            Progress::Failed(found) => self.sight(*found),
+            Progress::Failed(found) => self.on_failure(*found),
             Progress::Shortest(choices) => {
                 let found = self.tasks.found().find(|found| work == Some(Work::Minimize(found.key)));
                 // Without minimizing, the job only looks for the cause.
                 let found = found.filter(|_| self.plan.options.minimize);
-                let kept = found.map_or(Ok(()), |found| self.ledger.keep_shorter(found, &choices));
+                let kept = found.map_or(Ok(()), |found| self.registry.keep_shorter(found, &choices));
                 self.shortest.insert(worker, choices);
                 kept
             }
         };
         self.check(result);
-        self.look();
+        self.refresh_status();
     }
 
-    /// Keeps a failure as it was found, long before its task may end.
-    fn sight(&mut self, found: Found) -> Result<(), Error> {
-        if self.ledger.see(&found, self.now()) {
-            let path = self.ledger.keep(&found)?;
+    /// Saves a failure as soon as it is reported, because its task may run much longer.
+    fn on_failure(&mut self, found: Found) -> Result<(), Error> {
+        if self.registry.note_reported(&found, self.now()) {
+            let path = self.registry.keep(&found)?;
             let steps = grouped(found.choices.len() as u64);
             self.view.note(&format!(
                 "{} fails after {steps} steps; until it is minimized, it is saved as {}",
@@ -332,8 +337,8 @@ impl<'m, 's> Supervisor<'m, 's> {
         Ok(())
     }
 
-    /// Shows how the campaign stands, if that is due.
-    fn look(&mut self) {
+    /// Shows the campaign's status, if that is due.
+    fn refresh_status(&mut self) {
         self.warn_of_store();
         if self.view.is_due(self.stopwatch.elapsed()) {
             let status = self.status();
@@ -342,8 +347,7 @@ impl<'m, 's> Supervisor<'m, 's> {
     }
 
     fn warn_of_store(&mut self) {
-        let warned =
-            self.store.take_troubles().iter().try_for_each(|trouble| self.view.warn(&trouble.to_string()));
+        let warned = self.store.take_errors().iter().try_for_each(|error| self.view.warn(&error.to_string()));
         self.check(warned);
     }
 }
@@ -351,19 +355,19 @@ impl<'m, 's> Supervisor<'m, 's> {
 /// Jobs in this process report straight to the supervisor.
 impl Supervision for Supervisor<'_, '_> {
     fn report(&mut self, progress: Progress) {
-        self.hear(0, progress);
+        self.on_progress(0, progress);
     }
 
     fn wants_stop(&mut self) -> bool {
         self.note_ending();
-        self.asked.get(&0).is_some_and(|asked| self.is_needless(asked))
+        self.assignments.get(&0).is_some_and(|assignment| self.should_stop(assignment))
     }
 
     fn time_left(&self) -> Duration {
-        match self.asked.get(&0) {
-            Some(Asked::Job(Work::Task(_), _)) => self.time_to_search(),
+        match self.assignments.get(&0) {
+            Some(Assignment::Job(Work::Task(_), _)) => self.time_to_search(),
             _ if !self.campaign.target.capabilities().is_slow => self.time_until(ending::CUT_AFTER),
-            Some(Asked::Job(Work::Minimize(_), _)) => self.time_until(ending::GRACE_OF_PROCESSES),
+            Some(Assignment::Job(Work::Minimize(_), _)) => self.time_until(ending::GRACE_IF_SLOW),
             _ => self.time_until(ending::GRACE),
         }
     }

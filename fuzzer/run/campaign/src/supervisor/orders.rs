@@ -1,7 +1,7 @@
-//! Gives orders to workers and takes their answers. A worker may die of the target, and the campaign continues.
+//! Sends orders to workers and handles their answers. If the target kills a worker, the campaign continues.
 
 use super::Supervisor;
-use crate::pool::{Answer, Event, Noted, Order, Pool, Worker, read_journal, was_silent};
+use crate::pool::{Answer, Event, JournalContent, Order, Pool, Worker, read_journal, was_silent};
 use misrule_engine::Failure;
 use misrule_files::failures::Slot;
 use misrule_files::spec;
@@ -11,14 +11,14 @@ use misrule_world::Violation;
 use std::fs;
 use std::path::PathBuf;
 
-/// What a worker was asked.
-pub(super) enum Asked {
+/// The work that a worker was given.
+pub(super) enum Assignment {
     Job(Work, Attempt),
     Save(Box<Failure>, Slot),
     Witness(Reaching),
 }
 
-impl Asked {
+impl Assignment {
     pub(super) fn work(&self) -> Option<Work> {
         match self {
             Self::Job(work, _) => Some(*work),
@@ -41,7 +41,7 @@ impl Supervisor<'_, '_> {
     }
 
     /// Gives each idle worker something to do. Without workers, this runs the whole campaign.
-    pub(super) fn hand_out(&mut self) -> Result<(), Error> {
+    pub(super) fn dispatch(&mut self) -> Result<(), Error> {
         while let Some(worker) = self.idle() {
             if self.save_next()? {
                 continue;
@@ -53,25 +53,26 @@ impl Supervisor<'_, '_> {
                 break;
             };
             if self.store.claim(work) {
-                self.start(worker, Asked::Job(work, Attempt::First))?;
+                self.start(worker, Assignment::Job(work, Attempt::First))?;
             }
         }
         Ok(())
     }
 
-    /// Lets an idle worker save a failure that is ready, or does so here if it gets no replay. Returns whether there were both.
+    /// Saves the next unsaved failure: in an idle worker, or here if it needs no replay. Returns false if
+    /// there is no such failure or no idle worker.
     pub(super) fn save_next(&mut self) -> Result<bool, Error> {
         self.note_ending();
         let Some(worker) = self.idle() else { return Ok(false) };
-        let Some((failure, slot)) = self.ledger.next_unsaved() else { return Ok(false) };
+        let Some((failure, slot)) = self.registry.next_unsaved() else { return Ok(false) };
         let skips_replays =
             self.plan.options.no_explain || (failure.capture().is_some() && !self.plan.options.minimize);
-        let asked = Asked::Save(failure.into(), slot);
-        match &asked {
-            Asked::Save(failure, _) if skips_replays || self.is_needless(&asked) => {
+        let assignment = Assignment::Save(failure.into(), slot);
+        match &assignment {
+            Assignment::Save(failure, _) if skips_replays || self.should_stop(&assignment) => {
                 self.take_saved(failure, self.saver.save_at_once(failure, slot));
             }
-            _ => self.start(worker, asked)?,
+            _ => self.start(worker, assignment)?,
         }
         Ok(true)
     }
@@ -82,24 +83,24 @@ impl Supervisor<'_, '_> {
         if self.is_done_replaying() {
             return self.warn_of_witness();
         }
-        self.start(worker, Asked::Witness(reaching))?;
-        while !self.asked.is_empty() {
-            self.listen()?;
-            self.stop_needless()?;
+        self.start(worker, Assignment::Witness(reaching))?;
+        while !self.assignments.is_empty() {
+            self.poll_workers()?;
+            self.stop_unneeded()?;
         }
         Ok(())
     }
 
-    fn start(&mut self, worker: usize, asked: Asked) -> Result<(), Error> {
-        let order = match &asked {
-            Asked::Save(failure, slot) => Order::Save(failure.clone(), *slot),
-            Asked::Witness(reaching) => Order::Witness(reaching.clone()),
-            Asked::Job(work, attempt) => {
+    fn start(&mut self, worker: usize, assignment: Assignment) -> Result<(), Error> {
+        let order = match &assignment {
+            Assignment::Save(failure, slot) => Order::Save(failure.clone(), *slot),
+            Assignment::Witness(reaching) => Order::Witness(reaching.clone()),
+            Assignment::Job(work, attempt) => {
                 let job =
                     self.tasks.job(*work).ok_or_else(|| Error::Internal("a job is unknown".to_owned()))?;
                 match (attempt, job) {
                     (Attempt::Journal(_), job) => {
-                        // That of another task would say how far this one is.
+                        // A journal left by another task would give a wrong count of finished executions.
                         let _ = fs::remove_file(self.journal(worker));
                         Order::Run { job, journal: Some(self.journal(worker).into()) }
                     }
@@ -110,17 +111,17 @@ impl Supervisor<'_, '_> {
                 }
             }
         };
-        self.asked.insert(worker, asked);
+        self.assignments.insert(worker, assignment);
         if let Some(pool) = &mut self.pool {
-            pool.expect_processes(worker, self.campaign.target.capabilities().starts_programs);
+            pool.set_hang_timeout(worker, self.campaign.target.capabilities().starts_programs);
             return pool.start(worker, &order);
         }
         let mut snapshots = std::mem::take(&mut self.snapshots);
-        let here = Worker { campaign: self.campaign, saver: self.saver, brake: &self.plan.brake };
-        let answer = here.obey(order, &mut snapshots, self);
+        let here = Worker { campaign: self.campaign, saver: self.saver, deadline: &self.plan.deadline };
+        let answer = here.execute(order, &mut snapshots, self);
         self.snapshots = snapshots;
-        self.plan.brake.arm(None);
-        self.answered(worker, answer?)
+        self.plan.deadline.set(None);
+        self.on_answer(worker, answer?)
     }
 
     fn journal(&self, worker: usize) -> PathBuf {
@@ -128,41 +129,43 @@ impl Supervisor<'_, '_> {
     }
 
     /// Waits briefly for a busy worker, or for other machines.
-    pub(super) fn listen(&mut self) -> Result<(), Error> {
+    pub(super) fn poll_workers(&mut self) -> Result<(), Error> {
         match self.pool.as_mut().map_or(Ok(None), Pool::next)? {
-            Some((worker, Event::Progress(progress))) => self.hear(worker, progress),
-            Some((worker, Event::Answer(answer))) => self.answered(worker, answer)?,
-            Some((worker, Event::Died(violation))) => self.died(worker, violation)?,
+            Some((worker, Event::Progress(progress))) => self.on_progress(worker, progress),
+            Some((worker, Event::Answer(answer))) => self.on_answer(worker, answer)?,
+            Some((worker, Event::Died(violation))) => self.on_death(worker, violation)?,
             Some((worker, Event::Lost)) => self.give_up(worker, false)?,
             None => {}
         }
-        self.look();
+        self.refresh_status();
         Ok(())
     }
 
-    /// Ends what a worker was asked, and returns it.
-    pub(super) fn release(&mut self, worker: usize) -> Option<Asked> {
+    /// Marks a worker as idle, and returns its assignment.
+    pub(super) fn release(&mut self, worker: usize) -> Option<Assignment> {
         self.activity.running.remove(&worker);
         self.shortest.remove(&worker);
-        self.asked.remove(&worker)
+        self.assignments.remove(&worker)
     }
 
-    fn answered(&mut self, worker: usize, answer: Answer) -> Result<(), Error> {
+    fn on_answer(&mut self, worker: usize, answer: Answer) -> Result<(), Error> {
         match (self.release(worker), answer) {
-            (Some(Asked::Job(work, attempt)), Answer::Done { mut done, was_stopped }) => {
+            (Some(Assignment::Job(work, attempt)), Answer::Done { mut done, was_stopped }) => {
                 if let Done::Task(result) = &mut done {
                     let is_needed = matches!(work, Work::Task(place) if !self.tasks.is_needless(place));
                     match attempt {
                         Attempt::UpTo { death, .. } => result.end_with(*death),
-                        Attempt::Journal(death) if was_stopped && is_needed => self.doubt_death(&death),
+                        Attempt::Journal(death) if was_stopped && is_needed => {
+                            self.mark_unexplained_death(&death)
+                        }
                         _ => {}
                     }
                     *self.activity.executions.entry(worker).or_default() += result.executions();
                 }
                 self.take(work, done, was_stopped);
             }
-            (Some(Asked::Job(..)), Answer::MachineFailed(cause)) => self.check(Err(Error::Write(cause))),
-            (Some(Asked::Job(work, _)), Answer::NotEvaluated(text)) => {
+            (Some(Assignment::Job(..)), Answer::MachineFailed(cause)) => self.check(Err(Error::Write(cause))),
+            (Some(Assignment::Job(work, _)), Answer::NotEvaluated(text)) => {
                 // A schedule of the corpus has a specification of its own.
                 let entry = match work {
                     Work::Task(Place { generation: 0, shard }) => self.saver.corpus.get(shard as usize),
@@ -171,10 +174,10 @@ impl Supervisor<'_, '_> {
                 let spec = entry.and_then(|entry| entry.spec.as_ref()).or(self.plan.spec());
                 self.check(Err(spec::error(spec, &text)));
             }
-            (Some(Asked::Save(failure, _)), Answer::Saved(saved)) => {
+            (Some(Assignment::Save(failure, _)), Answer::Saved(saved)) => {
                 self.take_saved(&failure, saved.map(|saved| *saved).map_err(Error::Write));
             }
-            (Some(Asked::Witness(_)), Answer::Witness(saved)) => match saved {
+            (Some(Assignment::Witness(_)), Answer::Witness(saved)) => match saved {
                 Ok(None) => self
                     .view
                     .warn("the execution that reached the goal does not reach it when it is replayed")?,
@@ -187,44 +190,50 @@ impl Supervisor<'_, '_> {
     }
 
     /// The target has ended a worker's process.
-    fn died(&mut self, worker: usize, violation: Violation) -> Result<(), Error> {
+    fn on_death(&mut self, worker: usize, violation: Violation) -> Result<(), Error> {
         let shortest = self.shortest.remove(&worker);
         match self.release(worker) {
-            // It did not end the process before, so it fails in more than one way.
-            Some(Asked::Save(failure, slot)) => {
+            // The schedule did not kill its process when it was found, so it fails in more than one way.
+            Some(Assignment::Save(failure, slot)) => {
                 self.take_saved(&failure, self.saver.save_at_once(&failure, slot));
             }
-            Some(Asked::Witness(_)) => {
+            Some(Assignment::Witness(_)) => {
                 self.view.warn(&format!("no schedule for the goal was saved: {}", violation.message))?;
             }
-            // The execution is looked for briefly when the time is over, but not after Ctrl-C. A resumed campaign finds it.
+            // After Ctrl-C, do not look for the fatal execution; a resumed campaign finds it. If only the
+            // time is up, the arms below still look briefly.
             _ if self.wants_end() => {}
-            Some(Asked::Job(Work::Minimize(key), _)) => {
+            Some(Assignment::Job(Work::Minimize(key), _)) => {
                 self.end_minimizing(key, shortest, false);
             }
-            Some(Asked::Job(work, _))
+            Some(Assignment::Job(work, _))
                 if self.campaign.target.capabilities().is_slow && was_silent(&violation) =>
             {
-                self.doubt("a task was given up: one of its steps took too long for --hang-after");
+                self.mark_inconclusive(
+                    "a task was given up: one of its steps took too long for --hang-after",
+                );
                 self.take(work, Done::Task(Box::default()), true);
             }
-            Some(Asked::Job(_, Attempt::First)) if self.is_done_minimizing() => self.doubt_death(&violation),
-            Some(Asked::Job(work, Attempt::First)) => {
-                self.start(worker, Asked::Job(work, Attempt::Journal(violation)))?;
+            Some(Assignment::Job(_, Attempt::First)) if self.is_done_minimizing() => {
+                self.mark_unexplained_death(&violation)
             }
-            Some(Asked::Job(work, Attempt::Journal(_))) => {
-                let Noted { finished, seed, combination, choices } =
+            Some(Assignment::Job(work, Attempt::First)) => {
+                self.start(worker, Assignment::Job(work, Attempt::Journal(violation)))?;
+            }
+            Some(Assignment::Job(work, Attempt::Journal(_))) => {
+                let JournalContent { finished, seed, combination, choices } =
                     read_journal(&self.journal(worker)).unwrap_or_default();
                 let death = Box::new(Found { seed, combination, ..Found::new(violation, choices, 0, 0) });
                 if finished == 0 {
                     self.end_task(work, *death);
                 } else {
-                    self.start(worker, Asked::Job(work, Attempt::UpTo { finished, death }))?;
+                    self.start(worker, Assignment::Job(work, Attempt::UpTo { finished, death }))?;
                 }
             }
-            Some(Asked::Job(work, Attempt::UpTo { death, .. })) => {
+            Some(Assignment::Job(work, Attempt::UpTo { death, .. })) => {
                 self.view.warn(&format!(
-                    "the target ends its process at another execution each time: it is not deterministic. Next: misrule check {}",
+                    "the target ends its process at another execution each time: it is not deterministic. \
+                     Next: misrule check {}",
                     self.campaign.target.name
                 ))?;
                 self.end_task(work, *death);

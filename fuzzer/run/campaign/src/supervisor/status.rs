@@ -1,7 +1,7 @@
-//! How a campaign stands, for people and their tools.
+//! Computes the status of a running campaign.
 
 use super::Supervisor;
-use super::orders::Asked;
+use super::orders::Assignment;
 use crate::followed::Followed;
 use crate::goals::Unreached;
 use crate::plan::Plan;
@@ -13,22 +13,22 @@ use misrule_report::Exercised;
 use misrule_search::{Campaign, Outcome, Progress, Summary, Work};
 use std::collections::BTreeMap;
 
-/// What only the status needs to know.
+/// The supervisor's state that only the status uses.
 #[derive(Default)]
 pub(super) struct Activity {
     /// How far each worker's task is.
     pub(super) running: BTreeMap<usize, Progress>,
     /// Executions in each worker's finished tasks.
     pub(super) executions: BTreeMap<usize, u64>,
-    /// What the campaign has missed, as of the last generation.
+    /// Warnings about gaps in the testing, as of the last generation.
     problems: Vec<String>,
-    /// What it has done, as of then.
+    /// Counts of faults, requests, goals and model steps, as of the last generation.
     exercised: Vec<Exercised>,
     guiding: Vec<String>,
 }
 
 impl Activity {
-    pub(super) fn learn(&mut self, summary: &Summary, campaign: &Campaign<'_>, plan: &Plan<'_>) {
+    pub(super) fn update(&mut self, summary: &Summary, campaign: &Campaign<'_>, plan: &Plan<'_>) {
         let mut summary = summary.clone();
         let followed = Followed::take(&mut summary, plan);
         let summary = &summary;
@@ -45,7 +45,8 @@ impl Activity {
 impl Supervisor<'_, '_> {
     pub(super) fn status(&self) -> Status {
         let cells = match self.tasks.progress() {
-            // The first task of a slow target takes minutes. Tasks find the same states, so their counts do not add up.
+            // The first task of a slow target takes minutes, so use the running tasks until one is merged.
+            // Their coverage overlaps, so take the maximum and not the sum.
             (.., 0) => self.activity.running.values().map(|task| task.new_cells).max().unwrap_or(0),
             (.., merged) => merged as u64,
         };
@@ -67,7 +68,7 @@ impl Supervisor<'_, '_> {
             cells,
             guiding: self.activity.guiding.clone(),
             generations: self.tasks.next_place().generation.saturating_sub(1),
-            failures: self.ledger.status(&self.tasks, |fingerprint| self.campaign.knows(fingerprint)),
+            failures: self.registry.status(&self.tasks, |fingerprint| self.campaign.knows(fingerprint)),
             warnings: self.activity.problems.clone(),
             exercised: self.activity.exercised.clone(),
             workers: (0..self.plan.workers.max(1)).map(|worker| self.worker(worker)).collect(),
@@ -78,7 +79,7 @@ impl Supervisor<'_, '_> {
     /// The status of the campaign that has ended.
     pub(super) fn last_status(&mut self, outcome: &Outcome) -> Status {
         let summary = &outcome.summary;
-        self.activity.learn(summary, &self.campaign, self.plan);
+        self.activity.update(summary, &self.campaign, self.plan);
         let mut status = self.status();
         status.executions = summary.executions;
         status.steps = summary.steps;
@@ -104,12 +105,14 @@ impl Supervisor<'_, '_> {
         WorkerStatus {
             name: (worker + 1).to_string(),
             rate: executions as f64 / self.stopwatch.elapsed().as_secs_f64().max(1e-3),
-            task: match self.asked.get(&worker) {
-                Some(Asked::Job(Work::Task(place), _)) => {
+            task: match self.assignments.get(&worker) {
+                Some(Assignment::Job(Work::Task(place), _)) => {
                     format!("generation {}, task {}", place.generation, place.shard + 1)
                 }
-                Some(Asked::Job(Work::Minimize(_), _) | Asked::Witness(_)) => "minimizes".to_owned(),
-                Some(Asked::Save(..)) => "saves a failure".to_owned(),
+                Some(Assignment::Job(Work::Minimize(_), _) | Assignment::Witness(_)) => {
+                    "minimizes".to_owned()
+                }
+                Some(Assignment::Save(..)) => "saves a failure".to_owned(),
                 None => "idle".to_owned(),
             },
             restarts: self.pool.as_ref().map_or(0, |pool| pool.restarts(worker)),

@@ -10,9 +10,9 @@ use misrule_host::session::Session;
 use misrule_report::Style;
 use std::time::Duration;
 
-/// Between two looks.
+/// The interval between updates of the status.
 const EVERY: Duration = Duration::from_millis(250);
-/// Between two lines where no block can be drawn.
+/// The interval between status lines if standard error is not a terminal.
 const LINE_EVERY: Duration = Duration::from_secs(10);
 
 pub(crate) struct View<'m, 's> {
@@ -25,7 +25,7 @@ pub(crate) struct View<'m, 's> {
     servers: Vec<Server>,
     next: Duration,
     next_line: Duration,
-    /// How many states there were, and when the last one came.
+    /// The number of coverage points, and the time at which it last changed.
     cells: (u64, f64),
     warnings: Vec<String>,
 }
@@ -57,11 +57,11 @@ impl<'m, 's> View<'m, 's> {
         elapsed >= self.next
     }
 
-    /// Shows how the campaign stands. Progress is a service: if nobody can read it, that is no reason to stop.
+    /// Shows the status. A failure to show it does not stop the campaign.
     pub(super) fn show(&mut self, elapsed: Duration, status: Status) {
         self.next = elapsed + EVERY;
         let status = self.completed(status);
-        if let Err(error) = self.recorder.tell(&status) {
+        if let Err(error) = self.recorder.record(&status) {
             let _ = self.warn(&error.to_string());
         }
         if self.quiet {
@@ -84,7 +84,7 @@ impl<'m, 's> View<'m, 's> {
         status.seconds_since_new = status.seconds - self.cells.1;
         status.warnings.extend_from_slice(&self.warnings);
         self.minute.fill(&mut status);
-        self.servers.iter().for_each(|server| server.tell(&status));
+        self.servers.iter().for_each(|server| server.update(&status));
         status
     }
 
@@ -108,7 +108,7 @@ impl<'m, 's> View<'m, 's> {
     }
 
     /// Writes a part of the result for people.
-    pub(super) fn tell(&mut self, text: &str) -> Result<(), Error> {
+    pub(super) fn print_result(&mut self, text: &str) -> Result<(), Error> {
         if self.audience != Audience::Terminal {
             return Ok(());
         }

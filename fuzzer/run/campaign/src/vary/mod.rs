@@ -14,17 +14,17 @@ use misrule_world::{Contract, Rng, Setting, SettingKind, Settings, Setup, Target
 /// Stands for all that the target promises to survive.
 const ALL: &str = "all";
 
-/// Finding the combination of a stored schedule tries every product of these.
+/// The most axes of contracts. Finding the combination of a stored schedule tries their whole product.
 const CONTRACT_AXES_MAX: usize = 3;
 
-/// Combinations that are tried to find one with some property. There may be millions.
+/// How many combinations are sampled to find one with some property. There may be millions in all.
 const PROBES: usize = 256;
 
 fn refusal(text: &str) -> Error {
     Error::Usage(format!("--vary: {text}"))
 }
 
-/// What the campaign varies. `contract` is the target's, with `--contract` over it.
+/// The axes that the campaign varies. `contract` is the target's, overridden by `--contract`.
 pub(crate) fn resolve(
     target: &Target,
     asked: &Options,
@@ -62,11 +62,11 @@ pub(crate) fn resolve(
                 "a specification may fix any setting; name those that it follows, not `all`",
             ));
         }
-        // The CI job of a new project says `all`, whatever target it is given later.
+        // `all` may match nothing, because the CI job of a new project passes it for any target.
         if more.is_empty() && !name.eq_ignore_ascii_case(ALL) {
             return Err(refusal(&format!(
-                "`{name}` has no values to draw: --set or --contract fixes them, or target `{}` names none with \
-                 `survives`. List them as NAME=A/B",
+                "`{name}` has no values to draw: --set or --contract fixes them, or target `{}` names none \
+                 with `survives`. List them as NAME=A/B",
                 target.name
             )));
         }
@@ -76,7 +76,7 @@ pub(crate) fn resolve(
     // The order of the flags must not change the campaign.
     let position = |name| target.settings.iter().position(|setting| setting.name == name);
     axes.sort_by_key(|axis| position(axis.name()).unwrap_or(usize::MAX));
-    // A plan states each setting, with its usual value.
+    // A resolved plan states every setting, so a varied setting may be set to its usual value.
     let given = resolve::settings(target, &asked.set)?;
     for Axis { subject, values } in &axes {
         if let Subject::Setting(name) = *subject
@@ -114,7 +114,7 @@ fn check(axes: &[Axis], strategy: &str) -> Result<(), Error> {
 
 fn subject(target: &Target, name: &str) -> Result<Subject, Error> {
     match Setting::find(&target.settings, name) {
-        // It may hold a command, which must not run without being announced.
+        // A text setting may hold a command, which must not run without being announced.
         Some(Setting { kind: SettingKind::Text, .. }) => {
             Err(refusal(&format!("`{name}` is text, and cannot vary")))
         }
@@ -153,7 +153,8 @@ fn axis<'a>(
     Ok(Axis { subject, values })
 }
 
-/// Whether the user has fixed a setting. A run directory states all, so only those count that are not at their default.
+/// Whether the user has fixed a setting. A run directory states all settings, so on a resume only those that
+/// differ from their default count.
 fn is_set(target: &Target, asked: &Options, name: &str) -> bool {
     let is_stored = matches!(asked.start, Start::Resume(_)) && asked.set.len() == target.settings.len();
     asked.set.iter().any(|(given, value)| {
@@ -162,7 +163,7 @@ fn is_set(target: &Target, asked: &Options, name: &str) -> bool {
     })
 }
 
-/// What the target promises to survive, without what `--set` and `--contract` fix.
+/// The axes that the target promises to survive, except those that `--set` and `--contract` fix.
 fn offered(target: &Target, asked: &Options, contract: Contract) -> Result<Vec<Axis>, Error> {
     let mut axes = Vec::new();
     for setting in target.settings.iter().filter(|setting| setting.kind != SettingKind::Text) {
@@ -210,8 +211,8 @@ pub(crate) fn contracts(varied: &Varied, usual: Contract) -> Vec<Contract> {
     drawn.filter_map(|it| varied.contract(usual, it).ok()).collect()
 }
 
-/// The settings that decide the default lenses. All combinations share those. So if the model does not follow
-/// one of them, that one decides.
+/// The settings from which the default lenses are chosen. All combinations share the lenses, so this prefers
+/// a combination that the model does not follow.
 pub(crate) fn least_modelled(target: &Target, base: &Setup, varied: &Varied) -> Settings {
     let mut setups = probes(varied).filter_map(|combination| varied.setup(target, base, combination).ok());
     let unfollowed = setups.find(|setup| resolve::is_unfollowed(target, &setup.settings));

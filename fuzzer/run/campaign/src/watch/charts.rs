@@ -1,4 +1,4 @@
-//! How a campaign went, as charts.
+//! Charts of a campaign's progress.
 
 use misrule_files::status::Sample;
 use misrule_report::chart::{Chart, Curve, CurvePoint, Vertical};
@@ -7,7 +7,7 @@ use misrule_report::chart::{Chart, Curve, CurvePoint, Vertical};
 const POINTS_MAX: f64 = 400.0;
 /// Fewer points show no trend.
 const POINTS_MIN: usize = 3;
-/// Speed jumps from second to second. Fewer points show how it changes.
+/// Speed is noisy from second to second, so its chart averages over fewer points.
 const RATES_MAX: f64 = 40.0;
 
 /// States and speed over time. `samples` are ordered by time; `found` are the moments of failures in seconds, with labels.

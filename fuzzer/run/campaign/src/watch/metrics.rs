@@ -117,7 +117,8 @@ mod tests {
             "# TYPE misrule_failures gauge",
             "misrule_failures{target=\"omnipaxos\",known=\"false\"} 1",
             "misrule_failures{target=\"omnipaxos\",known=\"true\"} 1",
-            "misrule_failure_found_total{target=\"omnipaxos\",id=\"c605f74c\",property=\"a\\\"b\\\\c\\nd\u{fffd}[2Je\"} 361",
+            "misrule_failure_found_total{target=\"omnipaxos\",id=\"c605f74c\",\
+             property=\"a\\\"b\\\\c\\nd\u{fffd}[2Je\"} 361",
             "misrule_worker_restarts_total{target=\"omnipaxos\",worker=\"1\"} 2",
         ] {
             assert!(text.lines().any(|is| is == line), "no {line} in\n{text}");

@@ -6,12 +6,13 @@ use misrule_report::Advice;
 
 /// Shorter campaigns find only what is easy to find.
 pub(super) const SECONDS_MIN: f64 = 600.0;
-/// If the second half of a campaign found less than this part of the states, twice the time finds few more.
+/// If the second half of a campaign found less than one in this many coverage points, doubling the time finds
+/// few more.
 const FEW: u64 = 20;
-/// If more percent of all executions end in a failure, it hides what lies behind it.
+/// If a larger percentage of executions fails, those failures hide deeper bugs.
 const PERCENT_MAX: u64 = 10;
 
-/// Whether to continue, the answer first. What the campaign warns of follows. `samples` are ordered by time.
+/// Advice on whether to continue, followed by the campaign's warnings. `samples` are ordered by time.
 pub fn outlook(status: &Status, samples: &[Sample]) -> Vec<Advice> {
     let warning = |text: &String| {
         let (first, rest) = text.split_at(text.chars().next().map_or(0, char::len_utf8));
@@ -72,8 +73,8 @@ fn latest(status: &Status) -> String {
     let new = status.failures.iter().filter(|failure| !failure.known);
     let failure = new.map(|failure| failure.seconds_found).reduce(f64::max);
     let state = (status.cells > 0).then_some(status.seconds - status.seconds_since_new);
-    let told = |what: &str, seconds: f64| format!("the last new {what} came {}", moment(seconds));
-    let parts = [state.map(|at| told("state", at)), failure.map(|at| told("failure", at))];
+    let sentence = |what: &str, seconds: f64| format!("the last new {what} came {}", moment(seconds));
+    let parts = [state.map(|at| sentence("state", at)), failure.map(|at| sentence("failure", at))];
     let text = parts.into_iter().flatten().collect::<Vec<_>>().join(", ");
     if text.is_empty() { text } else { text.replacen("the", "The", 1) + "." }
 }
@@ -109,8 +110,8 @@ mod tests {
             (3_600, 0, &[], "Unknown", "`--lens`"),
             (0, 0, &[], "Yes: it has run for only", ""),
         ] {
-            let told = first(&Status::default(), &samples(seconds, states_until, failures_at));
-            assert!(told.0.starts_with(answer) && told.1.contains(reason), "{told:?}");
+            let sentence = first(&Status::default(), &samples(seconds, states_until, failures_at));
+            assert!(sentence.0.starts_with(answer) && sentence.1.contains(reason), "{sentence:?}");
         }
     }
 

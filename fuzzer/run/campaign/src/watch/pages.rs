@@ -21,12 +21,12 @@ use std::time::Duration;
 /// The page of the campaign, in its run directory.
 pub const REPORT: &str = "report.html";
 
-/// A run directory, for people.
+/// Renders the pages of a run directory.
 #[derive(Clone, Debug)]
 pub struct Pages {
-    /// Where it is.
+    /// The path of the run directory.
     pub folder: PathBuf,
-    /// What commands call it, quoted for a shell.
+    /// The path as commands show it, quoted for a shell.
     pub shown: String,
     /// The program's name, for commands to paste.
     pub program: String,
@@ -106,7 +106,7 @@ impl Pages {
         let layout = Layout::of(&self.folder);
         let page = Path::new(layout.failures).join(name).join(layout.page);
         let path = self.folder.canonicalize().ok()?.join(page);
-        // Neither a name like `..` nor a link leads to another file.
+        // Refuse names like `..` and links, which could lead to another file.
         let is_there = is_name(name) && path.canonicalize().is_ok_and(|real| real == path);
         if is_there { fs::read_to_string(path).ok() } else { None }
     }
@@ -140,7 +140,7 @@ impl Pages {
         let names = names.flatten().map(|entry| entry.file_name().to_string_lossy().into_owned());
         let mut names: Vec<String> = names.filter(|name| is_name(name)).collect();
         names.sort();
-        let mut told = status.failures.clone();
+        let mut reported = status.failures.clone();
         let mut failures = Vec::new();
         for name in &names {
             let parts = name
@@ -148,26 +148,27 @@ impl Pages {
                 .and_then(|(number, rest)| Some((number.parse().ok()?, rest.rsplit_once('-')?)));
             let Some((number, (property, id))) = parts else { continue };
             // Two failures that differ only in the faults that they need share an id. The status counts the first.
-            let told = told.iter().position(|failure| failure.id == id).map(|at| told.remove(at));
-            let told =
-                told.unwrap_or_else(|| FailureStatus { property: property.to_owned(), ..Default::default() });
-            let (failure, seconds) = self.entry(name, &told, status.ended.is_some());
+            let reported = reported.iter().position(|failure| failure.id == id).map(|at| reported.remove(at));
+            let reported = reported
+                .unwrap_or_else(|| FailureStatus { property: property.to_owned(), ..Default::default() });
+            let (failure, seconds) = self.entry(name, &reported, status.ended.is_some());
             failures.push((FailureEntry { number, ..failure }, seconds));
         }
         Ok(failures)
     }
 
-    /// A failure as its directory shows it and, as long as the campaign runs, as the status has `told`.
-    fn entry(&self, name: &str, told: &FailureStatus, is_over: bool) -> (FailureEntry, f64) {
+    /// Describes a failure from its directory and, while the campaign runs, from its status.
+    fn entry(&self, name: &str, reported: &FailureStatus, is_over: bool) -> (FailureEntry, f64) {
         let Layout { failures, json, page } = Layout::of(&self.folder);
         let within = format!("{failures}/{name}");
         let has_page = self.folder.join(&within).join(page).exists();
         let json = self.json(&format!("{within}/{json}")).unwrap_or_default();
         let text = |key: &str, other: &str| json[key].as_str().unwrap_or(other).to_owned();
         let number = |key: &str, other: u64| json[key].as_u64().unwrap_or(other);
-        let times = if is_over || told.count == 0 { number("count", told.count) } else { told.count };
-        let steps = number("steps_minimized", told.steps);
-        let seconds = json["seconds_found"].as_f64().unwrap_or(told.seconds_found);
+        let times =
+            if is_over || reported.count == 0 { number("count", reported.count) } else { reported.count };
+        let steps = number("steps_minimized", reported.steps);
+        let seconds = json["seconds_found"].as_f64().unwrap_or(reported.seconds_found);
         let facts = [
             (json["class"].is_string(), format!("cause: {}", text("class", ""))),
             (seconds > 0.0, format!("found {}", moment(seconds))),
@@ -177,18 +178,18 @@ impl Pages {
                 json["minimal"] == true,
                 faults(json["faults"].as_array().into_iter().flatten().filter_map(Value::as_str)),
             ),
-            (told.minimizing, "being minimized".to_owned()),
+            (reported.minimizing, "being minimized".to_owned()),
             (is_over && json.is_null(), "found after the end, not minimized".to_owned()),
         ];
-        // What ends its process would end `replay` too.
+        // A failure that ends its process would end `replay` too.
         let command = if json["checker"] == Source::Process.checker() { "minimize" } else { "replay" };
         let entry = FailureEntry {
-            property: text("property", &told.property),
+            property: text("property", &reported.property),
             message: shown::split(&text("checker", ""), &text("message", "")).0.to_owned(),
             link: has_page.then(|| format!("{within}/{page}")),
             facts: facts.into_iter().filter_map(|(is_known, fact)| is_known.then_some(fact)).collect(),
             command: format!("{} {command} {}/{within}", self.program, self.shown),
-            known: told.known || json["known"] == true,
+            known: reported.known || json["known"] == true,
             ..FailureEntry::default()
         };
         (entry, seconds)

@@ -1,4 +1,4 @@
-//! What the last minute added.
+//! The progress of the last minute.
 
 use misrule_files::status::{Recent, Status};
 use std::collections::VecDeque;
@@ -9,7 +9,7 @@ const SPAN: f64 = 60.0;
 /// Remembers the counts of the last minute, one a second.
 #[derive(Debug, Default)]
 pub struct LastMinute {
-    /// The counts at some moments: `seconds` is when.
+    /// Snapshots of the totals. Here `seconds` is the time of the snapshot.
     counts: VecDeque<Recent>,
 }
 

@@ -3,10 +3,10 @@
 use super::block;
 use misrule_files::status::Status;
 
-/// The size of a terminal in letters.
+/// The size of a terminal in characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Size {
-    /// Letters in a line.
+    /// Characters in a line.
     pub columns: usize,
     /// Lines.
     pub rows: usize,

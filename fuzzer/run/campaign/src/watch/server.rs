@@ -29,7 +29,7 @@ pub struct Server {
     shared: Arc<Shared>,
 }
 
-/// What answers are made of.
+/// The state that the server's thread reads.
 #[derive(Debug)]
 struct Shared {
     /// Whether other machines may ask.
@@ -63,8 +63,8 @@ impl Server {
         self.address
     }
 
-    /// Call it with each status.
-    pub fn tell(&self, status: &Status) {
+    /// Replaces the status from which the metrics are made.
+    pub fn update(&self, status: &Status) {
         self.shared.last.lock().unwrap_or_else(PoisonError::into_inner).clone_from(status);
     }
 
@@ -89,7 +89,7 @@ impl Shared {
         Response { status: "200 OK", kind, body }
     }
 
-    /// What is at this path, with its type.
+    /// The content type and body for a path.
     fn file(&self, path: &str) -> Option<(&'static str, String)> {
         if path == "/metrics" {
             let status = self.last.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -105,8 +105,8 @@ impl Shared {
     }
 }
 
-/// Whether the browser believes that it talks to another machine: a page from the internet can make it ask here under a name
-/// of its own, and read the answer.
+/// Whether the `Host` header names another machine. This guards against DNS rebinding, by which a web page
+/// could read the responses.
 fn is_foreign(host: &str) -> bool {
     let name = host.rsplit_once(':').map_or(host, |(name, _)| name);
     name != "localhost" && name.parse::<IpAddr>().is_err() && host.parse::<SocketAddr>().is_err()
@@ -147,7 +147,7 @@ mod tests {
             open.push(stream);
         }
         for executions in [7, 8] {
-            server.tell(&Status { target: "kv".to_owned(), executions, ..Status::default() });
+            server.update(&Status { target: "kv".to_owned(), executions, ..Status::default() });
             let answer = ask(address, "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n");
             let (head, body) = answer.split_once("\r\n\r\n").unwrap();
             assert!(head.starts_with("HTTP/1.1 200 OK\r\nContent-Type: text/plain; version=0.0.4"), "{head}");

@@ -9,8 +9,8 @@ use std::fmt::Write;
 use std::fs;
 use std::path::Path;
 
-/// Writes files into `directory` of the run directory `run`. A new directory appears whole. The disk may be full, so the files
-/// that matter most must come first: each is tried, and the error names all that failed.
+/// Writes files into `directory` of the run directory `run`. A new directory appears atomically. The disk may
+/// be full, so pass the most important files first. Each file is tried, and the error names all that failed.
 pub(super) fn write_all(run: &Path, directory: &Path, files: &[(&str, String)]) -> Result<(), Error> {
     let draft = (!directory.exists()).then(|| part(&run.join("failure")));
     draft.as_ref().map_or(Ok(()), fs::create_dir)?;
@@ -27,7 +27,7 @@ pub(super) fn write_all(run: &Path, directory: &Path, files: &[(&str, String)]) 
     if problems.is_empty() { Ok(()) } else { Err(Error::Write(problems.join("; "))) }
 }
 
-/// A JSON value as it stands in a file.
+/// Formats a JSON value for a file.
 pub fn pretty(value: &Value) -> String {
     format!("{value:#}\n")
 }

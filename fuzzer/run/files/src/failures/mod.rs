@@ -20,8 +20,8 @@ use crate::spec::{Spec, evaluated};
 use misrule_engine::{Capture, Combination, Drawn, Failure, Fingerprint, Replay, Source, replay_recorded};
 use misrule_history::specifications::Named;
 use misrule_history::{History, Limits, Order};
-use misrule_host::brake::{Brake, EXPLAIN_FOR};
 use misrule_host::build;
+use misrule_host::deadline::{Deadline, EXPLAIN_FOR};
 use misrule_host::exit::Error;
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Style};
@@ -40,11 +40,11 @@ const REPLAYS: usize = 3;
 
 /// The page of a failure.
 const PAGE: &str = "failure.html";
-/// What the nodes logged in its execution.
+/// The nodes' log in the minimized execution.
 const LOG: &str = "log.txt";
-/// The same for the execution that found it, where nodes are processes.
+/// The nodes' log in the execution that found the failure. Written only if the nodes are processes.
 const LOG_AS_FOUND: &str = "found-log.txt";
-/// What clients saw.
+/// The clients' requests and replies.
 const HISTORY: &str = "history.jsonl";
 
 /// The place of a failure in its run.
@@ -52,7 +52,7 @@ const HISTORY: &str = "history.jsonl";
 pub struct Slot {
     /// Its number, from 1.
     pub number: usize,
-    /// Whether it is the first with its fingerprint, which then names it in commands.
+    /// Whether it is the first failure with its fingerprint. Commands can then name it by that fingerprint.
     pub is_first: bool,
 }
 
@@ -65,16 +65,16 @@ pub struct Saved {
     pub text: String,
     /// Its `failure.json`.
     pub record: Record,
-    /// What could not be written.
+    /// The error, if some of its files could not be written.
     pub problem: Option<String>,
 }
 
-/// What the replays of a failure have shown.
+/// The results of replaying a failure.
 struct Replayed {
     shown: Replay,
     /// How many failed in the same way, and how many ran.
     counts: (u32, u32),
-    /// The trace hash, if all had the same.
+    /// The trace hash, if all replays had the same one.
     repeated: Option<String>,
     /// Why replays of processes may differ.
     inexact: BTreeSet<String>,
@@ -104,17 +104,17 @@ pub enum Draws<'a> {
     Earlier(&'a [String]),
 }
 
-/// What the failures of a run share.
+/// Saves the failures of one run.
 pub struct Saver<'a> {
     /// The target, with the specification attached.
     pub target: &'a Target,
     /// The specification, if there is one.
     pub spec: Option<&'a Spec>,
-    /// What it is opened with.
+    /// The settings, contract and lenses that the target is opened with.
     pub setup: &'a Setup,
     /// The seed of the target's own random draws.
     pub seed: u64,
-    /// What the execution has drawn.
+    /// The settings that the execution has drawn.
     pub drawn: Draws<'a>,
     /// The regression corpus.
     pub corpus: &'a [Loaded<'a>],
@@ -127,7 +127,7 @@ pub struct Saver<'a> {
 }
 
 impl Saver<'_> {
-    /// The same for an execution with this combination of settings, and with its own seed if it has one.
+    /// A saver for an execution with this combination of settings, and with its own seed if it has one.
     #[must_use]
     pub fn of(&self, seed: Option<u64>, combination: Combination) -> Self {
         let drawn = match self.drawn {
@@ -137,7 +137,7 @@ impl Saver<'_> {
         Self { seed: seed.unwrap_or(self.seed), drawn, ..*self }
     }
 
-    /// What the execution ran with.
+    /// The setup that the execution ran with.
     pub fn own_setup(&self) -> Result<Setup, Error> {
         let Draws::Now(Drawn { varied, base, combination }) = self.drawn else {
             return Ok(self.setup.clone());
@@ -163,7 +163,7 @@ impl Saver<'_> {
         )
     }
 
-    /// The same, from its parts.
+    /// Like [`keep_found`](Self::keep_found), for a failure that does not come from the search.
     pub fn keep_captured(
         &self,
         violation: &Violation,
@@ -177,7 +177,7 @@ impl Saver<'_> {
         Ok(self.shown(&name, AS_FOUND))
     }
 
-    /// Removes what was kept of a pending failure.
+    /// Removes the directory of a pending failure.
     pub fn discard(&self, violation: &Violation) {
         let _ = fs::remove_dir_all(self.folder.failure(&Name::pending(violation).to_string()));
     }
@@ -193,12 +193,12 @@ impl Saver<'_> {
     pub fn save_at_once(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
         let saver = self.of(failure.seed, failure.combination);
         match failure.capture() {
-            Some(_) => saver.save(failure, slot, &Brake::for_processes(self.target, Duration::ZERO)),
+            Some(_) => saver.save(failure, slot, &Deadline::if_slow(self.target, Duration::ZERO)),
             None => saver.save_unreplayed(failure, slot),
         }
     }
 
-    /// Saves only its schedules and its record.
+    /// Saves only the failure's schedules and record.
     fn save_unreplayed(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
         let violation = &failure.violation;
         let origin = self.origin(violation)?;
@@ -209,7 +209,7 @@ impl Saver<'_> {
             Some(program) => format!("minimize   {program} minimize {}", quoted(&path)),
             None => format!("schedule   {}", quoted(&path)),
         };
-        let record = Record::new(failure, &self.told(failure, report::Failure::default()), path);
+        let record = Record::new(failure, &self.describe(failure, report::Failure::default()), path);
         let files = [
             (MINIMIZED, smaller.text(&*smaller.open()?, &failure.minimized)),
             (RECORD, pretty(&record.json())),
@@ -230,25 +230,26 @@ impl Saver<'_> {
         Ok(Saved { name: name.to_string(), text, record, problem })
     }
 
-    /// Replays a failure and writes its directory. If `brake` is armed, replays beyond the first get a few seconds.
-    pub fn save(&self, failure: &Failure, slot: Slot, brake: &Brake) -> Result<Saved, Error> {
+    /// Replays a failure and writes its directory. If `deadline` is set, replays beyond the first get a few
+    /// seconds.
+    pub fn save(&self, failure: &Failure, slot: Slot, deadline: &Deadline) -> Result<Saved, Error> {
         if Source::of(&failure.violation) == Some(Source::Process) {
             return self.save_unreplayed(failure, slot);
         }
         let as_found = self.origin(&failure.violation)?;
         let mut origin = as_found.shrunk(failure)?;
         let seed = origin.header.seed;
-        let run = &mut brake.hold(origin.open()?, self.target.capabilities().is_slow);
+        let run = &mut deadline.wrap_run(origin.open()?, self.target.capabilities().is_slow);
         let Some(Replayed { shown: replay, counts: replayed, repeated, inexact }) =
-            self.replay(failure, run, seed, brake)
+            self.replay(failure, run, seed, deadline)
         else {
             return self.save_unreplayed(failure, slot);
         };
         let found = as_found.files_found(&*as_found.open()?, &failure.found, failure.captured.as_ref());
         let is_flaky = failure.capture().is_some() && replayed.0 < replayed.1;
         if is_flaky {
-            // That a variant passes would prove nothing.
-            brake.limit(Duration::ZERO);
+            // Skip the search for a passing variant: if the failure is flaky, a pass proves nothing.
+            deadline.shorten_to(Duration::ZERO);
         }
         if self.recorded(&failure.violation).is_none() {
             origin.header.trace_hash = self.target.recorded(&replay.trace_hash).or(repeated);
@@ -265,7 +266,7 @@ impl Saver<'_> {
             explanation: shown::explanation(self.target, &mut *run, seed, &replay, &shown.steps),
             commands: self.commands(minimal, &name, slot, specification),
             minimal,
-            ..self.told(failure, shown)
+            ..self.describe(failure, shown)
         };
         if is_flaky {
             report
@@ -288,8 +289,14 @@ impl Saver<'_> {
         Ok(Saved { text: report::failure(&report, self.style), name: report.name, record, problem })
     }
 
-    /// `None` if the brake leaves no execution to show.
-    fn replay(&self, failure: &Failure, run: &mut dyn Run, seed: u64, brake: &Brake) -> Option<Replayed> {
+    /// Replays the minimized schedule several times. `None` if the deadline leaves no execution to show.
+    fn replay(
+        &self,
+        failure: &Failure,
+        run: &mut dyn Run,
+        seed: u64,
+        deadline: &Deadline,
+    ) -> Option<Replayed> {
         let fingerprint = failure.fingerprint.to_string();
         let wanted = self.recorded(&failure.violation).is_none().then_some(fingerprint.as_str());
         let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
@@ -300,15 +307,16 @@ impl Saver<'_> {
             BTreeSet::from_iter(failure.capture().and_then(Capture::inexact).map(str::to_owned));
         let mut replay = |keep| {
             let replay = replay_recorded(run, seed, &schedule, wanted, keep, &mut |_, _| {});
-            let replay = (!brake.has_cut()).then_some(replay)?;
+            let replay = (!deadline.has_canceled()).then_some(replay)?;
             hashes.push(self.target.recorded_of(run, &replay.trace_hash));
             inexact.extend(run.enabled().inexact().map(str::to_owned));
             Some(replay)
         };
         let is_replayed = captured.is_none();
         let first = captured.or_else(|| replay(true))?;
-        brake.limit(EXPLAIN_FOR);
-        // Values in messages of a process may differ, such as random ids, and the failure be the same.
+        deadline.shorten_to(EXPLAIN_FOR);
+        // The messages of a process may differ between replays of the same failure, for example in random
+        // IDs.
         let is_same = |replay: &Replay| {
             (!self.target.capabilities().replays_exactly || replay.trace_hash == first.trace_hash)
                 && replay.fingerprint().is_some_and(|shown| wanted.is_none() || shown == failure.fingerprint)
@@ -373,14 +381,14 @@ impl Saver<'_> {
         self.corpus.iter().find(about).filter(|_| Source::of(violation) == Some(Source::Regression))
     }
 
-    /// The specification that the history is of: the target's, unless its clients did something else.
+    /// The target's specification of histories, unless `history` does not fit its operations.
     fn specification(&self, history: &History) -> Option<Named> {
         let limits = Limits { stop_after_steps: 0, expired: &mut || true };
         self.target.specification.filter(|named| named.check(history, Order::RealTime, limits).is_ok())
     }
 
-    /// What reports tell of a failure, over what its replay has shown.
-    fn told(&self, failure: &Failure, shown: report::Failure) -> report::Failure {
+    /// Adds the facts of `failure` to `shown`, the report of its replay.
+    fn describe(&self, failure: &Failure, shown: report::Failure) -> report::Failure {
         let (settings_drawn, settings_usual) = match self.drawn {
             Draws::Now(drawn) if self.recorded(&failure.violation).is_none() => {
                 (drawn.varied.departures(drawn.combination), drawn.usual())
@@ -412,7 +420,7 @@ impl Saver<'_> {
     }
 }
 
-/// What the clients of a replay saw; none where the target has no clients.
+/// The clients' history in a replay. `None` if the target has no clients.
 fn history(replay: &Replay, run: &dyn Run) -> Result<Option<History>, Error> {
     let vocabulary = run.vocabulary();
     if vocabulary.clients == 0 {

@@ -8,7 +8,7 @@ use misrule_engine::{Capture, Failure};
 use misrule_host::exit::Error;
 use misrule_world::{Choice, Comment, Contract, Header, Run, Schedule, ScheduleFile, Setup, Target};
 
-/// What the schedules of a failure run on: the campaign's target, or that of a corpus entry.
+/// The target and setup for the schedules of a failure: the campaign's, or those of a corpus entry.
 pub(super) struct Origin<'a> {
     target: &'a Target,
     pub(super) setup: Setup,
@@ -22,7 +22,7 @@ impl<'a> Origin<'a> {
         Self { target, setup: setup.clone(), spec, header, comments: Vec::new() }
     }
 
-    /// What the minimized schedule runs on.
+    /// The origin of the minimized schedule, whose settings and contract may have changed.
     pub(super) fn shrunk(&self, failure: &Failure) -> Result<Self, Error> {
         let changes = &failure.shrunk;
         let mut setup = shrunk::setup(self.target, &self.setup, changes)?;

@@ -5,22 +5,22 @@ use super::{Draws, Record, Saver, pretty};
 use crate::folder::{AS_FOUND, FAILURES, Folder, MINIMIZED, Name, write};
 use crate::schedules::{self, Loaded};
 use misrule_engine::{Failure, Minimized, Shrunk};
-use misrule_host::brake::Brake;
+use misrule_host::deadline::Deadline;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_world::Setup;
 use std::path::Path;
 
-/// If `loaded` is the minimized schedule of a failure in a run, writes all files of that failure again, for `shorter`.
-/// Returns whether it is. `smallest` is what `shorter` runs on.
+/// If `loaded` is the minimized schedule of a failure in a run directory, rewrites all files of that failure
+/// for `shorter`, and returns true. `smallest` is the setup of `shorter`.
 pub fn replace(
     session: &Session<'_>,
     loaded: &Loaded<'_>,
     shorter: &Failure,
     smallest: &Setup,
-    brake: &Brake,
+    deadline: &Deadline,
 ) -> Result<bool, Error> {
-    let Some((folder, name, before)) = home(session, loaded) else { return Ok(false) };
+    let Some((folder, name, before)) = saved_failure(session, loaded) else { return Ok(false) };
     let found = Path::new(&loaded.path).with_file_name(AS_FOUND);
     let found = schedules::load_with(session, &found, Some(loaded.target), loaded.spec.as_ref());
     // The schedule that was found keeps its own settings and contract.
@@ -58,16 +58,16 @@ pub fn replace(
         program: Some(&session.name),
         style: session.style,
     };
-    let mut saved = saver.save(&failure, saver.slot(&name), brake)?;
+    let mut saved = saver.save(&failure, saver.slot(&name), deadline)?;
     saved.problem.take().map_or(Ok(()), |problem| Err(Error::Write(problem)))?;
     saved.record.seconds_found = before.seconds_found;
     saved.record.cpu_seconds_found = before.cpu_seconds_found;
     saved.finish(&folder, before.count).map(|()| true)
 }
 
-/// Like [`replace`], for a failure that ends its process: that has only a record beside its schedules.
+/// Like [`replace`], for a failure that ends its process. Such a failure has only schedules and a record.
 pub fn shorten_record(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Minimized) -> Result<(), Error> {
-    let Some((folder, name, mut record)) = home(session, loaded) else { return Ok(()) };
+    let Some((folder, name, mut record)) = saved_failure(session, loaded) else { return Ok(()) };
     record.steps_minimized = shorter.choices.len();
     record.minimal = shorter.minimal;
     record.executions_minimize += shorter.executions;
@@ -76,7 +76,7 @@ pub fn shorten_record(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Mini
 }
 
 /// The run, the name and the record of the failure whose minimized schedule this is.
-fn home(session: &Session<'_>, loaded: &Loaded<'_>) -> Option<(Folder, Name, Record)> {
+fn saved_failure(session: &Session<'_>, loaded: &Loaded<'_>) -> Option<(Folder, Name, Record)> {
     let given = Path::new(&loaded.path);
     let path = if given.components().count() > 3 {
         given.to_owned()

@@ -13,7 +13,7 @@ pub fn setup(target: &Target, setup: &Setup, shrunk: &[Shrunk]) -> Result<Setup,
     }
     let settings = settings_with(target, &setup.settings, shrunk.iter().map(|it| (&*it.name, &*it.to)));
     let settings = settings.map_err(|error| Error::Internal(error.to_string()))?;
-    // A lens may need what is off now.
+    // Lenses are dropped, because one may need a setting that the minimizer has turned off.
     Ok(Setup { settings, contract: setup.contract, lenses: Vec::new() })
 }
 
@@ -25,8 +25,8 @@ pub fn comments(shrunk: &[Shrunk]) -> Vec<Comment> {
     Vec::from_iter((!shrunk.is_empty()).then_some(comment))
 }
 
-/// The settings with which a failure was found, from the settings and the lines or comments of its minimized schedule. The
-/// same settings if no comment names others that the target takes.
+/// Recovers the settings with which a failure was found, from the comment in its minimized schedule. Returns
+/// `settings` unchanged if `lines` has no such comment, or if the target refuses its values.
 pub fn as_found<'a>(
     target: &Target,
     settings: &'a Settings,

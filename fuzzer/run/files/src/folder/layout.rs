@@ -1,4 +1,4 @@
-//! What a run directory calls its failures and their files, in this release and in the first.
+//! The names of failures' directories and files, in this release and in the first.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ pub const AS_FOUND: &str = "found.schedule";
 /// The smallest schedule that shows a failure.
 pub const MINIMIZED: &str = "minimized.schedule";
 
-/// What a run folder calls its failures.
+/// The names that a run directory uses for failures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Layout {
     /// The directory with a directory for each failure.

@@ -19,15 +19,15 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-/// Shows that a run directory was made here and is no copy.
+/// The file that marks a run directory as created on this machine, and not copied.
 const ORIGIN: &str = ".origin";
 
 /// The directory of one run.
 #[derive(Clone, Debug)]
 pub struct Folder {
-    /// As shown to people: relative where it was given so.
+    /// The path for messages. It is relative if the user gave a relative path.
     pub shown: PathBuf,
-    /// Where it is.
+    /// The path for file operations.
     pub path: PathBuf,
     /// Whether the user named it.
     given: bool,
@@ -76,12 +76,13 @@ impl Folder {
             _ => problem(error),
         })?;
         fs::create_dir(path.join(FAILURES)).map_err(problem)?;
-        // Without it, only `--trust` is needed more often.
+        // An error is harmless: without the marker, the user only needs `--trust` more often.
         let _ = origin(&path).and_then(|origin| fs::write(path.join(ORIGIN), origin));
         Ok(Self { shown: shown.to_owned(), path, given })
     }
 
-    /// Lets `latest` beside the directory point to it, where the user gave it no name. A convenience: nothing depends on it.
+    /// Points the link `latest` at this directory, unless the user named the directory. Errors are ignored,
+    /// because nothing depends on the link.
     pub fn set_latest(&self) {
         if let (false, Some(parent), Some(name)) = (self.given, self.path.parent(), self.path.file_name()) {
             let link = part(&parent.join("latest"));
@@ -107,7 +108,7 @@ impl Folder {
         directories(&self.path.join(FAILURES))
     }
 
-    /// Keeps the directory, or removes it where nothing was put into it.
+    /// Keeps the directory if it was `used`. Otherwise removes it, provided that it is empty.
     pub fn kept_if(self, used: bool) -> Option<Self> {
         if used {
             self.set_latest();
@@ -121,14 +122,14 @@ impl Folder {
     }
 }
 
-/// What tells a directory from a copy of it, and what the author of an archive cannot know.
+/// A token that differs between a directory and its copy, and that the author of an archive cannot predict.
 fn origin(path: &Path) -> io::Result<String> {
     let metadata = fs::metadata(path)?;
     let born = metadata.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
     Ok(format!("{:016x}\n", stable_hash(&(metadata.dev(), metadata.ino(), born))))
 }
 
-/// The names of the directories in a directory, sorted. Links such as `latest` are none.
+/// The sorted names of the subdirectories, without links such as `latest`.
 pub(crate) fn directories(path: &Path) -> Vec<String> {
     let entries = fs::read_dir(path).into_iter().flatten().flatten();
     let entries = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));

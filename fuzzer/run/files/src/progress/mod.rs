@@ -1,4 +1,5 @@
-//! The files of the run directory that tell how a campaign goes: `stats.jsonl` over time, `status.json` now.
+//! The progress files of a run directory: `stats.jsonl` has samples over time, and `status.json` the current
+//! state.
 
 use crate::early_run;
 use crate::status::{Sample, Status};
@@ -14,11 +15,11 @@ pub const STATS: &str = "stats.jsonl";
 /// The current state: the whole [`Status`].
 pub const STATUS: &str = "status.json";
 
-/// Samples are a second apart at first, then this part of the time so far: about 4,000 lines in a week.
+/// Samples are a second apart at first, then this fraction of the elapsed time: about 4,000 lines in a week.
 const PART_BETWEEN: f64 = 1.0 / 500.0;
 /// Each of the first failures gets a sample of its own, so that charts show when it was found.
 const FAILURES_MARKED: u64 = 100;
-/// Nothing behind this is read. Files of ours are much smaller.
+/// At most this many bytes of a file are read. misrule's own files are much smaller.
 const BYTES_MAX: u64 = 16 << 20;
 
 /// Replaces a file, with or without syncs.
@@ -52,7 +53,7 @@ impl Recorder {
     ///
     /// # Errors
     /// A file cannot be written. The next call tries again.
-    pub fn tell(&mut self, status: &Status) -> io::Result<()> {
+    pub fn record(&mut self, status: &Status) -> io::Result<()> {
         if self.written.is_none_or(|written| (status.seconds - written).abs() >= 1.0) {
             self.write_status(status, files::write_unsynced)?;
         }
@@ -94,7 +95,7 @@ impl Recorder {
     }
 }
 
-/// Appends a line, behind a line end if a crash or a full disk has cut the last one.
+/// Appends a line. First ends the previous line, if a crash or a full disk has truncated it.
 fn append(path: &Path, line: &str) -> io::Result<()> {
     let mut file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
     let mut last = [b'\n'];
@@ -106,12 +107,12 @@ fn append(path: &Path, line: &str) -> io::Result<()> {
     file.write_all(format!("{end}{line}\n").as_bytes())
 }
 
-/// What `stats.jsonl` says.
+/// The content of `stats.jsonl`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Samples {
     /// The samples, ordered by time.
     pub samples: Vec<Sample>,
-    /// How many lines were skipped because they are no samples.
+    /// How many lines were skipped because they could not be parsed.
     pub damaged: usize,
 }
 
@@ -139,7 +140,8 @@ pub fn read_samples(folder: &Path) -> io::Result<Samples> {
     Ok(read)
 }
 
-/// Reads `status.json` in a run directory, and tells how old it is: a running campaign writes it each second.
+/// Reads `status.json` in a run directory, and returns it with its age. A running campaign writes it each
+/// second.
 ///
 /// # Errors
 /// The file cannot be read, or is damaged.
@@ -163,7 +165,7 @@ pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The error with the file that it is about.
+/// Adds the failed action and the path to an I/O error.
 pub fn about(what: &str, path: &Path, error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("cannot {what} {}: {error}", path.display()))
 }

@@ -71,14 +71,14 @@ fn a_resumed_campaign_goes_on_with_its_file() {
     for seconds in [0..5, 5..9] {
         let mut recorder = Recorder::open(&folder.0).unwrap();
         for second in seconds.clone() {
-            recorder.tell(&status(second)).unwrap();
-            recorder.tell(&status(second)).unwrap();
+            recorder.record(&status(second)).unwrap();
+            recorder.record(&status(second)).unwrap();
         }
         recorder.end(&status(seconds.end - 1)).unwrap();
     }
     assert_eq!(read(&folder), ((0..9).collect(), 0));
     // Killed, and back at an earlier generation: what came after it did not happen.
-    Recorder::open(&folder.0).unwrap().tell(&status(6)).unwrap();
+    Recorder::open(&folder.0).unwrap().record(&status(6)).unwrap();
     assert_eq!(read(&folder), ((0..7).collect(), 0));
     assert_eq!(read_status(&folder.0).unwrap().0, status(6));
 }
@@ -91,7 +91,7 @@ fn each_failure_has_a_sample() {
     for tenth in 0..5 {
         status.seconds += 0.1;
         status.failures.push(FailureStatus { known: tenth >= 3, ..FailureStatus::default() });
-        recorder.tell(&status).unwrap();
+        recorder.record(&status).unwrap();
     }
     let failures: Vec<u64> =
         read_samples(&folder.0).unwrap().samples.iter().map(|sample| sample.failures).collect();
@@ -103,13 +103,13 @@ fn damaged_lines_are_skipped_and_counted() {
     let folder = Folder::new();
     let mut recorder = Recorder::open(&folder.0).unwrap();
     for second in 0..3 {
-        recorder.tell(&status(second)).unwrap();
+        recorder.record(&status(second)).unwrap();
     }
     let path = folder.0.join(STATS);
     let whole = fs::read(&path).unwrap();
     // A full disk has cut the last line: the next one must not be glued to it.
     fs::write(&path, &whole[..whole.len() - 9]).unwrap();
-    recorder.tell(&status(3)).unwrap();
+    recorder.record(&status(3)).unwrap();
     assert_eq!(read(&folder), (vec![0, 1, 3], 1));
     let mut bytes = b"\xff\x00\n{}\n[]\n\n{\"seconds\":1e999}\n".to_vec();
     bytes.extend(&whole);
@@ -122,7 +122,7 @@ fn any_mutation_is_read_without_a_panic() {
     let folder = Folder::new();
     let mut recorder = Recorder::open(&folder.0).unwrap();
     for second in 0..4 {
-        recorder.tell(&status(second)).unwrap();
+        recorder.record(&status(second)).unwrap();
     }
     for name in [STATS, STATUS] {
         let path = folder.0.join(name);
@@ -145,7 +145,7 @@ fn any_mutation_is_read_without_a_panic() {
 fn a_missing_folder_is_named() {
     let folder = Folder::new();
     let gone = folder.0.join("gone");
-    let error = Recorder::open(&gone).unwrap().tell(&status(1)).unwrap_err().to_string();
+    let error = Recorder::open(&gone).unwrap().record(&status(1)).unwrap_err().to_string();
     assert!(error.starts_with("cannot write ") && error.contains("gone"), "{error}");
     assert!(read_status(&gone).unwrap_err().to_string().starts_with("cannot read "));
 }

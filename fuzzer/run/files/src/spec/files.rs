@@ -57,7 +57,8 @@ impl Read {
 }
 
 impl Paths {
-    /// `is_beside` tells the user's modules from misrule's own, which have no path.
+    /// Formats an error with its path. `is_beside` is true for the user's modules; built-in modules have no
+    /// path.
     fn error(&self, error: &misrule_tla::Error, is_beside: impl Fn(&str) -> bool) -> Error {
         let misrule_tla::Place { file, line, column } = &error.place;
         let is_users = self.config.ends_with(file) || is_beside(file);

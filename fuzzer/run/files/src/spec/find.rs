@@ -1,13 +1,14 @@
-//! Finds a specification again. A recorded path is relative to the working directory of that time, which is mostly above the
-//! schedule or the run directory.
+//! Finds the specification that a schedule or a run records. The recorded path is relative to the working
+//! directory at that time, which is usually an ancestor of the schedule or the run directory.
 
-use super::{COPY, Home, Names, Spec};
+use super::{COPY, Location, Names, Spec};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use std::path::{Component, Path, PathBuf};
 
-/// Looks in `near`, the directories above it, and the working directory. Of several it takes the one with the recorded hash, else
-/// the first. The copy in a run directory comes last, so that a replay shows what an edit of the original does.
+/// Looks in `near`, its ancestors, and the working directory. Among several matches, prefers the one with the
+/// recorded hash, then the first. The copy in a run directory is the last resort, so that a replay shows the
+/// effect of editing the original.
 pub(super) fn find(
     session: &Session<'_>,
     names: &Names,
@@ -21,19 +22,19 @@ pub(super) fn find(
     let mut originals: Vec<Names> =
         near.ancestors().chain([Path::new("")]).map(below).filter(exists).collect();
     originals.dedup();
-    let read = |found: Names, home: fn(Names) -> Home| {
+    let read = |found: Names, location: fn(Names) -> Location| {
         let spec = Spec::read(session, found.clone(), only)?;
-        Ok(Spec { names: names.clone(), home: home(found), ..spec })
+        Ok(Spec { names: names.clone(), location: location(found), ..spec })
     };
     let mut all: Vec<Result<Spec, Error>> =
-        originals.into_iter().map(|found| read(found, Home::Elsewhere)).collect();
+        originals.into_iter().map(|found| read(found, Location::Elsewhere)).collect();
     if !all.is_empty() {
         let same = all.iter().position(|spec| spec.as_ref().is_ok_and(|spec| Some(spec.hash()) == hash));
         return all.swap_remove(same.unwrap_or(0));
     }
     let copy = |run: &Path| names.all_in(Path::new(&relative(session, &run.join(COPY))));
     match near.ancestors().map(copy).find(exists) {
-        Some(found) => read(found, Home::Copy),
+        Some(found) => read(found, Location::Copy),
         None => Err(Error::Input(format!(
             "the specification {} is missing: restore it, or name it with --spec",
             names.module
@@ -41,7 +42,8 @@ pub(super) fn find(
     }
 }
 
-/// A path from the working directory, if it leads to a file below that. Such a path still holds in a moved checkout.
+/// Makes a path relative to the working directory, if it is below that. Such a path stays valid when the
+/// checkout moves.
 pub(super) fn relative(session: &Session<'_>, path: &Path) -> String {
     let here = session.at(Path::new(".")).canonicalize();
     let path = here.ok().and_then(|here| path.strip_prefix(here).ok()).unwrap_or(path);

@@ -11,7 +11,7 @@ pub use files::{Paths, Read, read};
 
 use crate::folder::write;
 use misrule_host::exit::Error;
-use misrule_host::pulse::with_pulse;
+use misrule_host::heartbeat::with_heartbeat;
 use misrule_host::session::Session;
 use misrule_world::text::SpecLines;
 use misrule_world::{Target, Violation, observe};
@@ -25,7 +25,7 @@ pub const COPY: &str = "spec-copy";
 /// What a build without TLA+ says when it is given a specification.
 pub const NEEDS_FEATURE: &str = "this build reads no TLA+; enable the cargo feature `tla` of misrule";
 
-/// What `--spec` and the flags beside it say.
+/// The values of `--spec`, `--spec-config` and `--spec-only`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Given {
     /// The path of the module.
@@ -47,7 +47,7 @@ impl Given {
         self.names(session)?.map(|names| find::find(session, &names, self.only, None, folder)).transpose()
     }
 
-    /// The words of a command line that say the same.
+    /// These values as command-line arguments.
     pub fn words(&self) -> Vec<String> {
         let module = self.module.iter().map(|path| format!("--spec={path}"));
         let config = self.config.iter().map(|path| format!("--spec-config={path}"));
@@ -74,7 +74,7 @@ impl Given {
     }
 }
 
-/// What a specification has, and a campaign does not check.
+/// The parts of a specification that a campaign does not check.
 #[derive(Clone, Debug, Default)]
 pub struct Skipped {
     /// Sentences about parts that no verdict depends on.
@@ -101,11 +101,11 @@ struct Names {
 
 /// Where the files were read.
 #[derive(Clone, Debug, Default)]
-enum Home {
-    /// Under their names.
+enum Location {
+    /// At the recorded paths.
     #[default]
     Named,
-    /// Under their names, but from another directory.
+    /// At the recorded paths, resolved from another directory.
     Elsewhere(Names),
     /// In a run directory, since the originals are gone.
     Copy(Names),
@@ -114,18 +114,18 @@ enum Home {
 /// A specification that was read. Workers get it whole, so the files may change while a campaign runs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Spec {
-    /// As schedules record them.
+    /// The paths as schedules record them.
     names: Names,
     only: bool,
     text: Text,
     #[serde(skip)]
-    home: Home,
+    location: Location,
 }
 
 impl Spec {
     fn read(session: &Session<'_>, names: Names, only: bool) -> Result<Self, Error> {
         let text = Text::read(session, Path::new(&names.module), names.config.as_ref().map(Path::new))?;
-        Ok(Self { names, only, text, home: Home::Named })
+        Ok(Self { names, only, text, location: Location::Named })
     }
 
     /// Finds the specification that the schedule at `path` records.
@@ -139,7 +139,7 @@ impl Spec {
         Given { module: Some(self.names.module.clone()), config: self.names.config.clone(), only: self.only }
     }
 
-    /// What a schedule records of it.
+    /// The lines for a schedule's header.
     pub fn lines(&self) -> SpecLines {
         let Names { module, config } = self.names.clone();
         SpecLines { hash: self.hash(), module, config, only: self.only }
@@ -161,33 +161,34 @@ impl Spec {
     }
 
     fn found(&self) -> &Names {
-        match &self.home {
-            Home::Named => &self.names,
-            Home::Elsewhere(names) | Home::Copy(names) => names,
+        match &self.location {
+            Location::Named => &self.names,
+            Location::Elsewhere(names) | Location::Copy(names) => names,
         }
     }
 
-    /// Says so if only the copy in a run directory was found.
+    /// A note for the user, if only the copy in a run directory was found.
     pub fn missing(&self) -> Option<String> {
-        let Home::Copy(copy) = &self.home else { return None };
+        let Location::Copy(copy) = &self.location else { return None };
         Some(format!(
             "the specification {} is missing; this is the run's copy, {}",
             self.names.module, copy.module
         ))
     }
 
-    /// The same, named by the paths at which it was found: for a schedule that moves to the working directory.
+    /// A copy that records the paths at which the files were found, for a schedule that moves to the working
+    /// directory.
     #[must_use]
     pub fn as_found(&self) -> Self {
-        Self { names: self.found().clone(), home: Home::Named, ..self.clone() }
+        Self { names: self.found().clone(), location: Location::Named, ..self.clone() }
     }
 
     /// The target, following this specification. `views` are the operators that it gets as lenses.
     pub fn attach(&self, target: &Target, views: &[String]) -> Result<Target, Error> {
-        self.text.attach(target, views, self.only).map(with_pulse).map_err(|text| self.located(&text))
+        self.text.attach(target, views, self.only).map(with_heartbeat).map_err(|text| self.located(&text))
     }
 
-    /// What the specification has and misrule skips.
+    /// The parts of the specification that misrule skips.
     pub fn skipped(&self) -> Skipped {
         self.text.skipped()
     }
@@ -243,8 +244,8 @@ fn path_of(name: &str, module: &Path, config: &Path) -> PathBuf {
     if config.ends_with(name) { config.to_owned() } else { module.with_file_name(name) }
 }
 
-/// Refuses a violation that is no failure of the target: `spec` cannot be evaluated, a node made a call that is not simulated,
-/// or the machine failed.
+/// Returns an error if the violation is not a failure of the target: `spec` cannot be evaluated, a node made
+/// a call that is not simulated, or the machine failed.
 pub fn evaluated(spec: Option<&Spec>, violation: &Violation) -> Result<(), Error> {
     if let Some(cause) = misrule_world::machine::trouble_of(violation) {
         return Err(Error::Write(cause.to_owned()));
@@ -252,7 +253,7 @@ pub fn evaluated(spec: Option<&Spec>, violation: &Violation) -> Result<(), Error
     observe::error_of(violation).map_or(Ok(()), |text| Err(error(spec, text)))
 }
 
-/// The error with the text of such a violation.
+/// The error for the text of a violation that [`evaluated`] refuses.
 pub fn error(spec: Option<&Spec>, text: &str) -> Error {
     spec.map_or_else(|| Error::Input(text.to_owned()), |spec| spec.located(text))
 }

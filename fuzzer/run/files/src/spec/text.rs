@@ -12,7 +12,7 @@ use std::sync::OnceLock;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Text {
     pub(super) sources: Sources,
-    /// Known once it has been loaded.
+    /// Set when the specification is first loaded.
     #[serde(skip)]
     skipped: OnceLock<Skipped>,
 }
@@ -44,7 +44,7 @@ impl Text {
         Ok(spec)
     }
 
-    /// Nothing if it cannot be loaded, which `attach` reports.
+    /// Empty if the specification cannot be loaded. `attach` reports that error.
     pub(super) fn skipped(&self) -> Skipped {
         let known = self.skipped.get().cloned();
         known.or_else(|| self.load().ok().as_ref().map(Skipped::of)).unwrap_or_default()

@@ -31,7 +31,8 @@ pub fn former_settings(target: &Target, header: &Header) -> Option<[(&'static st
     (is_former && settings.iter().all(is_known)).then_some(settings)
 }
 
-/// Adds the [`former_settings`] that a header does not give itself. So too the first [`TOKIO_RULES`], and earlier defaults.
+/// Adds the settings that an older header implies by omitting them: the [`former_settings`], the first
+/// version of [`TOKIO_RULES`], and the target's former defaults.
 pub fn add_former_settings(target: &Target, header: &mut Header) {
     let former = former_settings(target, header).into_iter().flatten();
     for (name, value) in former.chain([(TOKIO_RULES, "1")]).chain(target.former_defaults.iter().copied()) {
@@ -49,17 +50,17 @@ pub fn add_former_settings(target: &Target, header: &mut Header) {
 
 /// A schedule in the terms of the newest format, with its target opened.
 pub struct Upgraded {
-    /// What the target is opened with.
+    /// The setup that the target is opened with.
     pub setup: Setup,
     /// The target.
     pub run: Box<dyn Run>,
     /// The schedule. Whatever was changed or dropped is in its comments.
     pub file: ScheduleFile,
-    /// What the file was.
+    /// The file's original format.
     pub origin: Origin,
 }
 
-/// What a schedule was before [`upgrade`].
+/// The format of a schedule before [`upgrade`], and the changes that were made.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
     /// The number on its first line.
@@ -93,7 +94,8 @@ pub fn upgrade(target: &Target, setup: Setup, run: Box<dyn Run>, written: &Writt
     let format = written.format;
     let dialect = written.dialect;
     let recorded = &written.file.header;
-    // Nodes that are processes came after positions. Such a schedule starts programs, so it is never executed here.
+    // No release that named messages by position supported processes. Their schedules start programs, so they
+    // are never executed here.
     let dialect = if target.capabilities().starts_programs && written.positions.is_empty() {
         Dialect::Counts
     } else {
@@ -137,7 +139,8 @@ impl Upgraded {
         let Expectation::Fail { property, fingerprint } = &written.file.header.expect else { return };
         let is_declared = target.properties.iter().any(|(name, _)| name == property);
         let successor = renamed::property(property).filter(|_| !is_declared).unwrap_or(property);
-        // A property of the kit under a fingerprint that the kit does not give is from before the kit.
+        // If the replica kit has the property but gives it another fingerprint, the schedule predates the
+        // kit.
         let of_kit = Fingerprint::of(&Violation::new(KIT, successor, "")).to_string();
         if is_early || is_of_kit(target, successor) && of_kit != *fingerprint {
             self.find(target, written, &Recorded { property, successor, fingerprint });
@@ -187,7 +190,8 @@ impl Upgraded {
         self.origin.unnamed = named.unnamed;
     }
 
-    /// The violation that is the recorded failure; or else any other, preferably one that needs no model.
+    /// Replays the schedule, and returns the recorded failure. If that does not occur, the error has any
+    /// other violation, preferably one that needs no model.
     fn shows(&mut self, recorded: &Recorded<'_>) -> Result<Violation, Option<Violation>> {
         let seed = self.file.header.seed;
         let schedule = &self.file.schedule;

@@ -58,8 +58,8 @@ pub(super) fn name_messages(run: &mut dyn Run, written: &Written) -> Named {
     }
 }
 
-/// Early schedules let clients make an operator's requests, such as removing a node. Such a request loses its client, a
-/// retry of it becomes the same request, and giving it up is no choice.
+/// Early schedules let clients make an operator's requests, such as removing a node. Such a request loses its
+/// client, a retry repeats the request, and an `abandon` becomes `None`.
 fn without_operators_clients(enabled: &Enabled, choices: &[Choice]) -> Vec<Option<Choice>> {
     let mut asked = BTreeMap::new();
     let convert = |choice: &Choice| match *choice {

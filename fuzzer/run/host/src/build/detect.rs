@@ -1,16 +1,17 @@
-//! Tells from the files around this crate where cargo took it from. Part of the build script; it needs no `git` program.
+//! Infers from the files around this crate where cargo got its sources. This is part of the build script, and
+//! needs no `git` program.
 
 use std::fs::read_to_string;
 use std::path::Path;
 
-/// What the build script hands to [`super::origin`]. What is not known is empty.
+/// The values that the build script passes to [`super::origin`]. Unknown values are empty.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Found {
     /// `package`, `git` or `clone`.
     pub(crate) origin: &'static str,
     /// The URL of the repository, or the path of the clone.
     pub(crate) place: String,
-    /// All digits, and `-dirty` for a package made with uncommitted changes.
+    /// The full commit hash, with `-dirty` for a package made with uncommitted changes.
     pub(crate) commit: String,
 }
 

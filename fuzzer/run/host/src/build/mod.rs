@@ -1,4 +1,4 @@
-//! What was built, and from where.
+//! The version, commit and origin of this build.
 
 #[cfg(test)]
 mod detect;
@@ -46,7 +46,7 @@ fn stamped() -> &'static str {
     STAMPED.get().copied().unwrap_or(env!("MISRULE_COMMIT"))
 }
 
-/// All digits of the commit that was built, if it is known.
+/// The full hash of the commit that was built, if it is known.
 pub fn revision() -> Option<&'static str> {
     stamped().split('-').next().filter(|digits| !digits.is_empty())
 }

@@ -17,7 +17,7 @@ use crate::values::Step;
 use crate::words::change;
 use serde_json::Value;
 
-/// A trace with what its readers should know of it.
+/// A trace with the metadata that exports need.
 #[derive(Clone, Copy, Debug)]
 pub struct Trace<'a> {
     /// Target and version.
@@ -42,7 +42,7 @@ fn place(step: &Step, node: Option<u8>) -> String {
     node.map_or_else(|| "world".to_owned(), |node| step.name_of(node))
 }
 
-/// What changed at the step's node, on one line. Only the steps after the start tell of changes.
+/// The changes at the step's node, on one line. Empty for the start, which sets every field.
 fn changed(step: &Step) -> String {
     let changes = if step.number > 0 { &step.changes[..] } else { &[] };
     clean(&changes.iter().map(change).collect::<Vec<_>>().join(", "))

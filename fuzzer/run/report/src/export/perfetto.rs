@@ -15,25 +15,26 @@ const SLICE: usize = 900;
 /// The events, one a line.
 pub fn perfetto(trace: &Trace<'_>) -> String {
     let world = u32::from(trace.nodes) + 1;
-    // Process 0 is the idle one of Linux.
+    // Numbers start at 1, because process 0 is Linux's idle process.
     let process = |node: Option<u8>| node.map_or(world, |node| u32::from(node) + 1);
     let has_world = trace.steps.iter().any(|step| step.number > 0 && step.node.is_none());
     let names = (0..trace.nodes).map(Some).chain(has_world.then_some(None)).map(|node| {
         let id = process(node);
-        json!({ "ph": "M", "name": "process_name", "pid": id, "tid": id, "args": { "name": trace.place(node) } })
+        let arguments = json!({ "name": trace.place(node) });
+        json!({ "ph": "M", "name": "process_name", "pid": id, "tid": id, "args": arguments })
     });
     let slices = trace.steps.iter().flat_map(|step| {
         let nodes = if step.number == 0 { (0..trace.nodes).map(Some).collect() } else { vec![step.node] };
         nodes.into_iter().map(move |node| slice(step, process(node)))
     });
-    // A message is taken once.
+    // A message is delivered or dropped only once, so its entry can then be removed.
     let mut senders: BTreeMap<Message, &Step> = BTreeMap::new();
     let flows = trace.steps.iter().filter_map(|taker| {
         let taken = taker.taken.filter(|(_, fate)| *fate != Fate::Copied);
         let taken = taken.and_then(|(message, _)| Some((message, senders.remove(&message)?)));
         senders.extend(taker.sent.iter().map(|message| (*message, taker)));
         let (message, sender) = taken?;
-        // At the start, every node sends by itself.
+        // Step 0 belongs to all nodes, so the message itself names the sender.
         let from = if sender.number == 0 { Some(message.from) } else { sender.node };
         let id = taker.number;
         Some([flow("s", id, sender, process(from)), flow("f", id, taker, process(taker.node))])

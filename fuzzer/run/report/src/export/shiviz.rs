@@ -6,11 +6,12 @@ use crate::values::{Message, Step};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-/// The expression that ShiViz has in its form from the start. So the log can be pasted there, and as a file it is read too:
-/// of a file, the first line is the expression, and the second one separates executions.
+/// ShiViz's default regular expression, so that the log can be pasted into its form. The log also works as an
+/// uploaded file, whose first line must be the expression and whose second line is the separator of
+/// executions.
 const EXPRESSION: &str = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})";
 
-/// How many events of each node, and of the world, an event knows of.
+/// A vector clock, with an entry for each node and one for the world.
 type Clock = Vec<u32>;
 
 /// Two lines for each event: what happened, then where and when, as a vector clock.

@@ -25,8 +25,8 @@ fn literal(text: &str) -> String {
     literal_lines(text).replace('\n', " ")
 }
 
-/// Text as it stands in a string, with its lines. What people cannot see becomes an escape: the compiler refuses letters that
-/// change the direction of text.
+/// Escapes text for a string literal, but keeps its line breaks. Invisible characters are escaped, because
+/// the compiler refuses those that change the direction of text.
 fn literal_lines(text: &str) -> String {
     let mut out = String::new();
     for c in text.chars() {

@@ -2,19 +2,19 @@
 //!
 //! A file begins with `misrule1`, the length of the value, and its xxh3 checksum, as little-endian numbers of 8 bytes.
 
-use super::{Exchange, Put, Trouble, check_names, only_names};
+use super::{Exchange, ExchangeError, Put, check_names, only_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// What a file is, with the number of its format.
+/// The magic bytes of a file, which end in the format's number.
 const MAGIC: [u8; 8] = *b"misrule1";
 const HEADER_BYTES: u64 = 24;
-/// Locked by the process that uses the folder, whose number is in it.
+/// The lock file. It contains the ID of the process that uses the folder.
 const LOCK: &str = ".lock";
-/// The folder of what is being written or removed. A killed process leaves it behind.
+/// The subfolder for files that are being written or removed. A killed process leaves it behind.
 const UNFINISHED: &str = ".unfinished";
 
 /// A folder that only one supervisor uses at a time.
@@ -29,7 +29,7 @@ impl Folder {
     ///
     /// # Errors
     /// Another process uses it, or it cannot be written to.
-    pub fn open(path: &Path) -> Result<Self, Trouble> {
+    pub fn open(path: &Path) -> Result<Self, ExchangeError> {
         fs::create_dir_all(path).map_err(|error| cannot("create", path, &error))?;
         let lock = lock(path)?;
         let unfinished = path.join(UNFINISHED);
@@ -40,12 +40,12 @@ impl Folder {
     }
 
     /// Where a group or a value is.
-    fn at(&self, names: &[&str]) -> Result<PathBuf, Trouble> {
+    fn at(&self, names: &[&str]) -> Result<PathBuf, ExchangeError> {
         check_names(names)?;
         Ok(self.path.join(names.iter().collect::<PathBuf>()))
     }
 
-    /// The folder of what is not finished.
+    /// Creates the subfolder [`UNFINISHED`], and returns its path.
     fn unfinished(&self) -> io::Result<PathBuf> {
         let path = self.path.join(UNFINISHED);
         fs::create_dir_all(&path)?;
@@ -60,7 +60,7 @@ impl Folder {
         }
         let part = self.unfinished()?.join("value");
         let written = write_new(&part, value).and_then(|()| fs::hard_link(&part, group.join(name)));
-        // On a full disk, the next value may fit into its space.
+        // Free the space even after an error, so that the next value may fit on a full disk.
         let _ = fs::remove_file(&part);
         written?;
         File::open(group)?.sync_all()
@@ -68,7 +68,7 @@ impl Folder {
 }
 
 impl Exchange for Folder {
-    fn put(&mut self, group: &str, name: &str, value: &[u8]) -> Result<Put, Trouble> {
+    fn put(&mut self, group: &str, name: &str, value: &[u8]) -> Result<Put, ExchangeError> {
         let path = self.at(&[group, name])?;
         // If the file is damaged, this moves it away, and nothing is lost.
         if let Ok(Some(first)) = self.get(group, name) {
@@ -78,37 +78,37 @@ impl Exchange for Folder {
         Ok(Put::First)
     }
 
-    fn names(&mut self, group: &str) -> Result<BTreeSet<String>, Trouble> {
+    fn names(&mut self, group: &str) -> Result<BTreeSet<String>, ExchangeError> {
         let path = self.at(&[group])?;
         let names = fs::read_dir(&path)
             .and_then(|entries| entries.map(|entry| Ok(entry?.file_name().into_encoded_bytes())).collect());
         match names {
             Ok(names) => Ok(only_names(names)),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(BTreeSet::new()),
-            Err(error) if error.kind() == ErrorKind::NotADirectory => Err(move_away(&path, &error)),
+            Err(error) if error.kind() == ErrorKind::NotADirectory => Err(quarantine(&path, &error)),
             Err(error) => Err(cannot("read", &path, &error)),
         }
     }
 
-    fn get(&mut self, group: &str, name: &str) -> Result<Option<Vec<u8>>, Trouble> {
+    fn get(&mut self, group: &str, name: &str) -> Result<Option<Vec<u8>>, ExchangeError> {
         let path = self.at(&[group, name])?;
         match read(&path) {
             Ok(value) => Ok(Some(value)),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             Err(error) if error.kind() == ErrorKind::NotADirectory => {
-                Err(move_away(&self.at(&[group])?, &error))
+                Err(quarantine(&self.at(&[group])?, &error))
             }
-            // The process lacks something, not the file.
+            // The process is out of descriptors or memory. The file is not damaged.
             Err(error)
                 if matches!(error.raw_os_error(), Some(libc::EMFILE | libc::ENFILE | libc::ENOMEM)) =>
             {
                 Err(cannot("read", &path, &error))
             }
-            Err(error) => Err(move_away(&path, &error)),
+            Err(error) => Err(quarantine(&path, &error)),
         }
     }
 
-    fn remove(&mut self, group: &str) -> Result<(), Trouble> {
+    fn remove(&mut self, group: &str) -> Result<(), ExchangeError> {
         let path = self.at(&[group])?;
         // A killed process must not leave half a group.
         let removed = self.unfinished().map(|folder| folder.join(group)).and_then(|part| {
@@ -122,30 +122,30 @@ impl Exchange for Folder {
     }
 
     /// Always grants: nobody else uses the folder.
-    fn claim(&mut self, _: &str, _: &str) -> Result<bool, Trouble> {
+    fn claim(&mut self, _: &str, _: &str) -> Result<bool, ExchangeError> {
         Ok(true)
     }
 
-    /// Always empty: there is nobody to tell.
-    fn claims(&mut self) -> Result<BTreeMap<String, String>, Trouble> {
+    /// Always empty: no other supervisor uses the folder.
+    fn claims(&mut self) -> Result<BTreeMap<String, String>, ExchangeError> {
         Ok(BTreeMap::new())
     }
 }
 
-fn cannot(what: &str, path: &Path, error: &io::Error) -> Trouble {
-    Trouble {
+fn cannot(what: &str, path: &Path, error: &io::Error) -> ExchangeError {
+    ExchangeError {
         text: format!("cannot {what} {}: {error}", path.display()),
         is_shortage: misrule_host::exit::is_shortage(error),
     }
 }
 
-fn lock(folder: &Path) -> Result<File, Trouble> {
+fn lock(folder: &Path) -> Result<File, ExchangeError> {
     let path = folder.join(LOCK);
     let file = File::options().read(true).write(true).create(true).truncate(false).open(&path);
     let mut file = file.map_err(|error| cannot("open", &path, &error))?;
     match file.try_lock() {
         Ok(()) => {
-            // Only for the message below, so a full disk does not matter.
+            // The ID serves only the error message below, so a full disk does not matter.
             let _ = file.set_len(0).and_then(|()| write!(file, "{}", std::process::id()));
             Ok(file)
         }
@@ -154,7 +154,7 @@ fn lock(folder: &Path) -> Result<File, Trouble> {
             let _ = file.take(20).read_to_string(&mut text);
             let process = text.parse::<u32>().map_or(String::new(), |number| format!(" (process {number})"));
             let folder = folder.display();
-            Err(Trouble::new(format!(
+            Err(ExchangeError::new(format!(
                 "{folder} is in use by another misrule{process}; stop it or name another folder"
             )))
         }
@@ -199,14 +199,14 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
     if xxh3_64(&value) == checksum { Ok(value) } else { damaged("its checksum is wrong") }
 }
 
-/// Renames what cannot be used, so that its name is free.
-fn move_away(path: &Path, problem: &io::Error) -> Trouble {
+/// Renames a damaged file, so that its name can be used again.
+fn quarantine(path: &Path, problem: &io::Error) -> ExchangeError {
     let mut places = (1..).map(|number: u32| path.with_extension(format!("damaged-{number}")));
     let place = places.find(|place| fs::symlink_metadata(place).is_err()).unwrap_or_default();
     let moved = fs::rename(path, &place);
     let path = path.display();
     let place = place.display();
-    Trouble::new(match moved {
+    ExchangeError::new(match moved {
         Ok(()) => format!("{path} is damaged ({problem}): it is computed again; the old file is now {place}"),
         Err(error) => format!("{path} is damaged ({problem}) and cannot be renamed ({error}): remove it"),
     })

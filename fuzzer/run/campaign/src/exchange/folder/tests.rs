@@ -15,9 +15,9 @@ fn one_process_uses_a_folder_and_the_next_finds_its_values() {
     let scratch = Scratch::new();
     let mut first = Folder::open(&scratch.0).unwrap();
     first.put("results-1", "0", b"kept").unwrap();
-    let Err(trouble) = Folder::open(&scratch.0) else { panic!("two have it") };
+    let Err(error) = Folder::open(&scratch.0) else { panic!("two have it") };
     let wanted = format!("is in use by another misrule (process {})", std::process::id());
-    assert!(trouble.text.contains(&wanted), "{trouble}");
+    assert!(error.text.contains(&wanted), "{error}");
     drop(first);
     assert_eq!(Folder::open(&scratch.0).unwrap().get("results-1", "0"), Ok(Some(b"kept".to_vec())));
 }
@@ -98,10 +98,10 @@ fn damaged_files_are_named_and_can_be_put_again() {
         if number % 3 != 0 {
             match folder.get("results-1", &name) {
                 Ok(read) => assert_eq!(read.as_ref(), Some(&value), "{dice}"),
-                Err(trouble) => {
+                Err(error) => {
                     named += 1;
-                    assert!(trouble.text.contains(path.to_str().unwrap()), "{trouble}");
-                    assert!(trouble.text.contains("it is computed again"), "{trouble}");
+                    assert!(error.text.contains(path.to_str().unwrap()), "{error}");
+                    assert!(error.text.contains("it is computed again"), "{error}");
                 }
             }
         }
@@ -130,8 +130,8 @@ fn a_full_disk_loses_nothing() {
     };
     let mut folder = Folder::open(Path::new(&path)).unwrap();
     assert_eq!(folder.put("results-1", "0", b"small"), Ok(Put::First));
-    let trouble = folder.put("results-1", "1", &vec![1; 100_000]).unwrap_err();
-    assert!(trouble.text.starts_with("cannot write ") && trouble.text.contains("results-1/1: "), "{trouble}");
+    let error = folder.put("results-1", "1", &vec![1; 100_000]).unwrap_err();
+    assert!(error.text.starts_with("cannot write ") && error.text.contains("results-1/1: "), "{error}");
     assert_eq!(folder.get("results-1", "1"), Ok(None));
     assert_eq!(folder.put("results-1", "1", b"smaller"), Ok(Put::First), "nothing is in the way");
     assert_eq!(folder.get("results-1", "0"), Ok(Some(b"small".to_vec())));

@@ -3,18 +3,18 @@
 //! Each group is a hash `misrule:{CAMPAIGN}:GROUP`, and each claim a string `misrule:{CAMPAIGN}:claim:NAME` that expires. The
 //! braces put all keys of a campaign into one slot of a cluster.
 
-use super::{Exchange, Put, Trouble, check_names, is_name, only_names};
+use super::{Exchange, ExchangeError, Put, check_names, is_name, only_names};
 use redis::{Client, Cmd, Connection, ErrorKind, FromRedisValue, RedisError, RedisResult, cmd};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, RandomState};
 use std::time::{Duration, Instant};
 
-/// How long the server may take for anything.
-const PATIENCE: Duration = Duration::from_secs(5);
-/// Connections are at least so far apart.
+/// The timeout for connecting, reading and writing.
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// The least time between two attempts to connect.
 const RECONNECT_AFTER: Duration = Duration::from_secs(1);
-/// After a failure the server is left alone for this many times the time that the failure took.
-const RESTS: u32 = 5;
+/// After a failed call, the backoff is this many times the call's duration.
+const BACKOFF_FACTOR: u32 = 5;
 /// An abandoned campaign vanishes after 30 days.
 const GROUP_MILLISECONDS: u64 = 30 * 24 * 60 * 60 * 1_000;
 const CLAIM_MILLISECONDS: u64 = 30_000;
@@ -26,7 +26,7 @@ redis.call('PEXPIRE', KEYS[1], ARGV[3])
 if first == 1 then return 'first' end
 return redis.call('HGET', KEYS[1], ARGV[1]) == ARGV[2] and 'same' or 'different'";
 
-/// A claim begins with its owner.
+/// The value of a claim starts with its owner's ID.
 const CLAIM: &str = "
 local held = redis.call('GET', KEYS[1])
 if held and held:sub(1, #ARGV[1]) ~= ARGV[1] then return 0 end
@@ -36,16 +36,16 @@ return 1";
 /// A campaign on a server that supervisors of several machines share.
 pub struct Redis {
     client: Client,
-    /// What all keys of the campaign begin with.
+    /// The prefix of all keys of the campaign.
     prefix: String,
-    /// Tells this supervisor from the others.
+    /// A random ID of this supervisor.
     owner: String,
-    patience: Duration,
+    timeout: Duration,
     connection: Option<Connection>,
-    /// When it was last tried to connect.
+    /// The time of the last attempt to connect.
     tried: Instant,
-    /// Why there is no connection, and until when no other is tried.
-    lost: Option<(Instant, Trouble)>,
+    /// The end of the backoff, and the error that caused it.
+    lost: Option<(Instant, ExchangeError)>,
 }
 
 impl Redis {
@@ -53,13 +53,13 @@ impl Redis {
     ///
     /// # Errors
     /// The address is wrong, or the server cannot be used. No message shows a password.
-    pub fn connect(address: &str) -> Result<Self, Trouble> {
+    pub fn connect(address: &str) -> Result<Self, ExchangeError> {
         let (client, campaign) = parse(address)?;
         let mut redis = Self {
             client,
             prefix: format!("misrule:{{{campaign}}}:"),
             owner: format!("{:016x} ", RandomState::new().hash_one(std::process::id())),
-            patience: PATIENCE,
+            timeout: TIMEOUT,
             connection: None,
             tried: now(),
             lost: None,
@@ -69,18 +69,18 @@ impl Redis {
     }
 
     /// The key of a group.
-    fn key(&self, group: &str) -> Result<String, Trouble> {
+    fn key(&self, group: &str) -> Result<String, ExchangeError> {
         check_names(&[group])?;
         Ok(format!("{}{group}", self.prefix))
     }
 
     /// Runs a command, on a new connection if the last one is lost.
-    fn ask<T: FromRedisValue>(&mut self, command: &Cmd) -> Result<T, Trouble> {
+    fn ask<T: FromRedisValue>(&mut self, command: &Cmd) -> Result<T, ExchangeError> {
         let start = now();
-        if let Some((until, trouble)) = &self.lost
+        if let Some((until, described)) = &self.lost
             && start < *until
         {
-            return Err(trouble.clone());
+            return Err(described.clone());
         }
         let connection = match self.connection.take() {
             Some(connection) => Ok(connection),
@@ -94,32 +94,32 @@ impl Redis {
             answer
         });
         answer.map_err(|error| {
-            let trouble = self.trouble(&error);
+            let described = self.describe(&error);
             if self.connection.is_none() {
-                // A server that hangs may not take most of the supervisor's time.
-                let rested = start + start.elapsed() * (1 + RESTS);
-                self.lost = Some((rested.max(self.tried + RECONNECT_AFTER), trouble.clone()));
+                // Back off, so that a hanging server cannot take most of the supervisor's time.
+                let backoff_end = start + start.elapsed() * (1 + BACKOFF_FACTOR);
+                self.lost = Some((backoff_end.max(self.tried + RECONNECT_AFTER), described.clone()));
             }
-            trouble
+            described
         })
     }
 
     fn open(&mut self, start: Instant) -> RedisResult<Connection> {
         self.tried = start;
-        let connection = self.client.get_connection_with_timeout(self.patience)?;
-        connection.set_read_timeout(Some(self.patience))?;
-        connection.set_write_timeout(Some(self.patience))?;
+        let connection = self.client.get_connection_with_timeout(self.timeout)?;
+        connection.set_read_timeout(Some(self.timeout))?;
+        connection.set_write_timeout(Some(self.timeout))?;
         Ok(connection)
     }
 
-    fn trouble(&self, error: &RedisError) -> Trouble {
+    fn describe(&self, error: &RedisError) -> ExchangeError {
         let server = self.client.get_connection_info().addr();
         let refused = error.kind() == ErrorKind::AuthenticationFailed;
-        // A server that does not know the command for passwords repeats it with the password.
+        // Do not quote the error: a server that does not know `AUTH` echoes the command with the password.
         let text = if refused || error.code() == Some("NOAUTH") {
             format!("Redis at {server} refuses the password, or wants one: redis://:PASSWORD@HOST/CAMPAIGN")
         } else if error.is_timeout() {
-            format!("Redis at {server} does not answer within {:?}", self.patience)
+            format!("Redis at {server} does not answer within {:?}", self.timeout)
         } else if let Some((node, _)) = error.redirect_node() {
             format!("Redis at {server} is part of a cluster, and {node} has this campaign: name that node")
         } else if error.is_io_error() {
@@ -127,9 +127,9 @@ impl Redis {
         } else {
             format!("Redis at {server} refuses a command: {error}")
         };
-        // A timeout has the error number of a shortage of processes.
+        // A timeout is `EAGAIN`, which `is_shortage` would mistake for a shortage of processes.
         let is_shortage = !error.is_timeout() && io_cause(error).is_some_and(misrule_host::exit::is_shortage);
-        Trouble { text, is_shortage }
+        ExchangeError { text, is_shortage }
     }
 }
 
@@ -139,7 +139,7 @@ fn io_cause(error: &RedisError) -> Option<&std::io::Error> {
 }
 
 impl Exchange for Redis {
-    fn put(&mut self, group: &str, name: &str, value: &[u8]) -> Result<Put, Trouble> {
+    fn put(&mut self, group: &str, name: &str, value: &[u8]) -> Result<Put, ExchangeError> {
         check_names(&[name])?;
         let key = self.key(group)?;
         let mut command = cmd("EVAL");
@@ -152,30 +152,30 @@ impl Exchange for Redis {
         })
     }
 
-    fn names(&mut self, group: &str) -> Result<BTreeSet<String>, Trouble> {
+    fn names(&mut self, group: &str) -> Result<BTreeSet<String>, ExchangeError> {
         let key = self.key(group)?;
         self.ask(cmd("HKEYS").arg(key)).map(only_names)
     }
 
-    fn get(&mut self, group: &str, name: &str) -> Result<Option<Vec<u8>>, Trouble> {
+    fn get(&mut self, group: &str, name: &str) -> Result<Option<Vec<u8>>, ExchangeError> {
         check_names(&[name])?;
         let key = self.key(group)?;
         self.ask(cmd("HGET").arg(key).arg(name))
     }
 
-    fn remove(&mut self, group: &str) -> Result<(), Trouble> {
+    fn remove(&mut self, group: &str) -> Result<(), ExchangeError> {
         let key = self.key(group)?;
         self.ask(cmd("UNLINK").arg(key))
     }
 
-    fn claim(&mut self, name: &str, note: &str) -> Result<bool, Trouble> {
+    fn claim(&mut self, name: &str, note: &str) -> Result<bool, ExchangeError> {
         let key = format!("{}claim:{name}", self.prefix);
         let mut command = cmd("EVAL");
         command.arg(CLAIM).arg(1).arg(key).arg(&self.owner).arg(note).arg(CLAIM_MILLISECONDS);
         self.ask(&command)
     }
 
-    fn claims(&mut self) -> Result<BTreeMap<String, String>, Trouble> {
+    fn claims(&mut self) -> Result<BTreeMap<String, String>, ExchangeError> {
         let prefix = format!("{}claim:", self.prefix);
         let mut keys: Vec<String> = Vec::new();
         let mut cursor = 0_u64;
@@ -206,7 +206,7 @@ impl Exchange for Redis {
     }
 
     fn wait_at_most(&mut self, time: Duration) {
-        self.patience = time;
+        self.timeout = time;
         self.connection = self.connection.take().filter(|connection| {
             connection
                 .set_read_timeout(Some(time))
@@ -218,9 +218,11 @@ impl Exchange for Redis {
 
 /// The server and the name of the campaign. No message repeats a part of the address: in a wrong one, the password can be
 /// anywhere.
-fn parse(address: &str) -> Result<(Client, String), Trouble> {
+fn parse(address: &str) -> Result<(Client, String), ExchangeError> {
     let wrong = |what: &str| {
-        Trouble::new(format!("{what}: write redis://HOST/CAMPAIGN or redis://:PASSWORD@HOST:PORT/CAMPAIGN"))
+        ExchangeError::new(format!(
+            "{what}: write redis://HOST/CAMPAIGN or redis://:PASSWORD@HOST:PORT/CAMPAIGN"
+        ))
     };
     let url = redis::parse_redis_url(address).filter(|url| !url.scheme().ends_with("unix"));
     let mut url = url.ok_or_else(|| wrong("this is not the address of a Redis server"))?;
@@ -231,17 +233,19 @@ fn parse(address: &str) -> Result<(Client, String), Trouble> {
     }
     if matches!(url.scheme(), "rediss" | "valkeys") && !cfg!(feature = "tls") {
         let how = "build it with `--features misrule/tls`";
-        return Err(Trouble::new(format!("this misrule cannot encrypt its connection to Redis: {how}")));
+        return Err(ExchangeError::new(format!(
+            "this misrule cannot encrypt its connection to Redis: {how}"
+        )));
     }
-    // They would choose a database, and a protocol whose errors repeat the password.
+    // The path would select a database, and the query could select a protocol whose errors echo the password.
     url.set_path("");
     url.set_query(None);
     let client = Client::open(url).map_err(|_| wrong("the address has a wrong host or password"))?;
     Ok((client, campaign))
 }
 
-/// Whether the server has answered, and the connection can be used again. One that has become a replica is left: its name
-/// may stand for another server now.
+/// Whether the server answered with an error, so that the connection can be reused. `READONLY` is an
+/// exception: the server has become a replica, and its host name may now resolve to another server.
 fn is_refusal(error: &RedisError) -> bool {
     error.code().is_some_and(|code| code != "READONLY")
 }

@@ -79,7 +79,7 @@ fn hurry(redis: &mut Redis) {
     redis.lost = None;
 }
 
-fn error<T>(result: Result<T, Trouble>) -> String {
+fn error<T>(result: Result<T, ExchangeError>) -> String {
     result.err().expect("an error").text
 }
 
@@ -163,23 +163,23 @@ fn a_frozen_server_fails_calls_and_is_used_again() {
     let mut supervisors = [server.connect(), server.connect()];
     for redis in &mut supervisors {
         // Short, since the test waits for it; everything that must succeed has the usual time.
-        redis.patience = Duration::from_millis(50);
+        redis.timeout = Duration::from_millis(50);
         let connection = redis.connection.as_ref().unwrap();
-        connection.set_read_timeout(Some(redis.patience)).unwrap();
-        connection.set_write_timeout(Some(redis.patience)).unwrap();
+        connection.set_read_timeout(Some(redis.timeout)).unwrap();
+        connection.set_write_timeout(Some(redis.timeout)).unwrap();
     }
     server.signal(Signal::STOP);
     // One waits for the answer, the other until the value is sent, and then both for a new connection.
     for (redis, size) in supervisors.iter_mut().zip([1, 20_000_000]) {
         for _ in 0..2 {
-            let trouble = error(redis.put("results-1", "0", &vec![7; size]));
-            assert!(trouble.ends_with("does not answer within 50ms"), "{trouble}");
+            let error = error(redis.put("results-1", "0", &vec![7; size]));
+            assert!(error.ends_with("does not answer within 50ms"), "{error}");
             hurry(redis);
         }
     }
     server.signal(Signal::CONT);
     for (redis, name) in supervisors.iter_mut().zip(["1", "2"]) {
-        redis.patience = PATIENCE;
+        redis.timeout = TIMEOUT;
         assert_eq!(redis.put("results-1", name, b"value"), Ok(Put::First));
         assert_eq!(redis.get("results-1", name), Ok(Some(b"value".to_vec())));
     }
@@ -191,8 +191,8 @@ fn a_refused_command_keeps_the_connection() {
     let server = Server::start(&[]);
     let mut redis = server.connect();
     redis.ask::<()>(cmd("SET").arg("misrule:{nightly}:results-1").arg("foreign")).unwrap();
-    let trouble = error(redis.put("results-1", "0", b"value"));
-    assert!(trouble.contains("refuses a command") && trouble.contains("wrong kind of value"), "{trouble}");
+    let error = error(redis.put("results-1", "0", b"value"));
+    assert!(error.contains("refuses a command") && error.contains("wrong kind of value"), "{error}");
     assert_eq!(redis.put("results-2", "0", b"value"), Ok(Put::First));
 }
 
@@ -203,16 +203,16 @@ fn passwords_are_used_and_never_shown() {
     let with = |password: &str| format!("redis://{password}127.0.0.1:{}/nightly", server.port);
     behaves(&mut Redis::connect(&with(":top%2Fsecret@")).unwrap());
     for password in ["", ":secret@", "secret@", "someone:secret@"] {
-        let trouble = error(Redis::connect(&with(password)));
-        assert!(trouble.contains("refuses the password, or wants one"), "{trouble}");
-        assert!(!trouble.contains("secret"), "{trouble}");
+        let error = error(Redis::connect(&with(password)));
+        assert!(error.contains("refuses the password, or wants one"), "{error}");
+        assert!(!error.contains("secret"), "{error}");
     }
     // Such a server repeats the command that it does not know, with the password.
     let server = Server::start(&["--rename-command", "AUTH", "x", "--rename-command", "HELLO", "y"]);
     for query in ["", "?protocol=resp3"] {
         let address = format!("redis://:secret@127.0.0.1:{}/nightly{query}", server.port);
-        let trouble = error(Redis::connect(&address));
-        assert!(trouble.contains("refuses the password") && !trouble.contains("secret"), "{trouble}");
+        let error = error(Redis::connect(&address));
+        assert!(error.contains("refuses the password") && !error.contains("secret"), "{error}");
     }
 }
 
@@ -236,9 +236,9 @@ fn wrong_addresses_are_refused_with_a_right_one_and_without_the_password() {
         "unix:///secret",
     ];
     for address in wrong {
-        let trouble = error(Redis::connect(address));
-        assert!(trouble.contains("redis://HOST/CAMPAIGN"), "{address}: {trouble}");
-        assert!(!trouble.contains("secret"), "{address}: {trouble}");
+        let error = error(Redis::connect(address));
+        assert!(error.contains("redis://HOST/CAMPAIGN"), "{address}: {error}");
+        assert!(!error.contains("secret"), "{address}: {error}");
     }
     #[cfg(not(feature = "tls"))]
     assert!(error(Redis::connect("rediss://host/a")).contains("--features misrule/tls"));

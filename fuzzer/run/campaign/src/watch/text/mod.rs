@@ -4,11 +4,11 @@ use misrule_files::status::{FailureStatus, Status};
 use misrule_report::Style;
 use misrule_report::terminal::{DIM, RED, clean, grouped};
 
-/// The block is never wider.
+/// The most columns of the block.
 const WIDTH_MAX: usize = 80;
-/// The block is never higher: failures take what is left.
+/// The most lines of the block. Failures fill the lines that remain.
 const LINES_MAX: usize = 9;
-/// Columns of the words at the left.
+/// The width of the labels at the left.
 const LABEL: usize = 11;
 /// Longer names are cut, so that the counts behind them stay visible.
 const NAME_MAX: usize = 32;
@@ -170,7 +170,7 @@ pub(crate) fn count(number: u64, what: &str) -> String {
     format!("{} {what}{}", short(number), if number == 1 { "" } else { "s" })
 }
 
-/// How many a second, or a minute if they are few. The first second is too short to tell.
+/// A rate per second, or per minute if it is low. `None` during the first second.
 pub(super) fn rate(count: u64, seconds: f64) -> Option<String> {
     let milliseconds = Some(u128::from(floor(seconds * 1_000.0))).filter(|time| *time >= 1_000)?;
     let per = |time: u128| u64::try_from(u128::from(count) * time / milliseconds).unwrap_or(u64::MAX);
@@ -193,7 +193,7 @@ pub fn duration(seconds: f64) -> String {
     if part == 0 { whole } else { format!("{whole} {part} {smaller}") }
 }
 
-/// The faults without which something does not happen: `with crash+drop`.
+/// The faults that a failure needs: `with crash+drop`.
 pub fn faults<'a>(words: impl Iterator<Item = &'a str>) -> String {
     let words: Vec<&str> = words.collect();
     if words.is_empty() { "without faults".to_owned() } else { format!("with {}", words.join("+")) }
@@ -221,7 +221,7 @@ fn floor(value: f64) -> u64 {
     value as u64
 }
 
-/// The columns that a text takes on a terminal, or more: some letters take two, none of ASCII does.
+/// An upper bound on the terminal columns of a text. Any character outside ASCII may take two.
 fn columns(text: &str) -> usize {
     text.chars().map(column).sum()
 }

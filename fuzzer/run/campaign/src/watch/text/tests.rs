@@ -144,8 +144,9 @@ warnings   3, the last: long\\u{1b}[2J\\nlong\\u{1b}[2J\\nlong\\u{1b}[2J\\nlong\
 fn a_line_has_the_same_for_logs() {
     assert_eq!(
         line(&failing()),
-        "2 h 14 min, 45 min left; 12.3 M executions (1,520/s); states: 20,361, 12 new in the last minute; failures: 2 \
-         new, 1 known; workers: 8, 190/s each, 2 restarts; minimizing recovers-after-heal: 7,913 -> 312 steps"
+        "2 h 14 min, 45 min left; 12.3 M executions (1,520/s); states: 20,361, 12 new in the last minute; \
+         failures: 2 new, 1 known; workers: 8, 190/s each, 2 restarts; minimizing recovers-after-heal: \
+         7,913 -> 312 steps"
     );
     assert!(!line(&huge()).contains(char::is_control));
 }

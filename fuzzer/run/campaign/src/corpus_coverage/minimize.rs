@@ -4,7 +4,7 @@
 //! every moment.
 
 use super::cover::cover;
-use super::{Member, Reach, Survey};
+use super::{CorpusCoverage, FileCoverage, GroupCoverage};
 use crate::coverage::file;
 use crate::options::Limits;
 use crate::pool::{FileJob, Outcome, run_file_jobs};
@@ -17,10 +17,10 @@ use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::Path;
 
-/// How large some files are.
+/// The total size of a set of files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Size {
-    /// How many they are.
+    /// The number of files.
     pub schedules: u64,
     /// Their steps on this build.
     pub steps: u64,
@@ -49,8 +49,8 @@ pub struct Minimized {
 
 /// A file that stays.
 struct Kept<'a> {
-    member: &'a Member,
-    /// What it is needed for.
+    member: &'a FileCoverage,
+    /// The prefix of its points that the cover needs.
     needed: &'a [(u32, u32)],
     /// The points that it is to record.
     records: BTreeSet<Point>,
@@ -61,7 +61,7 @@ impl Kept<'_> {
         self.needed.last().map_or(0, |(step, _)| *step)
     }
 
-    /// Whether the file is as it would be written.
+    /// Whether the file needs no rewrite.
     fn is_current(&self) -> bool {
         let measured = &self.member.measured;
         !measured.is_repaired
@@ -70,7 +70,8 @@ impl Kept<'_> {
     }
 }
 
-/// Keeps other processes from minimizing a directory, as long as the result lives: each might remove what the other relies on.
+/// Locks a directory until the result is dropped. Two processes that minimize it at once might each remove
+/// files that the other relies on.
 pub fn lock(session: &Session<'_>, directory: &Path) -> Result<Option<File>, Error> {
     let file = File::open(session.at(directory)).ok();
     // Some file systems have no locks.
@@ -82,70 +83,78 @@ pub fn lock(session: &Session<'_>, directory: &Path) -> Result<Option<File>, Err
     }
 }
 
-/// Refuses a build that reaches under half of the points that some group records. It is probably broken, and minimizing
-/// would delete the schedules that reach them once it is fixed. New points make up for nothing: errors have points too.
-pub fn check_losses(directory: &Path, survey: &Survey) -> Result<(), Error> {
+/// Refuses a build that reaches under half of the points that some group records. The build is probably
+/// broken, and minimizing would delete schedules that are useful once it is fixed. New points do not offset
+/// lost ones, because error paths have points too.
+pub fn check_losses(directory: &Path, coverage: &CorpusCoverage) -> Result<(), Error> {
     // The points of a lens that is gone are on neither side of the comparison below.
-    if let Some(note) = survey.notes.first() {
+    if let Some(note) = coverage.notes.first() {
         let advice = "nothing was changed; if the loss is intended, pass --force";
         return Err(Error::Input(format!("{}: {note}, so {advice}", directory.display())));
     }
-    for reach in &survey.reaches {
-        let recorded: usize = reach.lenses.iter().map(|(_, _, recorded)| recorded).sum();
+    for covered in &coverage.groups {
+        let recorded: usize = covered.lenses.iter().map(|(_, _, recorded)| recorded).sum();
         let still_reached = |(lens, reached, recorded): &(String, usize, usize)| match &**lens {
             // Each build numbers the edges of its code anew, so only their counts compare.
             misrule_search::EDGES => *reached.min(recorded),
-            _ => recorded - reach.lost.iter().filter(|loss| loss.lens == *lens).count(),
+            _ => recorded - covered.lost.iter().filter(|loss| loss.lens == *lens).count(),
         };
-        let reached: usize = reach.lenses.iter().map(still_reached).sum();
+        let reached: usize = covered.lenses.iter().map(still_reached).sum();
         if 2 * reached < recorded {
             return Err(Error::Input(format!(
-                "{}: this build of `{}` reaches {reached} of the {recorded} points that the files record, so nothing \
-                 was changed. `corpus coverage` names the lost ones; if the loss is intended, pass --force",
+                "{}: this build of `{}` reaches {reached} of the {recorded} points that the files record, \
+                 so nothing was changed. `corpus coverage` names the lost ones; if the loss is intended, \
+                 pass --force",
                 directory.display(),
-                reach.group.target
+                covered.group.target
             )));
         }
     }
     Ok(())
 }
 
-/// Minimizes the files of a complete survey. Hold the [`lock`] from before the survey.
-pub fn minimize(session: &Session<'_>, survey: &Survey, limits: Limits) -> Result<Minimized, Error> {
+/// Minimizes a corpus whose files were all measured. Take the [`lock`] before measuring.
+pub fn minimize(
+    session: &Session<'_>,
+    coverage: &CorpusCoverage,
+    limits: Limits,
+) -> Result<Minimized, Error> {
     let mut done = Minimized::default();
     let bytes = |path: &Path| session.at(path).metadata().map_or(0, |file| file.len());
-    for reach in &survey.reaches {
-        // What is reached only through a link is not safe: its file may be one that goes.
-        let is_fixed = |Member { path, measured: it, .. }: &&Member| {
+    for covered in &coverage.groups {
+        // These files stay unchanged, and the cover does not rely on them. A link is among them because its
+        // target may be removed.
+        let is_fixed = |FileCoverage { path, measured: it, .. }: &&FileCoverage| {
             it.is_test
                 || it.has_notes
                 || it.failure.is_some()
                 || session.at(path).is_symlink()
-                || reach.points.is_empty()
+                || covered.points.is_empty()
         };
-        let (fixed, free): (Vec<&Member>, Vec<_>) = reach.members.iter().partition(is_fixed);
-        for Member { path, measured, .. } in &reach.members {
+        let (fixed, free): (Vec<&FileCoverage>, Vec<_>) = covered.members.iter().partition(is_fixed);
+        for FileCoverage { path, measured, .. } in &covered.members {
             done.before.add(measured.steps, bytes(path));
         }
         // A campaign may use any subdirectory as its corpus, so each keeps its own coverage.
-        let mut directories: BTreeMap<_, Vec<&Member>> = BTreeMap::new();
+        let mut directories: BTreeMap<_, Vec<&FileCoverage>> = BTreeMap::new();
         for member in free {
             directories.entry(member.path.parent()).or_default().push(member);
         }
         let mut kept = Vec::new();
         for members in directories.values() {
-            let (needed, needless) = choose(reach, members);
+            let (needed, needless) = choose(covered, members);
             kept.extend(needed);
             done.problems.extend(needless.iter().filter_map(|member| remove(session, &member.path)));
         }
         let (current, stale): (Vec<_>, Vec<_>) = kept.iter().partition(|kept| kept.is_current());
-        let mut unchanged: Vec<&Member> =
+        let mut unchanged: Vec<&FileCoverage> =
             fixed.into_iter().chain(current.iter().map(|kept| kept.member)).collect();
-        let has_processes =
-            vec![session.target(&reach.group.target)?.capabilities().starts_programs; stale.len()];
-        let job =
-            |at: usize| FileJob::measure(&reach.how, &stale[at].member.path, Some(stale[at].records.clone()));
-        run_file_jobs(session, limits, &has_processes, &job, &mut |at, outcome, _| {
+        let starts_programs =
+            vec![session.target(&covered.group.target)?.capabilities().starts_programs; stale.len()];
+        let job = |at: usize| {
+            FileJob::measure(&covered.how, &stale[at].member.path, Some(stale[at].records.clone()))
+        };
+        run_file_jobs(session, limits, &starts_programs, &job, &mut |at, outcome, _| {
             let Kept { member, .. } = stale[at];
             // Nodes that are processes may do something else the second time.
             let text = if let Ok(Outcome::Measured(Ok(measured))) = outcome { measured.text } else { None };
@@ -159,7 +168,7 @@ pub fn minimize(session: &Session<'_>, survey: &Survey, limits: Limits) -> Resul
             }
             Ok(())
         })?;
-        for Member { path, measured, .. } in unchanged {
+        for FileCoverage { path, measured, .. } in unchanged {
             done.after.add(measured.steps, bytes(path));
         }
     }
@@ -167,10 +176,13 @@ pub fn minimize(session: &Session<'_>, survey: &Survey, limits: Limits) -> Resul
 }
 
 /// The files to keep, and the others. A point stays recorded where it is, so that few files change.
-fn choose<'a>(reach: &Reach, members: &[&'a Member]) -> (Vec<Kept<'a>>, Vec<&'a Member>) {
+fn choose<'a>(
+    covered: &GroupCoverage,
+    members: &[&'a FileCoverage],
+) -> (Vec<Kept<'a>>, Vec<&'a FileCoverage>) {
     let lengths =
-        cover(&members.iter().map(|member| &member.reached[..]).collect::<Vec<_>>(), reach.points.len());
-    let points = |needed: &'a [(u32, u32)]| needed.iter().map(|(_, point)| reach.points[*point as usize]);
+        cover(&members.iter().map(|member| &member.reached[..]).collect::<Vec<_>>(), covered.points.len());
+    let points = |needed: &'a [(u32, u32)]| needed.iter().map(|(_, point)| covered.points[*point as usize]);
     let mut kept = Vec::new();
     let mut needless = Vec::new();
     for (member, length) in members.iter().copied().zip(lengths) {

@@ -1,4 +1,4 @@
-//! Adds the finds of a campaign to its coverage corpus.
+//! Adds a campaign's finds, the schedules that reached new coverage, to its coverage corpus.
 
 use super::OWN;
 use super::file::{self, Writer};
@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Writing takes the supervisor this long at a time, and this long at the end of a campaign.
+/// How long the supervisor may spend writing: per call, and at the end of a campaign.
 const WRITE_FOR: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 /// After a failed write, the next is tried this much later.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
@@ -31,10 +31,11 @@ pub struct Growth {
 }
 
 /// Writes finds, and holds those that could not be written yet.
-pub(crate) struct Keeper<'a> {
+pub(crate) struct CorpusWriter<'a> {
     plan: &'a Plan<'a>,
     path: PathBuf,
-    /// Whether the campaign has read the seeds. Otherwise its finds are hardly new, and are dropped.
+    /// Whether the campaign has read the seeds. If not, the corpus probably covers its finds already, so they
+    /// are dropped.
     knows_corpus: bool,
     waiting: VecDeque<Find>,
     /// When the last write failed, and why.
@@ -42,7 +43,7 @@ pub(crate) struct Keeper<'a> {
     growth: Growth,
 }
 
-impl<'a> Keeper<'a> {
+impl<'a> CorpusWriter<'a> {
     pub(crate) fn new(
         session: &Session<'_>,
         plan: &'a Plan<'a>,
@@ -56,7 +57,7 @@ impl<'a> Keeper<'a> {
         Self { plan, path, knows_corpus, waiting: VecDeque::new(), failed: None, growth }
     }
 
-    /// Takes finds, and writes for a moment. Returns a warning if that fails.
+    /// Queues finds, and writes as many as time allows. Returns a warning when writing starts to fail.
     pub(crate) fn add(&mut self, finds: Vec<Find>) -> Option<String> {
         self.waiting.extend(finds.into_iter().filter(|_| self.knows_corpus));
         if self.failed.as_ref().is_some_and(|(since, _)| since.elapsed() < RETRY_AFTER) {
@@ -68,7 +69,7 @@ impl<'a> Keeper<'a> {
         Some(format!("{why}; new schedules wait in memory"))
     }
 
-    /// Writes the last finds. It is an error if some are lost to a corpus that the user has named.
+    /// Writes the remaining finds. A failed write is an error only if the user named the corpus.
     pub(crate) fn finish(mut self, finds: Vec<Find>) -> (Growth, Option<Error>) {
         let is_named = self.plan.options.corpus.is_some();
         self.waiting.extend(finds.into_iter().filter(|_| self.knows_corpus));

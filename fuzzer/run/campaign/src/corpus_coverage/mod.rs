@@ -1,4 +1,5 @@
-//! Executes each file of a coverage corpus, and tells what they reach and what they no longer reach.
+//! Measures a whole coverage corpus: the points that its files reach, and the recorded points that they no
+//! longer reach.
 
 mod cover;
 mod minimize;
@@ -17,51 +18,51 @@ use misrule_world::Target;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// What one file reaches.
-struct Member {
+/// The coverage of one file.
+struct FileCoverage {
     path: PathBuf,
-    /// Points by their positions in [`Reach::points`], each after its step.
+    /// Pairs of a step and an index into [`GroupCoverage::points`].
     reached: Vec<(u32, u32)>,
     measured: Measured,
 }
 
 /// A recorded point that no file reaches any more.
 #[derive(Clone, Debug)]
-pub struct Loss {
+pub struct LostPoint {
     /// Its lens.
     pub lens: String,
-    /// A file that reached it, and the line of that step.
+    /// A file that records the point.
     pub file: PathBuf,
-    /// The line.
+    /// The line of the step that reached the point.
     pub line: usize,
     /// Its name, if it is a goal.
     pub goal: Option<&'static str>,
 }
 
-/// What the files of one group reach.
-pub struct Reach {
+/// The coverage of the files of one group.
+pub struct GroupCoverage {
     /// The group.
     pub group: Group,
     /// Each lens, with how many points the files reach, and how many they record.
     pub lenses: Vec<(String, usize, usize)>,
     /// The goals that they reach, and the others.
     pub goals: (Vec<&'static str>, Vec<&'static str>),
-    /// What they record and do not reach.
-    pub lost: Vec<Loss>,
+    /// The points that the files record but no longer reach.
+    pub lost: Vec<LostPoint>,
     /// How many files there are, and how many of them were repaired or cut.
     pub files: (usize, usize),
     /// Their steps.
     pub steps: u64,
     points: Vec<Point>,
-    members: Vec<Member>,
+    members: Vec<FileCoverage>,
     how: Measure,
 }
 
-/// What a coverage corpus reaches on this build.
+/// The coverage of a corpus on this build.
 #[derive(Default)]
-pub struct Survey {
-    /// By group.
-    pub reaches: Vec<Reach>,
+pub struct CorpusCoverage {
+    /// The coverage of each group.
+    pub groups: Vec<GroupCoverage>,
     /// Why files are not used, one line for each.
     pub unused: Vec<String>,
     /// The files that fail, one line for each.
@@ -70,7 +71,7 @@ pub struct Survey {
     pub notes: Vec<String>,
 }
 
-impl Survey {
+impl CorpusCoverage {
     /// Executes all files below `directory`. `lens` replaces the lenses that they name. Ctrl-C leaves it incomplete.
     pub fn of(
         session: &mut Session<'_>,
@@ -83,7 +84,7 @@ impl Survey {
             let text = "no schedule there; `fuzz --corpus DIR` makes a coverage corpus";
             return Err(Error::Input(format!("{}: {text}", directory.display())));
         }
-        let mut survey = Self::default();
+        let mut coverage = Self::default();
         let mut groups: BTreeMap<Group, (Vec<PathBuf>, BTreeSet<String>)> = BTreeMap::new();
         for path in paths {
             match group_of(session, &path) {
@@ -93,23 +94,24 @@ impl Survey {
                     all.extend(lenses);
                 }
                 Err(error @ Error::Write(_)) => return Err(error),
-                Err(error) => survey.unused.push(error.to_string()),
+                Err(error) => coverage.unused.push(error.to_string()),
             }
         }
         for (group, (paths, lenses)) in groups {
-            let named = lens.map(str::to_owned).or_else(|| survey.usable(session, &group, &paths[0], lenses));
+            let named =
+                lens.map(str::to_owned).or_else(|| coverage.usable(session, &group, &paths[0], lenses));
             match Measure::new(session, group, &paths[0], named.as_deref()) {
-                Ok(how) => survey.add(session, how, &paths, limits)?,
+                Ok(how) => coverage.add(session, how, &paths, limits)?,
                 Err(error @ Error::Usage(_)) if lens.is_some() => return Err(error),
                 Err(error) => {
-                    survey.unused.extend(paths.iter().map(|path| format!("{}: {error}", path.display())));
+                    coverage.unused.extend(paths.iter().map(|path| format!("{}: {error}", path.display())));
                 }
             }
         }
-        Ok(survey)
+        Ok(coverage)
     }
 
-    /// Those of these lenses that this build has, joined by commas.
+    /// The lenses among `lenses` that this build has, joined by commas.
     fn usable(
         &mut self,
         session: &Session<'_>,
@@ -156,7 +158,7 @@ impl Survey {
                         let reached = std::mem::take(&mut measured.reached);
                         let reached =
                             reached.into_iter().map(|(step, point)| (step, number(point))).collect();
-                        members.insert(at, Member { path: path.clone(), reached, measured });
+                        members.insert(at, FileCoverage { path: path.clone(), reached, measured });
                     }
                     Ok(Outcome::Measured(Err(problem))) => self.unused.push(problem),
                     Ok(Outcome::Tested(_)) => {
@@ -167,19 +169,24 @@ impl Survey {
                 Ok(())
             },
         )?;
-        let members: Vec<Member> = members.into_values().collect();
-        for Member { path, measured, .. } in members.iter().filter(|member| !member.measured.is_test) {
+        let members: Vec<FileCoverage> = members.into_values().collect();
+        for FileCoverage { path, measured, .. } in members.iter().filter(|member| !member.measured.is_test) {
             self.failing
                 .extend(measured.failure.iter().map(|why| format!("{} fails: {why}", path.display())));
         }
         self.unused.sort();
-        self.reaches.push(Reach::new(target, how, &numbers, members));
+        self.groups.push(GroupCoverage::new(target, how, &numbers, members));
         Ok(())
     }
 }
 
-impl Reach {
-    fn new(target: &Target, how: Measure, numbers: &BTreeMap<Point, u32>, members: Vec<Member>) -> Self {
+impl GroupCoverage {
+    fn new(
+        target: &Target,
+        how: Measure,
+        numbers: &BTreeMap<Point, u32>,
+        members: Vec<FileCoverage>,
+    ) -> Self {
         let mut recorded = BTreeMap::new();
         for member in &members {
             for (point, line) in &member.measured.recorded {
@@ -192,7 +199,7 @@ impl Reach {
         };
         let names =
             if how.lenses.iter().any(|lens| lens == GOALS) { goals::names(target) } else { Vec::new() };
-        let loss = |(point, (file, line)): (&Point, &(&PathBuf, usize))| Loss {
+        let loss = |(point, (file, line)): (&Point, &(&PathBuf, usize))| LostPoint {
             lens: lens_of(point).clone(),
             file: (*file).clone(),
             line: *line,

@@ -1,4 +1,5 @@
-//! Picks few and short schedules that reach all points: greedy weighted set cover, then each is cut to what only it reaches.
+//! Picks a few short schedules that reach all coverage points, by greedy weighted set cover. Each schedule is
+//! then cut after the last point that only it reaches.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -6,11 +7,12 @@ use std::collections::BinaryHeap;
 /// A schedule costs this many steps beside its own, so that few long ones win over many short ones.
 const OVERHEAD: u64 = 1_000;
 
-/// The points of one schedule, each once, after the number of the step that first reaches it, in the order of steps. Points are
-/// numbered from 0.
+/// The distinct points of one schedule, as pairs of the first step that reaches the point and the point's
+/// index, ordered by step.
 pub(super) type Reached = [(u32, u32)];
 
-/// For each schedule, how many of its points are needed: a prefix, or none. A cover that this has made stays as it is.
+/// For each schedule, the length of the prefix of its points that is needed; 0 drops the schedule. Covering
+/// the result again changes nothing.
 pub(super) fn cover(schedules: &[&Reached], points: usize) -> Vec<usize> {
     let mut kept = greedy(schedules, points);
     let mut counts = count(kept.iter().map(|at| schedules[*at]), points);
@@ -46,14 +48,14 @@ fn greedy(schedules: &[&Reached], points: usize) -> Vec<usize> {
     let is_needed = |at: usize| schedules[at].iter().any(|(_, point)| counts[*point as usize] == 1);
     let mut covered = vec![false; points];
     let mut kept = Vec::new();
-    let worth = |at: usize, covered: &[bool]| {
+    let score = |at: usize, covered: &[bool]| {
         let new = schedules[at].iter().filter(|(_, point)| !covered[*point as usize]).count() as u64;
         (is_needed(at), (new << 24).div_ceil(steps(schedules[at]) + OVERHEAD), Reverse(at))
     };
-    let mut heap: BinaryHeap<_> = (0..schedules.len()).map(|at| worth(at, &covered)).collect();
-    // Worth only falls, so it is computed again only at the top.
+    let mut heap: BinaryHeap<_> = (0..schedules.len()).map(|at| score(at, &covered)).collect();
+    // A schedule's score can only fall, so it is recomputed only at the top of the heap.
     while let Some((.., Reverse(at))) = heap.pop() {
-        let now = worth(at, &covered);
+        let now = score(at, &covered);
         if now.1 > 0 && heap.peek().is_some_and(|next| *next > now) {
             heap.push(now);
         } else if now.1 > 0 {

@@ -1,4 +1,4 @@
-//! What to do instead of resuming a campaign whose code has changed.
+//! Suggests a command for a campaign that cannot be resumed because its code has changed.
 
 use crate::coverage::OWN;
 use crate::options::Options;
@@ -10,7 +10,7 @@ use misrule_host::session::Session;
 use serde_json::Value;
 
 /// The command that starts a campaign with the same options from the schedules of this one, if it has kept any.
-pub(super) fn offer(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder) -> Option<String> {
+pub(super) fn restart_command(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder) -> Option<String> {
     let corpus = plan.options.corpus.clone().unwrap_or_else(|| folder.shown.join(OWN));
     session.at(&corpus).is_dir().then_some(())?;
     let set = resolve::stated(plan.target, &plan.setup.settings);

@@ -1,7 +1,8 @@
 //! The failures of a campaign: which have been seen, their numbers, and which are saved.
 //!
-//! Workers report failures in the order of the clock, and the campaign counts them in the order of its tasks. Only the second
-//! order gives numbers and files, so these are the same for any number of workers.
+//! Workers report failures in an order that depends on timing, while the campaign counts them in the order of
+//! its tasks. Only the second order assigns numbers and files, so these are the same for any number of
+//! workers.
 
 use misrule_engine::{Failure, Fingerprint};
 use misrule_files::failures::{Record, Saved, Saver, Slot};
@@ -21,14 +22,14 @@ pub(crate) struct Moment {
 }
 
 /// The first execution that was reported with a fingerprint.
-struct Sighting {
+struct FirstReport {
     found: Found,
     /// The length of the shortest schedule in a file.
     steps: usize,
     is_minimizing: bool,
 }
 
-/// A failure that counts.
+/// A failure that the campaign has counted and numbered.
 struct Entry {
     fingerprint: Fingerprint,
     execution: u64,
@@ -36,11 +37,11 @@ struct Entry {
     saved: Option<Saved>,
 }
 
-pub(super) struct Ledger<'a> {
+pub(super) struct FailureRegistry<'a> {
     saver: &'a Saver<'a>,
-    /// In the order in which they came.
-    sightings: Vec<Sighting>,
-    /// When each failing execution was first heard of, by its key.
+    /// In the order of arrival.
+    first_reports: Vec<FirstReport>,
+    /// When each failing execution was first reported, by its key.
     moments: BTreeMap<u64, Moment>,
     /// In the order of the campaign.
     entries: Vec<Entry>,
@@ -53,14 +54,14 @@ pub(super) struct Ledger<'a> {
     safe: BTreeSet<Fingerprint>,
 }
 
-impl<'a> Ledger<'a> {
+impl<'a> FailureRegistry<'a> {
     pub(super) fn new(saver: &'a Saver<'a>) -> Self {
         let names = saver.folder.failures();
         let read = |name: &String| Some((Name::parse(name)?, Record::read(&saver.folder.failure(name))));
         let earlier: Vec<_> = names.iter().filter_map(read).filter(|(name, _)| !name.is_pending()).collect();
         Self {
             saver,
-            sightings: Vec::new(),
+            first_reports: Vec::new(),
             moments: BTreeMap::new(),
             entries: Vec::new(),
             numbers: earlier.iter().map(|(name, _)| name.number).max().unwrap_or(0),
@@ -70,16 +71,16 @@ impl<'a> Ledger<'a> {
         }
     }
 
-    fn sighting(&mut self, fingerprint: Fingerprint) -> Option<&mut Sighting> {
-        self.sightings.iter_mut().find(|sighting| sighting.found.fingerprint == fingerprint)
+    fn first_report(&mut self, fingerprint: Fingerprint) -> Option<&mut FirstReport> {
+        self.first_reports.iter_mut().find(|first_report| first_report.found.fingerprint == fingerprint)
     }
 
     /// Notes a failing execution. Returns whether its fingerprint is new.
-    pub(super) fn see(&mut self, found: &Found, now: Moment) -> bool {
+    pub(super) fn note_reported(&mut self, found: &Found, now: Moment) -> bool {
         self.moments.entry(found.key).or_insert(now);
-        let is_new = self.sighting(found.fingerprint).is_none();
+        let is_new = self.first_report(found.fingerprint).is_none();
         if is_new {
-            self.sightings.push(Sighting {
+            self.first_reports.push(FirstReport {
                 found: found.clone(),
                 steps: found.choices.len(),
                 is_minimizing: false,
@@ -98,22 +99,22 @@ impl<'a> Ledger<'a> {
         if self.safe.contains(&found.fingerprint) {
             return Ok(());
         }
-        let Some(sighting) = self.sighting(found.fingerprint) else { return Ok(()) };
-        sighting.is_minimizing = true;
-        if choices.len() >= sighting.steps {
+        let Some(first_report) = self.first_report(found.fingerprint) else { return Ok(()) };
+        first_report.is_minimizing = true;
+        if choices.len() >= first_report.steps {
             return Ok(());
         }
-        sighting.steps = choices.len();
+        first_report.steps = choices.len();
         self.saver.of(found.seed, found.combination).keep(&found.violation, choices, MINIMIZED).map(drop)
     }
 
     /// The first execution of each fingerprint that was reported, whether its task has ended or not.
-    pub(super) fn sighted(&self) -> impl Iterator<Item = &Found> {
-        self.sightings.iter().map(|sighting| &sighting.found)
+    pub(super) fn reported(&self) -> impl Iterator<Item = &Found> {
+        self.first_reports.iter().map(|first_report| &first_report.found)
     }
 
     /// Numbers the failures that have no number yet, and queues them to be saved.
-    pub(super) fn admit(&mut self, failures: &[Failure], now: Moment) {
+    pub(super) fn register(&mut self, failures: &[Failure], now: Moment) {
         for failure in failures {
             let fingerprint = failure.fingerprint;
             let execution = failure.execution_found;
@@ -126,7 +127,7 @@ impl<'a> Ledger<'a> {
             }
             let found = Found::new(failure.violation.clone(), failure.found.clone(), execution, 0);
             let found = Found { seed: failure.seed, combination: failure.combination, ..found };
-            self.see(&found, now);
+            self.note_reported(&found, now);
             let is_first = self.entries.iter().all(|entry| entry.fingerprint != fingerprint);
             let (name, record) = self.take_earlier(failure, is_first).unzip();
             let record = record.flatten();
@@ -136,7 +137,7 @@ impl<'a> Ledger<'a> {
             let number = name.as_ref().map_or(self.numbers + 1, |name| name.number);
             self.numbers = self.numbers.max(number);
             self.entries.push(Entry { fingerprint, execution, number, saved: None });
-            // What is on disk stays, unless this schedule is better.
+            // Keep the files from before the resume, unless this schedule may be better.
             let is_final = |record: &Record| {
                 record.is_of(failure) && (record.minimal || record.steps_minimized < failure.minimized.len())
             };
@@ -171,9 +172,9 @@ impl<'a> Ledger<'a> {
             && self.safe.insert(failure.fingerprint)
         {
             self.saver.discard(&failure.violation);
-            if let Some(sighting) = self.sighting(failure.fingerprint) {
-                sighting.is_minimizing = false;
-                sighting.steps = saved.record.steps_minimized;
+            if let Some(first_report) = self.first_report(failure.fingerprint) {
+                first_report.is_minimizing = false;
+                first_report.steps = saved.record.steps_minimized;
             }
         }
         let own = (failure.fingerprint, failure.execution_found);
@@ -183,10 +184,11 @@ impl<'a> Ledger<'a> {
         }
     }
 
-    /// Forgets the failures of tasks beyond the end of the campaign: whether a worker got to them is chance.
+    /// Forgets the failures of tasks beyond the end of the campaign, because timing decides whether a worker
+    /// got to them.
     pub(super) fn drop_uncounted(&mut self) {
         let counted: BTreeSet<String> = self.entries.iter().map(|entry| id(entry.fingerprint)).collect();
-        self.sightings.retain(|sighting| counted.contains(&id(sighting.found.fingerprint)));
+        self.first_reports.retain(|first_report| counted.contains(&id(first_report.found.fingerprint)));
         for name in self.saver.folder.failures() {
             if Name::parse(&name).is_some_and(|name| name.is_pending() && !counted.contains(&name.id)) {
                 let _ = std::fs::remove_dir_all(self.saver.folder.failure(&name));
@@ -204,7 +206,7 @@ impl<'a> Ledger<'a> {
             let mut alike = self.entries.iter().filter(|entry| entry.fingerprint == fingerprint);
             alike.any(|entry| entry.saved.as_ref().is_some_and(|saved| !saved.record.known))
         };
-        let status = |Sighting { found, steps, is_minimizing }: &Sighting| FailureStatus {
+        let status = |FirstReport { found, steps, is_minimizing }: &FirstReport| FailureStatus {
             id: id(found.fingerprint),
             property: found.violation.property.clone(),
             count: tasks.seen(found.fingerprint).max(1),
@@ -214,7 +216,7 @@ impl<'a> Ledger<'a> {
             steps: *steps as u64,
             minimizing: *is_minimizing,
         };
-        let mut all: Vec<FailureStatus> = self.sightings.iter().map(status).collect();
+        let mut all: Vec<FailureStatus> = self.first_reports.iter().map(status).collect();
         for (name, record) in self.earlier.iter().filter_map(|(name, record)| Some((name, record.as_ref()?)))
         {
             if all.iter().all(|shown| shown.id != name.id) {
