@@ -209,7 +209,11 @@ fn facts(failure: &Failure, shown: usize, out: &mut String) {
     let from = grouped(failure.steps_found as u64);
     let replays =
         if all == 0 { "not checked by replays".to_owned() } else { format!("fails {same} of {all} times") };
-    section("minimized", &format!("from {from} to {size}{minimal}; {shown} shown; {replays}"), out);
+    if failure.minimal || failure.scheduled_steps() != failure.steps_found {
+        section("minimized", &format!("from {from} to {size}{minimal}; {shown} shown; {replays}"), out);
+    } else {
+        section("length", &format!("{size}, not minimized; {shown} shown; {replays}"), out);
+    }
     settings(failure, out);
 }
 
@@ -271,5 +275,19 @@ mod tests {
         let mut out = String::new();
         settings(&failure, &mut out);
         assert!(out.ends_with("\nshrunk     chunk=32 (was 40), nodes=2 (was 3)\n"), "{out}");
+    }
+
+    #[test]
+    fn a_schedule_as_found_is_not_called_minimized() {
+        for (number, minimal, expected) in [
+            (132, false, "\nlength     132 steps, not minimized; 1 shown;"),
+            (7, false, "\nminimized  from 132 to 7 steps, perhaps not minimal;"),
+            (1, true, "\nminimized  from 132 to 1 step; 1 shown;"),
+        ] {
+            let steps = vec![Step { number, ..Step::default() }];
+            let found = Failure { steps, steps_found: 132, minimal, ..Failure::default() };
+            let text = failure(&found, Style::Plain);
+            assert!(text.contains(expected), "{text}");
+        }
     }
 }

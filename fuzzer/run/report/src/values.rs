@@ -221,13 +221,17 @@ impl Step {
 impl Failure {
     /// The length of the schedule in words, with the length of its recovery if it has one.
     pub(crate) fn size(&self) -> String {
-        let last = |recovery| {
-            self.steps.iter().rfind(|step| step.recovery == recovery).map_or(0, |step| step.number)
-        };
-        match (last(false), last(true)) {
-            (steps, 0) => format!("{steps} steps"),
-            (steps, end) => format!("{steps} steps, then {} of recovery", end - steps),
+        let steps = self.scheduled_steps();
+        let size = if steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
+        match self.steps.iter().rfind(|step| step.recovery) {
+            Some(last) => format!("{size}, then {} of recovery", last.number - steps),
+            None => size,
         }
+    }
+
+    /// The number of steps that have a line in the schedule.
+    pub(crate) fn scheduled_steps(&self) -> usize {
+        self.steps.iter().rfind(|step| !step.recovery).map_or(0, |step| step.number)
     }
 }
 

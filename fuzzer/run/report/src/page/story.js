@@ -190,7 +190,9 @@ function drawAbout() {
         fact(
           "found",
           failure.steps_found > 0 &&
-            `in ${many(failure.steps_found, "step")}, minimized to ${size.toLocaleString("en")}${failure.minimal ? "" : " (perhaps not minimal)"}`,
+            (!failure.minimal && size === failure.steps_found
+              ? `in ${many(size, "step")}, not minimized`
+              : `in ${many(failure.steps_found, "step")}, minimized to ${size.toLocaleString("en")}${failure.minimal ? "" : " (perhaps not minimal)"}`),
         ),
         fact("replayed", failure.replayed[1] > 0 && `${failure.replayed[0]} of ${failure.replayed[1]} times`),
         code("contract", failure.contract),
