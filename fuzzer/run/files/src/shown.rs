@@ -41,6 +41,7 @@ pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabula
         sent: step.sent.iter().copied().map(message).collect(),
         taken: step.choice.and_then(taken),
         recovery: step.recovery,
+        is_cut_by_crash: step.is_cut_by_crash,
         from_n0: numbering == Numbering::FromZero,
     }
     .labelled(told.effects.first())

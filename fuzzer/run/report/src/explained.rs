@@ -3,6 +3,7 @@
 
 use crate::choice::Choice;
 use crate::clauses;
+use crate::crashes::crash_effects;
 use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
 use crate::words::{answers, change, event, exchange, sentence, value, without_node, wrap};
@@ -133,7 +134,7 @@ fn effect(step: &Step, failure: &Failure, relevant: &[&Step]) -> String {
         parts.extend(changes.iter().take(2).map(|field| change(field)));
     }
     parts.extend(answers(step));
-    parts.extend(step.effects.iter().filter(|line| line.ends_with("passes its crash point")).cloned());
+    parts.extend(crash_effects(step));
     clean(&parts.join(", "))
 }
 
@@ -288,6 +289,24 @@ mod tests {
             let found = Failure { steps, steps_found: 132, minimal, ..Failure::default() };
             let text = failure(&found, Style::Plain);
             assert!(text.contains(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_row_names_a_crash_inside_its_step_and_the_lost_writes() {
+        let lost = "disk kept 0 of 1 units not synced";
+        let cases: [(bool, &[&str], &str); 6] = [
+            (false, &[lost, "disk lost 0 write wal 88+48"], "loses 1 unsynced write"),
+            (false, &["disk kept 1 of 3 records not synced"], "loses 2 unsynced writes"),
+            (false, &["disk kept 1 of 1 units not synced", "disk kept 0 create new"], ""),
+            (true, &[], "crashes during this step"),
+            (true, &[lost], "crashes during this step, loses 1 unsynced write"),
+            (true, &["n2 passes its crash point", lost], "n2 passes its crash point, loses 1 unsynced write"),
+        ];
+        for (is_cut_by_crash, effects, expected) in cases {
+            let effects = effects.iter().map(ToString::to_string).collect();
+            let step = Step { effects, is_cut_by_crash, ..Step::default() };
+            assert_eq!(effect(&step, &Failure::default(), &[]), expected);
         }
     }
 }

@@ -28,6 +28,7 @@ pub mod chart;
 mod choice;
 mod clauses;
 pub mod compare;
+mod crashes;
 mod excerpt;
 mod explained;
 pub mod export;

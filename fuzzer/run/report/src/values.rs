@@ -144,6 +144,9 @@ pub struct Step {
     pub taken: Option<(Message, Fate)>,
     /// Whether the step belongs to a recovery. Such steps are computed, and have no line in the schedule.
     pub recovery: bool,
+    /// Whether the node crashed before the step ended.
+    #[serde(skip)]
+    pub is_cut_by_crash: bool,
     /// Whether the first node is called `n0`, and not `n1`.
     #[serde(skip)]
     pub from_n0: bool,

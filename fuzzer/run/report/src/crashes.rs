@@ -1,0 +1,31 @@
+//! Summarizes the crashes in a step, for its row in a failure's report.
+
+use crate::terminal::counted;
+use crate::values::Step;
+
+/// Phrases that say whether a crash cut the step short, and how many writes each crash lost.
+pub(crate) fn crash_effects(step: &Step) -> Vec<String> {
+    // A step of servers may run several nodes, so an effect names each node that crashes.
+    let names_crash = |effect: &String| effect.ends_with("passes its crash point");
+    let mut phrases = Vec::new();
+    if step.is_cut_by_crash && !step.effects.iter().any(names_crash) {
+        phrases.push("crashes during this step".to_owned());
+    }
+    for effect in &step.effects {
+        if names_crash(effect) {
+            phrases.push(effect.clone());
+        } else if let Some(lost @ 1..) = lost_writes(effect) {
+            phrases.push(format!("loses {}", counted(lost, "unsynced write")));
+        }
+    }
+    phrases
+}
+
+/// The loss in an effect such as `disk kept 1 of 3 units not synced`. Each block, log record and directory
+/// operation counts as a write. Traces have effects only as text, whose wording is fixed by trace hashes.
+fn lost_writes(effect: &str) -> Option<u64> {
+    let counts = effect.strip_prefix("disk kept ")?.strip_suffix(" not synced")?;
+    let (kept, rest) = counts.split_once(" of ")?;
+    let (pending, _) = rest.split_once(' ')?;
+    pending.parse::<u64>().ok()?.checked_sub(kept.parse().ok()?)
+}
