@@ -95,6 +95,10 @@ fn taken(choice: Choice) -> Option<(Message, Fate)> {
 /// Splits a message after its first line. The rest explains a refusal, or is a node's log. The message of a
 /// panic is not split.
 pub fn split<'a>(checker: &str, message: &'a str) -> (&'a str, &'a str) {
+    // This checker's message only repeats the property's name, which reports print before the first line.
+    if checker == Source::ModelProperty.checker() && message.starts_with("the model's property ") {
+        return ("the model violates this property", "");
+    }
     let is_panic = [Source::Panic, Source::CheckerPanic].iter().any(|source| source.checker() == checker);
     message.split_once('\n').filter(|_| !is_panic).unwrap_or((message, ""))
 }
@@ -232,4 +236,16 @@ fn differs(change: Differs, shown: &[Step]) -> String {
 
 fn of_node(node: &str, field: &str) -> String {
     format!("{node}.{field}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Source, Violation, violation};
+
+    #[test]
+    fn a_headline_names_a_property_of_the_model_once() {
+        let message = "the model's property one-leader does not hold";
+        let found = Violation::new(Source::ModelProperty.checker(), "one-leader", message);
+        assert_eq!(violation(&found).trim_end(), "violation  one-leader: the model violates this property");
+    }
 }
