@@ -229,11 +229,11 @@ impl<'a> Plan<'a> {
             names => format!(" of {names}"),
         };
         let parts: Vec<String> = [
-            options.executions.map(|n| format!("{n} executions")),
-            options.steps.map(|n| format!("{n} steps")),
+            options.executions.map(|n| plain_count(n, "execution")),
+            options.steps.map(|n| plain_count(n, "step")),
             self.search_time.map(|time| format!("{} s", time.as_secs_f64())),
             (options.stop_after > 0 && options.until.is_empty() == of.is_empty())
-                .then(|| format!("{} new failure(s){of}", options.stop_after)),
+                .then(|| plain_count(options.stop_after as u64, "new failure") + &of),
             self.search.stop_at_goal.then(|| "the goal".to_owned()),
         ]
         .into_iter()
@@ -245,7 +245,8 @@ impl<'a> Plan<'a> {
     /// The last line of [`in_words`](Self::in_words), once the seeds are read. Empty without `--corpus`.
     pub(crate) fn seeds_in_words(&self) -> String {
         let Some(directory) = &self.options.corpus else { return String::new() };
-        format!("{:<11} {} schedules; adds to {}\n", "seeds", self.search.seeds.len(), directory.display())
+        let schedules = plain_count(self.search.seeds.len() as u64, "schedule");
+        format!("{:<11} {schedules}; adds to {}\n", "seeds", directory.display())
     }
 
     /// The seed and every resolved option, printed before anything runs.
@@ -286,8 +287,8 @@ impl<'a> Plan<'a> {
             ("recovery", options.recovery.word().to_owned()),
             ("steps_max", search.steps_max.to_string()),
             ("stop_after", self.budget()),
-            ("workers", format!("{}, {} shards", self.workers.max(1), options.shards)),
-            ("corpus", format!("{corpus} schedules")),
+            ("workers", format!("{}, {}", self.workers.max(1), plain_count(options.shards.into(), "shard"))),
+            ("corpus", plain_count(corpus as u64, "schedule")),
             ("run", folder.shown.display().to_string()),
         ] {
             let _ = writeln!(out, "{name:<11} {value}");
@@ -358,6 +359,11 @@ impl<'a> Plan<'a> {
         });
         write(&folder.path.join("manifest.json"), &pretty(&manifest))
     }
+}
+
+/// A count with its noun. Digits are not grouped, so that the number reads as in its flag.
+fn plain_count(number: u64, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
 /// The campaign's specification. Only a supervisor reads files; everybody else has the text.

@@ -23,6 +23,7 @@ use misrule_files::spec::{COPY, Spec};
 use misrule_host::exit::{self, Error};
 use misrule_host::interrupt;
 use misrule_host::session::Session;
+use misrule_report::terminal::counted;
 use misrule_search::{Campaign, Outcome};
 use misrule_world::{Target, Traffic};
 use std::time::Duration;
@@ -286,7 +287,8 @@ fn warn_of_corpora(
     seeds: &Seeds,
 ) -> Result<(), Error> {
     if let skipped @ 1.. = files.of_other_programs {
-        view.note(&format!("skips {skipped} schedule(s) of the corpus that start another node program"))?;
+        let schedules = counted(skipped as u64, "schedule");
+        view.note(&format!("skips {schedules} of the corpus, recorded with another node program"))?;
     }
     for entry in corpus {
         entry.spec_note().map_or(Ok(()), |note| view.note(&format!("{}: {note}", entry.path)))?;

@@ -26,6 +26,10 @@ fn quantile(counted: &[(u64, u64)], percent: u64) -> Option<u64> {
     })
 }
 
+fn rate_unit(rate: f64) -> &'static str {
+    if (rate - 1.0).abs() < f64::EPSILON { "request/s" } else { "requests/s" }
+}
+
 impl SteadyExecution {
     fn operations(&self) -> u64 {
         self.traffic.requests.iter().map(|requests| requests.asked).sum()
@@ -56,9 +60,9 @@ impl SteadyExecution {
         let took = self.took.as_secs_f64();
         let seconds = options.seconds;
         let rate = options.rate;
+        let unit = rate_unit(rate);
         let operations = grouped(self.operations());
-        let mut out =
-            format!("steady      {seconds} s at {rate} requests/s without faults, in {took:.1} s\n");
+        let mut out = format!("steady      {seconds} s at {rate} {unit} without faults, in {took:.1} s\n");
         if self.is_stopped() {
             let all = rate * f64::from(seconds as u32);
             let _ = writeln!(
@@ -119,5 +123,10 @@ mod tests {
         let found = [0, 19, 20, 50, 89, 90, 100].map(|percent| super::quantile(&counted, percent));
         assert_eq!(found, [0, 0, 40, 40, 40, 900, 900].map(Some));
         assert_eq!(super::quantile(&[], 50), None);
+    }
+
+    #[test]
+    fn a_rate_of_one_is_singular() {
+        assert_eq!([0.5, 1.0, 2.0].map(super::rate_unit), ["requests/s", "request/s", "requests/s"]);
     }
 }

@@ -76,6 +76,11 @@ fn steps(status: &Status) -> String {
     count(status.steps, "step") + &in_brackets(rate(recent.steps, recent.seconds))
 }
 
+/// The text for a count of 0, which can still grow unless the campaign has ended.
+fn none(status: &Status) -> String {
+    if status.ended.is_some() { "none" } else { "none yet" }.to_owned()
+}
+
 fn in_brackets(rate: Option<String>) -> String {
     rate.map_or_else(String::new, |rate| format!(" ({rate})"))
 }
@@ -85,7 +90,7 @@ fn states(status: &Status) -> String {
     let all = short(status.cells);
     let recent = &status.recent;
     if status.cells == 0 {
-        "none yet".to_owned()
+        none(status)
     } else if recent.cells > 0 {
         let minute = recent.seconds >= 59.0;
         let span = if minute { "minute".to_owned() } else { duration(recent.seconds) };
@@ -101,7 +106,7 @@ fn failures(status: &Status) -> String {
     let new = status.new_failures();
     let known = status.failures.len() as u64 - new;
     match (new, known) {
-        (0, 0) => "none yet".to_owned(),
+        (0, 0) => none(status),
         (new, 0) => format!("{} new", grouped(new)),
         (0, known) => format!("none new, {} known", grouped(known)),
         (new, known) => format!("{} new, {} known", grouped(new), grouped(known)),
@@ -127,7 +132,7 @@ fn latest(status: &Status, room: usize) -> Vec<String> {
 fn workers(status: &Status) -> String {
     let workers = status.workers.len();
     if workers == 0 {
-        return "none yet".to_owned();
+        return none(status);
     }
     let per_minute: f64 = status.workers.iter().map(|worker| worker.rate * 60.0).sum();
     let rate = rate(floor(per_minute) / workers as u64, 60.0).unwrap_or_default();

@@ -267,3 +267,9 @@ fn printed_counts_and_durations_are_accepted_as_flags() {
         assert_eq!(time.map(|time| time.as_secs()), Ok(u64::from(seconds)));
     }
 }
+
+#[test]
+fn a_campaign_that_has_ended_expects_nothing_more() {
+    let status = Status { ended: Some("its time is over".to_owned()), ..Status::default() };
+    assert_eq!(block(&status, 80, false)[2..], ["states     none", "failures   none", "workers    none"]);
+}
