@@ -187,14 +187,8 @@ pub(crate) fn run_plan<'a>(
     if let Some(size) = size {
         announce(session, &plan, &folder, corpus.len())?;
         let _watchdog = watchdog(session, &plan, &folder, Duration::ZERO);
-        unseeded = search_unseeded(
-            session,
-            &plan,
-            &files,
-            &entries,
-            &plan.saver(&corpus, &folder, None, session.style),
-            size,
-        )?;
+        let saver = plan.saver(&corpus, &folder, None, session.style);
+        unseeded = search_unseeded(session, &plan, &files, &entries, &saver, size)?;
     }
     let opened = Store::open(session, &plan, &folder, &corpus, purpose, unseeded.needs_seeds());
     let (store, mut seeds) = opened.inspect_err(|_| {
@@ -328,17 +322,7 @@ fn conclude<'a>(
     ended: Ended,
     purpose: Purpose,
 ) -> Finished<'a> {
-    let Ended {
-        mut outcome,
-        mut saved,
-        witness,
-        moment,
-        growth,
-        can_resume,
-        error,
-        missing,
-        inconclusive_reasons,
-    } = ended;
+    let Ended { mut outcome, mut saved, witness, moment, growth, can_resume, error, missing, .. } = ended;
     let writes_files = Traffic::has_file_write(&outcome.summary.tally);
     let traffic = Traffic::take(&mut outcome.summary.tally);
     let followed = Followed::take(&mut outcome.summary, &plan);
@@ -365,7 +349,7 @@ fn conclude<'a>(
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)
         || (plan.options.strict && (!problems.is_empty() || silence.is_some()))
-        || !inconclusive_reasons.is_empty()
+        || !ended.inconclusive_reasons.is_empty()
         || (purpose == Purpose::Pull && missing.is_some());
     let verdict = match Verdict::of(&outcome, is_inconclusive) {
         Verdict::Pass | Verdict::Unknown if !saved.is_empty() || steady_verdict == Verdict::Fail => {
@@ -377,8 +361,8 @@ fn conclude<'a>(
     problems.extend(problems::lost_snapshots(summary));
     problems.extend(problems::unchecked(&plan.attached).filter(|_| may_pass));
     problems.extend(problems::lenient_disk(&plan).filter(|_| may_pass && writes_files));
-    problems
-        .extend(idle.into_iter().chain(silence).chain(unchecked).chain(inconclusive_reasons).chain(missing));
+    problems.extend(idle.into_iter().chain(silence).chain(unchecked));
+    problems.extend(ended.inconclusive_reasons.into_iter().chain(missing));
     let mut errors: Vec<Error> = error.into_iter().collect();
     for saved in &mut saved {
         let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure));

@@ -61,18 +61,12 @@ impl Worker<'_> {
         }
     }
 
-    pub(crate) fn execute(
-        self,
-        order: Order,
-        snapshots: &mut Snapshots,
-        supervisor: &mut dyn Supervision,
-    ) -> Result<Answer, Error> {
-        let deadline = self.deadline;
+    /// Sets the deadline for an order that may take at most `left`.
+    fn set_deadline(&self, order: &Order, left: Duration) {
         let is_slow = self.campaign.target.capabilities().is_slow;
-        let left = supervisor.time_left();
         // Failures of fast targets are examined in whole executions, so that their reports never depend on
         // the clock.
-        deadline.set(match &order {
+        self.deadline.set(match order {
             Order::Run { job: Job::Task(_), .. } => Some(left),
             Order::Run { job: Job::Minimize(found), .. } if is_slow => {
                 Some(left.min(self.minimizes_for(found)))
@@ -82,8 +76,19 @@ impl Worker<'_> {
         });
         // A supervisor kills a worker that is too late. Without workers it cannot, so it needs this limit.
         if !is_slow && matches!(order, Order::Run { job: Job::Minimize(_), .. } | Order::Save(..)) {
-            deadline.set_hard_limit(left);
+            self.deadline.set_hard_limit(left);
         }
+    }
+
+    pub(crate) fn execute(
+        self,
+        order: Order,
+        snapshots: &mut Snapshots,
+        supervisor: &mut dyn Supervision,
+    ) -> Result<Answer, Error> {
+        let deadline = self.deadline;
+        let is_slow = self.campaign.target.capabilities().is_slow;
+        self.set_deadline(&order, supervisor.time_left());
         let mut reporter = Reporter {
             supervisor,
             deadline,

@@ -156,7 +156,7 @@ impl Supervisor<'_, '_> {
                     match attempt {
                         Attempt::UpTo { death, .. } => result.end_with(*death),
                         Attempt::Journal(death) if was_stopped && is_needed => {
-                            self.mark_unexplained_death(&death)
+                            self.mark_unexplained_death(&death);
                         }
                         _ => {}
                     }
@@ -215,7 +215,7 @@ impl Supervisor<'_, '_> {
                 self.take(work, Done::Task(Box::default()), true);
             }
             Some(Assignment::Job(_, Attempt::First)) if self.is_done_minimizing() => {
-                self.mark_unexplained_death(&violation)
+                self.mark_unexplained_death(&violation);
             }
             Some(Assignment::Job(work, Attempt::First)) => {
                 self.start(worker, Assignment::Job(work, Attempt::Journal(violation)))?;
