@@ -1,5 +1,4 @@
-//! Generators that look at more than what they get from the system: at addresses, at a counter of the process or at the number
-//! of their thread. Their crates let others seed them.
+//! Seeds the random generators that use more than the system's entropy: addresses, a process-wide counter or a thread ID. Their crates have an API for seeding them.
 
 use crate::here::{HERE, without_trace};
 use ahash::random_state::{RandomSource, RandomState, set_random_source};
@@ -13,7 +12,7 @@ thread_local! {
     static SEED: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Seeds the hash maps of an execution with their number.
+/// Seeds each hash map of an execution with its serial number.
 struct Numbers;
 
 impl RandomSource for Numbers {
@@ -27,7 +26,7 @@ impl RandomSource for Numbers {
     }
 }
 
-/// Takes `ahash` over, once a process.
+/// Replaces the source of `ahash`'s seeds, once per process.
 pub(crate) fn install() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
@@ -40,7 +39,7 @@ pub(crate) fn install() {
     });
 }
 
-/// Seeds all of this thread.
+/// Seeds all generators of this thread.
 pub(crate) fn seed(seed: u64) {
     MAPS.set(0);
     fastrand::seed(seed);
@@ -52,7 +51,7 @@ pub(crate) fn swap_maps(count: usize) -> usize {
     MAPS.replace(count)
 }
 
-/// Whether one was used since.
+/// Whether a generator of this thread was used since [`seed`].
 pub(crate) fn are_used() -> bool {
     MAPS.get() != 0 || fastrand::get_seed() != SEED.get()
 }

@@ -1,36 +1,35 @@
-//! Whose code this thread runs, and the answers that it gets.
+//! Per-thread state: whose code is running, and the deterministic entropy and time that this code gets.
 
 use std::cell::Cell;
 use std::time::Duration;
 
-/// Stands for a node in [`inside`] where a checker runs.
+/// The node number to pass to [`inside`] for a checker's code.
 pub const CHECKER: u8 = 64;
 
 /// Stands for code in [`with_any_entropy`].
 const ANY_ENTROPY: u8 = u8::MAX;
 
-/// What the clock on the wall says at the start of an execution: 2026-01-01, in seconds since 1970.
+/// The wall-clock time at the start of an execution: 2026-01-01, in seconds since 1970.
 pub const DATE: u64 = 1_767_225_600;
-/// What the other clocks say then, in seconds. Programs subtract from it.
+/// The value of the other clocks at the start, in seconds. It is not 0, because programs subtract from it.
 const UPTIME: u64 = 86_400;
-/// Each look at a clock takes so many nanoseconds, so that nobody who waits for a moment waits for ever.
+/// Each clock read advances time by this many nanoseconds, so that a busy wait for a deadline ends.
 const LOOK: u64 = 1_000;
 
 #[derive(Clone)]
 pub(crate) struct Here {
-    /// The node whose code runs and 1; 0 for code of misrule.
+    /// One more than the number of the node whose code is running; 0 for misrule's own code.
     who: Cell<u8>,
-    /// Whether an execution goes on. Entropy is fixed then for misrule too: the thread-locals are the same.
+    /// Whether an execution is running. misrule's own code then gets deterministic entropy too, because it shares thread-locals with the nodes.
     pub(crate) in_execution: Cell<bool>,
-    /// Whether thread-locals may hold something that was asked for.
+    /// Whether thread-locals may have cached entropy or a time.
     pub(crate) is_used: Cell<bool>,
     pub(crate) answered: Cell<bool>,
     pub(crate) seed: Cell<u64>,
-    /// Since the start of the execution, in nanoseconds: what the adapter says, and what nodes have waited
-    /// besides.
+    /// Nanoseconds since the start of the execution: `time` is set by the adapter, and `waited` is the time that nodes have waited on top of it.
     time: Cell<u64>,
     waited: Cell<u64>,
-    /// How many words of entropy each node has got. Those of one do not depend on what others do.
+    /// How many words of entropy each node has drawn. A node's entropy does not depend on what other nodes do.
     words: [Cell<u32>; CHECKER as usize + 2],
 }
 
@@ -49,7 +48,7 @@ thread_local! {
     };
 }
 
-/// Runs code of a node, or of a [checker](CHECKER): what it asks the system for is fixed.
+/// Runs code of a node, or of a [checker](CHECKER), with deterministic entropy and time.
 #[inline]
 pub fn inside<R>(node: u8, run: impl FnOnce() -> R) -> R {
     run_as(node + 1, run)
@@ -61,8 +60,7 @@ pub fn outside<R>(run: impl FnOnce() -> R) -> R {
     run_as(0, run)
 }
 
-/// Runs code of a node that draws random numbers of which nothing remains, since the adapter puts others in
-/// their place. They are real ones, and executions need no threads of their own for them.
+/// Runs code of a node whose random numbers do not matter, because the adapter overwrites them. The code gets real entropy, and does not force later executions onto fresh threads.
 #[inline]
 pub fn with_any_entropy<R>(run: impl FnOnce() -> R) -> R {
     run_as(ANY_ENTROPY, run)
@@ -70,7 +68,7 @@ pub fn with_any_entropy<R>(run: impl FnOnce() -> R) -> R {
 
 #[inline]
 fn run_as<R>(who: u8, run: impl FnOnce() -> R) -> R {
-    /// Whose code ran before, and runs again afterwards, after a panic too.
+    /// Restores the previous value of `who`, after a panic too.
     struct Before(u8);
     impl Drop for Before {
         #[inline]
@@ -82,8 +80,7 @@ fn run_as<R>(who: u8, run: impl FnOnce() -> R) -> R {
     run()
 }
 
-/// Says what time it is in the node whose code runs: so long after the start of the execution. All clocks
-/// that it can look at show that until the next call.
+/// Sets the time of the running node, as a duration since the start of the execution. All clocks that the node can read count from this time until the next call.
 pub fn set_time(since_start: Duration) {
     HERE.with(|here| here.time.set(nanoseconds(since_start)));
 }
@@ -156,8 +153,7 @@ impl Here {
         self.answered.set(true);
     }
 
-    /// Whether entropy is fixed for whoever runs. If not, thread-locals may hold some that is real from now
-    /// on.
+    /// Whether the running code gets deterministic entropy. If not, this notes that thread-locals may now hold real entropy.
     pub(crate) fn fixes_entropy(&self) -> bool {
         if self.who.get() == ANY_ENTROPY {
             return false;
@@ -176,7 +172,7 @@ impl Here {
         mix(mix(self.seed.get() ^ mix(u64::from(who))) ^ u64::from(words.get()))
     }
 
-    /// What a clock says: the one on the wall, or any other.
+    /// Reads the wall clock, or the clock that stands for all others.
     pub(crate) fn clock(&self, on_wall: bool) -> Duration {
         self.wait(Duration::from_nanos(LOOK));
         let start = Duration::from_secs(if on_wall { DATE } else { UPTIME });

@@ -47,7 +47,7 @@ impl KeepAlive {
         }
     }
 
-    /// Apart, so that the test above is inlined into each step.
+    /// A separate function, so that the check in `add_current` is inlined into each step.
     #[cold]
     fn add(&mut self) {
         self.0.extend(THIS.with_borrow(Weak::upgrade));
@@ -60,7 +60,7 @@ pub fn seed(seed: u64) {
     generators::seed(seed);
 }
 
-/// Whether this thread has given a fixed answer or random number, which thread-locals may hold now.
+/// Whether this thread has handed out deterministic entropy or time, which thread-locals may have cached.
 pub fn has_answered() -> bool {
     HERE.with(|here| here.answered.get()) || generators::are_used()
 }
@@ -151,8 +151,7 @@ pub unsafe fn lend<R>(run: impl FnOnce() -> R) -> R {
 /// Runs `run` on a new thread, outside of any node, and waits for it. `None` if it panics or no thread can
 /// start.
 ///
-/// For what a process finds out once: it leaves no mark on the thread-locals of an execution, and is in no
-/// tokio runtime.
+/// Use it for one-time initialization: `run` leaves the thread-locals of executions untouched, and is outside of any tokio runtime.
 pub fn aside<R: Send + 'static>(run: fn() -> R) -> Option<R> {
     outside(|| Builder::new().spawn(run).ok()?.join().ok())
 }
@@ -164,7 +163,7 @@ pub(crate) fn here<R>(run: impl FnOnce() -> R) -> R {
     run()
 }
 
-/// What an execution unwinds with if the machine has no thread for it.
+/// The panic payload of an execution for which no thread could be started.
 #[derive(Debug)]
 pub struct NoThread(std::io::Error);
 

@@ -1,15 +1,14 @@
-//! Runs an unmodified program so that it repeats itself. This works in the kernel's interface, so it reaches static programs and
-//! Go, which a preloaded library does not.
+//! Runs an unmodified program deterministically. The tracer works at the system call interface, so it handles static programs and Go, which a preloaded library cannot.
 //!
 //! - One thread runs at a time. A seccomp filter stops each system call that may wait, and the tracer picks the next thread there.
-//! - The tracer answers sleeps and futexes itself. It makes other calls with an interrupt pending, so that they return where they
-//!   would wait, and makes them again later. So it knows when the program has nothing to do.
+//! - The tracer answers sleeps and futexes itself. It makes other calls with an interrupt pending, so that
+//!   they return instead of blocking, and retries them later. So it knows when the program is idle.
 //! - The clock functions, in the vDSO, read a page that the program shares with the [`Clock`].
 //! - Random bytes, process IDs, addresses, the date and the processor's counters follow from a seed.
 //! - An [`Image`] copies a program that has started.
 //! - A `Host` can answer calls in place of Linux.
 //!
-//! This needs Linux on x86-64, and permission to trace child processes. [`is_available`] tells.
+//! This needs Linux on x86-64, and permission to trace child processes. [`is_available`] checks both.
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
 mod linux;

@@ -1,11 +1,11 @@
-//! What the caller asks of a traced program, and what it hears back.
+//! The parameters and the result of one step of a traced program.
 
 use std::process::ExitStatus;
 use std::time::Duration;
 
 /// A thread that polls is woken at most this often.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// What a program may write in one step. Of its log, the rest is dropped.
+/// The most bytes that a program may write in one step. Any more on standard error are dropped.
 pub const BYTES_MAX: usize = 64 << 20;
 
 /// What makes one start of a program differ from another.
@@ -17,7 +17,7 @@ pub struct Identity {
     pub number: u32,
     /// Whether its steps list their [calls](Stepped::calls). That is slow.
     pub lists_calls: bool,
-    /// Whether threads that poll are woken every [`POLL_INTERVAL`], however long that has been in vain. Old schedules count on it.
+    /// Whether polling threads are woken every [`POLL_INTERVAL`], without backoff. Old schedules depend on that.
     pub polls_steadily: bool,
 }
 
@@ -28,7 +28,7 @@ pub struct Reading {
     pub(crate) date: Duration,
 }
 
-/// Why a program runs.
+/// The event that starts a step.
 #[derive(Clone, Debug)]
 pub enum Cause {
     /// These bytes come on its standard input.
@@ -39,12 +39,12 @@ pub enum Cause {
     Release,
 }
 
-/// A program runs until none of its threads can.
+/// One step, in which a program runs until all its threads are blocked.
 #[derive(Clone, Debug)]
 pub struct Step {
     /// What happens first.
     pub cause: Cause,
-    /// Decides at each call which thread runs next. Without it, a thread runs until it waits.
+    /// The seed that picks the next thread at each call. Without it, a thread runs until it blocks.
     pub order: Option<u64>,
     /// The thread that makes this call of the step, counted from 0, stops before it until a [`Cause::Release`]. A futex call
     /// that wakes a thread counts twice, and the second stop is after it.
@@ -59,7 +59,7 @@ pub struct Step {
 }
 
 impl Step {
-    /// Without races, and with generous limits.
+    /// A step without races, and with generous limits.
     pub fn of(cause: Cause) -> Self {
         Self {
             cause,
@@ -77,15 +77,15 @@ impl Step {
 pub enum End {
     /// It has closed its standard output. This is how its first process has ended, if it has.
     Closed(Option<ExitStatus>),
-    /// It goes on and on without reading its input.
+    /// It keeps running without reading its input.
     Busy,
     /// It has written more than [`BYTES_MAX`].
     Flood,
-    /// The caller has called the step off.
+    /// The caller has canceled the step.
     CalledOff,
 }
 
-/// Why a program may not repeat itself. Of several reasons, reports name the last in this list.
+/// Why a program may not be deterministic. If several reasons apply, reports name the last in this list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Inexact {
     /// The system does not let a process turn off the randomization of addresses.
@@ -108,13 +108,13 @@ impl Inexact {
     }
 }
 
-/// What a step has done, and what it has left.
+/// The output of a step, and the program's state after it.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is independent of the others")]
 pub struct Stepped {
-    /// What was written to standard output.
+    /// The bytes written to standard output.
     pub output: Vec<u8>,
-    /// And to standard error.
+    /// The bytes written to standard error.
     pub log: Vec<u8>,
     /// A line for each call that the kernel has answered, with its result, if that is [wanted](Identity::lists_calls).
     pub calls: Vec<String>,
@@ -122,15 +122,15 @@ pub struct Stepped {
     pub due: Option<Duration>,
     /// Whether some input is not read yet.
     pub has_input: bool,
-    /// How many threads it has.
+    /// How many threads the program has.
     pub threads: usize,
     /// Whether a thread is [held](Step::hold).
     pub is_held: bool,
     /// Whether a thread was paused in this step, because it computed for its whole [slice](Step::slice).
     pub has_spun: bool,
-    /// Whether it has ever changed a file, or done something else that a copy would skip or lack.
+    /// Whether the program has ever changed a file, or had another side effect that a copy would skip or lack.
     pub is_entangled: bool,
-    /// The worst reason since the start.
+    /// The most serious source of nondeterminism since the start.
     pub inexact: Option<Inexact>,
     /// Set if no step can follow.
     pub end: Option<End>,

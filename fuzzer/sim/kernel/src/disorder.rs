@@ -2,13 +2,12 @@
 
 use misrule_world::mix;
 
-/// What in a step does not go the usual way: tasks and threads run in another order than they were woken in, bytes arrive in
-/// parts, datagrams get lost. One draw decides all of it.
+/// The perturbations within one step: tasks and threads run in another order than they were woken in, bytes arrive in parts, and datagrams get lost. One random draw decides all of them.
 #[derive(Default)]
 pub struct Disorder {
     /// The draw; below [`Disorder::CALM`] nothing is out of order.
     pattern: u32,
-    /// Questions in this step.
+    /// How many numbers have been derived from the draw in this step.
     asked: u32,
 }
 
@@ -22,7 +21,7 @@ impl Disorder {
         Self { pattern, asked: 0 }
     }
 
-    /// Whether all goes the usual way.
+    /// Whether the step has no perturbations.
     pub fn is_calm(&self) -> bool {
         self.pattern < Self::CALM
     }

@@ -90,7 +90,7 @@ impl Call<'_> {
         self.memory.write(address, bytes).ok_or(Error::Code(EFAULT))
     }
 
-    /// The address of a copy, for a real call.
+    /// Copies an argument for a real call into the thread's memory, and returns its address.
     pub(crate) fn put(&self, bytes: &[u8]) -> Result<u64> {
         self.memory.put(bytes).ok_or(Error::Code(libc::ENAMETOOLONG))
     }

@@ -42,13 +42,13 @@ impl Guest {
             S::fstat => return call.write(second, &layout::stat(self.status_of(fd)?)).and(DONE),
             S::fstatfs => return call.write(second, &layout::statfs()).and(DONE),
             S::getdents64 => return self.list(call, fd),
-            // Advice and rights. `sync_file_range` makes nothing durable either.
+            // Hints and permissions. `sync_file_range` makes nothing durable either.
             _ => return DONE,
         };
         self.on(fd, plain).map(count)
     }
 
-    /// The wait of a sync, while the disk is stalled.
+    /// Blocks a sync while the disk is stalled. `None` if it is not stalled.
     pub(crate) fn stall(&self, call: &Call<'_>) -> Option<Outcome> {
         (call.now < self.stalled_until).then_some(Outcome::Wait(Some(self.stalled_until), OnSignal::Restarts))
     }
@@ -92,7 +92,7 @@ impl Guest {
         }
     }
 
-    /// The locks of `fcntl`. Those of one process never conflict, and one of an open file on all of it is like `flock`.
+    /// The locks of `fcntl`. Locks of one process never conflict, and an open file description lock on a whole file acts like `flock`.
     pub(crate) fn lock_range(&mut self, call: &Call<'_>, fd: Fd) -> Result {
         let lock = call.words(call.arguments[2], 3)?;
         let operation = match c_int::from(lock[0] as u16) {

@@ -1,4 +1,4 @@
-//! What is known of one program on a node: its processes, and their simulated descriptors.
+//! The state of one program on a node: its processes, and their simulated descriptors.
 
 use crate::call::{Call, Result};
 use crate::locks::Locks;
@@ -26,11 +26,11 @@ pub(crate) enum Kind {
     Epoll,
 }
 
-/// What copies of a descriptor share.
+/// An open file description, which the duplicates of a descriptor share.
 pub(crate) struct Open {
     pub(crate) kind: Kind,
     copies: u32,
-    /// In the kernel, no socket blocks.
+    /// Whether the program sees it as blocking. In the simulated kernel, all its sockets are nonblocking.
     pub(crate) blocks: bool,
     /// The entries of a directory that is being read, and the position among them.
     pub(crate) listing: (Vec<(Vec<u8>, Status)>, usize),
@@ -54,7 +54,7 @@ pub(crate) struct Segment {
     pub(crate) places: Vec<u64>,
 }
 
-/// One program on a node, with the processes that it starts.
+/// Handles the system calls of one program on a node, and of the processes that the program starts.
 pub struct Guest {
     pub(crate) machine: Arc<Machine>,
     pub(crate) processes: BTreeMap<u32, Process>,
@@ -67,15 +67,15 @@ pub struct Guest {
     pub(crate) segments: Vec<Segment>,
     /// Keeps its Unix sockets apart from all others on the machine.
     pub(crate) prefix: String,
-    /// Whether it goes on after a crash point. A client stands for one on another machine, which hears what was said before.
+    /// Whether the program keeps running after a crash point. A client does: it stands for a program on another machine, which still receives the replies sent before the crash.
     pub outlives_disk: bool,
     /// No sync finishes before this time.
     pub stalled_until: Duration,
-    /// The first of its processes that a fault or `abort` has ended, as a status of `wait`.
+    /// The `wait` status of the first of its processes that died of a fault or of `abort`.
     pub crashed: Option<c_int>,
     /// How its first process has ended.
     pub status: Option<c_int>,
-    /// The calls that it was told do not exist. Most programs do without them.
+    /// The calls that failed as unavailable, although Linux has them. Most programs do without them.
     pub lacked: BTreeSet<String>,
     pub(crate) first: Option<u32>,
 }
@@ -147,13 +147,13 @@ impl Guest {
         self.open.get_mut(&fd).expect("a process has it open")
     }
 
-    /// What a descriptor of the caller stands for, unless it is only real.
+    /// The simulated descriptor behind one of the caller's. `None` for a real descriptor.
     pub(crate) fn find(&self, call: &Call<'_>, number: c_int) -> Option<(Fd, Kind)> {
         let fd = *self.processes.get(&call.process)?.descriptors.get(&number)?;
         Some((fd, self.open[&fd].kind))
     }
 
-    /// Gives the caller a stand-in for a new descriptor of the kernel. Sockets and files spell their flags alike.
+    /// Gives the caller a stand-in for a new descriptor of the kernel. The flags of sockets and files have the same values.
     pub(crate) fn add(&mut self, call: &mut Call<'_>, fd: usize, kind: Kind, flags: c_int) -> Result<usize> {
         let fd = fd as Fd;
         let closes = (flags & libc::O_CLOEXEC) as u64;
@@ -175,7 +175,7 @@ impl Guest {
         }
     }
 
-    /// Linux has closed these stand-ins.
+    /// Releases the simulated descriptors whose stand-ins Linux has closed.
     pub(crate) fn forget(&mut self, process: u32, is_closed: impl Fn(c_int) -> bool) {
         let all = &mut self.process(process).descriptors;
         for (_, fd) in all.extract_if(.., |number, _| is_closed(*number)).collect::<Vec<_>>() {

@@ -6,7 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 
 /// The user and the group of every program and file. Some servers refuse to run as root.
 pub(crate) const NOBODY: u32 = 65_534;
-/// The time of every file: when 2030 begins, and no clock shows less.
+/// The timestamp of every file: the start of 2030, the earliest date that a clock starts at.
 const CHANGED: u64 = 1_893_456_000;
 /// No real device has this number.
 const DEVICE: (u32, u32) = (240, 1);
@@ -40,7 +40,7 @@ pub(crate) fn of_address(address: Option<SocketAddr>) -> Vec<u8> {
     }
 }
 
-/// Only the owner has rights, since some servers insist on that.
+/// Only the owner has permissions, since some servers insist on that.
 fn mode(status: Status) -> u64 {
     (status.mode & !0o077).into()
 }

@@ -1,4 +1,4 @@
-//! Who has the locks of `fcntl` on a node's files. Ranges are not kept, so a file has one owner at a time.
+//! The owners of the `fcntl` locks on a node's files. Ranges are not kept, so a file has one owner at a time.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -6,11 +6,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 #[derive(Clone, Copy)]
 pub(crate) struct Owner {
     pub(crate) process: u32,
-    /// Whether it has all of the file for writing, so that any other lock conflicts.
+    /// Whether it has a write lock on the whole file, so that any other lock conflicts.
     pub(crate) has_all: bool,
 }
 
-/// All programs of a node share these, through clones.
+/// The `fcntl` locks of a node. All its programs share them, through clones.
 #[derive(Clone, Default)]
 pub struct Locks(Arc<Mutex<BTreeMap<u64, Owner>>>);
 

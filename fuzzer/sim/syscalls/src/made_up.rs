@@ -1,4 +1,4 @@
-//! What a program learns of its machine: names, and the parts of `/proc` that would differ from run to run.
+//! Synthetic information about the machine: names, limits, and the parts of `/proc` that would differ between runs.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::Guest;
@@ -12,10 +12,10 @@ use std::os::fd::AsRawFd;
 use std::path::Path;
 use syscalls::Sysno as S;
 
-/// Below these, files are missing unless they are made up here.
+/// Below these directories, only the synthetic files exist.
 const HIDDEN: [&str; 7] =
     ["/sys/kernel", "/proc", "/sys/fs/cgroup", "/sys/class", "/sys/block", "/run", "/var/run"];
-/// What stays real of a process's directory in `/proc`.
+/// The entries of `/proc/PID` that stay real.
 const STEADY: [&str; 10] =
     ["exe", "maps", "auxv", "cmdline", "comm", "environ", "limits", "fd", "cwd", "coredump_filter"];
 
@@ -42,7 +42,7 @@ const FIXED: [(&str, &str); 14] = [
     ("/sys/devices/system/cpu/possible", "0-1\n"),
 ];
 
-/// `stat` for `/proc/self/stat` and for `/proc/17/task/18/stat`.
+/// The name of a per-process entry: `stat` for both `/proc/self/stat` and `/proc/17/task/18/stat`.
 fn of_process(path: &str) -> Option<&str> {
     let (who, rest) = path.strip_prefix("/proc/")?.split_once('/')?;
     let rest =
@@ -107,7 +107,7 @@ impl Guest {
         })
     }
 
-    /// `None` if the real file will do.
+    /// Opens a synthetic file, or fails for a hidden one. `None` if the program may open the real file.
     pub(crate) fn open_made_up(&self, call: &mut Call<'_>, path: &Path, flags: c_int) -> Option<Result> {
         let text = path.to_str()?;
         let Some(content) = self.content(call, text) else {

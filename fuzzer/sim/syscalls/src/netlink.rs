@@ -1,4 +1,4 @@
-//! As much of rtnetlink(7) as lists a node's two interfaces. Such a socket is a UDP socket that sends the answers to itself.
+//! Enough of rtnetlink(7) to list a node's two interfaces. A netlink socket is a simulated UDP socket that sends the answers to itself.
 
 use crate::call::{Call, DONE, Result, count, fail};
 use crate::guest::{Guest, Kind};
@@ -69,7 +69,7 @@ impl Guest {
         }
     }
 
-    /// Any other list, such as that of routes, is empty.
+    /// Answers a request for the list of links or addresses. Any other list, such as that of routes, is empty.
     pub(crate) fn ask_netlink(&self, call: &Call<'_>, fd: Fd, request: &[u8]) -> Result<usize> {
         let Some(&[_, _, _, _, kind, _, _, _, a, b, c, d, _, _, _, _, family]) = request.first_chunk() else {
             return fail(libc::EINVAL);

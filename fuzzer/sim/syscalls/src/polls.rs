@@ -12,10 +12,10 @@ use syscalls::Sysno as S;
 
 /// The size of an `epoll_event`.
 const EVENT: usize = 12;
-/// Linux is asked for so many descriptors at a time.
+/// How many descriptors one real `poll` checks.
 const CHUNK: usize = 256;
 const DESCRIPTORS_MAX: u32 = 1 << 20;
-/// What each set of `select` asks for, and what else counts.
+/// For each set of `select`: the event that it asks for, and the other events that count as ready.
 const SETS: [(i16, i16); 3] = [(POLLIN, POLLHUP | POLLERR), (POLLOUT, POLLERR), (POLLPRI, 0)];
 
 /// When the call gives up.
@@ -40,7 +40,7 @@ fn deadline(call: &Call<'_>) -> Result<Option<Duration>> {
     Ok(timeout.map(|timeout| call.since.unwrap_or(call.now).saturating_add(timeout)))
 }
 
-/// What becomes of a call that has found so many descriptors ready.
+/// The outcome of a call that has found `ready` descriptors ready.
 fn outcome(call: &Call<'_>, ready: usize) -> Result {
     Ok(match deadline(call)? {
         _ if ready > 0 => count(ready),
@@ -51,7 +51,7 @@ fn outcome(call: &Call<'_>, ready: usize) -> Result {
 }
 
 impl Guest {
-    /// Whether Linux may have news for the call. Fails if that is a signal which only the call's own mask lets through.
+    /// Whether a real descriptor may have become ready since the call last checked. Fails with `EINTR` if the call's own signal mask unblocks a pending signal.
     fn has_news(&mut self, call: &mut Call<'_>) -> Result<bool> {
         if self.polled_at.insert(call.thread, call.changes) == Some(call.changes) && call.since.is_some() {
             return Ok(false);
@@ -186,7 +186,7 @@ impl Guest {
             _ = call
                 .write(call.arguments[4], &record(16, &[(0, 8, left.as_secs()), (8, 8, fraction.into())]));
         }
-        // Its sets are overwritten, so it cannot be made again as a call in vain is.
+        // The sets are overwritten, so the call cannot be retried, as `Outcome::InVain` would require.
         Ok(count(files.len()))
     }
 }

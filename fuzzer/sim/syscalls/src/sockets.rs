@@ -108,7 +108,7 @@ impl Guest {
         }
     }
 
-    /// The wait of a call that cannot go on. `None` if the socket does not block, or its timeout with this name is up.
+    /// Blocks a call that cannot proceed. `None` if the socket is nonblocking, or the timeout in its option `name` has expired.
     pub(crate) fn wait(&self, call: &Call<'_>, fd: Fd, name: c_int) -> Option<Outcome> {
         if !self.open[&fd].blocks {
             return None;

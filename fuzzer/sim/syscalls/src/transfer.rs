@@ -22,7 +22,7 @@ struct Transfer {
     parts: Vec<(u64, usize)>,
     position: Option<u64>,
     flags: c_int,
-    /// Where the peer's address is, or 0; and its length, or for a read where that is.
+    /// The address of the peer's `sockaddr`, or 0; and its length, or for a read the address of its length.
     peer: (u64, u64),
     header: Option<u64>,
     writes: bool,
@@ -36,7 +36,7 @@ fn parts(call: &Call<'_>, list: u64, count: u64) -> Result<Vec<(u64, usize)>> {
     Ok(words.as_chunks().0.iter().map(|[address, length]| part(*address, *length)).collect())
 }
 
-/// Linux moves less than 2 GiB too.
+/// Limits a part to 1 GiB. Linux also transfers less than 2 GiB in one call.
 fn part(address: u64, length: u64) -> (u64, usize) {
     (address, length.min(1 << 30) as usize)
 }
@@ -111,7 +111,7 @@ impl Guest {
         let transfer @ Transfer { position: at, .. } = Transfer::of(call)?;
         if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
             return match (self.exchange(call, fd, transfer)?, call.name) {
-                // These may do fewer messages than they are given.
+                // These calls may transfer fewer messages than they are given, so one is enough.
                 (Outcome::Return(length), S::sendmmsg | S::recvmmsg) => call
                     .write(call.arguments[1] + MESSAGE_LENGTH, &(length as u32).to_le_bytes())
                     .map(|()| count(1)),
@@ -162,7 +162,7 @@ impl Guest {
         }
     }
 
-    /// Returns a count of bytes, and whether the call goes on for the rest. So does the next.
+    /// Like `receive`, returns a count of bytes, and whether the call continues with the rest.
     fn send(&self, call: &Call<'_>, fd: Fd, transfer: &Transfer) -> Result<(usize, bool)> {
         if self.open[&fd].kind == Kind::Netlink {
             return Ok((self.ask_netlink(call, fd, &transfer.gather(call)?)?, false));

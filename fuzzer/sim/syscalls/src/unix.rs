@@ -27,7 +27,7 @@ impl Guest {
                 let own = name.get(FAMILY.len() + self.prefix.len()..).unwrap_or_default();
                 call.write_sized(second, third, &[&FAMILY, own].concat()).and(DONE)
             }
-            // That is how programs talk to the machine's logger or to its service manager.
+            // Programs send to a named socket to reach the real machine's logger or service manager.
             S::sendto if fifth != 0 => fail(libc::ENOENT),
             S::sendmsg => match call.words(second, 6)?[..] {
                 [name, ..] if name != 0 => fail(libc::ENOENT),
@@ -47,7 +47,7 @@ impl Guest {
         }
     }
 
-    /// The bytes are a `cmsghdr`, whose fourth `int` is its type.
+    /// Whether a control message passes a simulated descriptor. It is a `cmsghdr`, whose fourth `int` is its type.
     fn passes_own(&self, call: &Call<'_>, control: &[u8]) -> bool {
         let mut ints = control.as_chunks().0.iter().copied().map(c_int::from_le_bytes);
         ints.nth(3) == Some(libc::SCM_RIGHTS) && ints.any(|number| self.find(call, number).is_some())

@@ -18,18 +18,18 @@ pub enum Error {
     Code(i32),
     /// It is not simulated. The text completes "misrule does not simulate".
     Unsupported(&'static str),
-    /// The real system is to answer, for this path if there is one.
+    /// The real system must handle the call, with this path in place of the caller's if one is given.
     Real(Option<CString>),
 }
 
 /// A call. Its result is what the system call returns, and whatever it writes to a `&mut`.
 #[expect(missing_docs, reason = "fields are the arguments of the system call")]
 pub enum Call<'a> {
-    /// One on a descriptor of any kind.
+    /// A call on a descriptor of any kind.
     Descriptor(Fd, OnDescriptor<'a>),
-    /// One on a socket.
+    /// A call on a socket.
     Socket(Fd, OnSocket<'a>),
-    /// One on a path.
+    /// A call on a path.
     Path(Place<'a>, OnPath<'a>),
     /// One about threads.
     Thread(OnThread),
@@ -142,7 +142,7 @@ pub enum OnPath<'a> {
 /// A call about threads. A wait returns 0, or fails with `ETIMEDOUT`.
 #[expect(missing_docs, reason = "fields are the arguments of the system call")]
 pub enum OnThread {
-    /// `pthread_create` has made this one, which has not run yet.
+    /// `pthread_create` has created this thread, which has not run yet.
     Started(Thread),
     /// `pthread_join`, for the thread with that [`Thread::id`].
     Join(usize),
@@ -161,7 +161,7 @@ pub enum OnThread {
 pub struct Event {
     /// `EPOLLIN` and the like.
     pub events: u32,
-    /// The caller's word.
+    /// The caller's user data.
     pub data: u64,
 }
 
@@ -171,23 +171,23 @@ pub struct Event {
 pub struct Polled {
     /// Ignored if negative.
     pub fd: Fd,
-    /// What the caller waits for.
+    /// The events that the caller waits for: `events`.
     pub wanted: i16,
-    /// What is so.
+    /// The events that have occurred: `revents`.
     pub found: i16,
 }
 
-/// What `stat` says.
+/// The result of `stat`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     /// The type and the permissions.
     pub mode: u32,
-    /// Bytes.
+    /// The size in bytes.
     pub len: u64,
     /// The minor number of the device.
     pub device: u32,
     /// The inode number.
     pub inode: u64,
-    /// How many names it has.
+    /// The number of hard links.
     pub links: u32,
 }

@@ -23,7 +23,7 @@ pub trait Kernel: Send + Sync {
     /// The node has made a call that is not simulated. The text names it and its caller.
     fn refuse(&self, text: String);
 
-    /// The real machine has denied the node something. The text names the cause.
+    /// Reports that the real machine is out of a resource that the node needs. The text names the cause.
     fn lacks(&self, what: String);
 
     /// Whether the schedule was recorded when libc's rarer functions still reached the real machine.
@@ -35,13 +35,12 @@ pub trait Kernel: Send + Sync {
     /// Runs a new thread of the node, from its start to its end.
     fn on_thread(self: Arc<Self>, run: &mut dyn FnMut());
 
-    /// Exchanges thread-locals of the step with those that the kernel holds. Where threads take turns, the
-    /// one that stops calls it, and then the one that continues.
+    /// Exchanges the step's thread-locals with a set that the kernel holds. At a thread switch, the thread that stops calls this first, and then the thread that continues.
     fn swap_locals(&self);
 }
 
 thread_local! {
-    /// Without a destructor: `write` and `close` are called while thread-locals are dropped.
+    /// It has no destructor, because `write` and `close` are called while thread-locals are dropped.
     static KERNEL: Cell<Option<NonNull<Arc<dyn Kernel>>>> = const { Cell::new(None) };
     /// How many mutexes of C code this thread holds.
     pub(crate) static C_MUTEXES: Cell<u32> = const { Cell::new(0) };
@@ -72,8 +71,7 @@ pub fn memory_file() -> std::io::Result<std::fs::File> {
     Err(std::io::ErrorKind::Unsupported.into())
 }
 
-/// The inode numbers of the [`memory_file`]s that have a shared mapping at some of these addresses. Linux is
-/// asked, at the path `maps`, since `munmap` and `mremap` do not pass through a node's kernel.
+/// The inode numbers of the [`memory_file`]s that have a shared mapping at any of these addresses. This reads `maps`, a `/proc/PID/maps` file, since `munmap` and `mremap` do not pass through a node's kernel.
 ///
 /// # Errors
 /// If `/proc` cannot be read.
@@ -109,7 +107,7 @@ fn set(kernel: Option<NonNull<Arc<dyn Kernel>>>) {
     crate::trap_raw_calls(kernel.is_some());
 }
 
-/// Whether code of a node runs that has a kernel.
+/// Whether the running code belongs to a node that has a kernel.
 pub(crate) fn is_present() -> bool {
     KERNEL.get().is_some() && HERE.with(Here::is_inside)
 }

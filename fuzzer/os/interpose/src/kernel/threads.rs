@@ -1,5 +1,4 @@
-//! The threads of a node. Each has its own stack and thread-locals, but only one runs at a time. They are real,
-//! except in the process of snapshots.
+//! The threads of a node. Each has its own stack and thread-locals, but only one runs at a time. They are real threads, except in the snapshot process, where they are fibers.
 
 use super::Kernel;
 use crate::here::{HERE, Here, outside};
@@ -14,7 +13,7 @@ pub struct Thread {
     pub(crate) turn: Arc<Turn>,
 }
 
-/// Says whether a thread runs, or the one that has resumed it.
+/// Hands control back and forth between a thread and the thread that resumes it.
 pub(crate) struct Turn {
     /// `None` for a real thread, which runs by itself once it has the turn.
     switches: Option<Switches>,
@@ -22,7 +21,7 @@ pub(crate) struct Turn {
     changed: Condvar,
 }
 
-/// How to get to a fiber with some id, and back.
+/// The functions that switch to the fiber with a given id, and back.
 #[derive(Clone, Copy)]
 pub(crate) struct Switches {
     pub(crate) run: fn(usize),
@@ -37,7 +36,7 @@ enum Phase {
     Runs,
 }
 
-/// This crate's thread-locals, on their way to the thread that continues.
+/// This crate's thread-locals, while they are handed to the thread that runs next.
 struct Carried {
     here: Here,
     notes: Option<record::Notes>,
@@ -84,7 +83,7 @@ impl Turn {
         }
     }
 
-    /// The whole life of a new thread.
+    /// The body of a new thread: waits for its first turn, and then calls `run`.
     pub(crate) fn live(self: Arc<Self>, kernel: Arc<dyn Kernel>, run: &mut dyn FnMut()) {
         // Thread-locals are dropped in reverse order of their first use. So those of the step outlive `OWN`,
         // and the node's own are dropped before it, while the thread still has its turn and its kernel.
@@ -95,7 +94,7 @@ impl Turn {
     }
 }
 
-/// A thread's own end of its turn.
+/// A thread's own handle to its [`Turn`]. Dropping it, when the thread exits, hands control back.
 struct Own {
     turn: Arc<Turn>,
     kernel: Arc<dyn Kernel>,
@@ -130,7 +129,7 @@ impl Thread {
     }
 }
 
-/// Returns from [`Thread::resume`], and continues at the next one. It does nothing on other threads.
+/// Makes [`Thread::resume`] return, and blocks until this thread is resumed again. It does nothing on a thread that no node has started.
 pub fn suspend(kernel: &dyn Kernel) {
     if let Some(turn) = OWN.with_borrow(|own| own.as_ref().map(|own| Arc::clone(&own.turn))) {
         turn.give(Phase::Stopped, Carried::take(kernel));

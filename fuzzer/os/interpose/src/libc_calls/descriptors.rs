@@ -47,7 +47,7 @@ simulate! {
             libc::F_GETFD => Ok(libc::FD_CLOEXEC as usize),
             libc::F_GETLK => {
                 on(fd, OnDescriptor::Control { command, value: 0 })?;
-                // Only another process could hold a lock that is in the way, and a node has none.
+                // Only another process could hold a conflicting lock, and a node is a single process.
                 (*std::ptr::with_exposed_provenance_mut::<libc::flock>(value.cast_unsigned() as usize)).l_type = libc::F_UNLCK as _;
                 Ok(0)
             }
@@ -87,7 +87,7 @@ simulate! {
         }
     }
     flock: (fd: c_int, operation: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Lock(operation)) }
-    // Hints, and what the disk does not keep.
+    // Hints, and metadata that the simulated disk does not keep.
     posix_fadvise | posix_fadvise64 | sync_file_range: (fd: c_int, at: off_t, len: off_t, how: c_int) -> c_int, {
         if is_simulated(fd) => Ok(0)
     }
@@ -96,7 +96,7 @@ simulate! {
             if is_simulated(fd) { Ok(0) } else { Err(Error::Code(libc::EROFS)) }
         }
     }
-    // With these errors callers read and write instead.
+    // These errors make callers fall back to reading and writing.
     copy_file_range: (
         from: c_int, at: *mut off_t, to: c_int, place: *mut off_t, count: size_t, flags: c_uint
     ) -> ssize_t, {
@@ -173,7 +173,7 @@ pub(super) fn status(fd: c_int) -> Result<Status, Error> {
     Ok(status)
 }
 
-/// Standard error stays real: a process that aborts says its last words there.
+/// Standard error stays real, so that the message of an aborting process is visible.
 fn is_output(fd: c_int) -> bool {
     fd == libc::STDOUT_FILENO && kernel::is_present()
 }

@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicPtr, Ordering};
 #[repr(C)]
 struct Entry {
     name: *const c_char,
-    /// What a node calls instead.
+    /// The function that a node calls instead.
     instead: *const c_void,
     /// Libc's own function. Null until it is looked up.
     real: AtomicPtr<c_void>,
@@ -75,7 +75,7 @@ macro_rules! divert {
 }
 
 divert! {
-    // Other names of what the kernel simulates. The checked ones take the size of their buffer last.
+    // Aliases of functions that the kernel simulates. The `_chk` variants take the size of their buffer last.
     __open __open64 => "open";
     __openat_2 __openat64_2 => "openat";
     __read __read_chk => "read";
@@ -196,13 +196,13 @@ fn look_up(name: &CStr) -> *mut c_void {
     // SAFETY: both texts end with a null byte.
     let found =
         version.map(|version| unsafe { libc::dlvsym(libc::RTLD_NEXT, name.as_ptr(), version.as_ptr()) });
-    // SAFETY: so does the name.
+    // SAFETY: the name ends with a null byte.
     found
         .filter(|found| !found.is_null())
         .unwrap_or_else(|| unsafe { libc::dlsym(libc::RTLD_NEXT, name.as_ptr()) })
 }
 
-/// Where a call goes. A function that refuses gets the name in place of the first argument.
+/// The function that the trampoline jumps to. If that refuses the call, it gets the call's name as its first argument.
 extern "C" fn target(entry: &Entry, first_argument: &mut *const c_char) -> *const c_void {
     if !kernel::has_whole_libc() {
         return entry.real();

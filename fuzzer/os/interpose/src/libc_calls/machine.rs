@@ -1,4 +1,4 @@
-//! Entropy, clocks, and what else a process learns of its machine.
+//! Entropy, clocks, and other information about the machine.
 
 use super::{answer, ask, note, room};
 use crate::here::Here;
@@ -7,7 +7,7 @@ use crate::record::Kind;
 use libc::{c_char, c_int, c_uint, c_void, clockid_t, pid_t, size_t, ssize_t, time_t, timespec, timeval};
 use std::ptr;
 
-/// What nodes see as the number of their process.
+/// The process ID that nodes see.
 const PROCESS: pid_t = 1_000;
 
 /// The processors that a node with a kernel sees, as a mask.
@@ -140,7 +140,7 @@ replace! {
         mask.iter_mut().take(1).for_each(|first| *first = PROCESSORS);
         0
     };
-    // No signal comes to a node, and its handlers must not take those of misrule.
+    // A node receives no signals, and its handlers must not replace misrule's.
     fn sigaction(signal: c_int, new: *const c_void, old: *mut libc::sigaction) -> c_int, |_here, next| {
         if !kernel::is_present() {
             return next();

@@ -134,7 +134,7 @@ mod threads;
 #[cfg(target_arch = "x86_64")]
 pub(crate) mod trap;
 
-/// What a function of libc returns.
+/// The return type of a libc function.
 trait Returned {
     const FAILED: Self;
 
@@ -163,7 +163,7 @@ impl<T> Returned for *mut T {
     }
 }
 
-/// Returns the result of `body` as C does, or says that the real system is to answer.
+/// Converts the result of `body` to C's convention. `Err` means that the real system must handle the call.
 fn answer<R: Returned>(
     function: &str,
     body: impl FnOnce() -> Result<usize, Error>,
@@ -185,7 +185,7 @@ fn answer<R: Returned>(
     Ok(R::FAILED)
 }
 
-/// Records that a node calls a function of libc, which `call` stands for in Rust.
+/// Records that a node calls the libc function `function`. `call` is the name that Rust programmers know it by.
 #[inline]
 fn note(kind: Kind, function: &'static str, call: &'static str) {
     // With a kernel, clocks follow the schedule and real files are those that the adapter has named.

@@ -1,4 +1,4 @@
-//! Buffers that come in parts, as an array of `iovec`.
+//! Vectored buffers: arrays of `iovec`.
 
 use super::{bytes, room};
 use crate::kernel::Error;

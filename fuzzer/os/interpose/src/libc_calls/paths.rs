@@ -234,7 +234,7 @@ unsafe fn absolute(path: *const c_char, out: *mut c_char, count: usize) -> Resul
 /// Libc's `realpath`.
 ///
 /// # Safety
-/// As for that.
+/// As for `realpath`.
 unsafe fn real_path(path: *const c_char, out: *mut c_char) -> *mut c_char {
     if out.is_null() {
         next!(canonicalize_file_name(path: *const c_char) -> *mut c_char)

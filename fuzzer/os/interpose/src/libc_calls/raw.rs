@@ -14,7 +14,7 @@ replace! {
     };
 }
 
-/// Calls the function of libc for a system call, with as many arguments as it takes. One behind `;` is passed as `...`.
+/// Calls the libc function for a system call, with the arguments at the listed positions. A position after `;` is passed as a variadic argument.
 macro_rules! forward {
     ($number:ident, $arguments:ident; $($(#[$only:meta])* $call:ident => $function:ident($($at:literal)* $(; $last:literal)?),)*) => {
         match $number {

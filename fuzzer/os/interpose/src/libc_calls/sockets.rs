@@ -147,7 +147,7 @@ fn has_kernel(function: &'static str, call: &'static str) -> Result<(), Error> {
     Err(Error::Code(libc::EPERM))
 }
 
-/// Whether a call that would reach the network must not go to Linux.
+/// Whether calls on this descriptor must not reach Linux: it is simulated, or a real IP socket in a node's hands.
 pub(super) fn is_kept_in(fd: c_int) -> bool {
     let is_internet = || {
         let mut domain = 0;

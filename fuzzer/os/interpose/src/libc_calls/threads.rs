@@ -18,7 +18,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 thread_local! {
-    /// Where the last thread began that this one has started outside of nodes.
+    /// The start routine of the last thread that this thread has created outside of any node.
     static LAST_START: Cell<usize> = const { Cell::new(0) };
 }
 
@@ -134,8 +134,7 @@ fn refused(function: &'static str, call: &'static str, what: &str) -> c_int {
     libc::EPERM
 }
 
-/// Whether the standard library starts this thread. Threads of C code wait inside libc, where no other could
-/// take over.
+/// Whether Rust's standard library starts this thread. Threads of C code block inside libc, where we could not switch to another thread.
 fn is_of_rust(start: Start) -> bool {
     static RUST: OnceLock<usize> = OnceLock::new();
     let find = || {
@@ -189,8 +188,7 @@ unsafe fn spawn(
     0
 }
 
-/// Lets the kernel hold this thread for at most `timeout`. `None` if it does not; the time then passes at
-/// once.
+/// Lets the kernel block this thread for at most `timeout`. Returns `None` if no kernel handles the call; the timeout then elapses at once.
 pub(super) fn wait(here: &Here, function: &str, timeout: Option<Duration>, call: Call<'_>) -> Option<c_int> {
     let before = here.elapsed();
     let result = kernel::is_present().then(|| answer::<c_int>(function, || ask(call)).ok()).flatten();
@@ -253,9 +251,7 @@ pub(super) unsafe fn futex(
     })
 }
 
-/// Whether a futex word no longer has its value. A lock in a `static`, such as that of standard output, may
-/// be held by a thread outside the node, which would wake nobody in here. So with `is_patient` such a word
-/// gets a moment of real time.
+/// Whether a futex word no longer has its value. A lock in a `static`, such as that of standard output, may be held by a thread outside the node, whose wake the simulated kernel would not see. So with `may_wait`, this waits briefly in real time for such a word.
 ///
 /// # Safety
 /// The word must be valid.

@@ -1,7 +1,6 @@
 //! Catches system calls that bypass libc, such as those of `rustix`, and makes them through libc's `syscall`.
 //!
-//! With syscall user dispatch (Linux 5.11), such a call raises `SIGSYS` while a byte of the thread says so. Where Linux does
-//! not offer it, nothing is caught.
+//! With syscall user dispatch (Linux 5.11), such a call raises `SIGSYS` while the thread's selector byte is set. Without that feature of Linux, nothing is caught.
 
 use crate::here::outside;
 use libc::{c_int, c_void};
@@ -19,7 +18,7 @@ thread_local! {
     static IS_PREPARED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Stands in for `SELECTOR` in the process of snapshots, whose fibers are one thread to Linux.
+/// Replaces `SELECTOR` in the snapshot process, whose fibers are a single thread to Linux.
 static SHARED: AtomicU8 = AtomicU8::new(0);
 
 pub(crate) fn set(are_trapped: bool) {
@@ -57,7 +56,7 @@ fn install() -> Option<Range<usize>> {
     (installed == 0).then_some(code)
 }
 
-/// The signal comes only where the thread makes a system call, so the handler may do all that a function may.
+/// The signal arrives only at a system call of this thread, so the handler need not be async-signal-safe.
 extern "C" fn on_call(_: c_int, _: *mut libc::siginfo_t, context: *mut c_void) {
     use libc::{REG_R8, REG_R9, REG_R10, REG_RAX, REG_RDI, REG_RDX, REG_RSI};
     // SAFETY: Linux passes the registers of the call, which are its number and its arguments.

@@ -9,7 +9,7 @@ pub(super) struct Frame {
 }
 
 impl Frame {
-    /// The crate that it is of, as far as file and name tell.
+    /// The function's crate, guessed from its file or its name.
     pub(super) fn package(&self) -> &str {
         match &self.place {
             Some(place) => place.split('/').next().unwrap_or_default(),
@@ -21,7 +21,7 @@ impl Frame {
         self.place.as_ref().is_some_and(|place| place.starts_with(file))
     }
 
-    /// The last part of its name without type parameters. Names of functions that were inlined have no other.
+    /// The last segment of its path, without type parameters. Inlined functions have only this segment.
     pub(super) fn function(&self) -> &str {
         let mut depth = 0;
         let parts = self.name.split(|c| {

@@ -1,4 +1,4 @@
-//! Writes down what nodes ask the system for, with the place in the code.
+//! Records the calls that nodes make to the system, with their source locations.
 
 mod frame;
 #[cfg(not(feature = "places"))]
@@ -15,11 +15,10 @@ use stack::{Stack, UNKNOWN_CALLER, UNKNOWN_PLACE};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
-/// Calls of one function are written down up to this number: each takes some 20 µs.
+/// At most this many calls of one function are recorded, since each takes about 20 µs.
 const CALLS_MAX: u64 = 10_000;
 
-/// Crates that people call to get something random or the time: the place in the code is where they are
-/// called from.
+/// Crates that provide randomness or the time. The reported location is that of their caller.
 const SOURCES: [&str; 13] = [
     "std",
     "core",
@@ -45,11 +44,11 @@ pub enum Kind {
     Clock,
     /// To wait. The call returns at once, and the clocks show a later time.
     Sleep,
-    /// The number of the process. It is fixed.
+    /// The process ID. It is fixed.
     Process,
     /// A thread or a process. It is refused.
     Thread,
-    /// A file, or what is known of one.
+    /// A file, or its metadata.
     File,
     /// A socket, or the address of a name. It is refused.
     Network,
@@ -60,39 +59,39 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Whether two executions get the same.
+    /// Whether the result is the same in every execution of a schedule.
     pub fn is_fixed(self) -> bool {
         matches!(self, Self::Entropy | Self::Clock | Self::Sleep | Self::Process)
     }
 }
 
-/// What nodes asked for at one place in the code.
+/// The calls of one function that nodes made from one source location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Asked {
     /// The kind.
     pub kind: Kind,
-    /// The function as people know it, such as `SystemTime::now`; `HashMap` for the order of one.
+    /// The function's familiar name, such as `SystemTime::now`; `HashMap` if the call seeded a hash map.
     pub call: String,
     /// The code that called it: `crate/src/file.rs:line`, or a function where the program has no line
     /// numbers. It is unknown without the feature `places`.
     pub place: String,
-    /// Who called that code, the nearest first.
+    /// The callers of that code, innermost first.
     pub callers: Vec<String>,
-    /// How often.
+    /// The number of recorded calls.
     pub count: u64,
-    /// Whether there were more calls, since not all were written down.
+    /// Whether recording hit its limit, so that there may have been more calls.
     pub is_often: bool,
 }
 
 /// A function of libc, and the return addresses above it.
 type Way = (&'static str, Vec<usize>);
 
-/// The calls that came the same way.
+/// The calls that had the same stack.
 struct Calls {
     kind: Kind,
     call: &'static str,
     count: u64,
-    /// The number of the last one among all calls.
+    /// The position of the latest of these calls among all calls.
     last: u64,
     stack: Stack,
 }
@@ -106,7 +105,7 @@ pub(crate) struct Notes {
 }
 
 thread_local! {
-    /// Separate from `NOTES`, whose first use allocates: an allocator may itself call what we replace.
+    /// Separate from `NOTES`, whose first use allocates: an allocator may itself call a replaced function.
     static IS_ON: Cell<bool> = const { Cell::new(false) };
     static NOTES: RefCell<Option<Notes>> = const { RefCell::new(None) };
 }
@@ -197,7 +196,7 @@ fn told(kind: Kind, function: &str, call: &str, stack: Stack) -> Asked {
     Asked { kind, call, place, callers: callers.collect(), count: 1, is_often: false }
 }
 
-/// Who has called this function of libc: the place, and the first one above it that is in another crate.
+/// Describes the caller of a libc function: its location, and the nearest outer frame in another crate.
 pub(crate) fn caller(function: &str) -> String {
     const PASSES_ON: [&str; 6] = ["libc", "mio", "socket2", "tokio", "rustix", "misrule_tokio"];
     let frames = outside(|| frames(Stack::capture(), function));

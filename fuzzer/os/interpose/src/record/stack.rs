@@ -8,7 +8,7 @@ use backtrace::{Backtrace, BacktraceFrame, BacktraceSymbol};
 pub(super) const UNKNOWN_PLACE: &str = "unknown";
 pub(super) const UNKNOWN_CALLER: &str = "code without debug information";
 
-/// The return addresses of a moment. Looking up their names is slow, so it waits until they are needed.
+/// Captured return addresses. Resolving their names is slow, so it waits until they are needed.
 pub(super) struct Stack(Backtrace);
 
 impl Stack {

@@ -7,7 +7,7 @@ use futures_util::__private::async_await::shuffle;
 use std::cell::Cell;
 use std::sync::OnceLock;
 
-/// How far from ours the thread-local is looked for, in words.
+/// How far from [`ANCHOR`] to search for the generator, in words.
 const REACH: isize = 4_096;
 
 thread_local! {

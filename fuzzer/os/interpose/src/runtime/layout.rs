@@ -1,5 +1,4 @@
-//! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong guess is no
-//! fault.
+//! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong address cannot crash the process.
 
 use super::{Closure, Runtime, Task, pick_task};
 use crate::{IS_ACTIVE, aside, outside};
@@ -13,9 +12,9 @@ use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
 use tokio::task::JoinHandle;
 
 pub(super) const WORD: usize = size_of::<usize>();
-/// Tasks in a queue that is searched for.
+/// How many tasks are put in a queue in order to recognize it.
 const ENTRIES: usize = 5;
-/// How far behind a pointer a queue is looked for, in words.
+/// How far past a pointer's target to search for a queue, in words.
 const REACH: usize = 256;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,7 +117,7 @@ impl Memory {
 
     fn tasks(&self) -> Option<Path> {
         let runtime = Builder::new_current_thread().build_local(LocalOptions::default()).ok()?;
-        // While it runs, the pointer is elsewhere.
+        // Read before `block_on`, which takes the pointer out of the runtime.
         let pointers = self.of::<LocalRuntime>(&runtime);
         runtime.block_on(async {
             self.queue::<{ size_of::<Task>() / WORD }>(
@@ -144,7 +143,7 @@ impl Memory {
 
     /// The `VecDeque` that holds exactly these tasks, behind the nearest of the pointers.
     fn queue<const WIDTH: usize>(&self, pointers: &[usize], tasks: &[JoinHandle<()>]) -> Option<Path> {
-        // One of our own shows which word is which.
+        // A `VecDeque` with known contents shows which word holds which field.
         let mut own = VecDeque::with_capacity(2 * ENTRIES);
         own.extend([[MaybeUninit::<usize>::uninit(); WIDTH]; ENTRIES]);
         let words = self.of(&own);

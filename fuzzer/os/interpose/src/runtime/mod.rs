@@ -1,8 +1,6 @@
 //! A tokio runtime whose random generator can be seeded, and whose queues can be reordered.
 //!
-//! Tokio takes a seed only with `tokio_unstable`, and has no way to reorder tasks, so this module writes to
-//! its memory. It assumes no layout: `layout` finds the three places once a process by experiment, and tries
-//! them. If it cannot, as with a tokio that keeps them otherwise, the runtime is an ordinary one.
+//! Tokio takes a seed only with `tokio_unstable`, and cannot reorder tasks, so this module writes to its memory. It assumes no layout: `layout` locates the seed and the two queues by experiment, once per process, and tests the result. If that fails, for example because tokio has changed, the runtime is an ordinary one.
 
 mod futures;
 mod layout;
@@ -29,7 +27,7 @@ struct Queues {
 }
 
 thread_local! {
-    /// Those of the runtime that is in [`Runtime::block_on`].
+    /// The queues of the runtime that is in [`Runtime::block_on`].
     static RUNNING: Cell<Option<Queues>> = const { Cell::new(None) };
 }
 
@@ -39,7 +37,7 @@ pub struct Runtime {
     queues: Option<Queues>,
 }
 
-/// Whether runtimes can be seeded and reordered. The first call runs a few on another thread.
+/// Whether runtimes can be seeded and reordered. The first call runs a few trial runtimes on another thread.
 pub fn is_controlled() -> bool {
     layout::found().is_some()
 }

@@ -28,15 +28,15 @@ impl Process {
     }
 }
 
-/// Never.
+/// Always false, since there is no child.
 pub fn is_inside() -> bool {
     false
 }
 
-/// Nobody waits for it.
+/// Does nothing, since no parent is watching.
 pub fn beat() {}
 
-/// None was used.
+/// Always zero, since there is no child.
 pub fn cpu_time() -> Duration {
     Duration::ZERO
 }

@@ -1,4 +1,4 @@
-//! Snapshots of any code: a copy of this process runs it, and can return to earlier images of its memory.
+//! Snapshots of any code: a copy of this process, the *snapshot process*, runs it, and can return to earlier images of its memory.
 //!
 //! [`Process::start`] forks. The child keeps one thread, and answers requests. Each request runs in an
 //! [`Image`], and may leave a new one. An image has all that the server can have written:
@@ -61,7 +61,7 @@ impl Image {
     pub const FIRST: Self = Self(0);
 }
 
-/// Where a request runs.
+/// The images that a request starts from and leaves behind.
 #[derive(Clone, Copy, Debug)]
 pub struct Call {
     /// The image that it starts from.

@@ -1,4 +1,4 @@
-//! Programs make seeds and IDs of addresses, so those of two processes must differ, as they do without the tracer.
+//! Shifts the memory layout of each process by its ID. Programs derive seeds and IDs from addresses, so two processes must get different addresses, as they do without the tracer.
 
 use super::sys::{Registers, Tid, succeeded};
 use super::thread::Id;
@@ -10,7 +10,7 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::ops::Range;
 
-/// The program, the stack, the heap and later mappings of a process each start at one of so many places.
+/// The number of different offsets for the program, the stack, the heap and later mappings of a process.
 const PLACES: u64 = 1 << 13;
 const PAGE: u64 = 4_096;
 /// glibc aligns the heap of each thread to this.
@@ -23,7 +23,7 @@ pub(super) fn range_of(line: &str) -> Option<Range<u64>> {
     Some(u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?)
 }
 
-/// Where a program with this entry point lies, and its alignment. `None` unless it can lie anywhere.
+/// The address range and the alignment of a program with this entry point. `None` unless it is position-independent.
 fn extent<'a>(file: impl ReadRef<'a>, entry: u64) -> Option<(Range<u64>, u64)> {
     let header = elf::FileHeader64::<LittleEndian>::parse(file).ok()?;
     let base = entry.checked_sub(header.e_entry(LittleEndian)).filter(|base| *base != 0)?;
@@ -42,7 +42,7 @@ fn head_of_program(tid: Tid) -> io::Result<Vec<u8>> {
 }
 
 impl Tracer {
-    /// The thread stands before its first instruction, and has this auxiliary vector.
+    /// The thread must be stopped before its first instruction. `vector` is its auxiliary vector.
     pub(super) fn shift_addresses(&mut self, id: Id, mut vector: Vec<[u64; 2]>) -> io::Result<()> {
         let tid = self.thread(id).tid;
         let place = u64::from(id) % PLACES;
@@ -92,7 +92,7 @@ impl Tracer {
                 &[start, length, length, moves, start - distance],
             )?)?;
         }
-        // Otherwise the first mappings of a static program would be there, in every process.
+        // Reserve the vacated range, or the first mappings of a static program would land there in every process.
         let between = all().filter(|other| (old.end - distance..old.start).contains(&other.start));
         let edges = between.flat_map(|other| [other.start, other.end]);
         let edges: Vec<u64> = [old.end - distance].into_iter().chain(edges).chain([old.end]).collect();

@@ -1,5 +1,4 @@
-//! Timers that run while no thread waits for them: `alarm`, `setitimer`, POSIX timers and timerfds. The kernel has none of them. A
-//! timerfd is an eventfd, to which the tracer writes.
+//! Timers that run while no thread waits for them: `alarm`, `setitimer`, POSIX timers and timerfds. The tracer keeps them all, and Linux never sees them. A timerfd is really an eventfd, to which the tracer writes.
 
 use super::clock::SCRATCH;
 use super::sys::{Registers, SignalInfo, number, with_arguments};
@@ -10,7 +9,7 @@ use libc::{EINVAL, c_int};
 use std::io;
 use std::time::Duration;
 
-/// No timer expires sooner, or time would hardly pass for a program that sets one again and again.
+/// The shortest timer. Without this bound, time would hardly pass for a program that keeps setting short timers.
 const SHORTEST: Duration = Duration::from_millis(1);
 
 /// The arguments of a call that sets or reads a timer.
@@ -125,7 +124,7 @@ impl Tracer {
             setting = Some(((!time.is_zero()).then_some(deadline), period));
         }
         if let (Source::File(_), Some(_)) = (source, setting) {
-            // That forgets what has expired.
+            // Setting a timerfd discards its unread expirations.
             let read = with_arguments(
                 Registers { orig_rax: libc::SYS_read as u64, ..call },
                 &[call.rdi, SCRATCH, 8],
@@ -156,7 +155,7 @@ impl Tracer {
         old.map(|(deadline, period)| (deadline.saturating_sub(now), period)).unwrap_or_default()
     }
 
-    /// The thread's call closes descriptors.
+    /// Cancels the timerfds that the thread's call closes.
     pub(super) fn forget_timer_files(&mut self, id: Id) {
         let call = self.thread(id).call;
         let closed = match number(&call) {

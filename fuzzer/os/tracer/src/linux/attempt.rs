@@ -1,4 +1,4 @@
-//! Calls that may wait for what only the kernel knows.
+//! Calls that may block on a condition that only Linux knows.
 //!
 //! With an interrupt pending, Linux completes a call that need not wait, and returns from any other as if a signal had come. So no
 //! thread ever sleeps in the kernel, and the tracer needs no copy of its files.
@@ -10,11 +10,11 @@ use super::tracer::Tracer;
 use crate::step::POLL_INTERVAL;
 use std::io;
 
-/// What a yield or a poll adds to a thread's idleness. A look at the time of day adds 1.
+/// The idleness that a yield or a poll adds to a thread. Reading the time of day adds 1.
 pub(super) const POLL: u32 = 20;
-/// A thread that is this idle waits for something. It is put to sleep.
+/// A thread that is this idle is busy-waiting, so the tracer pauses it.
 const IDLENESS_MAX: u32 = 20 * POLL;
-/// One that is put to sleep so often in a row never waits by itself. When it has no input, it gets only so many polls.
+/// A thread that is paused `BUSY.0` times in a row never blocks by itself. Without new input, it then gets only `BUSY.1` polls before the next pause.
 const BUSY: (u32, u32) = (20, 3);
 
 impl Tracer {
@@ -29,7 +29,7 @@ impl Tracer {
         Ok(tid.registers()?.rax.cast_signed())
     }
 
-    /// Makes the call. If it would wait, the thread does, and there is no result.
+    /// Makes the call. If the call would block, this marks the thread as waiting and returns `None`.
     pub(super) fn attempt(&mut self, id: Id, call: &Registers) -> io::Result<Option<i64>> {
         let thread = self.thread(id);
         let tid = thread.tid;
@@ -63,7 +63,7 @@ impl Tracer {
         Ok(None)
     }
 
-    /// The thread, which waits, makes its call again after [`POLL_INTERVAL`].
+    /// Makes a waiting thread retry its call after [`POLL_INTERVAL`].
     pub(super) fn look_again(&mut self, id: Id) {
         let now = self.clock.now();
         if let State::Waiting(wait) = &mut self.thread(id).state {
@@ -71,7 +71,7 @@ impl Tracer {
         }
     }
 
-    /// The time of a thread's pause is up.
+    /// Wakes a paused thread whose pause is over.
     pub(super) fn end_pause(&mut self, id: Id) {
         let thread = self.thread(id);
         if thread.habits.pauses >= BUSY.0 {
@@ -114,7 +114,7 @@ impl Tracer {
     pub(super) fn transfer(&mut self, id: Id) -> io::Result<()> {
         let call = self.thread(id).call;
         match self.attempt(id, &call)? {
-            // The next such call is paused, if that is due.
+            // If the thread is now too idle, its next such call pauses it.
             Some(result) if result == -i64::from(libc::EAGAIN) => self.thread(id).habits.idleness += POLL,
             Some(result) => {
                 self.record(id, &call, result);
@@ -126,7 +126,7 @@ impl Tracer {
         Ok(())
     }
 
-    /// Whether the thread has made too many calls in vain. It is paused then.
+    /// Pauses the thread if it has made too many calls without progress, and returns whether it did.
     pub(super) fn is_paused(&mut self, id: Id) -> bool {
         self.thread(id).habits.idleness >= IDLENESS_MAX && !self.may_idle(id, POLL)
     }

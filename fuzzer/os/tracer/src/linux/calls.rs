@@ -16,7 +16,7 @@ use std::time::Duration;
 const YIELD_MAX: Duration = Duration::from_micros(5);
 
 impl Tracer {
-    /// The thread stands at the start of a call. Afterward it waits, has ended, or is ready to go on.
+    /// Handles the call that the thread is stopped at. Afterward the thread waits, has ended, or is ready.
     pub(super) fn call(&mut self, id: Id) -> io::Result<()> {
         let thread = self.thread(id);
         let call = thread.call;

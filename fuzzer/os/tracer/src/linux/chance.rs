@@ -1,4 +1,4 @@
-//! What would differ from run to run: random bytes, clocks, counters, and the processor that a thread is on.
+//! Deterministic results for random bytes, clocks, counters, and the processor that a thread is on.
 
 use super::clock::SCRATCH;
 use super::signals::Masks;
@@ -21,14 +21,14 @@ const MEMORY: u64 = 16 << 30;
 /// Makes `cpuid` trap on the tracer's thread too. Linux writes a register at each switch between threads that differ in this, and
 /// under a hypervisor that takes four times as long as the rest of a stop.
 pub(super) fn trap_cpuid() {
-    // The standard library asks the processor only once.
+    // The standard library caches the result of `cpuid`. Fill that cache while the instruction still works.
     std::hint::black_box(is_x86_feature_detected!("tbm"));
     allow_cpuid(false);
 }
 
-/// What `cpuid` says, without the number of the processor and without instructions that draw random numbers or read that number.
+/// The result of `cpuid`, without the processor's ID and without the features `rdrand`, `rdseed` and `rdpid`.
 fn cpuid(leaf: u32, part: u32) -> CpuidResult {
-    // A hypervisor takes long for each.
+    // Cached, because `cpuid` is slow under a hypervisor.
     static KNOWN: Mutex<BTreeMap<(u32, u32), CpuidResult>> = Mutex::new(BTreeMap::new());
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     let real = *known.entry((leaf, part)).or_insert_with(|| {
@@ -57,7 +57,7 @@ impl Tracer {
         bytes.len().try_into().ok()
     }
 
-    /// Returns false if it is another kind of call.
+    /// Answers a call whose real result would vary between runs. Returns false for any other call.
     pub(super) fn answer_chance(&mut self, id: Id) -> bool {
         let thread = self.thread(id);
         let Registers { rdi, rsi, rdx, .. } = thread.call;
@@ -67,7 +67,7 @@ impl Tracer {
         let result = match number(&thread.call) {
             libc::SYS_getrandom => self.fill_randomly(tid, rdi, rsi),
             libc::SYS_clock_gettime => tell(rsi, &Unit::Nanoseconds.bytes(self.clock.read(rdi as i32))),
-            // The second is the time zone, which is obsolete.
+            // The second argument is the time zone, which is obsolete.
             libc::SYS_gettimeofday => {
                 tell(rdi, &Unit::Microseconds.bytes(self.clock.read(0))).and(tell(rsi, &[0; 8]))
             }
@@ -95,7 +95,7 @@ impl Tracer {
         true
     }
 
-    /// `rdtsc`, `rdtscp` and `cpuid` raise `SIGSEGV`. Returns false if the signal has another cause.
+    /// Emulates `rdtsc`, `rdtscp` and `cpuid`, which raise `SIGSEGV`. Returns false if the signal has another cause.
     pub(super) fn answer_instruction(&mut self, id: Id) -> io::Result<bool> {
         let tid = self.thread(id).tid;
         if tid.signal_info()?.code != libc::SI_KERNEL {

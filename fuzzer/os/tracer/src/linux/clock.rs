@@ -12,7 +12,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-/// Where the pages lie: below 2 GiB, so that instructions can name them, and where sanitizers allow the program's own memory.
+/// The address of the pages. It is below 2 GiB, so that it fits in an instruction, and in a range that sanitizers leave to the program.
 pub(super) const START: u64 = 0x6fff_0000;
 const LENGTH: u64 = 0x2000;
 
@@ -31,11 +31,11 @@ const ORIGINS: u64 = TICKS + 8;
 /// Room for the arguments of one call. Only one thread runs at a time.
 pub(super) const SCRATCH: u64 = PASSED + 0x100;
 
-/// What each reading adds, in nanoseconds: about what it costs. So no two readings are equal, and a loop that waits for a time ends.
+/// The nanoseconds that each reading adds, about its real cost. So no two readings are equal, and a busy wait for a deadline ends.
 const TICK: u8 = 32;
 /// One reading in this many stops for the tracer, so a loop that watches the clock is paused at the same place every time.
 const READINGS: u64 = 256;
-/// What monotonic clocks show at the start. Programs subtract from that.
+/// The value of monotonic clocks at the start. It is not 0, because programs subtract from it.
 const UPTIME: Duration = Duration::from_hours(24);
 /// The earliest date, 2030-01-01. Programs count from dates of their own, which must lie in the past.
 const DATE: Duration = Duration::from_hours(525_960);
@@ -50,14 +50,14 @@ pub struct Clock(Arc<Pages>);
 #[derive(Debug)]
 struct Pages {
     file: File,
-    /// Those at [`PASSED`] and [`TICKS`].
+    /// The counters at [`PASSED`] and [`TICKS`].
     words: Words,
-    /// What the time of day is at the start, in nanoseconds.
+    /// The wall-clock time at the start, in nanoseconds.
     date: AtomicU64,
 }
 
 impl Clock {
-    /// A clock at 0. The seed decides which second of 2030 that is to the programs.
+    /// A clock at 0. The seed picks the second of 2030 that programs see as the start date.
     ///
     /// # Errors
     /// The system has no memory or file descriptor for it.
@@ -75,7 +75,7 @@ impl Clock {
         clock.shift_date(0).map(|()| clock)
     }
 
-    /// Sets the time of day forward by so many nanoseconds. No sleep ends sooner or later by that.
+    /// Moves the wall clock forward by `by` nanoseconds. The deadlines of sleeps stay the same.
     ///
     /// # Errors
     /// The system has no memory for it.
@@ -95,13 +95,13 @@ impl Clock {
         Duration::from_nanos(passed.load(Relaxed).wrapping_add(ticks.load(Relaxed)))
     }
 
-    /// Sets the time, unless it is later already. No sleep ends by that.
+    /// Sets the time, unless it is later already. This wakes no sleeping thread.
     pub fn advance_to(&self, time: Duration) {
         let [passed, ticks] = self.0.words.get();
         passed.fetch_max(nanoseconds(time).saturating_sub(ticks.load(Relaxed)), Relaxed);
     }
 
-    /// What decides all that programs read next.
+    /// The clock's whole state, which determines what programs read next.
     pub fn reading(&self) -> Reading {
         Reading { words: self.0.words.get().each_ref().map(|word| word.load(Relaxed)), date: self.date() }
     }
@@ -130,7 +130,7 @@ impl Clock {
         self.origin(id) + now
     }
 
-    /// The time since the start at which a program's clock shows `shown`. Its size tells whether it is a date.
+    /// The time since the start at which a program's clock shows `shown`. A large value is taken for wall-clock time, and a small one for monotonic time.
     pub(super) fn when(&self, shown: Duration) -> Duration {
         shown.saturating_sub(if shown > self.date() / 2 { self.date() } else { UPTIME })
     }
@@ -141,7 +141,7 @@ impl Clock {
     }
 }
 
-/// Maps the pages in a process that makes the calls, and has their [path](Clock::path) at that address.
+/// Maps the pages in a tracee. `call` makes a system call there, and `path` is the address of their [path](Clock::path) in its memory.
 pub(super) fn map(
     path: u64,
     placement: libc::c_int,

@@ -1,4 +1,4 @@
-//! Threads and processes begin, load programs, and end.
+//! Tracks threads and processes through `clone`, `execve` and exit.
 
 use super::host::Memory;
 use super::sys::{Tid, number};
@@ -8,7 +8,7 @@ use libc::c_int;
 use std::io;
 
 impl Tracer {
-    /// The thread has started another one. The kernel has written real IDs for it, which are replaced.
+    /// Registers the thread or process that this thread has started, and replaces the real IDs that Linux has written.
     pub(super) fn cloned(&mut self, id: Id) -> io::Result<()> {
         let parent = self.thread(id);
         let call = parent.tid.registers()?;
@@ -59,7 +59,7 @@ impl Tracer {
         self.threads.retain(|_, thread| thread.process != process);
         self.threads.insert(process, Thread::new(tid, process, call, ticket));
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(process)));
-        // It has closed some files.
+        // `execve` has closed the descriptors with `O_CLOEXEC`.
         self.tell_host(|host| host.loaded(process, Memory(tid)));
         self.stir();
         self.install(process)
@@ -72,7 +72,7 @@ impl Tracer {
             self.pass(id);
             return Ok(());
         }
-        // Linux tells of the first thread's end only with that of the last.
+        // Linux reports the exit of the main thread only once all other threads have exited.
         tid.resume(0)?;
         while tid.state().is_some_and(|state| state != b'Z') {
             std::thread::yield_now();

@@ -24,7 +24,7 @@ fn opened(tid: Tid, call: &Registers) -> Option<(PathBuf, bool)> {
 }
 
 impl Tracer {
-    /// The thread has slept in this call, and will make it again.
+    /// The thread has blocked in this call, and will retry it. If it opens a named pipe whose other end is awaited too, the tracer opens both ends, so that both retries succeed.
     pub(super) fn meet_at_fifo(&mut self, id: Id, call: &Registers) {
         let Some((path, writes)) = opened(self.thread(id).tid, call) else { return };
         let Some(file) = fs::metadata(&path).ok().filter(|file| file.file_type().is_fifo()) else { return };
@@ -40,7 +40,7 @@ impl Tracer {
         }
     }
 
-    /// The thread is about to open a file. Returns false unless that is a pipe at which it has met another.
+    /// Handles an `open` of a named pipe whose ends the tracer holds open. Returns false for any other file.
     pub(super) fn open_fifo(&mut self, id: Id) -> io::Result<bool> {
         let thread = self.thread(id);
         let call = thread.call;

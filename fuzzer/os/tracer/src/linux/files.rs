@@ -26,7 +26,7 @@ fn parts(tid: Tid, call: &Registers) -> Option<Vec<(u64, u64)>> {
     Some(pairs.map(|pair| (pair as u64, (pair >> 64) as u64)).collect())
 }
 
-/// The call that goes on with a transfer after so many bytes, unless those are all.
+/// The call that continues a transfer after `done` bytes. `None` if no bytes are left.
 fn rest(tid: Tid, call: &Registers, mut done: u64) -> Option<Registers> {
     let (rsi, rdx) = parts(tid, call)?.into_iter().find_map(|(address, length)| {
         let skipped = done.min(length);
@@ -149,7 +149,7 @@ impl Tracer {
         Some(sum)
     }
 
-    /// An interrupted transfer returns what fitted. Without the tracer, it would have waited for the rest.
+    /// Repeats a transfer until it is complete. The tracer's interrupt makes it return a partial count, where it would otherwise block for the rest.
     pub(super) fn transfer_all(&mut self, id: Id) -> io::Result<()> {
         let thread = self.thread(id);
         let call = thread.call;

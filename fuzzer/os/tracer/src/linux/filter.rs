@@ -15,7 +15,7 @@ const STOPPED: &[c_long] = &[
     libc::SYS_epoll_ctl, libc::SYS_close, libc::SYS_close_range, libc::SYS_dup2, libc::SYS_dup3, libc::SYS_shutdown,
     libc::SYS_exit, libc::SYS_kill, libc::SYS_tkill, libc::SYS_tgkill, libc::SYS_rt_sigqueueinfo,
     libc::SYS_rt_tgsigqueueinfo, libc::SYS_pidfd_send_signal,
-    // Time and chance.
+    // Time and randomness.
     libc::SYS_clock_gettime, libc::SYS_gettimeofday, libc::SYS_time, libc::SYS_times, libc::SYS_getrusage,
     libc::SYS_sysinfo, libc::SYS_getrandom, libc::SYS_getcpu, libc::SYS_sched_getaffinity,
     libc::SYS_sched_setaffinity, libc::SYS_alarm, libc::SYS_setitimer, libc::SYS_getitimer, libc::SYS_timer_create,
@@ -26,11 +26,11 @@ const STOPPED: &[c_long] = &[
     libc::SYS_setpgid, libc::SYS_getsid, libc::SYS_setsid, libc::SYS_pidfd_open, libc::SYS_getpriority,
     libc::SYS_setpriority, libc::SYS_sched_getparam, libc::SYS_sched_setparam, libc::SYS_sched_getscheduler,
     libc::SYS_sched_setscheduler, libc::SYS_open, libc::SYS_openat, libc::SYS_readlink, libc::SYS_getpgrp,
-    // An image must know of them.
+    // An image must know which sockets form a pair.
     libc::SYS_socketpair,
 ];
 
-/// These stop too. They change what is outside the process, or what an image does not keep.
+/// These calls stop too, and rule out an image: they change state outside the process, or state that an image does not keep.
 #[rustfmt::skip]
 pub(super) const ENTANGLING: &[c_long] = &[
     libc::SYS_creat, libc::SYS_openat2, libc::SYS_truncate, libc::SYS_unlink, libc::SYS_unlinkat, libc::SYS_rename,
@@ -41,7 +41,7 @@ pub(super) const ENTANGLING: &[c_long] = &[
     libc::SYS_fchownat, libc::SYS_utimensat, libc::SYS_setxattr, libc::SYS_fsetxattr,
 ];
 
-/// A host need not hear of these: they concern only the process itself.
+/// A handler never sees these calls, unless the first filter stops them: they concern only the process itself.
 #[rustfmt::skip]
 const FREE: &[c_long] = &[
     libc::SYS_brk, libc::SYS_munmap, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_madvise, libc::SYS_mincore,

@@ -27,7 +27,7 @@ impl Tracer {
                     }
                 }
             }
-            // A waiter must expect to be woken for nothing. So it can be woken in place of being moved to another futex.
+            // Waiters must tolerate spurious wakeups, so a requeue can wake them instead of moving them.
             libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => {
                 let is_requeue = matches!(operation, libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE);
                 let most = if is_requeue { u32::MAX } else { (rdx as u32).max(1) };
@@ -41,7 +41,7 @@ impl Tracer {
         self.answer(id, result.into());
     }
 
-    /// Wakes those that have waited longest, and returns their number.
+    /// Wakes up to `most` waiters, oldest first, and returns their number.
     pub(super) fn wake_futex(&mut self, process: Id, at: u64, wanted: u32, most: u32) -> c_int {
         let own = self.threads.iter().filter(|(_, thread)| thread.process == process);
         let waits = own.filter_map(|(id, thread)| Some((thread.wait()?, *id))).filter(|(wait, _)| {
@@ -56,7 +56,7 @@ impl Tracer {
         c_int::try_from(woken.len()).unwrap_or(c_int::MAX)
     }
 
-    /// Another process may have mapped the same page anywhere.
+    /// Wakes the waiters of other processes at the same offset in a page, since those may map the page at any address.
     fn wake_in_others(&mut self, process: Id, at: u64) {
         self.wake_where(|thread| {
             thread.process != process

@@ -1,4 +1,4 @@
-//! A caller that stands in for a part of Linux, as for the sockets and files of a server.
+//! Lets the tracer's user handle system calls in place of Linux, such as those on a server's sockets and files.
 
 use super::sys::Tid;
 use libc::{c_int, c_long};
@@ -7,7 +7,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// It hears of each call before the tracer, except those on memory and signals. IDs are those that the program sees.
+/// Sees each call before the tracer handles it, except calls on memory and signals. All IDs are the virtual ones that the program sees.
 pub trait Host: Debug + Send {
     /// The tracer's thread calls this before and after each step, so that thread-locals can move there and back.
     fn swap_locals(&mut self);
@@ -37,29 +37,29 @@ pub(super) fn lock(host: &Shared) -> MutexGuard<'_, dyn Host + 'static> {
     host.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// What becomes of a call.
+/// A handler's decision on a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// It returns this.
+    /// The call returns this value.
     Return(i64),
-    /// The same, and it has done nothing. A thread that goes on so is paused, and makes the call again later.
+    /// The call returns this value, and had no effect. A thread that keeps making such calls is paused, and retries later.
     InVain(i64),
-    /// The host hears of it again after any change, and at this time.
+    /// The call blocks. The handler sees it again after any change, and at the given time.
     Wait(Option<Duration>, OnSignal),
-    /// Linux takes it. It cannot wait, or end a wait.
+    /// Linux executes the call, which must neither block nor end another thread's wait.
     Pass,
-    /// The tracer takes it.
+    /// The tracer handles the call as it would without a handler.
     Usual,
     /// The step ends as [`CalledOff`](crate::End::CalledOff).
     Halt,
 }
 
-/// What a signal's handler does to a call that waits.
+/// How a caught signal affects a blocked call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnSignal {
     /// It fails with `EINTR`.
     Fails,
-    /// That depends on `SA_RESTART`.
+    /// It restarts if the signal's action has `SA_RESTART`.
     MayRestart,
     /// It is made again.
     Restarts,
@@ -75,7 +75,7 @@ pub struct Asked {
     pub process: u32,
     pub memory: Memory,
     pub now: Duration,
-    /// If it has [waited](Outcome::Wait), since when.
+    /// When the call began to [wait](Outcome::Wait), if this is a retry.
     pub since: Option<Duration>,
     /// Grows whenever a real descriptor may have become ready.
     pub changes: u64,
@@ -83,16 +83,16 @@ pub struct Asked {
 
 /// A thread at the start of a call.
 pub trait Stopped {
-    /// That call.
+    /// The call that the thread is about to make.
     fn asked(&self) -> Asked;
 
-    /// Makes a real call that cannot wait. After that, only the host can answer the thread's own.
+    /// Makes a real call in the thread. It must not block. Afterward the handler must answer the thread's own call itself.
     ///
     /// # Errors
     /// The thread is gone.
     fn make(&mut self, number: c_long, arguments: &[u64]) -> io::Result<i64>;
 
-    /// A real descriptor may have become ready.
+    /// Reports that a real descriptor may have become ready.
     fn stir(&mut self);
 
     /// Whether the tracer has rules of its own for the call.
@@ -104,33 +104,33 @@ pub trait Stopped {
 pub struct Memory(pub(super) Tid);
 
 impl Memory {
-    /// `None` if a byte cannot be read, as in all methods.
+    /// Reads `length` bytes. Like the other methods, it returns `None` if the memory is not accessible.
     pub fn bytes(self, address: u64, length: usize) -> Option<Vec<u8>> {
         let mut bytes = vec![0; length];
         self.0.read_into(address, &mut bytes).ok().map(|()| bytes)
     }
 
-    /// A few bytes.
+    /// Reads `N` bytes.
     pub fn array<const N: usize>(self, address: u64) -> Option<[u8; N]> {
         self.0.read(address).ok()
     }
 
-    /// Up to a zero byte.
+    /// Reads a string up to its zero byte.
     pub fn text(self, address: u64) -> Option<Vec<u8>> {
         self.0.read_string(address)
     }
 
-    /// Overwrites some.
+    /// Writes bytes at an address.
     pub fn write(self, address: u64, bytes: &[u8]) -> Option<()> {
         self.0.write(address, bytes).ok()
     }
 
-    /// Puts an argument for a call where the program has nothing, with a zero byte after it. Returns the address.
+    /// Copies an argument for a call to scratch memory, with a zero byte after it. Returns the address.
     pub fn put(self, bytes: &[u8]) -> Option<u64> {
         self.write(super::clock::SCRATCH, &[bytes, &[0]].concat()).map(|()| super::clock::SCRATCH)
     }
 
-    /// Its entry with this name in the real `/proc`.
+    /// The path of an entry in the thread's real `/proc` directory.
     pub fn entry(self, name: impl std::fmt::Display) -> String {
         format!("/proc/{}/{name}", self.0.0)
     }

@@ -1,4 +1,4 @@
-//! Offers calls to the [host](super::host).
+//! Offers calls to the [handler](super::host).
 
 use super::attempt::POLL;
 use super::filter;
@@ -44,7 +44,7 @@ impl Stopped for Offer<'_> {
 impl Tracer {
     /// Returns false if the call is left to the tracer.
     pub(super) fn offer(&mut self, id: Id) -> io::Result<bool> {
-        // A process that ends in the host's call must not find it locked.
+        // Taken out, because a process may end during the handler's call, and reporting that would lock the handler again.
         let Some(host) = self.host.take() else { return Ok(false) };
         let thread = &self.threads[&id];
         let Registers { rdi, rsi, rdx, r10, r8, r9, rsp, .. } = thread.call;
@@ -88,7 +88,7 @@ impl Tracer {
         Ok(true)
     }
 
-    /// After a change in the host, the threads that wait there make their calls again.
+    /// After a change in the handler, makes the threads that it has blocked retry their calls.
     pub(super) fn hear_host(&mut self) {
         let Some(changes) = self.host.as_ref().map(|host| lock(host).changes()) else { return };
         if std::mem::replace(&mut self.host_changes, changes) != changes {

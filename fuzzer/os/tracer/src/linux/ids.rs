@@ -1,4 +1,4 @@
-//! The IDs of threads and processes. The program sees made-up ones, which needs no namespace and no privilege.
+//! The IDs of threads and processes. The program sees virtual IDs, which needs no namespace and no privilege.
 
 use super::clock::SCRATCH;
 use super::sys::{Registers, Tid, argument, number};
@@ -95,7 +95,7 @@ impl Tracer {
         }
         self.is_entangled |= matches!(number(&call), libc::SYS_setsid | libc::SYS_setpgid | libc::SYS_fcntl);
         for place in places {
-            // A negative one names a group.
+            // A negative ID names a process group.
             let given = *argument(&mut call, *place) as c_int;
             if let Some(real) = self.real(given.unsigned_abs()) {
                 *argument(&mut call, *place) = i64::from(real.0 * given.signum()) as u64;
@@ -122,7 +122,7 @@ impl Tracer {
         Ok(())
     }
 
-    /// `SIGKILL` ends even a thread that is stopped, and this waits for that.
+    /// Sends a signal. `SIGKILL` ends even a stopped thread, so this then waits until the killed processes are gone.
     fn send(&mut self, id: Id, call: &Registers) -> io::Result<()> {
         let has_two_ids = matches!(number(call), libc::SYS_tgkill | libc::SYS_rt_tgsigqueueinfo);
         let kills = if has_two_ids { call.rdx } else { call.rsi } as c_int == libc::SIGKILL;
@@ -139,7 +139,7 @@ impl Tracer {
         Ok(())
     }
 
-    /// A path below `/proc` may have IDs.
+    /// Handles a call whose argument at `place` is a path. Virtual IDs in a path below `/proc` are translated.
     fn open(&mut self, id: Id, place: usize) -> io::Result<()> {
         let thread = self.thread(id);
         let tid = thread.tid;

@@ -19,7 +19,7 @@ const LONG_MODE: u64 = 0x33;
 impl Tracer {
     /// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The thread stays stopped.
     pub(super) fn install(&mut self, id: Id) -> io::Result<()> {
-        // Out of `execve`, which would overwrite the registers.
+        // Leave `execve` first, since its return would overwrite the registers.
         self.finish_call(id)?;
         let tid = self.thread(id).tid;
         let entry = tid.registers()?;
@@ -58,7 +58,7 @@ impl Tracer {
             }
             self.inject(id, libc::SYS_prctl, &[libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64])?;
         }
-        // Not every processor can trap it.
+        // Not every processor can trap `cpuid`, so the result is ignored.
         self.inject(id, libc::SYS_arch_prctl, &[SET_CPUID, 0]).map(drop)
     }
 

@@ -1,4 +1,4 @@
-//! A line for each call that the kernel answers. Two runs of a program differ first where their lines do.
+//! Logs a line for each call that Linux answers. The first line that differs shows where two runs diverge.
 
 use super::sys::{Registers, Tid, argument, number};
 use super::thread::Id;
@@ -15,7 +15,7 @@ enum About {
     Path(usize),
 }
 
-/// What it writes to the memory at an argument.
+/// The output that a call writes to the memory that one of its arguments points to.
 #[derive(Clone, Copy)]
 enum Fills {
     Nothing,
@@ -25,8 +25,7 @@ enum Fills {
     Part(usize, u64, u64),
 }
 
-/// The calls whose results are most often those of the machine. Of a file's status, only the time of its last change
-/// counts: inodes differ in every run, and few programs use them.
+/// The calls whose results most often depend on the machine. Of a file's status, only the modification time is hashed: inodes differ in every run, and few programs use them.
 const KNOWN: [(c_long, &str, About, Fills); 18] = [
     (libc::SYS_read, "read", About::Descriptor, Fills::Bytes(1)),
     (libc::SYS_pread64, "pread64", About::Descriptor, Fills::Bytes(1)),
@@ -48,7 +47,7 @@ const KNOWN: [(c_long, &str, About, Fills); 18] = [
     (libc::SYS_brk, "brk", About::Nothing, Fills::Nothing),
 ];
 
-/// The last name of a path: the directory of a node differs from run to run. A pipe or a socket has none.
+/// The last component of the file's path, since a node's directory differs between runs. `None` for a pipe or a socket.
 fn name_of(tid: Tid, about: About, call: &Registers) -> Option<String> {
     let of_descriptor = || Some(fs::read_link(tid.path_of(call.rdi)).ok()?.to_str()?.to_owned());
     let path = match about {
@@ -63,7 +62,7 @@ fn name_of(tid: Tid, about: About, call: &Registers) -> Option<String> {
 }
 
 impl Tracer {
-    /// The thread's call has returned.
+    /// Logs a call that has returned, if the journal is on.
     pub(super) fn record(&mut self, id: Id, call: &Registers, result: i64) {
         let tid = self.thread(id).tid;
         let Some(lines) = self.journal.as_mut() else { return };

@@ -1,4 +1,4 @@
-//! The tracer on Linux, and what its callers hold.
+//! The tracer on Linux, and its public handles.
 
 #![expect(clippy::cast_sign_loss, reason = "registers hold C's integers of either sign")]
 
@@ -53,7 +53,7 @@ struct First {
 #[derive(Debug)]
 enum Age {
     New,
-    /// A copy, whose caller has yet to ask for the step that it has behind it.
+    /// A copy. Its state is already past the first step, which the caller has yet to request.
     Ahead(Rc<First>),
     /// It has taken only this step.
     Young(Rc<First>),
@@ -79,7 +79,7 @@ impl Traced {
         Self::start_with(command, clock, identity, None)
     }
 
-    /// The same, with a host that may answer its calls. Such a program may close its output, and has no image.
+    /// Like [`start`](Self::start), with a handler that may answer system calls. Such a program may close its output, and has no image.
     ///
     /// # Errors
     /// As for [`start`](Self::start).
@@ -99,13 +99,13 @@ impl Traced {
         self.id
     }
 
-    /// Runs it until none of its threads can. `is_called_off` is asked now and then while that takes long.
+    /// Runs the program until all its threads are blocked. During a long step, this polls `is_called_off`.
     ///
     /// # Errors
-    /// The tracer has lost track of it, as when the machine is short of something. No step can follow.
+    /// The tracer has lost track of the program, for example because the machine ran out of a resource. No step can follow.
     ///
     /// # Panics
-    /// It is the first step of a [copy](Image::start), and not the one that was announced.
+    /// If this is the first step of a [copy](Image::start), and differs from the original's first step.
     pub fn step(&mut self, step: Step, is_called_off: &dyn Fn() -> bool) -> io::Result<Stepped> {
         let before = self.clock.reading();
         let input = match &step {
@@ -135,8 +135,7 @@ impl Traced {
 
     /// Keeps the program as it is after its first step, which must be an input without a race.
     ///
-    /// `None` at any other time, for a copy, and if a copy might differ: the program is [entangled](Stepped::is_entangled), or has
-    /// a child process, shared memory, or an open file that cannot be made again.
+    /// `None` at any other time, for a copy, and if a copy might differ: the program has had [side effects](Stepped::is_entangled), or has a child process, shared memory, or an open file that cannot be recreated.
     pub fn image(&mut self) -> Option<Image> {
         let Age::Young(first) = &self.age else { return None };
         let is_frozen = first.stepped.end.is_none() && self.seat.order(Order::Freeze).is_ok();
@@ -154,7 +153,7 @@ impl Drop for Traced {
     }
 }
 
-/// A program after its first step, which saves later starts that step.
+/// A snapshot of a program after its first step. Copies start from it, and skip that step.
 #[derive(Debug)]
 pub struct Image {
     seat: Rc<Seat>,
@@ -165,7 +164,7 @@ pub struct Image {
 impl Image {
     /// Does what [`Traced::start`] would, for a program whose first step will be this input.
     ///
-    /// `None` if the original began otherwise, if it or another copy still runs, or if the machine is short of something.
+    /// `None` if the original started differently, if it or another copy still runs, or if the machine is out of a resource.
     pub fn start(&self, clock: &Clock, identity: Identity, input: &[u8]) -> Option<Traced> {
         if identity != self.identity || clock.reading() != self.first.before || input != self.first.input {
             return None;

@@ -72,7 +72,7 @@ impl Tracer {
                 }
                 Stop::Ended(_) => return Ok(()),
                 Stop::Signal(libc::SIGSTOP) if self.is_overlong() => return self.interrupt_turn(id),
-                // The program never gets this one.
+                // `SIGSTOP` is never delivered to the program.
                 Stop::Signal(libc::SIGSTOP) | Stop::Other => {}
                 Stop::Signal(number) => return self.signalled(id, number),
             }
@@ -99,7 +99,7 @@ impl Tracer {
         Ok(())
     }
 
-    /// Waits for the thread, which runs. If it ends, so may its process, and this waits for that too.
+    /// Waits for the running thread to stop. If its whole process exits, this waits until the process is gone.
     pub(super) fn stop_of(&mut self, id: Id) -> io::Result<Stop> {
         let thread = self.thread(id);
         let tid = thread.tid;
@@ -127,7 +127,7 @@ impl Tracer {
         Ok(())
     }
 
-    /// Only one thread runs, so the others can only be new or end.
+    /// Handles stops until `is_last` accepts one. Only one thread runs, so any other thread that stops is new or has exited.
     pub(super) fn take_stops(&mut self, is_last: impl Fn(&Self, Tid, Stop) -> bool) -> io::Result<Stop> {
         loop {
             let (tid, stop) = next_stop()?;
@@ -159,7 +159,7 @@ impl Tracer {
         }
     }
 
-    /// After the first step, takes all threads out of the calls that they wait in. Those of a copy stand so, and must take the same turns.
+    /// After the first step, takes all waiting threads out of their calls. The threads of a copy start in that state, and the original must be scheduled in the same way.
     pub(super) fn leave_first_calls(&mut self) -> io::Result<()> {
         if std::mem::replace(&mut self.has_stepped, true) {
             return Ok(());
@@ -169,7 +169,7 @@ impl Tracer {
         ids.into_iter().try_for_each(|id| self.leave_call(id))
     }
 
-    /// Skips the call at whose start the thread stands.
+    /// Skips the call that the thread is stopped at.
     fn leave_call(&mut self, id: Id) -> io::Result<()> {
         let thread = self.thread(id);
         if !thread.is_at_call {

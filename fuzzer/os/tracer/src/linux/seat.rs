@@ -1,4 +1,4 @@
-//! The thread that traces. Only the one that has seized a process may trace it and its forks, so a program shares one with its image.
+//! The thread that calls `ptrace`. Only the thread that has seized a process may trace it and its forks, so a program and its image share one.
 
 use super::chance::trap_cpuid;
 use super::clock::Clock;
@@ -17,14 +17,14 @@ use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use std::thread::{self, Builder, JoinHandle, Thread};
 use std::time::Duration;
 
-/// A thread that has panicked wakes nobody, so the caller looks this often.
+/// A tracer thread that has panicked unparks nobody, so the caller checks this often.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 pub(super) enum Order {
     Start(Box<Command>, Clock, Identity, Option<Shared>),
     Step(Step),
     Freeze,
-    /// Starts a copy of what is frozen.
+    /// Starts a copy of the image.
     Copy(Clock),
     Kill,
 }
@@ -47,7 +47,7 @@ fn receive<T>(channel: &Receiver<T>, mut wait: impl FnMut()) -> Option<T> {
     }
 }
 
-/// What the thread owns.
+/// The state that the tracer thread owns.
 #[derive(Default)]
 struct Programs {
     running: Option<Tracer>,
@@ -116,8 +116,7 @@ thread_local! {
     static IS_IN_SERIES: Cell<bool> = const { Cell::new(false) };
 }
 
-/// While this lives, short steps take a fifth less time. But `cpuid` traps on the calling thread, as on the tracer's, so it must
-/// run no code of a user.
+/// A guard for a series of steps. While it lives, short steps take a fifth less time. But `cpuid` traps on the calling thread, as on the tracer's, so that thread must run no user code.
 #[derive(Debug)]
 pub struct Series {
     _pin: Pin,
@@ -140,7 +139,7 @@ impl Drop for Series {
     }
 }
 
-/// The caller's side of that thread.
+/// The caller's handle to the tracer thread.
 #[derive(Debug)]
 pub(super) struct Seat {
     watch: Arc<Watch>,
@@ -166,7 +165,7 @@ impl Seat {
         Ok(Self { watch, orders: Some(orders), answers, thread: Some(thread) })
     }
 
-    /// Sends the order, and stays on this processor while it waits. In between, Linux is free to move the caller to an idle one.
+    /// Sends a request, and stays on this processor while it waits. Between requests, Linux may move the caller to an idle processor.
     fn ask(&self, order: Order, wait: impl FnMut()) -> Answer {
         let _pin = (!IS_IN_SERIES.get()).then(Pin::new);
         let processor = processor();
@@ -177,17 +176,17 @@ impl Seat {
         receive(&self.answers, wait).unwrap_or(Err(ErrorKind::BrokenPipe.into()))
     }
 
-    /// For orders that run none of the program's code.
+    /// Sends a request that runs none of the program's code.
     pub(super) fn order(&self, order: Order) -> io::Result<Tid> {
         self.ask(order, || thread::park_timeout(PATIENCE)).map(|(root, _)| root)
     }
 
-    /// Meanwhile it watches for threads that never stop.
+    /// Runs a step, and meanwhile watches for threads that never stop.
     pub(super) fn step(&self, step: Step, is_called_off: &dyn Fn() -> bool) -> io::Result<Stepped> {
         let mut watcher = Watcher::new(&self.watch, &step);
         let mut waits = 0_u64;
         let wait = || {
-            // The first may end at once, for the answer to the last order.
+            // The first wait may end at once, on an unpark left over from the previous request.
             if waits > 1 {
                 watcher.look(is_called_off());
             }

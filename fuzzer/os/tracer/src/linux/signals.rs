@@ -10,7 +10,7 @@ use std::io;
 pub(super) const RESTART: i64 = -512;
 pub(super) const RESTART_ALWAYS: i64 = -513;
 pub(super) const RESTART_UNLESS_HANDLED: i64 = -514;
-/// It would continue the call unseen by the filter.
+/// `ERESTART_RESTARTBLOCK`. With it, Linux would continue the call without passing the filter.
 const CONTINUE: i64 = -516;
 
 const fn bit(signal: libc::c_int) -> u64 {
@@ -21,9 +21,9 @@ const fn bit(signal: libc::c_int) -> u64 {
 const HARMLESS: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGURG) | bit(libc::SIGWINCH) | bit(libc::SIGCONT) | bit(libc::SIGSTOP);
 
-/// Sets of signals.
+/// The signal masks of a thread.
 pub(super) struct Masks {
-    /// Those that are pending and will have an effect.
+    /// The pending signals that will have an effect.
     pending: u64,
     /// Whether any is pending.
     pub(super) has_any: bool,
@@ -47,7 +47,7 @@ impl Masks {
 }
 
 impl Tracer {
-    /// A thread whose wait a signal ends. It runs next, before another one takes the signal.
+    /// Finds and wakes a thread whose wait a signal interrupts. It must run next, before another thread takes the signal.
     pub(super) fn interrupted(&mut self) -> io::Result<Option<Id>> {
         if self.signals != Signals::Unknown {
             return Ok(None);
@@ -57,7 +57,7 @@ impl Tracer {
         for (id, thread) in &self.threads {
             let masks = Masks::of(thread.tid)?;
             pending |= masks.pending;
-            // One that is about to make its call again has not left it.
+            // A thread that is about to retry its call still counts as waiting.
             let earlier = thread.earlier.as_ref().filter(|_| !thread.is_at_call).map(|(wait, _)| wait);
             let wait = thread.wait().or(earlier).filter(|wait| !matches!(wait.awaited, Awaited::Child(_)));
             if let Some(wait) = wait.filter(|_| masks.pending & !masks.blocked != 0) {
@@ -90,7 +90,7 @@ impl Tracer {
         Ok(Some(id))
     }
 
-    /// A handler may ask who has sent its signal. That of `pthread_cancel` does.
+    /// Gives a signal's sender its virtual ID. Some signal handlers check it, such as that of `pthread_cancel`.
     pub(super) fn translate_sender(&mut self, id: Id) -> io::Result<()> {
         let tid = self.thread(id).tid;
         let mut info = tid.signal_info()?;

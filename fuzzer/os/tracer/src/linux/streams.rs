@@ -20,20 +20,20 @@ pub(super) enum Stream {
 #[derive(Clone, Debug)]
 pub(super) struct Streams {
     input: Rc<PipeWriter>,
-    /// The program's end, which tells whether it has made that non-blocking.
+    /// The program's end of the input pipe. It shows whether the program has made its input nonblocking.
     its_input: Rc<PipeReader>,
     /// Input that the pipe has had no room for.
     unsent: Vec<u8>,
-    /// Whether the pipe was seen empty since it last took some.
+    /// Whether the input pipe was seen empty since the last write to it.
     is_read: Cell<bool>,
-    /// The tracer takes what is written before it gets there, so these pipes never fill up.
+    /// The tracer intercepts writes to these two pipes, so they never fill up.
     output: Rc<PipeReader>,
     log: Rc<PipeReader>,
     /// The device and the inode of each.
     names: [((u64, u64), Stream); 3],
     pub(super) written: Vec<u8>,
     pub(super) logged: Vec<u8>,
-    /// Whether an epoll instance has ever had the input.
+    /// Whether the input was ever added to an epoll instance.
     pub(super) is_input_polled: bool,
 }
 
@@ -92,7 +92,7 @@ impl Streams {
         })
     }
 
-    /// Drops what a program has left in the pipes. The next one must set the flags of its input.
+    /// Discards the bytes that a program has left in the pipes. The next copy must set the flags of its input again.
     pub(super) fn empty(&self) -> io::Result<()> {
         fcntl_setfl(&self.its_input, OFlags::NONBLOCK)?;
         for pipe in [&self.its_input, &self.output, &self.log] {
@@ -101,7 +101,7 @@ impl Streams {
         Ok(())
     }
 
-    /// Returns whether the pipe has taken anything, of this or of earlier input.
+    /// Queues input, and writes as much as fits. Returns whether the pipe has accepted any bytes.
     pub(super) fn give(&mut self, bytes: &[u8]) -> io::Result<bool> {
         self.unsent.extend_from_slice(bytes);
         if self.unsent.is_empty() {
@@ -131,7 +131,7 @@ impl Streams {
         (buffer, room)
     }
 
-    /// Reads what was written unseen by the tracer. Returns whether the output is closed.
+    /// Reads output that the tracer has not intercepted. Returns whether the output is closed.
     pub(super) fn drain(&mut self) -> bool {
         drain(&self.log, &mut self.logged);
         drain(&self.output, &mut self.written)

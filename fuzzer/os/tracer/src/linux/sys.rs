@@ -16,10 +16,10 @@ pub(super) const NO_CALL: u64 = u64::MAX;
 /// For `arch_prctl`.
 pub(super) const SET_CPUID: u64 = 0x1012;
 
-/// `NT_X86_XSTATE`, and more bytes than any processor has of it.
+/// `NT_X86_XSTATE`, and an upper bound on the size of that register set.
 const VECTORS: (u64, usize) = (0x202, 1 << 15);
 
-/// A bit set.
+/// A CPU affinity mask.
 pub(super) type Processors = [u64; 16];
 
 /// A `siginfo_t`.
@@ -121,13 +121,13 @@ pub(super) fn withhold_descriptors() {
     unsafe { libc::syscall(libc::SYS_close_range, 3, u32::MAX, libc::CLOSE_RANGE_CLOEXEC) };
 }
 
-/// The one that runs the calling thread.
+/// The processor that the calling thread runs on.
 pub(super) fn processor() -> Option<usize> {
     // SAFETY: it has no arguments.
     unsafe { libc::sched_getcpu() }.try_into().ok()
 }
 
-/// Whether `cpuid` works on the calling thread. Not every processor can trap it.
+/// Sets whether `cpuid` works or traps on the calling thread. Not every processor can trap it.
 pub(super) fn allow_cpuid(is_allowed: bool) {
     // SAFETY: it takes two numbers.
     unsafe { libc::syscall(libc::SYS_arch_prctl, SET_CPUID, u64::from(is_allowed)) };
@@ -147,7 +147,7 @@ impl Tid {
     /// The calling thread, for the calls about processors.
     pub(super) const OWN: Self = Self(0);
 
-    /// Those that it may run on.
+    /// The processors that the thread may run on.
     pub(super) fn processors(self) -> Option<Processors> {
         let mut set = Processors::default();
         // SAFETY: it writes at most as many bytes as its second argument says.
@@ -162,7 +162,7 @@ impl Tid {
         unsafe { libc::syscall(libc::SYS_sched_setaffinity, self.0, size_of_val(set), set.as_ptr()) };
     }
 
-    /// Keeps it, and all that it starts, on one processor.
+    /// Pins the thread, and all threads that it starts, to one processor.
     pub(super) fn stay_on(self, processor: Option<usize>) {
         let mut set = Processors::default();
         let Some((word, bit)) = processor.and_then(|it| Some((set.get_mut(it / 64)?, it % 64))) else {
@@ -172,7 +172,7 @@ impl Tid {
         self.allow(&set);
     }
 
-    /// Where one of its descriptors shows.
+    /// The path of one of the thread's descriptors in `/proc`.
     pub(super) fn path_of(self, descriptor: u64) -> String {
         format!("/proc/{}/fd/{}", self.0, descriptor as u32)
     }
@@ -189,7 +189,7 @@ impl Tid {
         })
     }
 
-    /// Traces it, with all threads and processes that it starts. They are killed if the calling thread ends.
+    /// Traces the thread, with all threads and processes that it starts. They are killed if the calling thread ends.
     pub(super) fn seize(self) -> io::Result<()> {
         let options = libc::PTRACE_O_TRACESYSGOOD
             | libc::PTRACE_O_TRACESECCOMP
@@ -201,12 +201,12 @@ impl Tid {
         self.request(libc::PTRACE_SEIZE, 0, options.unsigned_abs().into())
     }
 
-    /// Lets it go on, with a signal unless that is 0.
+    /// Resumes the thread, and delivers `signal` unless that is 0.
     pub(super) fn resume(self, signal: c_int) -> io::Result<()> {
         self.request(libc::PTRACE_CONT, 0, signal.unsigned_abs().into())
     }
 
-    /// Lets it go on until it enters or leaves a system call.
+    /// Resumes the thread until it enters or leaves a system call.
     pub(super) fn resume_to_call(self, signal: c_int) -> io::Result<()> {
         self.request(libc::PTRACE_SYSCALL, 0, signal.unsigned_abs().into())
     }
@@ -239,7 +239,7 @@ impl Tid {
         checked(unsafe { libc::ptrace(libc::PTRACE_SETREGSET, self.0, VECTORS.0, &raw mut own) })
     }
 
-    /// Makes it stop soon. If it is stopped already, its next call finds a signal pending.
+    /// Makes the thread stop soon. If it is stopped already, its next call finds a signal pending.
     pub(super) fn interrupt(self) -> io::Result<()> {
         self.request(libc::PTRACE_INTERRUPT, 0, 0)
     }
@@ -325,12 +325,12 @@ impl Tid {
         )
     }
 
-    /// Writes even where it may not write itself.
+    /// Writes to the thread's memory, even to read-only pages.
     pub(super) fn patch(self, address: u64, bytes: [u8; 8]) -> io::Result<()> {
         self.request(libc::PTRACE_POKEDATA, address, u64::from_le_bytes(bytes))
     }
 
-    /// The letter that `ps` shows.
+    /// The thread's state, as the letter that `ps` shows.
     pub(super) fn state(self) -> Option<u8> {
         let stat = std::fs::read(format!("/proc/{0}/task/{0}/stat", self.0)).ok()?;
         stat.get(stat.iter().rposition(|byte| *byte == b')')? + 2).copied()
@@ -425,7 +425,7 @@ pub(super) fn argument(registers: &mut Registers, at: usize) -> &mut u64 {
     }
 }
 
-/// The others are 0.
+/// Sets the arguments of a system call. Those that are not given become 0.
 pub(super) fn with_arguments(mut registers: Registers, arguments: &[u64]) -> Registers {
     for at in 0..6 {
         *argument(&mut registers, at) = arguments.get(at).copied().unwrap_or(0);

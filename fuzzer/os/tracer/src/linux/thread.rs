@@ -7,7 +7,7 @@ use std::fs::File;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// A sleep of at most this length is a nap: a part of what the thread is doing. Go takes seven while it panics.
+/// A sleep of at most this length is a *nap*: it counts as part of the thread's current work, not as a timer. Go takes seven naps while it panics.
 const NAP_MAX: Duration = Duration::from_millis(2);
 
 /// The ID of a thread or a process, as the program knows it.
@@ -16,13 +16,13 @@ pub(super) type Id = u32;
 /// What happens when a thread gets its turn.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Next {
-    /// It goes on as it is, with this signal unless that is 0.
+    /// It continues with its registers unchanged, and gets this signal unless that is 0.
     Go(c_int),
     /// The tracer decides on its call.
     Call,
     /// Its call returns this.
     Return(i64),
-    /// Its call ends with this error of the kernel, for the signal that is pending.
+    /// A pending signal interrupts its call, with this error of the kernel.
     Interrupt(i64),
     /// It is inside `clone`, which returns this.
     Cloned(Id),
@@ -38,12 +38,12 @@ pub(super) enum Awaited {
     },
     /// Something to read on standard input.
     Input,
-    /// What only the kernel knows. The call was interrupted with this error, and is made again once it `is_stale`.
+    /// A condition that only Linux knows. The call was interrupted with `error`, and is retried once `is_stale` is set.
     Kernel {
         error: i64,
         is_stale: bool,
     },
-    /// The thread was busy. It goes on at the next input: in its call, or else where it was.
+    /// The tracer has paused a busy thread. The next input resumes it, by retrying its call if `is_in_call`.
     Paused {
         is_in_call: bool,
     },
@@ -55,17 +55,17 @@ pub(super) enum Awaited {
 pub(super) struct Wait {
     pub(super) awaited: Awaited,
     pub(super) begun: Duration,
-    /// That of its call.
+    /// The timeout of the blocked call.
     pub(super) timeout: Option<Timeout>,
-    /// When it looks again by itself.
+    /// When the thread retries even if nothing has woken it.
     pub(super) poll: Option<Duration>,
-    /// If it is a poller's, it lasts this long at least.
+    /// The shortest duration of this wait, if the thread is a poller.
     pub(super) rest: Duration,
-    /// Its place among those that wait.
+    /// Orders the waiting threads: the lowest has waited longest.
     pub(super) ticket: u64,
-    /// Whether it began in the step that goes on.
+    /// Whether the wait began in the current step.
     pub(super) is_new: bool,
-    /// Whether a change in the host may end it.
+    /// Whether a change in the handler may end the wait.
     pub(super) is_hosted: bool,
 }
 
@@ -81,7 +81,7 @@ pub(super) struct Fifo {
     /// Its device and its inode.
     pub(super) name: (u64, u64),
     pub(super) writes: bool,
-    /// The tracer's, once another thread waits at the other end.
+    /// The tracer's own descriptor of the pipe, opened once another thread waits at the other end.
     pub(super) both_ends: Option<Rc<File>>,
 }
 
@@ -92,22 +92,22 @@ pub(super) struct Thread {
     pub(super) state: State,
     /// Its registers at the start of its last call.
     pub(super) call: Registers,
-    /// Whether it is still there. Otherwise it must be set back to make the call.
+    /// Whether it is still stopped at the start of that call. Otherwise it must be rewound to make the call.
     pub(super) is_at_call: bool,
-    /// The wait of a call that it makes again, and its stack pointer there: a signal handler may come first.
+    /// The wait of a call that it retries, and that call's stack pointer. The pointer identifies the call, since a signal handler may run first.
     pub(super) earlier: Option<(Wait, u64)>,
-    /// What a write that had to wait has written, likewise.
+    /// The bytes that a blocked write has written so far, and that call's stack pointer.
     pub(super) written: Option<(u64, u64)>,
     pub(super) fifo: Option<Fifo>,
-    /// The futex that the kernel wakes when it ends.
+    /// The address of the futex that Linux wakes when the thread exits.
     pub(super) joined_at: u64,
-    /// Its place among those that are ready.
+    /// Orders the ready threads: the lowest runs first.
     pub(super) ticket: u64,
     pub(super) is_held: bool,
     pub(super) habits: Habits,
 }
 
-/// How a thread spends a step.
+/// Counters that detect a thread that polls or spins.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Habits {
     /// Calls since it was last paused.
@@ -116,10 +116,10 @@ pub(super) struct Habits {
     pub(super) idleness: u32,
     /// Whether it has yielded or polled since it last waited or was paused.
     pub(super) has_polled: bool,
-    /// How often in a row it was paused after that. A thread that only computes must not fall behind, so it has none.
+    /// How often in a row it was paused after polling. It stays 0 for a thread that only computes, which must not be slowed down.
     pub(super) pauses: u32,
     pub(super) naps: u8,
-    /// Whether it has ever been seen to take naps without end.
+    /// Whether it has ever used up the naps of a step, as a thread does that sleeps in a loop.
     pub(super) is_poller: bool,
 }
 

@@ -57,12 +57,12 @@ pub(super) struct Timeout {
     /// Its position among the arguments.
     place: usize,
     unit: Unit,
-    /// Where the call tells how much time was left, or 0.
+    /// The address to which the call writes the remaining time, or 0.
     left: u64,
 }
 
 impl Timeout {
-    /// `None` if the call has none, or the kernel will refuse it.
+    /// `None` if the call has no timeout, or an invalid one.
     pub(super) fn of(tid: Tid, call: &Registers, clock: &Clock) -> Option<Self> {
         use Unit::{Microseconds, Milliseconds, Nanoseconds};
         let Registers { rsi, rdx, r10, r8, .. } = *call;
@@ -91,13 +91,13 @@ impl Timeout {
         Some(Self { deadline, is_zero: time.is_zero(), expiry, place, unit, left })
     }
 
-    /// The same call without it.
+    /// The same call without a timeout.
     pub(super) fn endless(&self, mut call: Registers) -> Registers {
         *argument(&mut call, self.place) = if self.unit == Unit::Milliseconds { u64::MAX } else { 0 };
         call
     }
 
-    /// The call ends early.
+    /// Writes the remaining time to the program's memory, if the call reports it.
     pub(super) fn tell_left(&self, tid: Tid, now: Duration) {
         if self.left != 0 {
             _ = tid.write(self.left, &self.unit.bytes(self.deadline.saturating_sub(now)));

@@ -1,4 +1,4 @@
-//! All that is known of a program. Other files have what the tracer does with it.
+//! The tracer's state for one program. Most of its methods are in the sibling modules.
 
 use super::clock::Clock;
 use super::host::{Host, Shared, lock};
@@ -17,29 +17,29 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Above every real ID, so that one which is not translated hits no other process.
+/// Virtual IDs are above all real ones, so that an untranslated ID cannot reach another process.
 const FIRST_ID: Id = 4_200_000;
-/// What a program sees as the ID of its first process's parent, and of a group or a session that it has not made.
+/// The virtual IDs of the first process's parent, and of any group or session that the program has not created.
 pub(super) const CALLER: Id = FIRST_ID - 1;
 pub(super) const OUTER_GROUP: Id = FIRST_ID - 2;
-/// Odd, so that the low digits of two starts differ too.
+/// The distance between the first IDs of two starts. It is odd, so that their low digits differ too.
 const IDS_APART: Id = 10_007;
-/// The clock of a thread has 28 bits for its ID.
+/// How many starts get distinct IDs. The ID of a thread's CPU clock has only 28 bits for the thread's ID.
 const NUMBERS: Id = 25_000;
 
-/// Pollers rest for this part of the time since their program's last input or output, up to this long.
+/// A poller sleeps for the time since its program's last input or output divided by `REST.0`, and at most for `REST.1`.
 const REST: (u32, Duration) = (16, Duration::from_millis(50));
 
 /// A timer of a process that runs while no thread waits for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
-    /// That of `alarm` and `setitimer`.
+    /// The timer of `alarm` and `setitimer`.
     Alarm,
     File(c_int),
     Posix(c_int),
 }
 
-/// How a POSIX timer tells that it has expired.
+/// The signal that a POSIX timer sends when it expires.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Notice {
     pub(super) signal: c_int,
@@ -88,7 +88,7 @@ pub(super) struct Socket {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Signals {
     None,
-    /// No thread that waits can take one. The next one may.
+    /// Signals are pending, but no waiting thread can take one. The next thread that waits may.
     Blocked,
     Unknown,
 }
@@ -101,22 +101,22 @@ pub(super) struct Tracer {
     pub(super) watch: Arc<Watch>,
     pub(super) streams: Streams,
     pub(super) host: Option<Shared>,
-    /// How often something has changed in the kernel, and the host's count when threads last heard of it.
+    /// The number of changes in Linux's state, and the handler's count of changes when the tracer last checked it.
     pub(super) changes: u64,
     pub(super) host_changes: u64,
     pub(super) threads: BTreeMap<Id, Thread>,
-    /// Those that have not ended.
+    /// The processes that have not ended.
     pub(super) processes: BTreeMap<Id, Process>,
-    /// Of the threads that live, and of all processes: a parent asks for a child that has ended.
+    /// The virtual IDs of live threads, and of all processes, since a parent may wait for a child that has ended.
     pub(super) ids: BTreeMap<Tid, Id>,
     pub(super) next_id: Id,
-    /// What descriptors stand for, by thread. Whatever may close one clears this.
+    /// A cache of the kind of each descriptor, by thread. Any call that may close a descriptor clears it.
     pub(super) files: BTreeMap<(Id, u32), File>,
     /// By inode.
     pub(super) sockets: BTreeMap<u64, Socket>,
     pub(super) is_entangled: bool,
     pub(super) has_stepped: bool,
-    /// New threads that have stopped before their parent has told of them.
+    /// New threads whose first stop came before their parent's `clone` event.
     pub(super) early: BTreeSet<Tid>,
     pub(super) random: Xoshiro256PlusPlus,
     pub(super) signals: Signals,
@@ -126,10 +126,10 @@ pub(super) struct Tracer {
     /// How the first process has ended.
     pub(super) status: Option<c_int>,
     pub(super) inexact: Option<Inexact>,
-    /// Whether a thread was paused in this step, and how often for its CPU time.
+    /// Whether a thread was paused in this step, and how often one was paused for using up its CPU slice.
     pub(super) has_paused: bool,
     pub(super) spins: u32,
-    /// When it last had input or output.
+    /// When the program last had input or output.
     pub(super) active: Duration,
     may_rest: bool,
     tickets: u64,
@@ -146,7 +146,7 @@ impl Tracer {
     ) -> io::Result<Self> {
         let inexact = fix_addresses().is_err().then_some(Inexact::Addresses);
         let streams = Streams::of(&mut command)?;
-        // The host would not see a write to a file that our own caller has left open.
+        // The handler would not see a write to a file that our own parent process has left open.
         if host.is_some() {
             withhold_descriptors();
         }
@@ -201,7 +201,7 @@ impl Tracer {
             self.root.resume(0)?;
             match next_stop()? {
                 (_, Stop::Exec) => return self.loaded(id),
-                // It has not found the program, and has said so.
+                // The shell has not found the program, and has printed an error.
                 (tid, Stop::Ended(status)) => {
                     self.ended(tid, status);
                     return Ok(());
@@ -225,7 +225,7 @@ impl Tracer {
         self.tickets
     }
 
-    /// The thread runs after those that are ready now.
+    /// Queues the thread behind the threads that are ready now.
     pub(super) fn ready(&mut self, id: Id, next: Next) {
         let ticket = self.ticket();
         let thread = self.thread(id);
@@ -233,12 +233,12 @@ impl Tracer {
         thread.state = State::Ready(next);
     }
 
-    /// The call of the thread that runs returns this.
+    /// Makes the running thread's call return `result`.
     pub(super) fn answer(&mut self, id: Id, result: i64) {
         self.thread(id).state = State::Ready(Next::Return(result));
     }
 
-    /// The kernel takes the call of the thread that runs, which cannot wait.
+    /// Lets Linux execute the running thread's call, which must not block.
     pub(super) fn pass(&mut self, id: Id) {
         self.thread(id).state = State::Ready(Next::Go(0));
     }
@@ -270,7 +270,7 @@ impl Tracer {
         wait
     }
 
-    /// Puts a thread to sleep that would go on without end.
+    /// Pauses a thread that would otherwise run forever.
     pub(super) fn pause(&mut self, id: Id, is_in_call: bool) {
         self.has_paused = true;
         let habits = &mut self.thread(id).habits;
@@ -280,7 +280,7 @@ impl Tracer {
         wait.poll = Some(wait.begun + if has_polled { wait.rest } else { POLL_INTERVAL });
     }
 
-    /// Something has changed in the kernel that these threads may wait for.
+    /// Notes a change in Linux's state, so that the matching threads retry their blocked calls.
     pub(super) fn stir_if(&mut self, is_concerned: impl Fn(&Thread) -> bool) {
         self.changes += 1;
         self.mark_stale(is_concerned);
@@ -317,7 +317,7 @@ impl Tracer {
         for tid in &left {
             tid.kill(libc::SIGKILL);
         }
-        // An image stays, so this cannot wait for all children.
+        // The process of an image stays alive, so this cannot wait for all children.
         while !left.is_empty()
             && let Ok((tid, stop)) = next_stop()
         {

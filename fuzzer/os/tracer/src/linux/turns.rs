@@ -12,21 +12,21 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-/// A thread that takes this many naps in one step polls. Go's monitor thread does.
+/// A thread that takes this many naps in one step is a poller, like Go's monitor thread.
 const NAPS_MAX: u8 = 16;
-/// No step has more naps. A timer may start a new thread for each.
+/// The most naps of all threads in one step. A timer may start a new thread for each nap.
 const NAPS_IN_ALL: u32 = 128;
 /// A deadline further off than this is a program's way to say "never".
 const SLEEP_MAX: Duration = Duration::from_hours(1);
-/// After this many calls, a thread makes way for the others.
+/// After this many calls, a thread yields to the others.
 const TURN: u32 = 64;
-/// A thread that makes this many calls in one step is paused. If it polls, each pause in a row halves that, so many times.
+/// A thread that makes `CALLS_MAX.0` calls in one step is paused. If it polls, each consecutive pause halves that limit, up to `CALLS_MAX.1` times.
 const CALLS_MAX: (u32, u32) = (20_000, 6);
 
 /// Picks threads at random.
 struct Order {
     random: Xoshiro256PlusPlus,
-    /// It picks at one call in this many. Some races need a thread to get far ahead.
+    /// A thread is picked anew at one call in this many. Some races need a thread to get far ahead.
     seldom: u64,
 }
 
@@ -40,7 +40,7 @@ fn can_run(thread: &Thread) -> bool {
     !thread.is_held && matches!(thread.awaited(), None | Some(Awaited::Kernel { is_stale: true, .. }))
 }
 
-/// Counts a place at which the thread could be held. Returns whether it is.
+/// Counts down to the point at which the step holds a thread. Returns whether this thread is held here.
 fn holds(thread: &mut Thread, hold: &mut Option<u32>) -> bool {
     let is_due = *hold == Some(0);
     *hold = hold.and_then(|left| left.checked_sub(1));
@@ -53,7 +53,7 @@ impl Tracer {
         self.has_paused = false;
         let end = match self.run(step).and_then(|end| self.leave_first_calls().map(|()| end)) {
             Ok(end) => end,
-            // Somebody else has killed it.
+            // Another process has killed the program.
             Err(error) if error.raw_os_error() == Some(libc::ESRCH) => {
                 self.kill();
                 None
@@ -139,7 +139,7 @@ impl Tracer {
         self.streams.has_input() && self.threads.values().all(|thread| !thread.is_held)
     }
 
-    /// Without an order: the same thread, then those that were woken, then those that may have been.
+    /// Picks the next thread. Without a random order, it prefers the same thread, then woken threads, and then threads whose calls are worth retrying.
     fn pick(&self, last: Option<Id>, order: &mut Option<Order>) -> Option<Id> {
         let mut all = self.threads.iter().filter(|(_, thread)| can_run(thread));
         let Some(Order { random, seldom }) = order else {
@@ -167,7 +167,7 @@ impl Tracer {
             }
             if let Some(thread) = self.threads.get_mut(&id) {
                 thread.earlier = None;
-                // Whom it has woken may run first.
+                // A thread that this call has woken may run first.
                 if number(&thread.call) == libc::SYS_futex
                     && matches!(thread.state, State::Ready(Next::Return(1..)))
                 {
@@ -196,7 +196,7 @@ impl Tracer {
         calls < most
     }
 
-    /// All others that can run come before the thread's next call.
+    /// Lets all other runnable threads run before this thread's next call.
     pub(super) fn make_way(&mut self, id: Id) {
         self.wake_where(|thread| matches!(thread.awaited(), Some(Awaited::Kernel { is_stale: true, .. })));
         self.thread(id).ticket = self.ticket();
@@ -230,7 +230,7 @@ impl Tracer {
     /// Ends a wait whose time has come.
     fn time_out(&mut self, id: Id, now: Duration) {
         let thread = self.thread(id);
-        // One that polls makes its call once more.
+        // A polling thread retries its call instead of timing out.
         let wait = thread.wait().filter(|wait| wait.poll.is_none());
         match wait.and_then(|wait| wait.timeout).filter(|timeout| timeout.deadline <= now) {
             Some(timeout) => {
@@ -275,8 +275,7 @@ impl Tracer {
         Ok(())
     }
 
-    /// Ends the first of the naps that threads have begun in this step, and lets its time pass. While there is input to read, those
-    /// of threads that poll count too. Returns whether there was one.
+    /// Ends the earliest of the naps that threads have begun in this step, and advances the clock to its end. While input is unread, the naps of pollers count too. Returns whether there was such a nap.
     fn end_naps(&mut self) -> bool {
         let mut first = None;
         for (id, thread) in &mut self.threads {

@@ -7,9 +7,9 @@ use std::fs;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// How often the watcher looks, at most and at least.
+/// The shortest and the longest interval between two checks.
 const INTERVAL: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(20));
-/// After this long asleep, a thread waits in a call that the filter does not stop.
+/// A thread that has slept this long is blocked in a call that the filter does not stop.
 const ASLEEP_MAX: Duration = Duration::from_millis(40);
 
 /// What the tracer and the watcher share.
@@ -38,7 +38,7 @@ pub(super) struct Watcher<'a> {
     slice: Duration,
     /// The CPU time that long turns may still use.
     left: Duration,
-    /// The turn of the last look, and the CPU time of its thread then.
+    /// The turn at the last check, and the CPU time of its thread then.
     seen: Option<(u64, Duration)>,
     computed: Duration,
     asleep: Duration,

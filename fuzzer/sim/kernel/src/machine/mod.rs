@@ -16,18 +16,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 use std::task::Waker;
 use std::time::Duration;
 
-/// Turns that the threads of a process get to end in, once it is gone. They sleep as usual at first, since a
-/// flag may stop them.
+/// How many turns the threads of a dead node get to exit. Their first `LAST_SLEEPS` sleeps succeed, since a thread may be about to see a stop flag.
 const LAST_TURNS: usize = 500;
 const LAST_SLEEPS: u32 = 50;
 
-/// Turns of other threads that one wait of the main thread sits through.
+/// The most turns that other threads get during one wait of the main thread.
 const TURNS_MAX: u32 = 100_000;
 
-/// Threads that may outlive their nodes in one process. They are never resumed, and keep their memory.
+/// How many threads may outlive their nodes in one process. They are never resumed, and keep their memory.
 const LEFT_MAX: usize = 1_000;
 
-/// Each such thread, by the futex that it waits for.
+/// For each leaked thread, the futex that it waits for.
 static LEFT: Mutex<Vec<Option<usize>>> = Mutex::new(Vec::new());
 
 const OUTLIVES: Error =
@@ -35,7 +34,7 @@ const OUTLIVES: Error =
 
 /// The runtime on a node's main thread.
 pub trait Hooks: Send + Sync {
-    /// It asks its epoll for events. If there are none, it would wait this long.
+    /// Called when the runtime polls its epoll. If there are no events, `idle` is how long it would wait.
     fn polls(&self, idle: Option<Duration>);
 
     /// Runs a new thread of the node, from its start to its end.
@@ -55,14 +54,14 @@ enum Waited {
     Met,
     /// The time is up, or the process is gone.
     Expired,
-    /// The main thread waits for what only a later step could bring.
+    /// The main thread waits for an event that only a later step could bring.
     Stuck,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     match mutex.try_lock() {
         Ok(guard) => guard,
-        // A step's budget unwinds from inside the disk.
+        // A step that exceeds its budget unwinds from inside the disk, which poisons the lock.
         Err(TryLockError::Poisoned(poisoned)) => poisoned.into_inner(),
         Err(TryLockError::WouldBlock) => panic!("the kernel of a node has called itself"),
     }
@@ -79,7 +78,7 @@ impl Machine {
         kernel::with(&(Arc::clone(self) as Arc<dyn Kernel>), run)
     }
 
-    /// Asks or changes the state. `act` must run no code of the node.
+    /// Reads or changes the state. `act` must run no code of the node.
     pub fn with<R>(&self, act: impl FnOnce(&mut State) -> R) -> R {
         let mut state = lock(&self.state);
         let result = act(&mut state);
@@ -114,7 +113,7 @@ impl Machine {
     pub fn kill(&self, drop: impl FnOnce()) {
         self.with(|state| state.is_dead = true);
         timeless(|| {
-            // A real crash runs no destructor, so one that panics says nothing.
+            // A real crash runs no destructors, so a panic in one is not a failure.
             let _ = catch_unwind(AssertUnwindSafe(drop));
             self.finish();
         });
@@ -130,13 +129,12 @@ impl Machine {
         self.with(|state| state.threads.running.is_none())
     }
 
-    /// Whether this thread holds a mutex of C code. Another thread would wait for that inside libc, where the
-    /// holder never gets its turn back. It may even be one of another node, since nodes share their statics.
+    /// Whether this thread holds a mutex of C code. Another thread would block on it inside libc, and the holder would never run again. That thread may even belong to another node, since nodes share statics.
     fn must_keep_turn(&self) -> bool {
         kernel::holds_c_mutex() && self.with(|state| state.rules >= Rules::V3)
     }
 
-    /// Holds the current thread.
+    /// Blocks the current thread.
     fn wait(&self, until: Until, timeout: Option<Duration>) -> Waited {
         let (running, now) = self.with(|state| (state.threads.running.clone(), state.now));
         let deadline = timeout.map(|timeout| now.saturating_add(timeout));
@@ -207,8 +205,7 @@ impl Machine {
                 return Err(Error::Code(if ends { libc::EINVAL } else { libc::ETIMEDOUT }));
             }
             OnThread::Join(id) => (Until::Ended(id), None),
-            // `parking_lot` makes no call for this wait. The same here keeps traces independent of tokio's
-            // features.
+            // `parking_lot` makes no system call for a zero timeout. Returning at once here too keeps traces independent of tokio's features.
             OnThread::Wait { timeout: Some(Duration::ZERO), .. } => return Err(Error::Code(libc::ETIMEDOUT)),
             OnThread::Wait { word, timeout } => (Until::Word(word), timeout),
         };
@@ -237,7 +234,7 @@ fn with_left<R>(act: impl FnOnce(&mut Vec<Option<usize>>) -> R) -> R {
 }
 
 impl State {
-    /// Does one thing that would have taken a step of its own. Returns whether there was any.
+    /// Releases delayed work, or else finishes one sync; either normally takes a step of its own. Returns whether there was anything to do.
     fn hurry(&mut self) -> bool {
         let has_late = self.has_late();
         self.catch_up();

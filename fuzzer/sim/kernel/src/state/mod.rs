@@ -51,7 +51,7 @@ pub enum Rules {
     /// As `V3`, but a partition never breaks a connection, `fdatasync` makes no name durable, all nodes have
     /// one device number, threads switch while they hold a mutex of C code, and libc's rarer functions are real.
     V2,
-    /// Those of Linux.
+    /// The behavior of Linux.
     V3,
 }
 
@@ -86,7 +86,7 @@ pub struct State {
     pub(crate) threads: Threads,
     #[cfg(target_os = "linux")]
     pub(crate) descriptors: Descriptors,
-    /// Tasks to be woken once the state is free.
+    /// Tasks to wake once the state is unlocked.
     pub(crate) wakes: Vec<Waker>,
     /// Whether the process is gone. Its code may still run, until its tasks are dropped and its threads have
     /// ended.
@@ -94,7 +94,7 @@ pub struct State {
     /// Whether a file was used or bytes were sent since [`State::take_work`].
     pub(crate) has_worked: bool,
     pub(crate) refused: Option<String>,
-    /// What the real machine has denied the node.
+    /// Describes a resource that the real machine could not give the node.
     pub(crate) trouble: Option<String>,
     /// The place and message of a panic inside a call.
     pub(crate) panic: Option<(String, String)>,
@@ -123,7 +123,7 @@ impl State {
         }
     }
 
-    /// Tells the tasks and epolls that wait for a socket.
+    /// Notifies the tasks and epolls that wait for a socket.
     fn changed(&mut self, id: SocketId) {
         if let Some(wakers) = self.net.wakers(id) {
             self.wakes.append(wakers);
@@ -165,13 +165,12 @@ impl State {
         self.threads.deadline().into_iter().chain(self.net.deadline()).min()
     }
 
-    /// Whether something is held back that [`catch_up`](Self::catch_up) would let go: bytes, datagrams or
-    /// threads.
+    /// Whether there are delayed bytes, datagrams or threads for [`catch_up`](Self::catch_up) to release.
     pub fn has_late(&self) -> bool {
         self.net.has_late() || self.threads.has_late()
     }
 
-    /// Lets go of all that is held back.
+    /// Releases all delayed bytes, datagrams and threads.
     pub fn catch_up(&mut self) {
         self.deliver_late();
         self.threads.release_late();
@@ -200,8 +199,7 @@ impl State {
         self.refused.as_deref()
     }
 
-    /// Takes what the real machine has denied the node, such as a thread. Whatever follows from it is no
-    /// failure of the service.
+    /// Takes the description of a resource that the real machine could not give the node, such as a thread. Its consequences are not failures of the service.
     pub fn take_trouble(&mut self) -> Option<String> {
         self.trouble.take()
     }

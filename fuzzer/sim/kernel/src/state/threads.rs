@@ -37,9 +37,9 @@ pub(crate) struct Waiting {
 pub(crate) struct Threads {
     /// In the order in which they stopped.
     pub(crate) waiting: VecDeque<Waiting>,
-    /// The one that runs, unless that is the main thread.
+    /// The running thread, unless that is the main thread.
     pub(crate) running: Option<Thread>,
-    /// Whether that one was resumed because what it waited for has happened.
+    /// Whether the running thread was resumed because its condition was met.
     pub(crate) is_met: bool,
     /// The futex that the main thread waits for.
     pub(crate) main_word: Option<usize>,
@@ -61,7 +61,7 @@ impl Threads {
         late.for_each(|waiting| waiting.until = Until::Now);
     }
 
-    /// Wakes at most `count` of those that wait for a futex, and returns how many.
+    /// Wakes at most `count` waiters of a futex, and returns how many.
     pub(crate) fn wake(&mut self, word: usize, count: usize) -> usize {
         let mut woken = usize::from(self.main_word.take_if(|known| *known == word && count > 0).is_some());
         for waiting in &mut self.waiting {
@@ -82,7 +82,7 @@ impl Threads {
 }
 
 impl State {
-    /// Whether what a thread waits for has happened. A futex is woken, not looked at.
+    /// Whether a thread's condition is met. It is false for a futex, whose waiters are woken explicitly.
     pub(crate) fn has_happened(&self, until: &Until) -> bool {
         match until {
             Until::Now => true,

@@ -24,7 +24,7 @@ use std::time::Duration;
 /// Null in every process but a child.
 static COUNTERS: AtomicPtr<Counters> = AtomicPtr::new(ptr::null_mut());
 
-/// Whether this process is such a child. It has no supervisor, and its caller watches the clock.
+/// Whether this process is the snapshot process. It has no supervisor; its parent watches for timeouts.
 #[inline]
 pub fn is_inside() -> bool {
     !COUNTERS.load(Relaxed).is_null()
@@ -55,7 +55,7 @@ struct Layout {
     locals: Vec<Range<usize>>,
     /// The largest alignment among them.
     alignment: usize,
-    /// This thread's stack, with what libc keeps at its top.
+    /// This thread's stack, including libc's thread control block at its top.
     stack: Range<usize>,
 }
 
@@ -64,7 +64,7 @@ impl Layout {
         unsafe extern "C" fn add(object: *mut libc::dl_phdr_info, _: usize, layout: *mut c_void) -> c_int {
             // SAFETY: the loader passes an object with its headers, and `find` its own value.
             let (object, layout) = unsafe { (&*object, &mut *layout.cast::<Layout>()) };
-            // SAFETY: the same.
+            // SAFETY: the object has this many headers.
             for header in unsafe { std::slice::from_raw_parts(object.dlpi_phdr, object.dlpi_phnum.into()) } {
                 let range = |start: usize, size| start..start + size as usize;
                 if header.p_type == libc::PT_LOAD && header.p_flags & libc::PF_W != 0 {
@@ -148,7 +148,7 @@ fn blank_descriptors(socket: &UnixStream) -> Option<()> {
     Some(())
 }
 
-/// Lets the child die with its parent, and touch nothing that they would share.
+/// Makes the child die with its parent, and detaches it from the descriptors and signals that they would share.
 fn cut_off(socket: &UnixStream, parent: u32) -> Option<()> {
     blank_descriptors(socket)?;
     let mut signals = MaybeUninit::uninit();
@@ -159,7 +159,7 @@ fn cut_off(socket: &UnixStream, parent: u32) -> Option<()> {
         libc::sigdelset(signals.as_mut_ptr(), libc::SIGSEGV);
         libc::sigdelset(signals.as_mut_ptr(), libc::SIGSYS);
         libc::pthread_sigmask(libc::SIG_SETMASK, signals.as_ptr(), ptr::null_mut());
-        // The parent repeats whatever crashes here, so one core file is enough.
+        // The parent reruns any request that crashes here, so the child needs no core file.
         libc::setrlimit(libc::RLIMIT_CORE, &libc::rlimit { rlim_cur: 0, rlim_max: 0 });
         libc::prctl(libc::PR_SET_NAME, NAME.as_ptr());
         libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
@@ -185,7 +185,7 @@ fn serve<'a>(
     make: &dyn Fn() -> Server<'a>,
 ) -> Option<Infallible> {
     let mut frames = Frames::new(socket.try_clone().ok()?);
-    // A pointer, since images change what it points to.
+    // A raw pointer, since restoring an image changes the memory that it points to.
     let server = Box::into_raw(Heap::Server.serve(make));
     let mut images = Images::new(layout.locals.clone());
     loop {

@@ -19,13 +19,13 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 pub(crate) type Start = extern "C" fn(*mut c_void) -> *mut c_void;
 
 const FIBERS_MAX: usize = 256;
-/// What the standard library asks for. A thread with another size would overflow elsewhere than in a replay.
+/// The stack size that the standard library asks for. With another size, a thread would overflow at a different point than in a replay.
 const STACK: usize = 2 << 20;
 /// Each fiber has this many addresses. Those below its stack are not mapped, so an overflow ends the child.
 const SLOT: usize = 2 * STACK;
 const START: usize = heap::END + 2 * REGION;
 
-/// It is a static, so images hold it.
+/// A fiber's bookkeeping. It lives in a static, so images include it.
 struct Fiber {
     /// Its stack pointer while it is suspended; 0 once it has ended.
     stack: AtomicUsize,
@@ -35,26 +35,25 @@ struct Fiber {
 
 static FIBERS: [Fiber; FIBERS_MAX] =
     [const { Fiber { stack: AtomicUsize::new(0), is_held: AtomicBool::new(false) } }; FIBERS_MAX];
-/// The fiber that runs, if one does, and the stack pointer of the thread meanwhile.
+/// The running fiber, if there is one, and the saved stack pointer of the real thread.
 static RUNNING: AtomicUsize = AtomicUsize::new(0);
 static OWN_STACK: AtomicUsize = AtomicUsize::new(0);
 /// Set only in the child, and only if it can have fibers.
 static FRESH: OnceLock<Fresh> = OnceLock::new();
 
-/// The top of a new thread's stack.
+/// A copy of the top of a new thread's stack: its thread-locals and libc's thread control block.
 pub(super) struct Fresh {
     words: Vec<usize>,
-    /// Where they were.
+    /// The addresses that `words` were copied from.
     range: Range<usize>,
-    /// The distance of the thread pointer from their end.
+    /// The distance from the thread pointer to the end of `range`.
     above: usize,
     /// Runs the destructors of the current thread-locals.
     drop_locals: unsafe extern "C" fn(),
 }
 
 impl Fresh {
-    /// Call it before the fork, on a thread with this stack and these blocks of thread-locals. None of those may be
-    /// aligned to more than a page. `None` without fibers.
+    /// Call this before the fork, on a thread with this stack and these blocks of thread-locals. No block may be aligned to more than a page. Returns `None` if this system cannot run fibers.
     pub(super) fn find(stack: &Range<usize>, locals: &[Range<usize>]) -> Option<Self> {
         extern "C" fn copy(fresh: *mut c_void) -> *mut c_void {
             // SAFETY: `find` waits for this thread. With that alignment each stack ends alike, so the range is this one's top.
@@ -131,7 +130,7 @@ pub(crate) unsafe fn spawn(attributes: *const pthread_attr_t, start: Start, argu
     // Libc's record points to itself, and so may thread-locals.
     let moved =
         |word: &usize| if fresh.range.contains(word) { top - (fresh.range.end - word) } else { *word };
-    // What `switch` pops: the thread pointer, six registers and where it returns to. `enter` needs two of them.
+    // The frame that `switch` pops: the thread pointer, six registers and the return address. `enter` reads two of the registers.
     let frame = [id, 0, 0, 0, start as usize, argument.expose_provenance(), 0, (enter as *const ()).addr()];
     let stack = top - fresh.range.len() - size_of_val(&frame);
     // SAFETY: the slot is mapped, and no fiber uses it. The second word of libc's record points to the table of
@@ -162,7 +161,7 @@ pub(crate) fn run(id: usize) {
     }
 }
 
-/// Returns from [`run`], and continues at the next one.
+/// Makes [`run`] return, and continues when the fiber is run again.
 ///
 /// # Safety
 /// A fiber must call it.
@@ -171,7 +170,7 @@ pub(crate) unsafe fn pause() {
     unsafe { switch(FIBERS[RUNNING.load(Relaxed)].stack.as_ptr(), OWN_STACK.load(Relaxed)) };
 }
 
-/// Frees the fiber once it has ended. One that is `joined` must have: nothing else could run meanwhile.
+/// Lets the fiber's slot be reused once it has ended. A joined fiber must have ended already, since nothing could run during the wait.
 pub(crate) fn release(fiber: usize, is_joined: bool) {
     if is_joined && FIBERS[fiber].stack.load(Relaxed) != 0 {
         Ended::Thread.exit();
@@ -179,7 +178,7 @@ pub(crate) fn release(fiber: usize, is_joined: bool) {
     FIBERS[fiber].is_held.store(false, Relaxed);
 }
 
-/// The whole life of a fiber.
+/// The body of a fiber.
 extern "C" fn live(start: Start, argument: *mut c_void) -> ! {
     start(argument);
     // SAFETY: a real thread calls it at its end too. `run` has left a frame, and this stack is never used again.
@@ -203,7 +202,7 @@ unsafe extern "C" fn enter() {
     )
 }
 
-/// Pushes what a callee must keep and the thread pointer, saves the stack pointer, and pops the same from another stack.
+/// Pushes the callee-saved registers and the thread pointer, saves the stack pointer, and pops the same values from another stack.
 #[cfg(target_arch = "x86_64")]
 #[unsafe(naked)]
 unsafe extern "C" fn switch(saved: *mut usize, stack: usize) {

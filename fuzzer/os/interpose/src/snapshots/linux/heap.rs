@@ -24,30 +24,30 @@ const ALIGNMENT: usize = 16;
 const SMALL: usize = 256;
 const LISTS: usize = SMALL / ALIGNMENT + 1 + 8 * (REGION / SMALL).ilog2() as usize;
 
-/// What stands before each block that the program sees.
+/// The header before each block that the program sees.
 #[derive(Clone, Copy)]
 struct Head {
-    /// Of the whole block, with this head and its padding.
+    /// The size of the whole block, including this header and its padding.
     size: u32,
-    /// From the start of that to the part that the program sees.
+    /// The distance from the start of the whole block to the part that the program sees.
     offset: u32,
 }
 
 /// The start of a heap.
 struct State {
-    /// The first address that no block has had.
+    /// The lowest address that has never been allocated.
     top: usize,
     /// The first block of each list, or 0. A free block begins with the address of the next.
     free: [usize; LISTS],
 }
 
-/// What no image holds. It lies at [`START`].
+/// The allocator's state that images must not restore. It lies at [`START`].
 struct Control {
     /// Where new blocks come from.
     current: Heap,
     /// For each heap, how many bytes are mapped.
     mapped: [usize; 2],
-    /// The former `malloc_usable_size`.
+    /// libc's own `malloc_usable_size`.
     older_size: unsafe extern "C" fn(*mut c_void) -> usize,
 }
 
@@ -94,7 +94,7 @@ impl Heap {
     /// Runs code whose new blocks come from this heap.
     #[inline(never)]
     pub(super) fn serve<R>(self, run: impl FnOnce() -> R) -> R {
-        // The compiler takes `malloc` for a function that reads nothing of ours, so the writes are volatile.
+        // The compiler assumes that `malloc` reads none of our memory, so the writes are volatile.
         // SAFETY: `install` has mapped it.
         let before = unsafe { (*CONTROL).current };
         // SAFETY: the same.
@@ -221,7 +221,7 @@ unsafe extern "C" fn posix_memalign(out: *mut *mut c_void, alignment: usize, siz
     0
 }
 
-/// An older block is never freed: an image may still own it.
+/// A block from before the fork is never freed: an image may still own it.
 unsafe extern "C" fn free(block: *mut c_void) {
     let Some(heap) = Heap::of(block.addr()) else { return };
     // SAFETY: the caller passes a block of ours, and gives it up.

@@ -1,4 +1,4 @@
-//! Takes images of the child's memory, and puts them back.
+//! Takes images of the child's memory, and restores them.
 
 use super::heap::Heap;
 use super::pages::PAGE;
@@ -15,10 +15,10 @@ type Page = [u8; PAGE];
 #[derive(Default)]
 struct Memory {
     heap: Vec<Rc<Page>>,
-    /// The first of [`written::pages`]. The others were not written yet.
+    /// Copies of a prefix of [`written::pages`]. The later pages had not been written when the image was taken.
     older: Vec<Rc<Page>>,
     locals: Vec<Vec<u8>>,
-    /// What fibers use of their stacks, each after its address.
+    /// The address and the bytes of the used part of each fiber's stack.
     stacks: Vec<(usize, Vec<u8>)>,
 }
 
@@ -35,7 +35,7 @@ pub(super) struct Images {
     locals: Vec<Range<usize>>,
     /// The image that memory equals, if the server has not run since.
     current: Option<Image>,
-    /// Distinct pages of all images.
+    /// The number of distinct pages in all images.
     pages: usize,
 }
 

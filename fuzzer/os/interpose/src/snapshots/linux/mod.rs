@@ -21,12 +21,12 @@ use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
 use wire::{Counters, Ended, Frames, Order};
 
-/// The parent looks up this often while it waits.
+/// How often the waiting parent checks on the child.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
-/// After so many looks without a [`beat`], the child has stalled.
+/// After this many checks without a [`beat`], the child has stalled.
 const LOOKS_MAX: u32 = 40;
 
-/// Nanoseconds, of all children so far.
+/// The CPU time of all children so far, in nanoseconds.
 static CPU_TIME: AtomicU64 = AtomicU64::new(0);
 
 /// The CPU time that the children of this process have used, up to their last answers.
@@ -41,7 +41,7 @@ pub struct Process {
     frames: Frames,
     shared: Shared,
     forgotten: Vec<Image>,
-    /// The child's CPU time, as far as [`CPU_TIME`] has it.
+    /// The part of the child's CPU time that has been added to [`CPU_TIME`].
     counted: u64,
 }
 
@@ -67,7 +67,7 @@ impl Process {
         start().map_err(|error: io::Error| Trouble::System(error.to_string()))
     }
 
-    /// Has the server answer a request. While that takes long, `gives_up` is asked now and then.
+    /// Sends a request to the server, and returns its answer. During a long wait, this calls `gives_up` periodically, and stops if that returns true.
     ///
     /// # Errors
     /// The child has ended, or is ended now. All later calls fail too.
@@ -118,7 +118,7 @@ impl Process {
         }
     }
 
-    /// Ends the child, and says why it had ended if it had.
+    /// Kills the child. If it had exited already, the result gives the reason.
     fn end(&mut self) -> Trouble {
         match self.child.take().and_then(Child::end) {
             Some(Ended::Allocator) => Trouble::Allocator,

@@ -1,4 +1,4 @@
-//! What parent and child tell each other.
+//! The protocol between parent and child.
 
 use crate::snapshots::{Call, Image};
 use libc::c_int;
@@ -16,7 +16,7 @@ pub(super) struct Counters {
     pub(super) beats: AtomicU64,
     /// In nanoseconds.
     pub(super) cpu_time: AtomicU64,
-    /// Of all images.
+    /// The size of all images.
     pub(super) bytes: AtomicU64,
 }
 
@@ -43,7 +43,7 @@ impl Ended {
     }
 }
 
-/// A request, and what the child is to do around it.
+/// A request, with the images to restore, keep and drop.
 pub(super) struct Order<'a> {
     pub(super) call: Call,
     pub(super) forgotten: Vec<Image>,

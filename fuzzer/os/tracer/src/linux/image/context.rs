@@ -1,4 +1,4 @@
-//! What Linux keeps for each thread. `fork` copies only that of its caller, and not all of it.
+//! The state that Linux keeps for each thread. `fork` copies only a part of it, and only for the calling thread.
 
 use super::puppet::Puppet;
 use crate::linux::clock::SCRATCH;
@@ -41,7 +41,7 @@ impl Context {
         })
     }
 
-    /// The thread must make no more calls as a puppet.
+    /// Restores this state in a thread. No call may be injected into the thread afterward.
     pub(super) fn give_to(&self, thread: &Puppet) -> io::Result<()> {
         thread.put(&self.settings)?;
         thread.call(libc::SYS_sigaltstack, &[SIGNAL_STACK])?;

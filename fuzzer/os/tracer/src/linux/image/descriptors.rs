@@ -37,7 +37,7 @@ enum Kind {
         count: u64,
     },
     Poll(Vec<Interest>),
-    /// Of the [`Pair`] with this inode.
+    /// One end of the [`Pair`] with this inode.
     End {
         pair: u64,
         side: usize,
@@ -88,7 +88,7 @@ fn readiness(process: &Puppet, number: u64) -> io::Result<i16> {
     process.tid.read(SCRATCH + 6).map(i16::from_le_bytes)
 }
 
-/// Whether two descriptors with these flags are one open file. Docker refuses `kcmp`, so this sees if they change together.
+/// Whether two descriptors with these flags share one open file. Docker refuses `kcmp`, so this changes a flag of one and looks at the other.
 fn are_one(process: &Puppet, [one, other]: [u64; 2], flags: u64) -> io::Result<bool> {
     process.control(one, F_SETFL, flags ^ libc::O_NONBLOCK as u64)?;
     let seen = process.control(other, F_GETFL, 0);
@@ -96,7 +96,7 @@ fn are_one(process: &Puppet, [one, other]: [u64; 2], flags: u64) -> io::Result<b
     Ok(seen? != flags)
 }
 
-/// What is in a pipe, which keeps it.
+/// The bytes in a pipe, read without consuming them.
 fn content(path: &str) -> io::Result<Vec<u8>> {
     let theirs = open(path, OFlags::NONBLOCK | OFlags::CLOEXEC, Mode::empty())?;
     let (mut reader, writer) = pipe()?;
@@ -117,7 +117,7 @@ fn interest(process: &Puppet, line: &str) -> io::Result<Interest> {
 }
 
 impl Descriptors {
-    /// Describes those of a fork of the tracer's program, and closes those there that copies make anew.
+    /// Records the descriptors of `process`, a fork of the traced program, and closes the ones that each copy recreates.
     pub(super) fn take(process: &Puppet, tracer: &Tracer) -> io::Result<Self> {
         let mut all = Self::default();
         let mut numbers = Vec::new();
@@ -139,7 +139,7 @@ impl Descriptors {
     }
 
     fn add(&mut self, process: &Puppet, number: u64, tracer: &Tracer) -> io::Result<()> {
-        // That of the original, since a fork loses locks.
+        // Read the original's `fdinfo`, since a fork loses locks.
         let text = fs::read_to_string(format!("/proc/{}/fdinfo/{number}", tracer.root.0))?;
         let flags = field(&text, "flags:", 8)?;
         require(number <= NUMBER_MAX && flags & libc::O_ASYNC as u64 == 0 && !text.contains("lock:"))?;
@@ -198,7 +198,7 @@ impl Descriptors {
         })
     }
 
-    /// The process is a fork of the one that they were taken from.
+    /// Recreates the descriptors in `process`, a fork of the process that they were taken from.
     pub(super) fn give_to(&self, process: &Puppet) -> io::Result<()> {
         let aside = |number: u64| {
             let high = process.control(number, F_DUPFD, NUMBER_MAX + 1)?;
@@ -226,7 +226,7 @@ impl Descriptors {
             process.call(libc::SYS_close, &[made])?;
         }
         self.files.iter().try_for_each(|file| file.fill(process))?;
-        // The program has already heard of each edge.
+        // Drain the events: the original program has already seen each edge-triggered one.
         for file in self.files.iter().filter(|file| matches!(file.kind, Kind::Poll(_))) {
             process.call(libc::SYS_epoll_wait, &[file.numbers[0].0, SCRATCH, NUMBER_MAX + 1, 0])?;
         }
@@ -251,7 +251,7 @@ impl Pair {
 }
 
 impl Open {
-    /// Gives a new file its state. All others must be in their places.
+    /// Restores the state of a recreated file. All descriptors must already have their final numbers.
     fn fill(&self, process: &Puppet) -> io::Result<()> {
         let own = self.numbers[0].0;
         match &self.kind {

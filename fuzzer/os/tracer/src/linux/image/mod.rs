@@ -1,7 +1,6 @@
 //! Copies a program at a stop, which is far quicker than starting an interpreter.
 //!
-//! An image is a fork of the program that never runs. A copy is a fork of that, with new threads and new open files. The program
-//! knows only made-up IDs, and none of its threads sleeps in the kernel, so it cannot tell.
+//! An image is a fork of the program that never runs. A copy is a fork of the image, with new threads and new open files. The program knows only virtual IDs, and none of its threads sleeps in the kernel, so it sees no difference.
 
 mod context;
 mod descriptors;
@@ -56,14 +55,14 @@ fn alone(tracer: &mut Tracer) -> io::Result<Id> {
         require(thread.wait().is_some() && !Masks::of(thread.tid)?.has_any)?;
     }
     require(!fs::read_to_string(format!("/proc/{}/maps", tracer.root.0))?.lines().any(is_shared))?;
-    // It may yet ask for a child that has ended.
+    // The program must have no zombie child, which it might still wait for.
     let options = (libc::WEXITED | libc::WNOHANG | libc::WNOWAIT | libc::__WALL) as u64;
     let result = tracer.inject(id, libc::SYS_waitid, &[libc::P_ALL.into(), 0, 0, options])?;
     require(result == -i64::from(libc::ECHILD)).map(|()| id)
 }
 
 impl Frozen {
-    /// The program notices nothing, also if this fails.
+    /// Takes an image. The program notices nothing, even if this fails.
     pub(super) fn of(tracer: &mut Tracer) -> io::Result<Self> {
         let first = alone(tracer)?;
         let directory = fs::read_link(format!("/proc/{}/cwd", tracer.root.0))?;
@@ -92,7 +91,7 @@ impl Frozen {
         tracer.streams.empty()?;
         let path = process.put(tracer.clock.path().as_bytes())?;
         clock::map(path, libc::MAP_FIXED, |call, arguments| process.call(call, arguments))?;
-        // The caller may have made it anew.
+        // The caller may have removed and recreated the working directory.
         process.call(libc::SYS_chdir, &[process.put(self.directory.as_os_str().as_bytes())?])?;
         self.descriptors.give_to(process)?;
         // The first thread starts the others, so it comes last.

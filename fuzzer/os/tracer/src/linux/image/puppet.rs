@@ -1,14 +1,14 @@
-//! A thread that runs none of its program's code. It only makes calls for the tracer.
+//! Injects system calls into a thread that runs none of its program's code.
 
 use crate::linux::clock::{SCRATCH, SYSCALL};
 use crate::linux::sys::{NO_CALL, Registers, Stop, Tid, next_stop, succeeded, with_arguments};
 use libc::{c_int, c_long};
 use std::io;
 
-/// A copy of a process is a child of the tracer, so the program never hears of it.
+/// Flags for `clone` that make the new process a child of the tracer, so that the program never sees it.
 pub(super) const SIBLING: c_int = libc::CLONE_PARENT | libc::SIGCHLD;
 
-/// It is stopped, and blocks all signals.
+/// A stopped thread that blocks all signals.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Puppet {
     pub(super) tid: Tid,
@@ -20,11 +20,11 @@ impl Puppet {
         Ok(Self { tid, registers: tid.registers()? })
     }
 
-    /// The call must not wait.
+    /// Makes a system call in the thread. The call must not block.
     pub(super) fn call(&self, call: c_long, arguments: &[u64]) -> io::Result<u64> {
         let registers = Registers { rip: SYSCALL, rax: call as u64, orig_rax: NO_CALL, ..self.registers };
         self.tid.set_registers(&with_arguments(registers, arguments))?;
-        // One at its start, and one at its end.
+        // The thread stops when it enters the call, and again when it leaves it.
         let mut stops = 0;
         while stops < 2 {
             self.tid.resume_to_call(0)?;
@@ -55,7 +55,7 @@ impl Puppet {
 
     /// Kills the process whose first thread it is, and waits until that is gone.
     pub(super) fn kill(&self) {
-        // Otherwise its number may be another's by now.
+        // If the process is already dead, its ID may have been reused.
         if !self.tid.is_killed() {
             self.tid.kill(libc::SIGKILL);
             while next_stop().is_ok_and(|(tid, stop)| tid != self.tid || !matches!(stop, Stop::Ended(_))) {}

@@ -179,7 +179,7 @@ fn control(state: &mut State, fd: Fd, object: Object, command: i32, value: i32) 
             }
             Ok(0)
         }
-        // These locks keep other processes out, and a node has one.
+        // These locks only keep other processes out, and a node is a single process.
         libc::F_SETFD | libc::F_GETLK | libc::F_SETLK | libc::F_SETLKW => Ok(0),
         _ => Err(Error::Unsupported("this command of `fcntl`")),
     }

@@ -21,7 +21,7 @@ type Key = (Object, Fd);
 #[derive(Default)]
 pub(super) struct Epoll {
     watched: BTreeMap<Key, Event>,
-    /// Those that have changed since they were last reported, in that order.
+    /// The entries that have changed since they were last reported, oldest first.
     changed: VecDeque<Key>,
 }
 
@@ -41,7 +41,7 @@ impl Epoll {
 }
 
 impl Descriptors {
-    /// Tells the epolls that watch an object.
+    /// Notifies the epolls that watch an object.
     pub(crate) fn changed(&mut self, object: Object) {
         self.changes += 1;
         self.epolls.values_mut().for_each(|epoll| epoll.touch(object));
@@ -63,7 +63,7 @@ impl State {
         mut event: Event,
     ) -> Result<()> {
         let first = self.descriptors.epoll(epoll)?;
-        // A real descriptor, such as the one on which tokio hears of signals, is never ready.
+        // A real descriptor, such as the one on which tokio receives signals, is never ready.
         if fd < FIRST_FD {
             return Ok(());
         }

@@ -10,8 +10,7 @@ use misrule_interpose::kernel::{FIRST_FD, Fd};
 use misrule_world::{NodeId, Rng};
 use std::collections::BTreeMap;
 
-/// Each node has its own range of descriptors, and each start begins elsewhere in it. So one left in a
-/// `static` is invalid.
+/// Each node has its own range of descriptors, and each start begins elsewhere in it. So a stale descriptor in a `static` is invalid.
 const FDS_PER_NODE: Fd = 1 << 24;
 
 /// What a descriptor stands for. Copies of a descriptor share it.
@@ -41,7 +40,7 @@ pub(crate) struct Descriptors {
     /// The first epoll is that of the node's runtime.
     pub(crate) of_runtime: Option<Fd>,
     pub(crate) random: Rng,
-    /// The last line on standard output, until it ends.
+    /// The unfinished last line on standard output.
     output: Vec<u8>,
     /// How often an object has changed.
     changes: u64,

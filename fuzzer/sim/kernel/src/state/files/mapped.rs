@@ -24,7 +24,7 @@ pub(super) struct Mirror {
     is_writable: bool,
 }
 
-/// A copy has its holes in memory. Only a file with holes can be this long.
+/// Limits the length of a copy, whose holes take up memory. Only a sparse file can exceed the limit.
 fn bounded(len: usize) -> io::Result<usize> {
     if len > 256 << 20 { Err(io::Error::other("it has over 256 MiB")) } else { Ok(len) }
 }
@@ -103,15 +103,14 @@ impl State {
         Ok(memory)
     }
 
-    /// Writes what the node has stored to mapped files. What the disk refuses is tried again next time.
+    /// Writes the node's stores in mapped files to the disk. A write that fails is retried next time.
     pub fn write_back(&mut self) {
         for inode in self.writable_mirrors() {
             let _ = self.write_stores(inode);
         }
     }
 
-    /// The same before a change of this file, so that the disk sees the node's order. Only an error of this
-    /// file fails the change.
+    /// Like [`write_back`](Self::write_back), before a change of the file `changed`, so that the disk sees writes in the node's order. Only an error of that file fails the change.
     pub(super) fn write_back_before(&mut self, changed: Inode) -> Result<()> {
         for inode in self.writable_mirrors().into_iter().filter(|inode| *inode != changed) {
             let _ = self.write_stores(inode);

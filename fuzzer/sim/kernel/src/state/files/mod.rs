@@ -27,8 +27,7 @@ use tree::{Inode, Tree};
 const FILE: u32 = 0o100_644;
 const DIRECTORY: u32 = 0o040_755;
 
-/// Changes that seem to succeed once the process is gone. An error could make a destructor panic while its
-/// thread unwinds.
+/// How many changes appear to succeed once the process is dead. An error could make a destructor panic while its thread unwinds.
 const PRETENDED_MAX: u32 = 1_000;
 
 /// Whether `stat` describes a directory.
@@ -78,13 +77,13 @@ impl Files {
 }
 
 impl State {
-    /// The node's code runs in other processes. Their files may be long, and they cannot make a mapping writable later.
+    /// Declares that the node's code runs in other processes. Their files may be large and sparse, and they cannot make a mapping writable later.
     pub fn serve_processes(&mut self) {
         self.files.is_for_processes = true;
         self.files.disk.keep_holes();
     }
 
-    /// Whether a file operation has failed: a service that gives up after that does right.
+    /// Whether a file operation has failed. A service is allowed to give up after that.
     pub fn has_disk_failed(&self) -> bool {
         self.files.has_failed
     }
@@ -115,7 +114,7 @@ impl State {
         })
     }
 
-    /// The same for a change.
+    /// Like `on_disk`, for an operation that changes the disk. See [`PRETENDED_MAX`].
     fn change(&mut self, act: impl FnOnce(DiskHandle) -> std::result::Result<(), DiskError>) -> Result<()> {
         let result = self.on_disk(act);
         self.files.pretended += u32::from(self.is_dead);

@@ -85,7 +85,7 @@ impl State {
         item.file.filter(|_| item.directory.is_none()).ok_or(Errno(EISDIR))
     }
 
-    /// `read`, or `pread` at a place.
+    /// `read`, or `pread` at an offset.
     pub fn read(&mut self, id: FileId, out: &mut [u8], at: Option<u64>) -> Result<usize> {
         let Open { mode: Mode { reads: true, .. }, position, .. } = *self.opened(id)? else {
             return fail(EBADF);
@@ -98,7 +98,7 @@ impl State {
         Ok(count)
     }
 
-    /// `write`, or `pwrite` at a place.
+    /// `write`, or `pwrite` at an offset.
     pub fn write(&mut self, id: FileId, bytes: &[u8], at: Option<u64>) -> Result<usize> {
         let Open { mode: Mode { writes: true, appends, .. }, position, inode, .. } = *self.opened(id)? else {
             return fail(EBADF);

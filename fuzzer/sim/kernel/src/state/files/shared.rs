@@ -9,13 +9,12 @@ const SYSTEM: [&str; 2] = ["/etc", "/usr"];
 /// Real files and directories. A node reads one where its own disk has nothing at that path.
 #[derive(Debug)]
 pub struct Shared {
-    /// The path in a node, where the working directory is the root, with the real one. The longest come
-    /// first.
+    /// Pairs of a path in a node, where the working directory is the root, and the real path. The longest come first.
     paths: Vec<(PathBuf, PathBuf)>,
 }
 
 impl Shared {
-    /// These, and those of the system.
+    /// Shares these paths, and the system's `/etc` and `/usr`.
     pub fn new(paths: impl IntoIterator<Item = PathBuf>) -> Self {
         let all = paths.into_iter().chain(SYSTEM.map(PathBuf::from));
         let mut paths: Vec<_> = all.map(|real| (from_root(&real), real)).collect();

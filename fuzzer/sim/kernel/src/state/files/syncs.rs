@@ -1,5 +1,4 @@
-//! Syncs. One that a task or thread waits for takes a step of its own, so that the node may crash or do other
-//! things first.
+//! Syncs. A sync that a task or thread waits for takes a step of its own, so that the node may crash or do other things first.
 
 use super::Files;
 use super::names::{Entry, escape};
@@ -10,7 +9,7 @@ use misrule_world::DiskError;
 use std::collections::{BTreeMap, VecDeque};
 use std::task::{Poll, Waker};
 
-/// A sync that was asked for.
+/// Identifies a requested sync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(u32);
 
@@ -42,7 +41,7 @@ impl State {
         self.sync_inode(inode, with_metadata)
     }
 
-    /// The same, at a later [`sync_next`](Self::sync_next).
+    /// Requests a sync, which a later [`sync_next`](Self::sync_next) performs.
     pub fn ask_for_sync(&mut self, id: FileId, with_metadata: bool) -> Result<Ticket> {
         let inode = self.opened(id)?.inode;
         let syncs = &mut self.files.syncs;

@@ -31,7 +31,7 @@ impl State {
         }
     }
 
-    /// A peer asks for a connection.
+    /// Handles a peer's request for a connection.
     fn meet(&mut self, ends: Ends) {
         let listener = self.receiver(ends.0, |socket| matches!(socket.role, Role::Listening(_)));
         let Some(listener) = listener else { return self.transmit(ends, Body::Reset) };
@@ -51,7 +51,7 @@ impl State {
         self.changed(listener);
     }
 
-    /// The socket that gets what is sent to an address: one bound to exactly that, if there is any.
+    /// The socket that receives packets for an address. A socket bound to exactly that address beats a wildcard.
     pub(super) fn receiver(
         &self,
         at: std::net::SocketAddr,
@@ -116,7 +116,7 @@ impl State {
         self.changed(id);
     }
 
-    /// What has arrived late can be read now.
+    /// Makes delayed bytes and datagrams readable.
     pub(crate) fn deliver_late(&mut self) {
         for packet in std::mem::take(&mut self.net.late_datagrams) {
             self.take_datagram(packet);
@@ -134,14 +134,13 @@ impl State {
         let ends = (packet.from, packet.to);
         let Some(stream) = self.stream_at(ends) else { return };
         stream.unacknowledged = stream.unacknowledged.saturating_sub(1);
-        // The peer was heard, so the next silence counts from its own start.
+        // The peer has responded, so the connection's timeout starts over.
         if stream.phase == Phase::Open && self.rules >= Rules::V3 {
             self.net.deadlines.remove(&self.net.connections[&ends]);
         }
     }
 
-    /// The resets with which a peer that has started again answers this node: it still resends what was lost,
-    /// probes a full window, or sends keepalives.
+    /// The resets that a restarted peer would send this node, for each connection on which this node still retransmits, probes a full window, or sends keepalives.
     pub fn resets_from(&self, peer: NodeId) -> Vec<Packet> {
         let to_peer = self.net.connections.iter().filter(|((_, to), _)| self.node_at(to.ip()) == Some(peer));
         let heard = to_peer.filter(|(_, id)| self.is_heard(**id));

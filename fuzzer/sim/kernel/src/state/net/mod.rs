@@ -1,5 +1,4 @@
-//! Sockets. What nodes send each other are messages of the world; what a node sends to itself arrives at
-//! once.
+//! Sockets. Packets between nodes are messages of the world; a packet from a node to itself arrives at once.
 
 mod address;
 mod arrive;
@@ -42,7 +41,7 @@ pub(crate) struct Network {
     /// Each socket that has a port, and whether it has that from its listener.
     ports: BTreeSet<(u16, bool, SocketId)>,
     connections: BTreeMap<Ends, SocketId>,
-    /// When connections that hear nothing time out.
+    /// The deadline of each connection whose peer is silent.
     deadlines: BTreeMap<SocketId, Duration>,
     /// Connections that have timed out in this step.
     given_up: Vec<Ends>,
@@ -56,7 +55,7 @@ pub(crate) struct Network {
 
 impl Network {
     pub(crate) fn new(seed: u32) -> Self {
-        // As after a real start, so that the ports of the last one are not used again at once.
+        // The first port is random, as after a real start, so that a restarted node does not reuse its ports at once.
         Self { last_port: EPHEMERAL + (mix(seed.into()) % 16_384) as u16, ..Self::default() }
     }
 

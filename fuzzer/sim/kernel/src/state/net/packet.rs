@@ -1,4 +1,4 @@
-//! What nodes send each other.
+//! The packets that nodes send each other.
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -10,13 +10,13 @@ pub struct Packet {
     pub from: SocketAddr,
     /// Its destination.
     pub to: SocketAddr,
-    /// What it says.
+    /// Its content.
     pub body: Body,
-    /// What people see in place of its kind and its bytes.
+    /// The text that traces show in place of its kind and its bytes.
     pub label: Option<String>,
 }
 
-/// What a packet says.
+/// The content of a packet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
     /// Asks for a connection.
@@ -25,7 +25,7 @@ pub enum Body {
     Accept,
     /// Bytes of a connection.
     Data(Vec<u8>),
-    /// The sender has nothing more to say.
+    /// The sender will send no more data: TCP's FIN.
     Close,
     /// The sender has no such connection, or no longer.
     Reset,
@@ -33,7 +33,7 @@ pub enum Body {
     Datagram {
         /// Its content.
         bytes: Vec<u8>,
-        /// Whether its socket is connected, and so hears of a closed port.
+        /// Whether the sending socket is connected, and so gets an error if the port is closed.
         is_connected: bool,
     },
     /// The sender has read this many more bytes.
@@ -66,7 +66,7 @@ impl Packet {
     }
 }
 
-/// Bytes of a packet that people see.
+/// How many bytes of a packet a trace shows.
 const SHOWN: usize = 80;
 
 impl fmt::Debug for Packet {

@@ -46,7 +46,7 @@ pub struct Options {
     pub keepalive: [Option<u32>; 3],
     /// `TCP_USER_TIMEOUT`, in milliseconds.
     pub user_timeout: u32,
-    /// Those that change nothing here, by level and name.
+    /// Options that have no effect in the simulation, by level and name.
     pub others: BTreeMap<(i32, i32), i32>,
 }
 
@@ -54,7 +54,7 @@ impl Options {
     /// The defaults of Linux for [`keepalive`](Self::keepalive).
     pub const KEEPALIVE: [u32; 3] = [7_200, 75, 9];
 
-    /// How long a connection lasts whose peer is silent.
+    /// How long a connection survives while its peer is silent.
     pub(super) fn silence_max(&self, resends: bool) -> Option<Duration> {
         let [idle, interval, count] = [0, 1, 2].map(|at| self.keepalive[at].unwrap_or(Self::KEEPALIVE[at]));
         let seconds = |count: u32| Duration::from_secs(count.into());
@@ -89,7 +89,7 @@ pub(super) struct Socket {
     pub(super) local: Option<SocketAddr>,
     pub(super) peer: Option<SocketAddr>,
     pub(super) options: Options,
-    /// The next call reports it.
+    /// A pending error, which the next call reports.
     pub(super) error: Option<Errno>,
     pub(super) is_read_shut: bool,
     pub(super) is_write_shut: bool,
@@ -229,7 +229,7 @@ impl State {
         self.net.get(id)?.local.ok_or(Errno(EINVAL))
     }
 
-    /// The two ends of what a socket sends to an address.
+    /// The source and the destination of a packet that a socket sends to `to`.
     pub(super) fn route(&mut self, id: SocketId, to: SocketAddr) -> Result<(SocketAddr, SocketAddr)> {
         let socket = self.net.get(id)?;
         let mut to = socket.given(to)?;

@@ -20,13 +20,13 @@ pub(super) struct Stream {
     pub(super) received: VecDeque<u8>,
     /// Bytes that have arrived and cannot be read yet.
     pub(super) late: Vec<u8>,
-    /// The peer has nothing more to say.
+    /// Whether the peer has closed its sending side.
     pub(super) has_ended: bool,
     /// Packets that have not reached the peer: this node would send them again.
     pub(super) unacknowledged: u32,
-    /// Bytes sent that the peer has not said it has read.
+    /// Bytes sent that no window update of the peer has covered yet.
     pub(super) in_flight: usize,
-    /// Bytes read that the peer has not been told of.
+    /// Bytes read since the last window update.
     pub(super) untold: usize,
     /// Whether the last call was a write, or a read that got nothing.
     pub(super) expects: bool,

@@ -12,7 +12,7 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// As long as Linux tries. Under `Rules::V1` the caller keeps this time.
+/// How long Linux tries to connect. Under `Rules::V1`, the caller enforces this timeout.
 pub const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
 
 /// What a sender's buffer holds unless `SO_SNDBUF` says otherwise. Linux grows it from 16 KiB to 4 MiB.
@@ -112,8 +112,7 @@ impl State {
         fail(EINPROGRESS)
     }
 
-    /// Nothing comes from these nodes for now. Connections to them time out as Linux's retransmissions and
-    /// keepalives would, unless the nodes are heard again in time.
+    /// Declares which peers are silent for now. Connections to them time out as Linux's retransmissions and keepalives would, unless the peers respond again in time.
     pub fn lose_touch(&mut self, is_silent: impl Fn(NodeId) -> bool) {
         for ((_, peer), id) in &self.net.connections {
             let Socket { role: Role::Stream(stream), options, .. } = &self.net.sockets[id] else { continue };
