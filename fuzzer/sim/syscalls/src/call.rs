@@ -1,7 +1,7 @@
 //! One system call, and how it can end.
 
 use libc::{EFAULT, c_int};
-use misrule_interpose::kernel;
+use misrule_abi as abi;
 use misrule_tracer::{Asked, Outcome, Stopped};
 use std::io;
 use std::ops::Deref;
@@ -17,12 +17,12 @@ pub(crate) enum Error {
     Lost(io::Error),
 }
 
-impl From<kernel::Error> for Error {
-    fn from(error: kernel::Error) -> Self {
+impl From<abi::Error> for Error {
+    fn from(error: abi::Error) -> Self {
         match error {
-            kernel::Error::Code(code) => Self::Code(code),
-            kernel::Error::Unsupported(what) => Self::Unsupported(what),
-            kernel::Error::Real(_) => Self::Code(libc::ENOENT),
+            abi::Error::Code(code) => Self::Code(code),
+            abi::Error::Unsupported(what) => Self::Unsupported(what),
+            abi::Error::Real(_) => Self::Code(libc::ENOENT),
         }
     }
 }

@@ -3,7 +3,7 @@
 use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::{Guest, Kind};
 use libc::{O_NONBLOCK, c_int};
-use misrule_interpose::kernel::{self, Fd, OnDescriptor, OnSocket};
+use misrule_abi::{self as abi, Fd, OnDescriptor, OnSocket};
 use misrule_tracer::Outcome;
 use syscalls::Sysno as S;
 
@@ -80,7 +80,7 @@ impl Guest {
                 };
                 // Peeking would take the error.
                 let unread =
-                    if has_error { 0 } else { self.kernel(kernel::Call::Socket(fd, peek)).unwrap_or(0) };
+                    if has_error { 0 } else { self.kernel(abi::Call::Socket(fd, peek)).unwrap_or(0) };
                 call.write(call.arguments[2], &(unread as u32).to_le_bytes())?;
             }
             (libc::FIOCLEX | libc::FIONCLEX, _) => return Ok(Outcome::Pass),

@@ -5,7 +5,6 @@ use crate::guest::Guest;
 use crate::layout::NOBODY;
 use crate::made_up;
 use libc::c_int;
-use misrule_interpose::kernel::Kernel;
 use misrule_tracer::{Host, Memory, Outcome, Stopped};
 use misrule_world::DiskHandle;
 use std::any::Any;

@@ -5,9 +5,9 @@ use crate::guest::{Guest, Kind};
 use crate::layout;
 use crate::locks::Owner;
 use libc::{EAGAIN, EINVAL, c_int};
-use misrule_interpose::kernel::{self, Fd, OnDescriptor};
+use misrule_abi::{Fd, OnDescriptor};
 use misrule_kernel::State;
-use misrule_kernel::files::is_directory;
+use misrule_kernel::files::{is_directory, memory_files_at};
 use misrule_tracer::{OnSignal, Outcome, POLL_INTERVAL};
 use misrule_world::DISK_BYTES_MAX;
 use syscalls::Sysno as S;
@@ -153,8 +153,7 @@ impl Guest {
             return Ok(wait);
         }
         let [start, length, ..] = call.arguments.map(|argument| argument as usize);
-        let copies =
-            kernel::memory_files_at(&call.memory.entry("maps"), &(start..start.saturating_add(length)));
+        let copies = memory_files_at(&call.memory.entry("maps"), &(start..start.saturating_add(length)));
         self.machine.with(|state| state.sync_mappings(copies)).map_or_else(|error| fail(error.0), |()| DONE)
     }
 }

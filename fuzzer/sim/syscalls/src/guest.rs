@@ -3,7 +3,7 @@
 use crate::call::{Call, Result};
 use crate::locks::Locks;
 use libc::c_int;
-use misrule_interpose::kernel::{self, Fd, Kernel, OnDescriptor, Status};
+use misrule_abi::{self as abi, Fd, OnDescriptor, Status};
 use misrule_kernel::Machine;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -124,12 +124,12 @@ impl Guest {
         self.processes.remove(&process);
     }
 
-    pub(crate) fn kernel(&self, call: kernel::Call<'_>) -> Result<usize> {
-        Ok(self.machine.call(call)?)
+    pub(crate) fn kernel(&self, call: abi::Call<'_>) -> Result<usize> {
+        Ok(self.machine.answer(call)?)
     }
 
     pub(crate) fn on(&self, fd: Fd, call: OnDescriptor<'_>) -> Result<usize> {
-        self.kernel(kernel::Call::Descriptor(fd, call))
+        self.kernel(abi::Call::Descriptor(fd, call))
     }
 
     pub(crate) fn status_of(&self, fd: Fd) -> Result<Status> {

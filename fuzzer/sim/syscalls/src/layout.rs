@@ -1,7 +1,7 @@
 //! The structs of Linux on x86-64, as bytes.
 
 use crate::call::{Result, fail};
-use misrule_interpose::kernel::Status;
+use misrule_abi::Status;
 use std::net::{IpAddr, SocketAddr};
 
 /// The user and the group of every program and file. Some servers refuse to run as root.

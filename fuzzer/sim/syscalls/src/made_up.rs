@@ -3,7 +3,8 @@
 use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::Guest;
 use libc::c_int;
-use misrule_interpose::kernel;
+use misrule_abi as abi;
+use misrule_kernel::files::memory_file;
 use misrule_tracer::Outcome;
 use misrule_world::mix;
 use std::fmt::Write as _;
@@ -69,7 +70,7 @@ pub(crate) fn limit(call: &Call<'_>) -> Result {
 impl Guest {
     fn host_name(&self) -> String {
         let mut name = String::new();
-        _ = self.kernel(kernel::Call::HostName(&mut name));
+        _ = self.kernel(abi::Call::HostName(&mut name));
         name
     }
 
@@ -115,8 +116,7 @@ impl Guest {
             return (!is_steady && HIDDEN.iter().any(|start| path.starts_with(start)))
                 .then_some(fail(libc::ENOENT));
         };
-        let file =
-            kernel::memory_file().and_then(|mut file| file.write_all(content.as_bytes()).map(|()| file));
+        let file = memory_file().and_then(|mut file| file.write_all(content.as_bytes()).map(|()| file));
         let opened = file
             .map_err(Error::Lost)
             .and_then(|file| call.open_ours(file.as_raw_fd(), flags & libc::O_CLOEXEC));

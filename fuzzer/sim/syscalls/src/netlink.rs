@@ -3,7 +3,7 @@
 use crate::call::{Call, DONE, Result, count, fail};
 use crate::guest::{Guest, Kind};
 use crate::layout::record;
-use misrule_interpose::kernel::{self, Fd, OnSocket};
+use misrule_abi::{self as abi, Fd, OnSocket};
 use misrule_kernel::net::Family;
 use std::net::{IpAddr, Ipv4Addr};
 use syscalls::Sysno as S;
@@ -53,7 +53,7 @@ fn interface(ip: Ipv4Addr) -> [Vec<u8>; 2] {
 impl Guest {
     pub(crate) fn new_netlink(&mut self, call: &mut Call<'_>) -> Result {
         let kind = libc::SOCK_DGRAM | libc::SOCK_NONBLOCK;
-        let fd = self.kernel(kernel::Call::NewSocket { domain: libc::AF_INET, kind, protocol: 0 })?;
+        let fd = self.kernel(abi::Call::NewSocket { domain: libc::AF_INET, kind, protocol: 0 })?;
         self.socket(fd as Fd, OnSocket::Bind((Ipv4Addr::LOCALHOST, 0).into()))?;
         self.add(call, fd, Kind::Netlink, call.int(1)).map(count)
     }

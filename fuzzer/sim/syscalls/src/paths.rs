@@ -4,7 +4,7 @@ use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::{DATA, Guest, Kind};
 use crate::layout;
 use libc::{ENOENT, EROFS, O_ACCMODE, O_CREAT, O_TRUNC, O_WRONLY, c_int};
-use misrule_interpose::kernel::{self, Fd, OnDescriptor, OnPath, Place, Status};
+use misrule_abi::{self as abi, Fd, OnDescriptor, OnPath, Place, Status};
 use misrule_kernel::files::is_directory;
 use misrule_tracer::Outcome;
 use std::ffi::OsString;
@@ -68,7 +68,7 @@ fn only_reads(call: &Call<'_>, at: usize) -> bool {
 
 impl Guest {
     pub(crate) fn at(&self, path: &Path, call: OnPath<'_>) -> Result<usize> {
-        self.kernel(kernel::Call::Path(place(path), call))
+        self.kernel(abi::Call::Path(place(path), call))
     }
 
     pub(crate) fn status_at(&self, path: &Path) -> Result<Status> {
@@ -100,7 +100,7 @@ impl Guest {
             Some((fd, _)) if is_empty && call.name != S::fchdir => return Ok(Found::Open(fd)),
             Some((fd, _)) => {
                 let mut path = Vec::new();
-                self.kernel(kernel::Call::Path(
+                self.kernel(abi::Call::Path(
                     Place { at: Some(fd), path: b"." },
                     OnPath::Absolute(&mut path),
                 ))?;

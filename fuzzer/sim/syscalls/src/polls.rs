@@ -5,7 +5,7 @@ use crate::call::{Call, Error, Result, count, fail};
 use crate::guest::{Guest, Kind};
 use crate::layout::record;
 use libc::{EINVAL, POLLERR, POLLHUP, POLLIN, POLLOUT, POLLPRI, c_int};
-use misrule_interpose::kernel::{self, Event, Fd, Polled};
+use misrule_abi::{self as abi, Event, Fd, Polled};
 use misrule_tracer::{OnSignal, Outcome};
 use std::time::Duration;
 use syscalls::Sysno as S;
@@ -70,7 +70,7 @@ impl Guest {
     pub(crate) fn epoll(&mut self, call: &mut Call<'_>) -> Result {
         if matches!(call.name, S::epoll_create | S::epoll_create1) {
             let flags = if call.name == S::epoll_create1 { call.int(0) } else { 0 };
-            return self.add(call, self.kernel(kernel::Call::NewEpoll)?, Kind::Epoll, flags).map(count);
+            return self.add(call, self.kernel(abi::Call::NewEpoll)?, Kind::Epoll, flags).map(count);
         }
         let Some((epoll, Kind::Epoll)) = self.find(call, call.int(0)) else { return Ok(Outcome::Usual) };
         if call.name != S::epoll_ctl {
@@ -81,7 +81,7 @@ impl Guest {
         let [a, b, c, d, data @ ..] =
             if operation == libc::EPOLL_CTL_DEL { [0; EVENT] } else { call.array(call.arguments[3])? };
         let event = Event { events: u32::from_le_bytes([a, b, c, d]), data: u64::from_le_bytes(data) };
-        self.kernel(kernel::Call::Watch { epoll, operation, fd, event }).map(count)
+        self.kernel(abi::Call::Watch { epoll, operation, fd, event }).map(count)
     }
 
     fn events(&mut self, call: &mut Call<'_>, epoll: Fd) -> Result {
@@ -93,7 +93,7 @@ impl Guest {
             self.opened(epoll).quiet_at = (real == 0).then_some(call.changes);
         }
         let mut out = Vec::new();
-        self.kernel(kernel::Call::Events {
+        self.kernel(abi::Call::Events {
             epoll,
             out: &mut out,
             room: room - real,
@@ -110,7 +110,7 @@ impl Guest {
 
     pub(crate) fn events_of(&self, fd: Fd, wanted: i16) -> Result<i16> {
         let mut files = [Polled { fd, wanted: !0, found: 0 }];
-        self.kernel(kernel::Call::Poll { files: &mut files, timeout: Some(Duration::ZERO) })?;
+        self.kernel(abi::Call::Poll { files: &mut files, timeout: Some(Duration::ZERO) })?;
         let found = files[0].found;
         // `POLLRDNORM` and `POLLWRNORM`
         let aliases = (found & (POLLIN | POLLOUT)) << 6;

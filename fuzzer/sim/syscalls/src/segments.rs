@@ -4,7 +4,7 @@ use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::{Guest, Segment};
 use crate::layout::{NOBODY, record};
 use libc::{EINVAL, IPC_CREAT, IPC_EXCL, IPC_PRIVATE};
-use misrule_interpose::kernel;
+use misrule_kernel::files::memory_file;
 use std::os::fd::AsRawFd;
 use syscalls::Sysno as S;
 
@@ -18,7 +18,7 @@ impl Guest {
             None if flags & IPC_CREAT == 0 && key != IPC_PRIVATE => fail(libc::ENOENT),
             None => {
                 let size = call.arguments[1];
-                let memory = kernel::memory_file().map_err(Error::Lost)?;
+                let memory = memory_file().map_err(Error::Lost)?;
                 memory.set_len(size).or(fail(EINVAL))?;
                 self.segments.push(Segment { key, size, memory, places: Vec::new() });
                 Ok(count(self.segments.len() - 1))

@@ -4,7 +4,7 @@ use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::{Guest, Kind};
 use crate::layout;
 use libc::{EAGAIN, EALREADY, EINPROGRESS, SOCK_NONBLOCK, c_int};
-use misrule_interpose::kernel::{self, Fd, OnSocket};
+use misrule_abi::{self as abi, Fd, OnSocket};
 use misrule_tracer::{OnSignal, Outcome};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -28,7 +28,7 @@ pub(crate) fn address_at(call: &Call<'_>, address: u64, length: u64) -> Result<S
 
 impl Guest {
     pub(crate) fn socket(&self, fd: Fd, call: OnSocket<'_>) -> Result<usize> {
-        self.kernel(kernel::Call::Socket(fd, call))
+        self.kernel(abi::Call::Socket(fd, call))
     }
 
     /// Programs try options that not every kernel has.
@@ -51,7 +51,7 @@ impl Guest {
             }
             _ => {
                 let fd =
-                    self.kernel(kernel::Call::NewSocket { domain, kind: kind | SOCK_NONBLOCK, protocol })?;
+                    self.kernel(abi::Call::NewSocket { domain, kind: kind | SOCK_NONBLOCK, protocol })?;
                 self.add(call, fd, Kind::Socket, kind).map(count)
             }
         }

@@ -5,7 +5,7 @@ use crate::guest::{Guest, Kind};
 use crate::sockets::address_at;
 use crate::{layout, netlink};
 use libc::{EAGAIN, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int};
-use misrule_interpose::kernel::{Fd, OnDescriptor, OnSocket};
+use misrule_abi::{Fd, OnDescriptor, OnSocket};
 use misrule_tracer::Outcome;
 use syscalls::Sysno as S;
 

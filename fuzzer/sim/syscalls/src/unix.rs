@@ -6,7 +6,7 @@ use crate::layout::NOBODY;
 use crate::paths::plain;
 use crate::sockets::value_at;
 use libc::c_int;
-use misrule_interpose::kernel::{Fd, OnDescriptor, OnPath};
+use misrule_abi::{Fd, OnDescriptor, OnPath};
 use misrule_tracer::Outcome;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;

@@ -1,12 +1,9 @@
 //! Hands the system calls of a node to a simulated kernel.
 
-mod call;
 pub(crate) mod threads;
 
 use crate::here::{HERE, Here};
-pub use call::{
-    Call, Error, Event, FIRST_FD, Fd, OnDescriptor, OnPath, OnSocket, OnThread, Place, Polled, Status,
-};
+use misrule_abi::{Call, Error};
 use std::cell::Cell;
 use std::ptr::NonNull;
 use std::sync::Arc;
@@ -19,6 +16,12 @@ pub trait Kernel: Send + Sync {
     /// # Errors
     /// As the system call.
     fn call(&self, call: Call<'_>) -> Result<usize, Error>;
+
+    /// Takes a thread that `pthread_create` has created, and that has not run yet.
+    ///
+    /// # Errors
+    /// Too many threads have outlived their nodes.
+    fn add_thread(&self, thread: Thread) -> Result<(), Error>;
 
     /// The node has made a call that is not simulated. The text names it and its caller.
     fn refuse(&self, text: String);

@@ -4,8 +4,9 @@ use super::parts::{gather, scatter};
 use super::sockets::{check_own, is_kept_in};
 use super::{Returned, answer, ask, bytes, is_simulated, room};
 use crate::here::Here;
-use crate::kernel::{self, Call, Error, Event, OnDescriptor, Polled, Status};
+use crate::kernel;
 use libc::{c_int, c_long, c_uint, c_ulong, c_void, epoll_event, iovec, off_t, size_t, ssize_t};
+use misrule_abi::{Call, Error, Event, OnDescriptor, Polled, Status};
 use std::time::Duration;
 
 simulate! {

@@ -2,9 +2,10 @@
 
 use super::{answer, ask, note, room};
 use crate::here::Here;
-use crate::kernel::{self, Call, Error};
+use crate::kernel;
 use crate::record::Kind;
 use libc::{c_char, c_int, c_uint, c_void, clockid_t, pid_t, size_t, ssize_t, time_t, timespec, timeval};
+use misrule_abi::{Call, Error};
 use std::ptr;
 
 /// The process ID that nodes see.

@@ -6,9 +6,10 @@
 //!
 //! The `unsafe` here rests on one promise: callers pass what libc's function of the same name requires.
 
-use crate::kernel::{self, Call, Error, FIRST_FD};
+use crate::kernel;
 use crate::record::{self, Kind, caller};
 use libc::{c_int, c_void};
+use misrule_abi::{Call, Error, FIRST_FD};
 use std::ffi::{CStr, CString};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr;

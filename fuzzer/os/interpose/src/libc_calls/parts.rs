@@ -1,8 +1,8 @@
 //! Vectored buffers: arrays of `iovec`.
 
 use super::{bytes, room};
-use crate::kernel::Error;
 use libc::iovec;
+use misrule_abi::Error;
 
 /// The bytes of all parts.
 ///

@@ -4,8 +4,9 @@ use super::descriptors::{on, status};
 use super::refused::STREAMS;
 use super::{Returned, ask, is_simulated, room};
 use crate::DATE;
-use crate::kernel::{self, Call, Error, OnDescriptor, OnPath, Place, Status};
+use crate::kernel;
 use libc::{AT_FDCWD, DIR, c_char, c_int, c_uint, c_void, dirent64, mode_t, off_t, size_t, ssize_t};
+use misrule_abi::{Call, Error, OnDescriptor, OnPath, Place, Status};
 use std::ffi::CStr;
 use std::ptr;
 

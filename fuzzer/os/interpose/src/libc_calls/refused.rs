@@ -1,8 +1,9 @@
 //! Functions that would reach the real system, and that no kernel simulates. Each has at most five arguments, all integers
 //! or pointers.
 
-use crate::kernel::{self, Error};
+use crate::kernel;
 use libc::{c_int, c_void, size_t};
+use misrule_abi::Error;
 
 pub(super) const STREAMS: Error = Error::Unsupported("the files of C's standard library");
 

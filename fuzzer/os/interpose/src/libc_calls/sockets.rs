@@ -3,11 +3,12 @@
 use super::parts::{gather, scatter};
 use super::{ask, bytes, is_simulated, note, room};
 use crate::here::{HERE, Here};
-use crate::kernel::{self, Call, Error, OnSocket};
+use crate::kernel;
 use crate::record::Kind;
 use libc::{
     addrinfo, c_char, c_int, c_uint, c_void, msghdr, size_t, sockaddr_in, sockaddr_in6, socklen_t, ssize_t,
 };
+use misrule_abi::{Call, Error, OnSocket};
 use std::ffi::CStr;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 

@@ -6,10 +6,11 @@
 use super::{answer, ask, note, refuse, set_error};
 use crate::here::{Here, outside};
 use crate::kernel::threads::{Switches, Thread, Turn};
-use crate::kernel::{self, Call, Kernel, OnThread};
+use crate::kernel::{self, Kernel};
 use crate::record::{Kind, caller};
 use crate::snapshots::fibers::{self, Start};
 use libc::{c_char, c_int, c_long, c_uint, c_void, clockid_t, pid_t, pthread_attr_t, pthread_t, timespec};
+use misrule_abi::{Call, OnThread};
 use std::cell::Cell;
 use std::io::Write;
 use std::ptr;
@@ -34,7 +35,7 @@ replace! {
         }
         match kernel::current(Arc::clone) {
             // SAFETY: these are the caller's arguments.
-            Some(kernel) if is_of_rust(start) => unsafe { spawn(kernel, id, attributes, start, argument) },
+            Some(kernel) if is_of_rust(start) => unsafe { spawn(&kernel, id, attributes, start, argument) },
             _ => refused("pthread_create", "thread::spawn", "threads of C code"),
         }
     };
@@ -149,7 +150,7 @@ fn is_of_rust(start: Start) -> bool {
 /// # Safety
 /// As for `pthread_create`.
 unsafe fn spawn(
-    kernel: Arc<dyn Kernel>,
+    kernel: &Arc<dyn Kernel>,
     id: *mut pthread_t,
     attributes: *const pthread_attr_t,
     start: Start,
@@ -165,7 +166,7 @@ unsafe fn spawn(
     }
     let is_fiber = crate::snapshots::is_inside();
     let turn = Arc::new(Turn::new(is_fiber.then_some(Switches { run: fibers::run, pause: fibers::pause })));
-    let held: *mut Held = Box::into_raw(Box::new((Arc::clone(&turn), kernel, start, argument)));
+    let held: *mut Held = Box::into_raw(Box::new((Arc::clone(&turn), Arc::clone(kernel), start, argument)));
     // SAFETY: the new thread owns the box. If there is none, it is still ours; otherwise libc has written the
     // id.
     unsafe {
@@ -182,8 +183,8 @@ unsafe fn spawn(
             kernel::current(|kernel| kernel.lacks(format!("cannot start a thread for a node: {cause}")));
             return error;
         }
-        let started = OnThread::Started(Thread { id: id.read() as usize, turn });
-        let _ = answer::<c_int>("pthread_create", || ask(Call::Thread(started)));
+        let thread = Thread { id: id.read() as usize, turn };
+        let _ = answer::<c_int>("pthread_create", || kernel.add_thread(thread).map(|()| 0));
     }
     0
 }

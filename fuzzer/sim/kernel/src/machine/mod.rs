@@ -8,7 +8,8 @@ mod calls;
 
 use crate::state::threads::{Until, Waiting};
 use crate::state::{Rules, Setup, State};
-use misrule_interpose::kernel::{self, Call, Error, Kernel, OnThread};
+use misrule_abi::{Call, Error, OnThread};
+use misrule_interpose::kernel::{self, Kernel, Thread};
 use misrule_interpose::timeless;
 use misrule_world::{Locals, caught_panic};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -87,6 +88,17 @@ impl Machine {
         // A waker may drop a task, and with it sockets.
         wakes.into_iter().for_each(Waker::wake);
         result
+    }
+
+    /// Notes that the node has made a call that is not simulated. [`State::refused`] returns the first text.
+    pub fn refuse(&self, text: String) {
+        self.with(|state| _ = state.refused.get_or_insert(text));
+    }
+
+    /// Moves the step's thread-locals between threads. At a thread switch, the thread that stops calls this
+    /// first, and then the thread that continues.
+    pub fn swap_locals(&self) {
+        lock(&self.locals).swap();
     }
 
     /// Runs one of the other threads until it waits or ends. Returns whether any could run. On the main
@@ -178,11 +190,6 @@ impl Machine {
 
     fn on_thread_call(&self, call: OnThread) -> Result<usize, Error> {
         let (until, timeout) = match call {
-            OnThread::Started(thread) => {
-                let waiting = Waiting { thread, until: Until::Now, deadline: None };
-                self.with(|state| state.threads.waiting.push_back(waiting));
-                return if with_left(|all| all.len() > LEFT_MAX) { Err(OUTLIVES) } else { Ok(0) };
-            }
             OnThread::Wake { word, count } => {
                 let woken = self.with(|state| state.threads.wake(word, count));
                 return if woken == 0 && with_left(|all| all.contains(&Some(word))) {
@@ -273,8 +280,14 @@ impl Kernel for Machine {
         Err(Error::Real(None))
     }
 
+    fn add_thread(&self, thread: Thread) -> Result<(), Error> {
+        let waiting = Waiting { thread, until: Until::Now, deadline: None };
+        self.with(|state| state.threads.waiting.push_back(waiting));
+        if with_left(|all| all.len() > LEFT_MAX) { Err(OUTLIVES) } else { Ok(()) }
+    }
+
     fn refuse(&self, text: String) {
-        self.with(|state| _ = state.refused.get_or_insert(text));
+        Machine::refuse(self, text);
     }
 
     fn lacks(&self, what: String) {
@@ -298,6 +311,6 @@ impl Kernel for Machine {
     }
 
     fn swap_locals(&self) {
-        lock(&self.locals).swap();
+        Machine::swap_locals(self);
     }
 }

@@ -4,7 +4,8 @@
 
 use crate::state::State;
 use crate::state::files::Ticket;
-use misrule_interpose::kernel::{Polled, Thread};
+use misrule_abi::Polled;
+use misrule_interpose::kernel::Thread;
 use std::collections::VecDeque;
 use std::time::Duration;
 

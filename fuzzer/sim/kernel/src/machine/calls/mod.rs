@@ -8,7 +8,7 @@ mod sockets;
 use crate::machine::{Machine, Waited};
 use crate::state::threads::Until;
 use crate::state::{Errno, State};
-use misrule_interpose::kernel::{Call, Error, Event, Fd, OnDescriptor, Polled};
+use misrule_abi::{Call, Error, Event, Fd, OnDescriptor, Polled};
 use misrule_world::log;
 use std::time::Duration;
 
@@ -21,7 +21,11 @@ impl From<Errno> for Error {
 }
 
 impl Machine {
-    pub(super) fn answer(&self, call: Call<'_>) -> Answer {
+    /// Answers one system call.
+    ///
+    /// # Errors
+    /// Those of the system call.
+    pub fn answer(&self, call: Call<'_>) -> Result<usize, Error> {
         match call {
             Call::Descriptor(libc::STDOUT_FILENO, OnDescriptor::Write { bytes, .. }) => {
                 if log::wanted() {

@@ -3,7 +3,7 @@
 use crate::state::net::{Family, Options, Protocol, SEND_BUFFER, SocketId};
 use crate::state::{Errno, State};
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
-use misrule_interpose::kernel::Error;
+use misrule_abi::Error;
 use std::time::Duration;
 
 /// A level and a name.

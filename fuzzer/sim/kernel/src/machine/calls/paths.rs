@@ -5,12 +5,12 @@ use crate::machine::Machine;
 use crate::state::descriptors::Object;
 use crate::state::files::{Mode, Place};
 use crate::state::{Errno, Rules, State};
-use misrule_interpose::kernel::{self, Error, FIRST_FD, OnPath};
+use misrule_abi::{self as abi, Error, FIRST_FD, OnPath};
 use std::ffi::{CString, OsStr};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 
 impl Machine {
-    pub(super) fn on_path(&self, given: kernel::Place<'_>, call: OnPath<'_>) -> Answer {
+    pub(super) fn on_path(&self, given: abi::Place<'_>, call: OnPath<'_>) -> Answer {
         let only_reads = match call {
             OnPath::Open(flags) => flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) == 0,
             OnPath::Status(_) | OnPath::Absolute(_) => true,
@@ -52,7 +52,7 @@ impl Machine {
     }
 }
 
-fn on_own_path(state: &mut State, given: kernel::Place<'_>, call: OnPath<'_>) -> Answer {
+fn on_own_path(state: &mut State, given: abi::Place<'_>, call: OnPath<'_>) -> Answer {
     let at = place(state, given)?;
     match call {
         OnPath::Open(flags) if flags & libc::O_TMPFILE == libc::O_TMPFILE => {
@@ -73,7 +73,7 @@ fn on_own_path(state: &mut State, given: kernel::Place<'_>, call: OnPath<'_>) ->
     Ok(0)
 }
 
-fn place<'a>(state: &State, kernel::Place { at, path }: kernel::Place<'a>) -> Result<Place<'a>, Errno> {
+fn place<'a>(state: &State, abi::Place { at, path }: abi::Place<'a>) -> Result<Place<'a>, Errno> {
     let at = match at.map(|fd| (fd, state.descriptors.object(fd))) {
         None => None,
         Some((..FIRST_FD, _)) => return Err(Errno(libc::EROFS)),

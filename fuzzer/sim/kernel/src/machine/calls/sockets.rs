@@ -8,7 +8,7 @@ use crate::state::net::{Family, Protocol, SocketId};
 use libc::{
     EALREADY, EINPROGRESS, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, POLLIN, POLLOUT, SOCK_NONBLOCK,
 };
-use misrule_interpose::kernel::{Error, Fd, OnSocket};
+use misrule_abi::{Error, Fd, OnSocket};
 use std::net::{Shutdown, SocketAddr};
 use std::time::Duration;
 

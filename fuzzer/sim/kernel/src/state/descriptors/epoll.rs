@@ -3,7 +3,7 @@
 use super::{Descriptors, Object};
 use crate::state::{Errno, Result, State, fail};
 use libc::{EEXIST, EINVAL, ENOENT, EPERM};
-use misrule_interpose::kernel::{Event, FIRST_FD, Fd, Polled};
+use misrule_abi::{Event, FIRST_FD, Fd, Polled};
 use std::collections::{BTreeMap, VecDeque};
 
 // `poll` has the same values.

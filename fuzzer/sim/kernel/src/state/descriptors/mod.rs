@@ -6,7 +6,7 @@ use crate::state::files::FileId;
 use crate::state::net::SocketId;
 use crate::state::{Errno, Result, State};
 use epoll::Epoll;
-use misrule_interpose::kernel::{FIRST_FD, Fd};
+use misrule_abi::{FIRST_FD, Fd};
 use misrule_world::{NodeId, Rng};
 use std::collections::BTreeMap;
 

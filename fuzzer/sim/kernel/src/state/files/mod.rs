@@ -10,7 +10,8 @@ mod tree;
 
 use crate::state::{Errno, Result, Rules, State, fail};
 use mapped::Mirror;
-use misrule_interpose::kernel::Status;
+use misrule_abi::Status;
+pub use misrule_interpose::kernel::{memory_file, memory_files_at};
 use misrule_world::{DiskError, DiskHandle};
 use open::Open;
 pub use open::{FileId, Lock, Mode};

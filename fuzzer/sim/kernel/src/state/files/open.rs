@@ -3,7 +3,7 @@
 use super::tree::Inode;
 use crate::state::{Errno, Result, State, fail};
 use libc::{EAGAIN, EBADF, EINVAL, EISDIR};
-use misrule_interpose::kernel::Status;
+use misrule_abi::Status;
 use misrule_world::{DiskError, DiskFile};
 use std::io::SeekFrom;
 

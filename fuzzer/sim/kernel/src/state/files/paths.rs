@@ -4,7 +4,7 @@ use super::open::{FileId, Mode};
 use super::tree::{Found, Inode, ROOT};
 use crate::state::{Errno, Result, Rules, State, fail};
 use libc::{EBUSY, EEXIST, EINVAL, EISDIR, ENOENT, ENOTDIR, ENOTEMPTY};
-use misrule_interpose::kernel::Status;
+use misrule_abi::Status;
 
 /// A path, relative to an open directory or else to the working directory, which is the root.
 #[derive(Clone, Copy, Debug)]

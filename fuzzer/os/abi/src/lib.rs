@@ -1,6 +1,9 @@
 //! System calls as values without pointers. Flags, options and error numbers are Linux's.
+//!
+//! `misrule-interpose` decodes a tokio node's calls to libc into these types, and `misrule-syscalls` decodes
+//! a traced server's system calls. `misrule-kernel` answers both. Internal to misrule; it may change in any
+//! release.
 
-use super::Thread;
 use std::ffi::CString;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -31,7 +34,7 @@ pub enum Call<'a> {
     Socket(Fd, OnSocket<'a>),
     /// A call on a path.
     Path(Place<'a>, OnPath<'a>),
-    /// One about threads.
+    /// A call about threads.
     Thread(OnThread),
     /// `socket`.
     NewSocket { domain: i32, kind: i32, protocol: i32 },
@@ -141,10 +144,9 @@ pub enum OnPath<'a> {
 
 /// A call about threads. A wait returns 0, or fails with `ETIMEDOUT`.
 #[expect(missing_docs, reason = "fields are the arguments of the system call")]
+#[derive(Clone, Copy)]
 pub enum OnThread {
-    /// `pthread_create` has created this thread, which has not run yet.
-    Started(Thread),
-    /// `pthread_join`, for the thread with that [`Thread::id`].
+    /// `pthread_join`, for the thread with that `pthread_t`.
     Join(usize),
     /// `sched_yield`.
     Yield,
