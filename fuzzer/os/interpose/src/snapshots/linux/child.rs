@@ -1,11 +1,11 @@
 //! The child: cuts itself off from its parent's descriptors and signals, then answers requests.
 
 use super::fibers::Fresh;
-use super::heap::{self, Heap};
+use super::heap::{self, Heap, Installed};
 use super::images::Images;
 use super::pages::PAGE;
 use super::wire::{Counters, Ended, Frames, Order};
-use super::written;
+use super::written::{self, Written};
 use crate::snapshots::{NAME, Server};
 use libc::{c_int, c_void};
 use std::convert::Infallible;
@@ -117,9 +117,10 @@ pub(super) fn fork<'a>(
             fresh.into_iter().for_each(Fresh::install);
             let live = || {
                 cut_off(socket, parent).ok_or(Ended::System)?;
-                prepare(&layout)?;
+                let (heaps, written) = prepare(&layout)?;
                 // All requests are parts of one execution, so none asks for a thread of its own.
-                crate::thread::here(|| serve(socket, counters, &layout, make)).ok_or(Ended::Crashed)
+                crate::thread::here(|| serve(socket, counters, &layout, heaps, written, make))
+                    .ok_or(Ended::Crashed)
             };
             let Err(ended) = catch_unwind(AssertUnwindSafe(live)).unwrap_or(Err(Ended::Crashed));
             ended.exit()
@@ -167,13 +168,14 @@ fn cut_off(socket: &UnixStream, parent: u32) -> Option<()> {
     (std::os::unix::process::parent_id() == parent).then_some(())
 }
 
-fn prepare(layout: &Layout) -> Result<(), Ended> {
+fn prepare(layout: &Layout) -> Result<(Installed, &'static Written), Ended> {
     // SAFETY: this is the child, and the loader has named the tables.
-    unsafe { heap::install(&layout.tables) }.ok_or(Ended::System)?;
-    let block = Heap::Images.serve(|| Box::new(0_u8));
+    let heaps = unsafe { heap::install(&layout.tables) }.ok_or(Ended::System)?;
+    let block = Heap::Images.serve(heaps, || Box::new(0_u8));
     Heap::of((&raw const *block).addr()).ok_or(Ended::Allocator)?;
     // SAFETY: the heaps are installed.
-    unsafe { written::watch(layout.stack.clone()) }.ok_or(Ended::System)
+    let written = unsafe { written::watch(layout.stack.clone()) }.ok_or(Ended::System)?;
+    Ok((heaps, written))
 }
 
 /// Answers requests until something fails, such as the socket.
@@ -182,12 +184,14 @@ fn serve<'a>(
     socket: &UnixStream,
     counters: &Counters,
     layout: &Layout,
+    heaps: Installed,
+    written: &'static Written,
     make: &dyn Fn() -> Server<'a>,
 ) -> Option<Infallible> {
     let mut frames = Frames::new(socket.try_clone().ok()?);
     // A raw pointer, since restoring an image changes the memory that it points to.
-    let server = Box::into_raw(Heap::Server.serve(make));
-    let mut images = Images::new(layout.locals.clone());
+    let server = Box::into_raw(Heap::Server.serve(heaps, make));
+    let mut images = Images::new(heaps, written, layout.locals.clone());
     loop {
         frames.receive().ok()?;
         let Order { call, forgotten, request } = Order::decode(frames.received())?;
@@ -197,7 +201,7 @@ fn serve<'a>(
         // SAFETY: the server has returned, and this loop uses no static and no thread-local.
         unsafe { images.put_back(call) }?;
         // SAFETY: every image has the server at this address, and nothing else refers to it.
-        let answer = Heap::Server.serve(|| unsafe { (*black_box(server))(request) });
+        let answer = Heap::Server.serve(heaps, || unsafe { (*black_box(server))(request) });
         counters.cpu_time.store(cpu_time().as_nanos() as u64, Relaxed);
         frames.send(&answer).ok()?;
         drop(answer);

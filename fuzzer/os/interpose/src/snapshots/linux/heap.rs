@@ -53,6 +53,11 @@ struct Control {
 
 const CONTROL: *mut Control = ptr::with_exposed_provenance_mut(START);
 
+/// Proof that [`install`] has mapped [`CONTROL`] and the state of both heaps in this process, which is
+/// therefore the child and has one thread. Every safe function that reads those addresses takes one.
+#[derive(Clone, Copy)]
+pub(super) struct Installed(());
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Heap {
     Server,
@@ -70,7 +75,6 @@ fn list_of(size: usize) -> (usize, usize) {
     (SMALL / ALIGNMENT + 8 * (doubling - SMALL.ilog2()) as usize + steps - 8, steps * step)
 }
 
-/// All its functions are for the child alone, after [`install`].
 impl Heap {
     /// The heap that a block is from. `None` if it is older than the child.
     pub(super) fn of(block: usize) -> Option<Self> {
@@ -86,14 +90,14 @@ impl Heap {
     }
 
     /// The addresses of its state and of all its blocks.
-    pub(super) fn used(self) -> Range<usize> {
+    pub(super) fn used(self, _: Installed) -> Range<usize> {
         // SAFETY: `install` has mapped the state.
         self.start()..unsafe { (*self.state()).top }
     }
 
     /// Runs code whose new blocks come from this heap.
     #[inline(never)]
-    pub(super) fn serve<R>(self, run: impl FnOnce() -> R) -> R {
+    pub(super) fn serve<R>(self, _: Installed, run: impl FnOnce() -> R) -> R {
         // The compiler assumes that `malloc` reads none of our memory, so the writes are volatile.
         // SAFETY: `install` has mapped it.
         let before = unsafe { (*CONTROL).current };
@@ -106,7 +110,7 @@ impl Heap {
     }
 
     /// Maps the heap up to an address. It stays mapped when an image lowers the top.
-    fn reach(self, end: usize) -> Option<()> {
+    fn reach(self, _: Installed, end: usize) -> Option<()> {
         // SAFETY: `install` has mapped it, and nothing here allocates.
         let mapped = unsafe { &mut (*CONTROL).mapped[self as usize] };
         let wanted = end - self.start();
@@ -120,7 +124,7 @@ impl Heap {
 
     /// A block with an alignment that is a power of two. Without room, the child ends: the server must not see a
     /// failure that only the images have caused.
-    fn allocate(self, size: usize, alignment: usize) -> *mut c_void {
+    fn allocate(self, installed: Installed, size: usize, alignment: usize) -> *mut c_void {
         if size.max(alignment) >= REGION / 4 {
             Ended::Memory.exit();
         }
@@ -132,7 +136,7 @@ impl Heap {
             let mut start = state.free[list];
             if start != 0 {
                 state.free[list] = ptr::with_exposed_provenance::<usize>(start).read();
-            } else if self.reach(state.top + size).is_some() {
+            } else if self.reach(installed, state.top + size).is_some() {
                 start = state.top;
                 state.top += size;
             } else {
@@ -150,7 +154,7 @@ impl Heap {
 ///
 /// # Safety
 /// This must be the child. `tables` must be the initialized data of the loaded objects.
-pub(super) unsafe fn install(tables: &[Range<usize>]) -> Option<()> {
+pub(super) unsafe fn install(tables: &[Range<usize>]) -> Option<Installed> {
     unsafe extern "C" {
         #[link_name = "memalign"]
         fn former_memalign(alignment: usize, size: usize) -> *mut c_void;
@@ -176,7 +180,7 @@ pub(super) unsafe fn install(tables: &[Range<usize>]) -> Option<()> {
         });
         for heap in [Heap::Server, Heap::Images] {
             let top = (heap.start() + size_of::<State>()).next_multiple_of(ALIGNMENT) + size_of::<Head>();
-            heap.reach(top)?;
+            heap.reach(Installed(()), top)?;
             (*heap.state()).top = top;
         }
         for table in tables {
@@ -191,25 +195,26 @@ pub(super) unsafe fn install(tables: &[Range<usize>]) -> Option<()> {
             }
         }
     }
-    Some(())
+    Some(Installed(()))
 }
 
-fn current() -> Heap {
-    // SAFETY: `install` has mapped it.
-    unsafe { (*CONTROL).current }
+// The functions below replace libc's. Besides what libc requires, each needs the heaps to be installed. That
+// holds because only `install` hands out their addresses.
+
+unsafe extern "C" fn malloc(size: usize) -> *mut c_void {
+    // SAFETY: the heaps are installed.
+    unsafe { (*CONTROL).current }.allocate(Installed(()), size, ALIGNMENT)
 }
 
-extern "C" fn malloc(size: usize) -> *mut c_void {
-    current().allocate(size, ALIGNMENT)
+unsafe extern "C" fn memalign(alignment: usize, size: usize) -> *mut c_void {
+    // SAFETY: the heaps are installed.
+    unsafe { (*CONTROL).current }.allocate(Installed(()), size, alignment.max(ALIGNMENT))
 }
 
-extern "C" fn memalign(alignment: usize, size: usize) -> *mut c_void {
-    current().allocate(size, alignment.max(ALIGNMENT))
-}
-
-extern "C" fn calloc(count: usize, each: usize) -> *mut c_void {
+unsafe extern "C" fn calloc(count: usize, each: usize) -> *mut c_void {
     let size = count.saturating_mul(each);
-    let block = malloc(size);
+    // SAFETY: the heaps are installed.
+    let block = unsafe { malloc(size) };
     // SAFETY: the block has this size.
     unsafe { block.write_bytes(0, size) };
     block
@@ -246,7 +251,8 @@ unsafe extern "C" fn usable_size(block: *mut c_void) -> usize {
 
 unsafe extern "C" fn realloc(block: *mut c_void, size: usize) -> *mut c_void {
     if block.is_null() {
-        return malloc(size);
+        // SAFETY: the heaps are installed.
+        return unsafe { malloc(size) };
     }
     // SAFETY: the caller passes a block, and gives it up for the result.
     unsafe {
@@ -254,7 +260,10 @@ unsafe extern "C" fn realloc(block: *mut c_void, size: usize) -> *mut c_void {
         if size <= room {
             return block;
         }
-        let larger = Heap::of(block.addr()).unwrap_or_else(current).allocate(size, ALIGNMENT);
+        let larger = match Heap::of(block.addr()) {
+            Some(heap) => heap.allocate(Installed(()), size, ALIGNMENT),
+            None => malloc(size),
+        };
         larger.copy_from_nonoverlapping(block, room);
         free(block);
         larger

@@ -16,23 +16,26 @@ const PAGES_MAX: usize = 1 << 14;
 /// Where the copies are, in the order of [`Written::pages`].
 const ORIGINALS: usize = heap::END + REGION;
 
-/// It lies at [`heap::END`], where no image holds it.
-struct Written {
+/// The list of written pages. It lies at [`heap::END`], where no image holds it.
+pub(super) struct Written {
     /// The addresses that were made read-only.
     protected: &'static [Range<usize>],
     count: AtomicUsize,
     pages: [AtomicUsize; PAGES_MAX],
 }
 
-/// For the child alone, after [`watch`].
-fn written() -> &'static Written {
-    // SAFETY: `watch` has mapped and filled it.
+/// # Safety
+/// [`watch`] must have mapped and filled it.
+unsafe fn written() -> &'static Written {
+    // SAFETY: as the caller says.
     unsafe { &*ptr::with_exposed_provenance(heap::END) }
 }
 
-/// Each page that was written to, with the address of a copy from before that. New ones come last.
-pub(super) fn pages() -> impl Iterator<Item = (usize, usize)> {
-    (0..written().count.load(SeqCst)).map(|at| (written().pages[at].load(SeqCst), ORIGINALS + at * PAGE))
+impl Written {
+    /// Each page that was written to, with the address of a copy from before that. New ones come last.
+    pub(super) fn pages(&self) -> impl Iterator<Item = (usize, usize)> {
+        (0..self.count.load(SeqCst)).map(|at| (self.pages[at].load(SeqCst), ORIGINALS + at * PAGE))
+    }
 }
 
 /// The private, writable mappings in a text of `/proc/self/maps`, without the `holes`.
@@ -56,7 +59,7 @@ fn writable(maps: &str, holes: &[Range<usize>]) -> Vec<Range<usize>> {
 ///
 /// # Safety
 /// This must be the child, with its heaps installed.
-pub(super) unsafe fn watch(stack: Range<usize>) -> Option<()> {
+pub(super) unsafe fn watch(stack: Range<usize>) -> Option<&'static Written> {
     // The name of a mapped file may be any bytes.
     let maps = std::fs::read("/proc/self/maps").ok()?;
     let protected = &*writable(&String::from_utf8_lossy(&maps), &[stack, heap::START..heap::END]).leak();
@@ -69,23 +72,26 @@ pub(super) unsafe fn watch(stack: Range<usize>) -> Option<()> {
         action.sa_sigaction = (on_fault as *const ()).addr();
         action.sa_flags = libc::SA_SIGINFO;
         (libc::sigaction(libc::SIGSEGV, &raw const action, ptr::null_mut()) == 0).then_some(())?;
-        protected.iter().try_for_each(|range| protect(range, libc::PROT_READ))
+        protected.iter().try_for_each(|range| protect(range, libc::PROT_READ))?;
+        Some(written())
     }
 }
 
-extern "C" fn on_fault(_: c_int, info: *mut libc::siginfo_t, _: *mut c_void) {
+unsafe extern "C" fn on_fault(_: c_int, info: *mut libc::siginfo_t, _: *mut c_void) {
     // SAFETY: Linux passes the address of the fault.
     let address = unsafe { (*info).si_addr().addr() };
-    if admit(address / PAGE * PAGE).is_none() {
+    // SAFETY: `watch` fills the list before it installs this handler.
+    let written = unsafe { written() };
+    if admit(written, address / PAGE * PAGE).is_none() {
         Ended::Crashed.exit();
     }
 }
 
 /// Lets the child write to a page, if we have protected it. Any other fault is the server's own.
-fn admit(page: usize) -> Option<()> {
-    let is_ours = written().protected.iter().any(|range| range.contains(&page));
-    let at = written().count.load(SeqCst);
-    if !is_ours || at == PAGES_MAX || pages().any(|(known, _)| known == page) {
+fn admit(written: &Written, page: usize) -> Option<()> {
+    let is_ours = written.protected.iter().any(|range| range.contains(&page));
+    let at = written.count.load(SeqCst);
+    if !is_ours || at == PAGES_MAX || written.pages().any(|(known, _)| known == page) {
         return None;
     }
     let copy = ORIGINALS + at * PAGE;
@@ -95,8 +101,8 @@ fn admit(page: usize) -> Option<()> {
         ptr::with_exposed_provenance_mut::<u8>(copy).copy_from(ptr::with_exposed_provenance(page), PAGE);
         protect(&(page..page + PAGE), libc::PROT_READ | libc::PROT_WRITE)?;
     }
-    written().pages[at].store(page, SeqCst);
-    written().count.store(at + 1, SeqCst);
+    written.pages[at].store(page, SeqCst);
+    written.count.store(at + 1, SeqCst);
     Some(())
 }
 
