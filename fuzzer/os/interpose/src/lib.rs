@@ -28,12 +28,15 @@
 mod generators;
 mod here;
 pub mod kernel;
-#[cfg(all(
-    target_os = "linux",
-    target_env = "gnu",
-    not(target_feature = "crt-static"),
-    not(misrule_portable)
-))]
+#[cfg_attr(
+    not(all(
+        target_os = "linux",
+        target_env = "gnu",
+        not(target_feature = "crt-static"),
+        not(misrule_portable)
+    )),
+    path = "no_libc_calls.rs"
+)]
 mod libc_calls;
 mod record;
 #[cfg(feature = "tokio")]
@@ -46,22 +49,4 @@ pub use record::{Asked, Kind, normalized, record, recorded};
 pub use thread::{KeepAlive, NoThread, aside, execution, has_answered, lend, seed};
 
 /// Whether this program has functions in place of libc's.
-pub const IS_ACTIVE: bool = cfg!(all(
-    target_os = "linux",
-    target_env = "gnu",
-    not(target_feature = "crt-static"),
-    not(misrule_portable)
-));
-
-/// Sets whether system calls that bypass libc are caught on this thread.
-fn trap_raw_calls(are_trapped: bool) {
-    #[cfg(all(
-        target_os = "linux",
-        target_env = "gnu",
-        target_arch = "x86_64",
-        not(target_feature = "crt-static"),
-        not(misrule_portable)
-    ))]
-    libc_calls::trap::set(are_trapped);
-    let _ = are_trapped;
-}
+pub const IS_ACTIVE: bool = libc_calls::ARE_REPLACED;

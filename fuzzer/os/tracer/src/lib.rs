@@ -10,16 +10,14 @@
 //!
 //! This needs Linux on x86-64, and permission to trace child processes. [`is_available`] checks both.
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
+#[cfg_attr(
+    not(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable))),
+    path = "portable.rs"
+)]
 mod linux;
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable))))]
-mod portable;
 mod step;
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
-pub use linux::{Asked, Clock, Host, Image, Memory, OnSignal, Outcome, Series, Stopped, Traced};
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable))))]
-pub use portable::{Clock, Image, Traced};
+pub use linux::*;
 pub use step::{BYTES_MAX, Cause, End, Identity, Inexact, POLL_INTERVAL, Reading, Step, Stepped};
 
 use std::ffi::OsStr;

@@ -107,7 +107,7 @@ pub fn with<R>(kernel: &Arc<dyn Kernel>, run: impl FnOnce() -> R) -> R {
 /// The kernel must stay where it is until another is set.
 fn set(kernel: Option<NonNull<Arc<dyn Kernel>>>) {
     KERNEL.set(kernel);
-    crate::trap_raw_calls(kernel.is_some());
+    crate::libc_calls::trap_raw_calls(kernel.is_some());
 }
 
 /// Whether the running code belongs to a node that has a kernel.

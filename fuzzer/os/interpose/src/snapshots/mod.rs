@@ -18,30 +18,18 @@
 //! held at the fork stays held. So the child may crash, stall, or answer wrongly. The first two are a
 //! [`Trouble`]. Against the third, a caller must check each answer that matters without snapshots.
 
-#[cfg(all(
-    target_os = "linux",
-    target_env = "gnu",
-    not(target_feature = "crt-static"),
-    not(misrule_portable)
-))]
-mod linux;
-#[cfg(not(all(
-    target_os = "linux",
-    target_env = "gnu",
-    not(target_feature = "crt-static"),
-    not(misrule_portable)
-)))]
-#[path = "elsewhere.rs"]
+#[cfg_attr(
+    not(all(
+        target_os = "linux",
+        target_env = "gnu",
+        not(target_feature = "crt-static"),
+        not(misrule_portable)
+    )),
+    path = "portable.rs"
+)]
 mod linux;
 
-pub use linux::{Process, beat, cpu_time, is_inside};
-#[cfg(all(
-    target_os = "linux",
-    target_env = "gnu",
-    not(target_feature = "crt-static"),
-    not(misrule_portable)
-))]
-pub(crate) use linux::{fibers, refuse_thread};
+pub use linux::*;
 
 use std::ffi::CStr;
 use std::fmt;

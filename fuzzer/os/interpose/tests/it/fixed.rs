@@ -1,11 +1,5 @@
 //! What nodes get is fixed and written down; everybody else gets what the system gives.
 
-#![cfg(all(
-    target_os = "linux",
-    target_env = "gnu",
-    not(target_feature = "crt-static"),
-    not(misrule_portable)
-))]
 #![expect(
     clippy::disallowed_methods,
     clippy::disallowed_types,

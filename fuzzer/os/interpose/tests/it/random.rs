@@ -1,11 +1,5 @@
 //! What `misrule check` says of a target that is random by itself: the example `random` has a source of each kind.
 
-#![cfg(all(
-    target_os = "linux",
-    target_env = "gnu",
-    not(target_feature = "crt-static"),
-    not(misrule_portable)
-))]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use serde_json::Value;
