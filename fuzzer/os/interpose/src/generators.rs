@@ -1,6 +1,6 @@
 //! Seeds the random generators that use more than the system's entropy: addresses, a process-wide counter or a thread ID. Their crates have an API for seeding them.
 
-use crate::here::{HERE, without_trace};
+use crate::here::{HERE, with_scratch_entropy};
 use ahash::random_state::{RandomSource, RandomState, set_random_source};
 use std::cell::Cell;
 use std::sync::Once;
@@ -13,9 +13,9 @@ thread_local! {
 }
 
 /// Seeds each hash map of an execution with its serial number.
-struct Numbers;
+struct SerialSeeds;
 
-impl RandomSource for Numbers {
+impl RandomSource for SerialSeeds {
     fn gen_hasher_seed(&self) -> usize {
         static OTHERS: AtomicUsize = AtomicUsize::new(0);
         if HERE.with(|here| here.in_execution.get() || here.is_inside()) {
@@ -31,9 +31,9 @@ pub(crate) fn install() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
         // This fails if the process has made a map before.
-        let _ = set_random_source(Numbers);
+        let _ = set_random_source(SerialSeeds);
         // Draws the keys that all its maps share.
-        without_trace(|| {
+        with_scratch_entropy(|| {
             RandomState::with_seed(0);
         });
     });

@@ -14,7 +14,7 @@ pub const DATE: u64 = 1_767_225_600;
 /// The value of the other clocks at the start, in seconds. It is not 0, because programs subtract from it.
 const UPTIME: u64 = 86_400;
 /// Each clock read advances time by this many nanoseconds, so that a busy wait for a deadline ends.
-const LOOK: u64 = 1_000;
+const CLOCK_READ_NANOS: u64 = 1_000;
 
 #[derive(Clone)]
 pub(crate) struct Here {
@@ -86,7 +86,7 @@ pub fn set_time(since_start: Duration) {
 }
 
 /// Runs code whose waits must not show on the clocks of nodes.
-pub fn timeless<R>(run: impl FnOnce() -> R) -> R {
+pub fn without_advancing_time<R>(run: impl FnOnce() -> R) -> R {
     let before = HERE.with(|here| here.waited.get());
     let result = run();
     HERE.with(|here| here.waited.set(before));
@@ -103,7 +103,7 @@ fn nanoseconds(time: Duration) -> u64 {
 }
 
 /// Runs `draw` with the entropy of seed 0, and leaves this thread as it was.
-pub(crate) fn without_trace(draw: impl FnOnce()) {
+pub(crate) fn with_scratch_entropy(draw: impl FnOnce()) {
     HERE.with(|here| {
         let words = &here.words[usize::from(CHECKER) + 1];
         let seed = here.seed.replace(0);
@@ -174,7 +174,7 @@ impl Here {
 
     /// Reads the wall clock, or the clock that stands for all others.
     pub(crate) fn clock(&self, on_wall: bool) -> Duration {
-        self.wait(Duration::from_nanos(LOOK));
+        self.wait(Duration::from_nanos(CLOCK_READ_NANOS));
         let start = Duration::from_secs(if on_wall { DATE } else { UPTIME });
         start + self.elapsed()
     }

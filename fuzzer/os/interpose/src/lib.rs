@@ -44,9 +44,11 @@ pub mod runtime;
 pub mod snapshots;
 mod thread;
 
-pub use here::{CHECKER, DATE, in_execution, inside, outside, set_time, timeless, with_any_entropy};
-pub use record::{Asked, Kind, normalized, record, recorded};
-pub use thread::{KeepAlive, NoThread, aside, execution, has_answered, lend, seed};
+pub use here::{
+    CHECKER, DATE, in_execution, inside, outside, set_time, with_any_entropy, without_advancing_time,
+};
+pub use record::{Kind, RecordedCall, normalized, record, recorded};
+pub use thread::{KeepAlive, NoThread, execution, has_answered, lend, on_scratch_thread, seed};
 
 /// Whether this program has functions in place of libc's.
 pub const IS_ACTIVE: bool = libc_calls::ARE_REPLACED;

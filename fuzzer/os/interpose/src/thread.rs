@@ -66,8 +66,8 @@ pub fn has_answered() -> bool {
 }
 
 /// Ends the execution, after a panic too.
-struct Ends;
-impl Drop for Ends {
+struct ExecutionGuard;
+impl Drop for ExecutionGuard {
     fn drop(&mut self) {
         HERE.with(|here| here.in_execution.set(false));
     }
@@ -131,18 +131,18 @@ pub unsafe fn lend<R>(run: impl FnOnce() -> R) -> R {
         return here(run);
     }
     let inherited = HERE.with(|here| here.seed.get());
-    let mut notes = record::swap(None);
+    let mut recording = record::swap(None);
     let mut run = Some(run);
     let mut result = None;
     let mut job = || {
         seed(inherited);
-        record::swap(notes.take());
+        record::swap(recording.take());
         result = run.take().map(|run| catch_unwind(AssertUnwindSafe(|| here(run))));
-        notes = record::swap(None);
+        recording = record::swap(None);
     };
     // SAFETY: the caller vouches for `run` and its result. All else in `job` is `Send`.
     let thread = unsafe { on_new_thread(&mut job) };
-    record::swap(notes);
+    record::swap(recording);
     // A panic's payload is `Send`, and the caller keeps the thread alive for any other result that needs it.
     drop(thread);
     result.expect("the thread has run the job").unwrap_or_else(|panic| resume_unwind(panic))
@@ -152,14 +152,14 @@ pub unsafe fn lend<R>(run: impl FnOnce() -> R) -> R {
 /// start.
 ///
 /// Use it for one-time initialization: `run` leaves the thread-locals of executions untouched, and is outside of any tokio runtime.
-pub fn aside<R: Send + 'static>(run: fn() -> R) -> Option<R> {
+pub fn on_scratch_thread<R: Send + 'static>(run: fn() -> R) -> Option<R> {
     outside(|| Builder::new().spawn(run).ok()?.join().ok())
 }
 
 /// Runs an execution on this thread.
 pub(crate) fn here<R>(run: impl FnOnce() -> R) -> R {
     HERE.with(|here| here.in_execution.set(true));
-    let _ends = Ends;
+    let _guard = ExecutionGuard;
     run()
 }
 

@@ -4,7 +4,7 @@
 
 #![cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
 
-use misrule_interpose::snapshots::{Call, Image, Process, Trouble, is_inside};
+use misrule_interpose::snapshots::{Call, Image, Process, ProcessError, is_inside};
 use std::alloc::{GlobalAlloc, Layout};
 use std::io::Read;
 use std::ptr::null_mut;
@@ -38,7 +38,7 @@ static PAGES: Pages = Pages;
 fn another_allocator_is_refused_and_a_locked_one_keeps_no_pipe_open() {
     let mut process = Process::start(&|| Box::new(<[u8]>::to_vec)).unwrap();
     let call = Call { from: Image::FIRST, is_new_thread: false, keep: None };
-    assert_eq!(process.call(call, b"", &|| false), Err(Trouble::Allocator));
+    assert_eq!(process.call(call, b"", &|| false), Err(ProcessError::Allocator));
 
     IS_LOCKED.store(true, Relaxed);
     let (mut reader, writer) = std::io::pipe().unwrap();

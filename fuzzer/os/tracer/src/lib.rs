@@ -6,7 +6,7 @@
 //! - The clock functions, in the vDSO, read a page that the program shares with the [`Clock`].
 //! - Random bytes, process IDs, addresses, the date and the processor's counters follow from a seed.
 //! - An [`Image`] copies a program that has started.
-//! - A `Host` can answer calls in place of Linux.
+//! - A `SyscallHandler` can answer calls in place of Linux.
 //!
 //! This needs Linux on x86-64, and permission to trace child processes. [`is_available`] checks both.
 

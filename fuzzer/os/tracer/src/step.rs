@@ -82,7 +82,7 @@ pub enum End {
     /// It has written more than [`BYTES_MAX`].
     Flood,
     /// The caller has canceled the step.
-    CalledOff,
+    Canceled,
 }
 
 /// Why a program may not be deterministic. If several reasons apply, reports name the last in this list.
@@ -129,7 +129,7 @@ pub struct Stepped {
     /// Whether a thread was paused in this step, because it computed for its whole [slice](Step::slice).
     pub has_spun: bool,
     /// Whether the program has ever changed a file, or had another side effect that a copy would skip or lack.
-    pub is_entangled: bool,
+    pub has_side_effects: bool,
     /// The most serious source of nondeterminism since the start.
     pub inexact: Option<Inexact>,
     /// Set if no step can follow.

@@ -107,7 +107,7 @@ fn a_thread_that_spins_is_paused_and_then_nothing_is_exact() {
     assert_eq!(run(&mut traced, brief("\n")).1.end, Some(End::Busy));
     let (mut traced, _) = started(&program, 1);
     let stepped = traced.step(input("s"), &|| true).unwrap();
-    assert_eq!((stepped.end, stepped.inexact), (Some(End::CalledOff), None));
+    assert_eq!((stepped.end, stepped.inexact), (Some(End::Canceled), None));
 }
 
 #[test]

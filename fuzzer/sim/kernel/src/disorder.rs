@@ -8,7 +8,7 @@ pub struct Disorder {
     /// The draw; below [`Disorder::CALM`] nothing is out of order.
     pattern: u32,
     /// How many numbers have been derived from the draw in this step.
-    asked: u32,
+    derived: u32,
 }
 
 impl Disorder {
@@ -18,7 +18,7 @@ impl Disorder {
     pub const CALM: u32 = 192;
 
     pub(crate) fn new(pattern: u32) -> Self {
-        Self { pattern, asked: 0 }
+        Self { pattern, derived: 0 }
     }
 
     /// Whether the step has no perturbations.
@@ -31,8 +31,8 @@ impl Disorder {
         if self.is_calm() {
             return 0;
         }
-        self.asked += 1;
-        let hash = mix(u64::from(self.pattern) << 32 | u64::from(self.asked));
+        self.derived += 1;
+        let hash = mix(u64::from(self.pattern) << 32 | u64::from(self.derived));
         (hash % u64::from(bound.max(1))) as u32
     }
 

@@ -2,7 +2,7 @@
 
 use libc::{EFAULT, c_int};
 use misrule_abi as abi;
-use misrule_tracer::{Asked, Outcome, Stopped};
+use misrule_tracer::{Outcome, StoppedThread, Syscall};
 use std::io;
 use std::ops::Deref;
 use syscalls::Sysno;
@@ -41,15 +41,15 @@ pub(crate) fn count(count: usize) -> Outcome {
 
 pub(crate) struct Call<'a> {
     pub(crate) name: Sysno,
-    pub(crate) asked: Asked,
-    pub(crate) thread_at: &'a mut dyn Stopped,
+    pub(crate) syscall: Syscall,
+    pub(crate) tracee: &'a mut dyn StoppedThread,
 }
 
 impl Deref for Call<'_> {
-    type Target = Asked;
+    type Target = Syscall;
 
-    fn deref(&self) -> &Asked {
-        &self.asked
+    fn deref(&self) -> &Syscall {
+        &self.syscall
     }
 }
 
@@ -61,7 +61,7 @@ impl Call<'_> {
 
     /// Makes a real call in the thread.
     pub(crate) fn real(&mut self, name: Sysno, arguments: &[u64]) -> Result<usize> {
-        let result = self.thread_at.make(name.id().into(), arguments).map_err(Error::Lost)?;
+        let result = self.tracee.make(name.id().into(), arguments).map_err(Error::Lost)?;
         usize::try_from(result).map_err(|_| Error::Code(-result as c_int))
     }
 

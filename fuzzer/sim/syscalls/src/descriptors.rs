@@ -1,7 +1,7 @@
 //! Closing, copying and the flags of descriptors.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::guest::{Guest, Kind};
+use crate::state::{Kind, SimulatedSyscalls};
 use libc::{O_NONBLOCK, c_int};
 use misrule_abi::{self as abi, Fd, OnDescriptor, OnSocket};
 use misrule_tracer::Outcome;
@@ -10,13 +10,13 @@ use syscalls::Sysno as S;
 /// `FIONREAD` counts up to this many bytes.
 const UNREAD_MAX: usize = 64 << 10;
 
-impl Guest {
+impl SimulatedSyscalls {
     pub(crate) fn on_descriptor(&mut self, call: &mut Call<'_>) -> Result {
         let [first, second, third] = [0, 1, 2].map(|at| call.int(at));
         match (call.name, self.find(call, first)) {
             (S::close_range, _) if third as u32 & libc::CLOSE_RANGE_CLOEXEC == 0 => {
                 self.forget(call.process, |number| (first as u32..=second as u32).contains(&(number as u32)));
-                Ok(Outcome::Usual)
+                Ok(Outcome::Unhandled)
             }
             (S::dup2 | S::dup3, None) if self.find(call, second).is_some() => {
                 let number = call.real_with(&[])?;
@@ -24,12 +24,12 @@ impl Guest {
                 Ok(count(number))
             }
             (S::fcntl, None) if matches!(second, libc::F_SETLKW | libc::F_OFD_SETLKW | libc::F_SETOWN) => {
-                Ok(Outcome::Usual)
+                Ok(Outcome::Unhandled)
             }
             // Any socket can ask for the real machine's network devices.
             (S::ioctl, _) if second >> 8 == 0x89 => fail(libc::ENODEV),
             (S::dup | S::fcntl | S::ioctl, None) => Ok(Outcome::Pass),
-            (S::close_range, _) | (_, None) => Ok(Outcome::Usual),
+            (S::close_range, _) | (_, None) => Ok(Outcome::Unhandled),
             (S::close, _) => {
                 self.forget(call.process, |number| number == first);
                 Ok(Outcome::Pass)
@@ -42,7 +42,7 @@ impl Guest {
                 let number = call.real_with(&[])?;
                 self.copy(call.process, number as c_int, fd);
                 // It may have replaced a pipe.
-                call.thread_at.stir();
+                call.tracee.notify_change();
                 Ok(count(number))
             }
         }

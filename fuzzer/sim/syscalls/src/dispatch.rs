@@ -1,11 +1,11 @@
 //! Which calls are simulated, which are real, and which are refused.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::guest::Guest;
 use crate::layout::NOBODY;
-use crate::made_up;
+use crate::state::SimulatedSyscalls;
+use crate::synthetic;
 use libc::c_int;
-use misrule_tracer::{Host, Memory, Outcome, Stopped};
+use misrule_tracer::{Memory, Outcome, StoppedThread, SyscallHandler};
 use misrule_world::DiskHandle;
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -15,10 +15,10 @@ use syscalls::Sysno as S;
 /// The signals of a program's own faults.
 const FAULTS: [c_int; 5] = [libc::SIGSEGV, libc::SIGBUS, libc::SIGABRT, libc::SIGILL, libc::SIGFPE];
 
-impl Guest {
+impl SimulatedSyscalls {
     /// Fails a call that Linux has, and keeps its name in case the program needs it.
-    pub(crate) fn lack<T>(&mut self, call: String, code: c_int) -> Result<T> {
-        self.lacked.insert(call);
+    pub(crate) fn fail_as_unavailable<T>(&mut self, call: String, code: c_int) -> Result<T> {
+        self.unavailable.insert(call);
         fail(code)
     }
 
@@ -47,9 +47,9 @@ impl Guest {
             | S::fchdir => self.on_path(call, 1),
             S::shmget => self.find_segment(call),
             S::shmat | S::shmdt | S::shmctl => self.on_segment(call),
-            S::getrlimit | S::setrlimit | S::prlimit64 => made_up::limit(call),
-            S::getcwd => self.tell_directory(call),
-            S::uname => self.tell_system(call),
+            S::getrlimit | S::setrlimit | S::prlimit64 => synthetic::limit(call),
+            S::getcwd => self.getcwd(call),
+            S::uname => self.uname(call),
             S::getuid | S::geteuid | S::getgid | S::getegid => Ok(count(NOBODY as usize)),
             S::getresuid | S::getresgid => call.arguments[..3].iter().try_for_each(|at| call.write(*at, &NOBODY.to_le_bytes())).and(DONE),
             // They only tune the process.
@@ -58,28 +58,28 @@ impl Guest {
             | S::setpriority | S::sched_setscheduler => DONE,
             // Programs expect that a kernel or a file system lacks these.
             S::copy_file_range | S::openat2 | S::fchmodat2 | S::perf_event_open | S::io_setup | S::inotify_init
-            | S::inotify_init1 => self.lack(call.name.to_string(), libc::ENOSYS),
+            | S::inotify_init1 => self.fail_as_unavailable(call.name.to_string(), libc::ENOSYS),
             S::getxattr | S::lgetxattr | S::fgetxattr | S::listxattr | S::llistxattr | S::flistxattr | S::setxattr
-            | S::lsetxattr | S::fsetxattr => self.lack(call.name.to_string(), libc::EOPNOTSUPP),
+            | S::lsetxattr | S::fsetxattr => self.fail_as_unavailable(call.name.to_string(), libc::EOPNOTSUPP),
             S::link | S::linkat | S::symlink | S::symlinkat => Err(Error::Unsupported("links")),
-            _ if call.thread_at.is_known() => Ok(Outcome::Usual),
+            _ if call.tracee.is_known() => Ok(Outcome::Unhandled),
             _ => Err(Error::Unsupported("this call")),
         }
     }
 }
 
-impl Host for Guest {
+impl SyscallHandler for SimulatedSyscalls {
     fn swap_locals(&mut self) {
         self.machine.swap_locals();
     }
 
-    fn call(&mut self, thread_at: &mut dyn Stopped) -> io::Result<Outcome> {
-        let asked = thread_at.asked();
-        let Some(name) = S::new(asked.number as usize) else {
+    fn call(&mut self, tracee: &mut dyn StoppedThread) -> io::Result<Outcome> {
+        let syscall = tracee.syscall();
+        let Some(name) = S::new(syscall.number as usize) else {
             return Ok(Outcome::Return((-libc::ENOSYS).into()));
         };
         // A disk unwinds at the end of a step's budget.
-        let answer = catch_unwind(AssertUnwindSafe(|| self.answer(&mut Call { name, asked, thread_at })));
+        let answer = catch_unwind(AssertUnwindSafe(|| self.answer(&mut Call { name, syscall, tracee })));
         let unwound = |payload: Box<dyn Any + Send>| {
             let is_panic = payload.is::<String>() || payload.is::<&str>();
             Err(Error::Unsupported(if is_panic {
@@ -92,11 +92,11 @@ impl Host for Guest {
             Err(Error::Lost(error)) => return Err(error),
             _ if !self.outlives_disk && DiskHandle::default().has_crashed() => Outcome::Halt,
             Ok(outcome) => outcome,
-            Err(Error::Code(libc::EAGAIN)) => Outcome::InVain((-libc::EAGAIN).into()),
+            Err(Error::Code(libc::EAGAIN)) => Outcome::NoProgress((-libc::EAGAIN).into()),
             Err(Error::Code(code)) => Outcome::Return((-code).into()),
             Err(Error::Unsupported(what)) => {
-                let program = fs::read_to_string(asked.memory.entry("comm")).unwrap_or_default();
-                let [first, second, third, ..] = asked.arguments;
+                let program = fs::read_to_string(syscall.memory.entry("comm")).unwrap_or_default();
+                let [first, second, third, ..] = syscall.arguments;
                 self.machine.refuse(format!(
                     "`{}` called {name}({first:#x}, {second:#x}, {third:#x}, ...), and misrule does not simulate {what}",
                     program.trim()

@@ -1,9 +1,9 @@
 //! Calls on open files and directories, other than reads and writes.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::guest::{Guest, Kind};
 use crate::layout;
 use crate::locks::Owner;
+use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EINVAL, c_int};
 use misrule_abi::{Fd, OnDescriptor};
 use misrule_kernel::State;
@@ -12,7 +12,7 @@ use misrule_tracer::{OnSignal, Outcome, POLL_INTERVAL};
 use misrule_world::DISK_BYTES_MAX;
 use syscalls::Sysno as S;
 
-impl Guest {
+impl SimulatedSyscalls {
     pub(crate) fn on_file(&mut self, call: &mut Call<'_>) -> Result {
         let [_, second, third, fourth, ..] = call.arguments;
         let Some((fd, _)) = self.find(call, call.int(0)) else {
@@ -102,9 +102,9 @@ impl Guest {
         };
         let inode = self.status_of(fd)?.inode;
         let mut owners = self.locks.owners();
-        let rival = owners.get(&inode).copied().filter(|owner| owner.process != call.process);
-        let is_alone = rival.is_none();
-        let conflicts = rival.is_some_and(|owner| owner.has_all);
+        let other_owner = owners.get(&inode).copied().filter(|owner| owner.process != call.process);
+        let is_alone = other_owner.is_none();
+        let conflicts = other_owner.is_some_and(|owner| owner.has_all);
         match (call.int(1), &lock[1..]) {
             (libc::F_OFD_SETLK, [0, 0]) => self.lock(call, fd, operation | libc::LOCK_NB),
             (libc::F_OFD_SETLKW, [0, 0]) => self.lock(call, fd, operation),

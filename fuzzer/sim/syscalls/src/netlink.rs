@@ -1,8 +1,8 @@
 //! Enough of rtnetlink(7) to list a node's two interfaces. A netlink socket is a simulated UDP socket that sends the answers to itself.
 
 use crate::call::{Call, DONE, Result, count, fail};
-use crate::guest::{Guest, Kind};
 use crate::layout::record;
+use crate::state::{Kind, SimulatedSyscalls};
 use misrule_abi::{self as abi, Fd, OnSocket};
 use misrule_kernel::net::Family;
 use std::net::{IpAddr, Ipv4Addr};
@@ -50,7 +50,7 @@ fn interface(ip: Ipv4Addr) -> [Vec<u8>; 2] {
     [link.concat(), own.concat()]
 }
 
-impl Guest {
+impl SimulatedSyscalls {
     pub(crate) fn new_netlink(&mut self, call: &mut Call<'_>) -> Result {
         let kind = libc::SOCK_DGRAM | libc::SOCK_NONBLOCK;
         let fd = self.kernel(abi::Call::NewSocket { domain: libc::AF_INET, kind, protocol: 0 })?;
@@ -70,7 +70,7 @@ impl Guest {
     }
 
     /// Answers a request for the list of links or addresses. Any other list, such as that of routes, is empty.
-    pub(crate) fn ask_netlink(&self, call: &Call<'_>, fd: Fd, request: &[u8]) -> Result<usize> {
+    pub(crate) fn answer_netlink(&self, call: &Call<'_>, fd: Fd, request: &[u8]) -> Result<usize> {
         let Some(&[_, _, _, _, kind, _, _, _, a, b, c, d, _, _, _, _, family]) = request.first_chunk() else {
             return fail(libc::EINVAL);
         };

@@ -1,8 +1,8 @@
 //! Calls that take a path, which leads to the node's disk or to the real machine.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::guest::{DATA, Guest, Kind};
 use crate::layout;
+use crate::state::{DATA, Kind, SimulatedSyscalls};
 use libc::{ENOENT, EROFS, O_ACCMODE, O_CREAT, O_TRUNC, O_WRONLY, c_int};
 use misrule_abi::{self as abi, Fd, OnDescriptor, OnPath, Place, Status};
 use misrule_kernel::files::is_directory;
@@ -66,7 +66,7 @@ fn only_reads(call: &Call<'_>, at: usize) -> bool {
     }
 }
 
-impl Guest {
+impl SimulatedSyscalls {
     pub(crate) fn at(&self, path: &Path, call: OnPath<'_>) -> Result<usize> {
         self.kernel(abi::Call::Path(place(path), call))
     }
@@ -195,7 +195,7 @@ impl Guest {
             };
         }
         if matches!(call.name, S::open | S::openat)
-            && let Some(opened) = self.open_made_up(call, &path, open_flags(call, at))
+            && let Some(opened) = self.open_synthetic(call, &path, open_flags(call, at))
         {
             return opened;
         }
@@ -214,7 +214,7 @@ impl Guest {
             // A directory on the node's disk is `/` to Linux, so `..` mostly leads to the same file.
             S::execve | S::execveat => Ok(Outcome::Pass),
             _ if is_rewritten => call.real_with(&changes).map(count),
-            _ if call.thread_at.is_known() => Ok(Outcome::Usual),
+            _ if call.tracee.is_known() => Ok(Outcome::Unhandled),
             _ => Ok(Outcome::Pass),
         }
     }
@@ -229,7 +229,7 @@ impl Guest {
         Ok(count(copy))
     }
 
-    pub(crate) fn tell_directory(&mut self, call: &Call<'_>) -> Result {
+    pub(crate) fn getcwd(&mut self, call: &Call<'_>) -> Result {
         let path = [self.process(call.process).directory.as_os_str().as_bytes(), &[0]].concat();
         if path.len() as u64 > call.arguments[1] {
             return fail(libc::ERANGE);

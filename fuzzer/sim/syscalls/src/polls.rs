@@ -2,8 +2,8 @@
 //! tracer has seen a change since it last had nothing: most waits then cost one stop.
 
 use crate::call::{Call, Error, Result, count, fail};
-use crate::guest::{Guest, Kind};
 use crate::layout::record;
+use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EINVAL, POLLERR, POLLHUP, POLLIN, POLLOUT, POLLPRI, c_int};
 use misrule_abi::{self as abi, Event, Fd, Polled};
 use misrule_tracer::{OnSignal, Outcome};
@@ -45,14 +45,14 @@ fn outcome(call: &Call<'_>, ready: usize) -> Result {
     Ok(match deadline(call)? {
         _ if ready > 0 => count(ready),
         Some(until) if until <= call.now && call.since.is_some() => count(0),
-        Some(until) if until <= call.now => Outcome::InVain(0),
+        Some(until) if until <= call.now => Outcome::NoProgress(0),
         until => Outcome::Wait(until, OnSignal::Fails),
     })
 }
 
-impl Guest {
+impl SimulatedSyscalls {
     /// Whether a real descriptor may have become ready since the call last checked. Fails with `EINTR` if the call's own signal mask unblocks a pending signal.
-    fn has_news(&mut self, call: &mut Call<'_>) -> Result<bool> {
+    fn may_have_real_events(&mut self, call: &mut Call<'_>) -> Result<bool> {
         if self.polled_at.insert(call.thread, call.changes) == Some(call.changes) && call.since.is_some() {
             return Ok(false);
         }
@@ -72,11 +72,11 @@ impl Guest {
             let flags = if call.name == S::epoll_create1 { call.int(0) } else { 0 };
             return self.add(call, self.kernel(abi::Call::NewEpoll)?, Kind::Epoll, flags).map(count);
         }
-        let Some((epoll, Kind::Epoll)) = self.find(call, call.int(0)) else { return Ok(Outcome::Usual) };
+        let Some((epoll, Kind::Epoll)) = self.find(call, call.int(0)) else { return Ok(Outcome::Unhandled) };
         if call.name != S::epoll_ctl {
             return self.events(call, epoll);
         }
-        let Some((fd, _)) = self.find(call, call.int(2)) else { return Ok(Outcome::Usual) };
+        let Some((fd, _)) = self.find(call, call.int(2)) else { return Ok(Outcome::Unhandled) };
         let operation = call.int(1);
         let [a, b, c, d, data @ ..] =
             if operation == libc::EPOLL_CTL_DEL { [0; EVENT] } else { call.array(call.arguments[3])? };
@@ -88,7 +88,7 @@ impl Guest {
         let [number, buffer, ..] = call.arguments;
         let room = usize::try_from(call.int(2)).ok().filter(|room| *room > 0).ok_or(Error::Code(EINVAL))?;
         let mut real = 0;
-        if self.has_news(call)? && self.opened(epoll).quiet_at != Some(call.changes) {
+        if self.may_have_real_events(call)? && self.opened(epoll).quiet_at != Some(call.changes) {
             real = call.real(S::epoll_wait, &[number, buffer, room as u64, 0])?;
             self.opened(epoll).quiet_at = (real == 0).then_some(call.changes);
         }
@@ -118,16 +118,16 @@ impl Guest {
     }
 
     /// Fills in what is ready. Returns false if all descriptors are real.
-    fn look(&mut self, call: &mut Call<'_>, files: &mut [Polled]) -> Result<bool> {
+    fn find_ready(&mut self, call: &mut Call<'_>, files: &mut [Polled]) -> Result<bool> {
         if files.iter().all(|file| self.find(call, file.fd).is_none()) {
             return Ok(false);
         }
-        let has_news = self.has_news(call)?;
+        let may_have_real_events = self.may_have_real_events(call)?;
         let mut real = Vec::new();
         for file in files {
             let own = self.find(call, file.fd);
             file.found = own.map_or(Ok(0), |(fd, _)| self.events_of(fd, file.wanted))?;
-            if has_news && file.fd >= 0 && own.is_none_or(|(_, kind)| kind == Kind::Epoll) {
+            if may_have_real_events && file.fd >= 0 && own.is_none_or(|(_, kind)| kind == Kind::Epoll) {
                 real.push(file);
             }
         }
@@ -145,8 +145,8 @@ impl Guest {
     pub(crate) fn poll(&mut self, call: &mut Call<'_>) -> Result {
         let words = call.words(call.arguments[0], DESCRIPTORS_MAX.min(call.int(1) as u32) as usize)?;
         let mut files: Vec<Polled> = words.into_iter().map(polled).collect();
-        if !self.look(call, &mut files)? {
-            return Ok(Outcome::Usual);
+        if !self.find_ready(call, &mut files)? {
+            return Ok(Outcome::Unhandled);
         }
         call.write(call.arguments[0], &files.iter().copied().flat_map(bytes_of).collect::<Vec<_>>())?;
         outcome(call, files.iter().filter(|file| file.found != 0).count())
@@ -162,8 +162,8 @@ impl Guest {
             let numbers = (0..bound).filter(|number| bits[number / 8] >> (number % 8) & 1 != 0);
             files.extend(numbers.map(|number| Polled { fd: number as c_int, wanted: *wanted, found: 0 }));
         }
-        if !self.look(call, &mut files)? {
-            return Ok(Outcome::Usual);
+        if !self.find_ready(call, &mut files)? {
+            return Ok(Outcome::Unhandled);
         }
         if files.iter().any(|file| file.found & libc::POLLNVAL != 0) {
             return fail(libc::EBADF);
@@ -186,7 +186,7 @@ impl Guest {
             _ = call
                 .write(call.arguments[4], &record(16, &[(0, 8, left.as_secs()), (8, 8, fraction.into())]));
         }
-        // The sets are overwritten, so the call cannot be retried, as `Outcome::InVain` would require.
+        // The sets are overwritten, so the call cannot be retried, as `Outcome::NoProgress` would require.
         Ok(count(files.len()))
     }
 }

@@ -1,14 +1,14 @@
 //! System V's shared memory. A real segment would outlast misrule, so these are files in memory that end with their program.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::guest::{Guest, Segment};
 use crate::layout::{NOBODY, record};
+use crate::state::{Segment, SimulatedSyscalls};
 use libc::{EINVAL, IPC_CREAT, IPC_EXCL, IPC_PRIVATE};
 use misrule_kernel::files::memory_file;
 use std::os::fd::AsRawFd;
 use syscalls::Sysno as S;
 
-impl Guest {
+impl SimulatedSyscalls {
     pub(crate) fn find_segment(&mut self, call: &Call<'_>) -> Result {
         let key = call.int(0);
         let flags = call.int(2);

@@ -1,8 +1,8 @@
 //! Calls on TCP and UDP sockets, other than transfers.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::guest::{Guest, Kind};
 use crate::layout;
+use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EALREADY, EINPROGRESS, SOCK_NONBLOCK, c_int};
 use misrule_abi::{self as abi, Fd, OnSocket};
 use misrule_tracer::{OnSignal, Outcome};
@@ -26,7 +26,7 @@ pub(crate) fn address_at(call: &Call<'_>, address: u64, length: u64) -> Result<S
     layout::address(&value_at(call, address, length)?)
 }
 
-impl Guest {
+impl SimulatedSyscalls {
     pub(crate) fn socket(&self, fd: Fd, call: OnSocket<'_>) -> Result<usize> {
         self.kernel(abi::Call::Socket(fd, call))
     }
@@ -34,9 +34,10 @@ impl Guest {
     /// Programs try options that not every kernel has.
     fn option(&mut self, call: &Call<'_>, fd: Fd, option: OnSocket<'_>) -> Result<usize> {
         match self.socket(fd, option) {
-            Err(Error::Unsupported(_)) => {
-                self.lack(format!("{}(_, {}, {})", call.name, call.int(1), call.int(2)), libc::ENOPROTOOPT)
-            }
+            Err(Error::Unsupported(_)) => self.fail_as_unavailable(
+                format!("{}(_, {}, {})", call.name, call.int(1), call.int(2)),
+                libc::ENOPROTOOPT,
+            ),
             result => result,
         }
     }

@@ -1,8 +1,8 @@
 //! Reads and writes, of files and of sockets.
 
 use crate::call::{Call, Error, Result, count, fail};
-use crate::guest::{Guest, Kind};
 use crate::sockets::address_at;
+use crate::state::{Kind, SimulatedSyscalls};
 use crate::{layout, netlink};
 use libc::{EAGAIN, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int};
 use misrule_abi::{Fd, OnDescriptor, OnSocket};
@@ -103,10 +103,10 @@ impl Transfer {
     }
 }
 
-impl Guest {
+impl SimulatedSyscalls {
     pub(crate) fn transfer(&mut self, call: &mut Call<'_>) -> Result {
         let Some((fd, kind)) = self.find(call, call.int(0)) else {
-            return Ok(if call.thread_at.is_known() { Outcome::Usual } else { Outcome::Pass });
+            return Ok(if call.tracee.is_known() { Outcome::Unhandled } else { Outcome::Pass });
         };
         let transfer @ Transfer { position: at, .. } = Transfer::of(call)?;
         if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
@@ -165,7 +165,7 @@ impl Guest {
     /// Like `receive`, returns a count of bytes, and whether the call continues with the rest.
     fn send(&self, call: &Call<'_>, fd: Fd, transfer: &Transfer) -> Result<(usize, bool)> {
         if self.open[&fd].kind == Kind::Netlink {
-            return Ok((self.ask_netlink(call, fd, &transfer.gather(call)?)?, false));
+            return Ok((self.answer_netlink(call, fd, &transfer.gather(call)?)?, false));
         }
         let (address, length) = transfer.peer;
         let to =

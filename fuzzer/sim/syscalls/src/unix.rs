@@ -1,10 +1,10 @@
 //! Unix sockets are real, but have abstract names that only the processes of one program know.
 
 use crate::call::{Call, DONE, Error, Result, fail};
-use crate::guest::Guest;
 use crate::layout::NOBODY;
 use crate::paths::plain;
 use crate::sockets::value_at;
+use crate::state::SimulatedSyscalls;
 use libc::c_int;
 use misrule_abi::{Fd, OnDescriptor, OnPath};
 use misrule_tracer::Outcome;
@@ -14,7 +14,7 @@ use syscalls::Sysno as S;
 
 const FAMILY: [u8; 2] = [libc::AF_UNIX as u8, 0];
 
-impl Guest {
+impl SimulatedSyscalls {
     pub(crate) fn on_unix_socket(&mut self, call: &mut Call<'_>) -> Result {
         let [_, second, third, _, fifth, _] = call.arguments;
         match call.name {
@@ -31,10 +31,10 @@ impl Guest {
             S::sendto if fifth != 0 => fail(libc::ENOENT),
             S::sendmsg => match call.words(second, 6)?[..] {
                 [name, ..] if name != 0 => fail(libc::ENOENT),
-                [.., control, length] if self.passes_own(call, &value_at(call, control, length)?) => {
+                [.., control, length] if self.passes_simulated(call, &value_at(call, control, length)?) => {
                     Err(Error::Unsupported("passing a socket or a file to another process"))
                 }
-                _ => Ok(Outcome::Usual),
+                _ => Ok(Outcome::Unhandled),
             },
             S::sendmmsg => fail(libc::ENOSYS),
             // The peer is a process of the same program.
@@ -43,12 +43,12 @@ impl Guest {
                 call.write_sized(call.arguments[3], fifth, peer.as_flattened()).and(DONE)
             }
             S::listen | S::getsockopt | S::setsockopt => Ok(Outcome::Pass),
-            _ => Ok(Outcome::Usual),
+            _ => Ok(Outcome::Unhandled),
         }
     }
 
     /// Whether a control message passes a simulated descriptor. It is a `cmsghdr`, whose fourth `int` is its type.
-    fn passes_own(&self, call: &Call<'_>, control: &[u8]) -> bool {
+    fn passes_simulated(&self, call: &Call<'_>, control: &[u8]) -> bool {
         let mut ints = control.as_chunks().0.iter().copied().map(c_int::from_le_bytes);
         ints.nth(3) == Some(libc::SCM_RIGHTS) && ints.any(|number| self.find(call, number).is_some())
     }
@@ -72,7 +72,7 @@ impl Guest {
         }
         let address = [&FAMILY, self.prefix.as_bytes(), &name].concat();
         call.real_with(&[(1, call.put(&address)?), (2, address.len() as u64)])?;
-        call.thread_at.stir();
+        call.tracee.notify_change();
         DONE
     }
 }

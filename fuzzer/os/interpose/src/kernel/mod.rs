@@ -27,10 +27,10 @@ pub trait Kernel: Send + Sync {
     fn refuse(&self, text: String);
 
     /// Reports that the real machine is out of a resource that the node needs. The text names the cause.
-    fn lacks(&self, what: String);
+    fn report_shortage(&self, what: String);
 
     /// Whether the schedule was recorded when libc's rarer functions still reached the real machine.
-    fn has_former_libc(&self) -> bool;
+    fn has_legacy_libc(&self) -> bool;
 
     /// A call has unwound, which a C function must not. It fails with `EIO` instead.
     fn unwound(&self);
@@ -115,14 +115,14 @@ pub(crate) fn is_present() -> bool {
     KERNEL.get().is_some() && HERE.with(Here::is_inside)
 }
 
-/// See [`Kernel::has_former_libc`].
-pub(crate) fn has_former_libc() -> bool {
-    current(|kernel| kernel.has_former_libc()) == Some(true)
+/// See [`Kernel::has_legacy_libc`].
+pub(crate) fn has_legacy_libc() -> bool {
+    current(|kernel| kernel.has_legacy_libc()) == Some(true)
 }
 
 /// Whether the node whose code runs has a kernel that answers libc's rarer functions too.
 pub(crate) fn has_whole_libc() -> bool {
-    current(|kernel| kernel.has_former_libc()) == Some(false)
+    current(|kernel| kernel.has_legacy_libc()) == Some(false)
 }
 
 /// Asks the kernel of the node whose code runs; `None` if there is none.

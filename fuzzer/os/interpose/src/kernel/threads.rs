@@ -17,7 +17,7 @@ pub struct Thread {
 pub(crate) struct Turn {
     /// `None` for a real thread, which runs by itself once it has the turn.
     switches: Option<Switches>,
-    state: Mutex<(Phase, Option<Carried>)>,
+    state: Mutex<(Phase, Option<MovedLocals>)>,
     changed: Condvar,
 }
 
@@ -37,21 +37,21 @@ enum Phase {
 }
 
 /// This crate's thread-locals, while they are handed to the thread that runs next.
-struct Carried {
+struct MovedLocals {
     here: Here,
-    notes: Option<record::Notes>,
+    recording: Option<record::Recording>,
     maps: usize,
 }
 
-impl Carried {
+impl MovedLocals {
     fn take(kernel: &dyn Kernel) -> Self {
         kernel.swap_locals();
-        Self { here: HERE.with(Here::clone), notes: record::swap(None), maps: generators::swap_maps(0) }
+        Self { here: HERE.with(Here::clone), recording: record::swap(None), maps: generators::swap_maps(0) }
     }
 
     fn put(self, kernel: &dyn Kernel) {
         HERE.with(|here| here.swap(&self.here));
-        record::swap(self.notes);
+        record::swap(self.recording);
         generators::swap_maps(self.maps);
         kernel.swap_locals();
     }
@@ -62,7 +62,7 @@ impl Turn {
         Self { switches, state: Mutex::default(), changed: Condvar::new() }
     }
 
-    fn give(&self, phase: Phase, carried: Carried) {
+    fn give(&self, phase: Phase, carried: MovedLocals) {
         outside(|| {
             *self.state.lock().unwrap_or_else(PoisonError::into_inner) = (phase, Some(carried));
             if self.switches.is_none() {
@@ -84,7 +84,7 @@ impl Turn {
     }
 
     /// The body of a new thread: waits for its first turn, and then calls `run`.
-    pub(crate) fn live(self: Arc<Self>, kernel: Arc<dyn Kernel>, run: &mut dyn FnMut()) {
+    pub(crate) fn thread_main(self: Arc<Self>, kernel: Arc<dyn Kernel>, run: &mut dyn FnMut()) {
         // Thread-locals are dropped in reverse order of their first use. So those of the step outlive `OWN`,
         // and the node's own are dropped before it, while the thread still has its turn and its kernel.
         self.continue_after(Phase::Stopped, &*kernel);
@@ -103,7 +103,7 @@ struct Own {
 impl Drop for Own {
     fn drop(&mut self) {
         super::set(None);
-        self.turn.give(Phase::Stopped, Carried::take(&*self.kernel));
+        self.turn.give(Phase::Stopped, MovedLocals::take(&*self.kernel));
     }
 }
 
@@ -119,7 +119,7 @@ impl Thread {
 
     /// Runs the thread until it calls [`suspend`] or ends. Do not resume one that has ended.
     pub fn resume(&self, kernel: &dyn Kernel) {
-        self.turn.give(Phase::Runs, Carried::take(kernel));
+        self.turn.give(Phase::Runs, MovedLocals::take(kernel));
         if let Some(Switches { run, .. }) = self.turn.switches {
             outside(|| run(self.id));
             // Fibers share what Linux knows of the thread.
@@ -132,7 +132,7 @@ impl Thread {
 /// Makes [`Thread::resume`] return, and blocks until this thread is resumed again. It does nothing on a thread that no node has started.
 pub fn suspend(kernel: &dyn Kernel) {
     if let Some(turn) = OWN.with_borrow(|own| own.as_ref().map(|own| Arc::clone(&own.turn))) {
-        turn.give(Phase::Stopped, Carried::take(kernel));
+        turn.give(Phase::Stopped, MovedLocals::take(kernel));
         if let Some(Switches { pause, .. }) = turn.switches {
             // SAFETY: this is the fiber that has the turn.
             unsafe { pause() };

@@ -1,7 +1,7 @@
 //! Calls on descriptors of any kind, and waiting for several.
 
 use super::parts::{gather, scatter};
-use super::sockets::{check_own, is_kept_in};
+use super::sockets::{check_own, is_intercepted};
 use super::{Returned, answer, ask, bytes, is_simulated, room};
 use crate::here::Here;
 use crate::kernel;
@@ -11,13 +11,13 @@ use std::time::Duration;
 
 simulate! {
     read: (fd: c_int, out: *mut c_void, count: size_t) -> ssize_t, {
-        if is_kept_in(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: None })
+        if is_intercepted(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: None })
     }
     pread | pread64: (fd: c_int, out: *mut c_void, count: size_t, at: off_t) -> ssize_t, {
         if is_simulated(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: Some(offset(at)?) })
     }
     readv: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
-        if is_kept_in(fd) => scatter(parts, offset(count.into())?, |out| on(fd, OnDescriptor::Read { out, at: None }))
+        if is_intercepted(fd) => scatter(parts, offset(count.into())?, |out| on(fd, OnDescriptor::Read { out, at: None }))
     }
     preadv | preadv64: (fd: c_int, parts: *const iovec, count: c_int, at: off_t) -> ssize_t, {
         if is_simulated(fd) => scatter(parts, offset(count.into())?, |out| {
@@ -25,13 +25,13 @@ simulate! {
         })
     }
     write: (fd: c_int, from: *const c_void, count: size_t) -> ssize_t, {
-        if is_kept_in(fd) || is_output(fd) => on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: None })
+        if is_intercepted(fd) || is_output(fd) => on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: None })
     }
     pwrite | pwrite64: (fd: c_int, from: *const c_void, count: size_t, at: off_t) -> ssize_t, {
         if is_simulated(fd) => on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: Some(offset(at)?) })
     }
     writev: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
-        if is_kept_in(fd) || is_output(fd) => {
+        if is_intercepted(fd) || is_output(fd) => {
             on(fd, OnDescriptor::Write { bytes: &gather(parts, offset(count.into())?), at: None })
         }
     }

@@ -68,12 +68,12 @@ simulate! {
     unlinkat: (folder: c_int, path: *const c_char, flags: c_int) -> c_int, {
         if kernel::is_present() => at(folder, path, OnPath::Remove { is_directory: flags & libc::AT_REMOVEDIR != 0 })
     }
-    rename: (path: *const c_char, to: *const c_char) -> c_int, { if kernel::is_present() => moved(AT_FDCWD, path, AT_FDCWD, to, 0) }
+    rename: (path: *const c_char, to: *const c_char) -> c_int, { if kernel::is_present() => rename_at(AT_FDCWD, path, AT_FDCWD, to, 0) }
     renameat: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char) -> c_int, {
-        if kernel::is_present() => moved(folder, path, into, to, 0)
+        if kernel::is_present() => rename_at(folder, path, into, to, 0)
     }
     renameat2: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char, flags: c_uint) -> c_int, {
-        if kernel::is_present() => moved(folder, path, into, to, flags)
+        if kernel::is_present() => rename_at(folder, path, into, to, flags)
     }
     chmod: (path: *const c_char, mode: mode_t) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch) }
     truncate | truncate64: (path: *const c_char, len: off_t) -> c_int, {
@@ -139,7 +139,7 @@ unsafe fn at(folder: c_int, path: *const c_char, call: OnPath<'_>) -> Result<usi
 
 /// # Safety
 /// The paths must be strings.
-unsafe fn moved(
+unsafe fn rename_at(
     folder: c_int,
     path: *const c_char,
     into: c_int,

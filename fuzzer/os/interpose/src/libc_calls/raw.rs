@@ -51,7 +51,7 @@ unsafe fn by_number(here: &Here, number: c_long, all: [c_long; 6]) -> Option<c_l
         }
         // Unlike libc's function, the system call returns the size of the mask.
         if number == libc::SYS_sched_getaffinity {
-            if kernel::has_former_libc() {
+            if kernel::has_legacy_libc() {
                 return None;
             }
             libc::sched_getaffinity(all[0] as _, all[1] as _, all[2] as _);

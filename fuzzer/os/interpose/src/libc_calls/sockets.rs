@@ -17,17 +17,17 @@ simulate! {
         if is_node() => has_kernel("socket", "a socket").and_then(|()| ask(Call::NewSocket { domain, kind, protocol }))
     }
     bind: (fd: c_int, at: *const c_void, length: socklen_t) -> c_int, {
-        if is_kept_in(fd) => on(fd, OnSocket::Bind(address(bytes(at, length as usize))?))
+        if is_intercepted(fd) => on(fd, OnSocket::Bind(address(bytes(at, length as usize))?))
     }
-    listen: (fd: c_int, backlog: c_int) -> c_int, { if is_kept_in(fd) => on(fd, OnSocket::Listen) }
+    listen: (fd: c_int, backlog: c_int) -> c_int, { if is_intercepted(fd) => on(fd, OnSocket::Listen) }
     accept: (fd: c_int, out: *mut c_void, length: *mut socklen_t) -> c_int, {
-        if is_kept_in(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags: 0 }))
+        if is_intercepted(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags: 0 }))
     }
     accept4: (fd: c_int, out: *mut c_void, length: *mut socklen_t, flags: c_int) -> c_int, {
-        if is_kept_in(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags }))
+        if is_intercepted(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags }))
     }
     connect: (fd: c_int, to: *const c_void, length: socklen_t) -> c_int, {
-        if is_kept_in(fd) => on(fd, OnSocket::Connect(address(bytes(to, length as usize))?))
+        if is_intercepted(fd) => on(fd, OnSocket::Connect(address(bytes(to, length as usize))?))
     }
     getsockname: (fd: c_int, out: *mut c_void, length: *mut socklen_t) -> c_int, {
         if is_simulated(fd) => with_address(out, length, |local| on(fd, OnSocket::Local(local)))
@@ -47,17 +47,17 @@ simulate! {
             Ok(0)
         }
     }
-    shutdown: (fd: c_int, how: c_int) -> c_int, { if is_kept_in(fd) => on(fd, OnSocket::Shutdown(how)) }
+    shutdown: (fd: c_int, how: c_int) -> c_int, { if is_intercepted(fd) => on(fd, OnSocket::Shutdown(how)) }
     send: (fd: c_int, from: *const c_void, count: size_t, flags: c_int) -> ssize_t, {
-        if is_kept_in(fd) => send_to(fd, bytes(from, count), &[], flags)
+        if is_intercepted(fd) => send_to(fd, bytes(from, count), &[], flags)
     }
     sendto: (
         fd: c_int, from: *const c_void, count: size_t, flags: c_int, to: *const c_void, length: socklen_t
     ) -> ssize_t, {
-        if is_kept_in(fd) => send_to(fd, bytes(from, count), bytes(to, length as usize), flags)
+        if is_intercepted(fd) => send_to(fd, bytes(from, count), bytes(to, length as usize), flags)
     }
     sendmsg: (fd: c_int, message: *const msghdr, flags: c_int) -> ssize_t, {
-        if is_kept_in(fd) => {
+        if is_intercepted(fd) => {
             let message = &*message;
             if message.msg_controllen > 0 {
                 return Err(Error::Unsupported("control messages"));
@@ -67,17 +67,17 @@ simulate! {
         }
     }
     recv: (fd: c_int, out: *mut c_void, count: size_t, flags: c_int) -> ssize_t, {
-        if is_kept_in(fd) => on(fd, OnSocket::Receive { out: room(out, count), from: &mut None, flags })
+        if is_intercepted(fd) => on(fd, OnSocket::Receive { out: room(out, count), from: &mut None, flags })
     }
     recvfrom: (
         fd: c_int, out: *mut c_void, count: size_t, flags: c_int, name: *mut c_void, length: *mut socklen_t
     ) -> ssize_t, {
-        if is_kept_in(fd) => {
+        if is_intercepted(fd) => {
             with_address(name, length, |from| on(fd, OnSocket::Receive { out: room(out, count), from, flags }))
         }
     }
     recvmsg: (fd: c_int, message: *mut msghdr, flags: c_int) -> ssize_t, {
-        if is_kept_in(fd) => {
+        if is_intercepted(fd) => {
             let message = &mut *message;
             message.msg_controllen = 0;
             message.msg_flags = 0;
@@ -92,10 +92,10 @@ simulate! {
         }
     }
     sendmmsg: (fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int) -> c_int, {
-        if is_kept_in(fd) => Err(Error::Unsupported("batches of datagrams"))
+        if is_intercepted(fd) => Err(Error::Unsupported("batches of datagrams"))
     }
     recvmmsg: (fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int, timeout: *mut c_void) -> c_int, {
-        if is_kept_in(fd) => Err(Error::Unsupported("batches of datagrams"))
+        if is_intercepted(fd) => Err(Error::Unsupported("batches of datagrams"))
     }
 
     // Libc opens sockets of its own for these.
@@ -149,7 +149,7 @@ fn has_kernel(function: &'static str, call: &'static str) -> Result<(), Error> {
 }
 
 /// Whether calls on this descriptor must not reach Linux: it is simulated, or a real IP socket in a node's hands.
-pub(super) fn is_kept_in(fd: c_int) -> bool {
+pub(super) fn is_intercepted(fd: c_int) -> bool {
     let is_internet = || {
         let mut domain = 0;
         let mut length = size_of::<c_int>() as socklen_t;

@@ -35,7 +35,7 @@ replace! {
         }
         match kernel::current(Arc::clone) {
             // SAFETY: these are the caller's arguments.
-            Some(kernel) if is_of_rust(start) => unsafe { spawn(&kernel, id, attributes, start, argument) },
+            Some(kernel) if is_rust_thread(start) => unsafe { spawn(&kernel, id, attributes, start, argument) },
             _ => refused("pthread_create", "thread::spawn", "threads of C code"),
         }
     };
@@ -93,14 +93,14 @@ replace! {
         pause(here, duration(unsafe { time.read() }))
     };
     fn usleep(microseconds: c_uint) -> c_int, |here, next| {
-        if !here.is_inside() || crate::kernel::has_former_libc() {
+        if !here.is_inside() || crate::kernel::has_legacy_libc() {
             return next();
         }
         note(Kind::Sleep, "usleep", "usleep");
         pause(here, Duration::from_micros(microseconds.into()))
     };
     fn sleep(seconds: c_uint) -> c_uint, |here, next| {
-        if !here.is_inside() || crate::kernel::has_former_libc() {
+        if !here.is_inside() || crate::kernel::has_legacy_libc() {
             return next();
         }
         note(Kind::Sleep, "sleep", "sleep");
@@ -136,10 +136,10 @@ fn refused(function: &'static str, call: &'static str, what: &str) -> c_int {
 }
 
 /// Whether Rust's standard library starts this thread. Threads of C code block inside libc, where we could not switch to another thread.
-fn is_of_rust(start: Start) -> bool {
+fn is_rust_thread(start: Start) -> bool {
     static RUST: OnceLock<usize> = OnceLock::new();
     let find = || {
-        crate::aside(|| ());
+        crate::on_scratch_thread(|| ());
         LAST_START.get()
     };
     outside(|| *RUST.get_or_init(find)) == start as usize
@@ -161,7 +161,7 @@ unsafe fn spawn(
         // SAFETY: `spawn` has given this box away.
         let (turn, kernel, start, argument) = *unsafe { Box::from_raw(held.cast::<Held>()) };
         let mut result = ptr::null_mut();
-        turn.live(kernel, &mut || result = start(argument));
+        turn.thread_main(kernel, &mut || result = start(argument));
         result
     }
     let is_fiber = crate::snapshots::is_inside();
@@ -180,7 +180,9 @@ unsafe fn spawn(
         if error != 0 {
             drop(Box::from_raw(held));
             let cause = std::io::Error::from_raw_os_error(error);
-            kernel::current(|kernel| kernel.lacks(format!("cannot start a thread for a node: {cause}")));
+            kernel::current(|kernel| {
+                kernel.report_shortage(format!("cannot start a thread for a node: {cause}"));
+            });
             return error;
         }
         let thread = Thread { id: id.read() as usize, turn };
@@ -256,12 +258,12 @@ pub(super) unsafe fn futex(
 ///
 /// # Safety
 /// The word must be valid.
-unsafe fn has_changed(word: *mut u32, value: u32, is_patient: bool) -> bool {
+unsafe fn has_changed(word: *mut u32, value: u32, may_wait: bool) -> bool {
     const MOMENT: timespec = timespec { tv_sec: 0, tv_nsec: 100_000_000 };
     let mut found = std::mem::MaybeUninit::uninit();
     // SAFETY: `dladdr` only compares the address, and the futex call only reads the word and the time.
     unsafe {
-        if is_patient && libc::dladdr(word.cast(), found.as_mut_ptr()) != 0 {
+        if may_wait && libc::dladdr(word.cast(), found.as_mut_ptr()) != 0 {
             let wait = libc::FUTEX_WAIT | libc::FUTEX_PRIVATE_FLAG;
             let waited =
                 outside(|| libc::syscall(libc::SYS_futex, word, wait, value, ptr::from_ref(&MOMENT)));

@@ -32,7 +32,7 @@ impl Frame {
         last.and_then(|part| part.split('<').next()).unwrap_or(&self.name)
     }
 
-    pub(super) fn told(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         self.place.clone().unwrap_or_else(|| self.name.clone())
     }
 }

@@ -67,7 +67,7 @@ impl Kind {
 
 /// The calls of one function that nodes made from one source location.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Asked {
+pub struct RecordedCall {
     /// The kind.
     pub kind: Kind,
     /// The function's familiar name, such as `SystemTime::now`; `HashMap` if the call seeded a hash map.
@@ -80,11 +80,11 @@ pub struct Asked {
     /// The number of recorded calls.
     pub count: u64,
     /// Whether recording hit its limit, so that there may have been more calls.
-    pub is_often: bool,
+    pub is_truncated: bool,
 }
 
 /// A function of libc, and the return addresses above it.
-type Way = (&'static str, Vec<usize>);
+type CallStack = (&'static str, Vec<usize>);
 
 /// The calls that had the same stack.
 struct Calls {
@@ -98,41 +98,41 @@ struct Calls {
 
 /// A recording in progress.
 #[derive(Default)]
-pub(crate) struct Notes {
+pub(crate) struct Recording {
     counts: BTreeMap<&'static str, u64>,
-    ways: BTreeMap<Way, Calls>,
+    by_stack: BTreeMap<CallStack, Calls>,
     calls: u64,
 }
 
 thread_local! {
-    /// Separate from `NOTES`, whose first use allocates: an allocator may itself call a replaced function.
+    /// Separate from `RECORDING`, whose first use allocates: an allocator may itself call a replaced function.
     static IS_ON: Cell<bool> = const { Cell::new(false) };
-    static NOTES: RefCell<Option<Notes>> = const { RefCell::new(None) };
+    static RECORDING: RefCell<Option<Recording>> = const { RefCell::new(None) };
 }
 
 /// Records what nodes ask for in this thread and its executions, until [`recorded`].
 pub fn record() {
-    swap(Some(Notes::default()));
+    swap(Some(Recording::default()));
 }
 
 /// Replaces this thread's recording.
-pub(crate) fn swap(notes: Option<Notes>) -> Option<Notes> {
-    let is_needed = IS_ON.replace(notes.is_some()) || notes.is_some();
-    if is_needed { NOTES.replace(notes) } else { None }
+pub(crate) fn swap(recording: Option<Recording>) -> Option<Recording> {
+    let is_needed = IS_ON.replace(recording.is_some()) || recording.is_some();
+    if is_needed { RECORDING.replace(recording) } else { None }
 }
 
 /// The calls since [`record`], the latest first.
-pub fn recorded() -> Vec<Asked> {
-    let notes = swap(None).unwrap_or_default();
-    let mut ways: Vec<_> = notes.ways.into_iter().collect();
-    ways.sort_by_key(|(_, calls)| std::cmp::Reverse(calls.last));
-    let mut all: Vec<Asked> = Vec::new();
-    for ((function, _), Calls { kind, call, count, stack, .. }) in ways {
-        let is_often = notes.counts.get(function).is_some_and(|count| *count > CALLS_MAX);
-        let asked = Asked { count, is_often, ..told(kind, function, call, stack) };
-        match all.iter_mut().find(|known| (&known.call, &known.place) == (&asked.call, &asked.place)) {
+pub fn recorded() -> Vec<RecordedCall> {
+    let recording = swap(None).unwrap_or_default();
+    let mut by_stack: Vec<_> = recording.by_stack.into_iter().collect();
+    by_stack.sort_by_key(|(_, calls)| std::cmp::Reverse(calls.last));
+    let mut all: Vec<RecordedCall> = Vec::new();
+    for ((function, _), Calls { kind, call, count, stack, .. }) in by_stack {
+        let is_truncated = recording.counts.get(function).is_some_and(|count| *count > CALLS_MAX);
+        let found = RecordedCall { count, is_truncated, ..describe(kind, function, call, stack) };
+        match all.iter_mut().find(|known| (&known.call, &known.place) == (&found.call, &found.place)) {
             Some(known) => known.count += count,
-            None => all.push(asked),
+            None => all.push(found),
         }
     }
     all
@@ -148,22 +148,22 @@ pub(crate) fn is_on() -> bool {
 #[cold]
 pub(crate) fn add(kind: Kind, function: &'static str, call: &'static str) {
     // Calls made while recording are not the node's.
-    outside(|| NOTES.with_borrow_mut(|notes| write_down(notes.as_mut(), kind, function, call)));
+    outside(|| RECORDING.with_borrow_mut(|recording| count_call(recording.as_mut(), kind, function, call)));
 }
 
-fn write_down(notes: Option<&mut Notes>, kind: Kind, function: &'static str, call: &'static str) {
-    let Some(notes) = notes else { return };
-    notes.calls += 1;
-    let count = notes.counts.entry(function).or_default();
+fn count_call(recording: Option<&mut Recording>, kind: Kind, function: &'static str, call: &'static str) {
+    let Some(recording) = recording else { return };
+    recording.calls += 1;
+    let count = recording.counts.entry(function).or_default();
     *count += 1;
     if *count > CALLS_MAX {
         return;
     }
     let stack = Stack::capture();
-    let way = (function, stack.addresses());
-    let calls = notes.ways.entry(way).or_insert(Calls { kind, call, count: 0, last: 0, stack });
+    let key = (function, stack.addresses());
+    let calls = recording.by_stack.entry(key).or_insert(Calls { kind, call, count: 0, last: 0, stack });
     calls.count += 1;
-    calls.last = notes.calls;
+    calls.last = recording.calls;
 }
 
 /// The functions from the one that called libc outwards to the node's own.
@@ -179,7 +179,7 @@ fn frames(stack: Stack, function: &str) -> Vec<Frame> {
     frames.take_while(|frame| !is_misrule(frame)).collect()
 }
 
-fn told(kind: Kind, function: &str, call: &str, stack: Stack) -> Asked {
+fn describe(kind: Kind, function: &str, call: &str, stack: Stack) -> RecordedCall {
     let frames = frames(stack, function);
     let is_source = |frame: &Frame| SOURCES.contains(&frame.package());
     let sources = frames.iter().take_while(|frame| is_source(frame)).count();
@@ -191,18 +191,18 @@ fn told(kind: Kind, function: &str, call: &str, stack: Stack) -> Asked {
         Some(frame) => format!("{}::{}", frame.package(), frame.function()),
         None => call.to_owned(),
     };
-    let mut callers = frames[sources..].iter().filter(|frame| !is_source(frame)).map(Frame::told);
+    let mut callers = frames[sources..].iter().filter(|frame| !is_source(frame)).map(Frame::describe);
     let place = callers.next().unwrap_or_else(|| UNKNOWN_PLACE.to_owned());
-    Asked { kind, call, place, callers: callers.collect(), count: 1, is_often: false }
+    RecordedCall { kind, call, place, callers: callers.collect(), count: 1, is_truncated: false }
 }
 
 /// Describes the caller of a libc function: its location, and the nearest outer frame in another crate.
 pub(crate) fn caller(function: &str) -> String {
-    const PASSES_ON: [&str; 6] = ["libc", "mio", "socket2", "tokio", "rustix", "misrule_tokio"];
+    const WRAPPERS: [&str; 6] = ["libc", "mio", "socket2", "tokio", "rustix", "misrule_tokio"];
     let frames = outside(|| frames(Stack::capture(), function));
     let is_own = |frame: &&Frame| {
         let package = frame.package();
-        let is_known = SOURCES.contains(&package) || PASSES_ON.contains(&package);
+        let is_known = SOURCES.contains(&package) || WRAPPERS.contains(&package);
         frame.place.as_ref().map_or(!is_known && frame.name.contains("::"), |place| {
             place.contains(".rs:") && (!is_known || place.contains("/tests/"))
         })
@@ -212,10 +212,10 @@ pub(crate) fn caller(function: &str) -> String {
         return UNKNOWN_CALLER.to_owned();
     };
     match own.find(|frame| frame.package() != first.package()) {
-        Some(above) if !above.told().contains("misrule") && above.package() != "kernel" => {
-            format!("{} (called by {})", first.told(), above.told())
+        Some(above) if !above.describe().contains("misrule") && above.package() != "kernel" => {
+            format!("{} (called by {})", first.describe(), above.describe())
         }
-        _ => first.told(),
+        _ => first.describe(),
     }
 }
 

@@ -2,7 +2,7 @@
 //! so each execution would draw differently.
 
 use super::layout::{Memory, WORD};
-use crate::{IS_ACTIVE, aside, outside};
+use crate::{IS_ACTIVE, on_scratch_thread, outside};
 use futures_util::__private::async_await::shuffle;
 use std::cell::Cell;
 use std::sync::OnceLock;
@@ -22,7 +22,10 @@ fn draw() {
 /// Seeds this thread's generator, if it can be found.
 pub(super) fn seed(seed: u64) {
     static DISTANCE: OnceLock<Option<isize>> = OnceLock::new();
-    let twice = || aside(find)?.filter(|distance| IS_ACTIVE && aside(find) == Some(Some(*distance)));
+    let twice = || {
+        on_scratch_thread(find)?
+            .filter(|distance| IS_ACTIVE && on_scratch_thread(find) == Some(Some(*distance)))
+    };
     if let Some(distance) = outside(|| *DISTANCE.get_or_init(twice)) {
         // The first draw initializes it.
         draw();

@@ -1,7 +1,7 @@
 //! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong address cannot crash the process.
 
 use super::{Closure, Runtime, Task, pick_task};
-use crate::{IS_ACTIVE, aside, outside};
+use crate::{IS_ACTIVE, on_scratch_thread, outside};
 use std::collections::VecDeque;
 use std::fs::File;
 use std::hint::black_box;
@@ -34,7 +34,7 @@ pub(super) struct Path {
 
 pub(super) fn found() -> Option<Layout> {
     static FOUND: OnceLock<Option<Layout>> = OnceLock::new();
-    outside(|| *FOUND.get_or_init(|| if IS_ACTIVE { aside(find)? } else { None }))
+    outside(|| *FOUND.get_or_init(|| if IS_ACTIVE { on_scratch_thread(find)? } else { None }))
 }
 
 fn find() -> Option<Layout> {

@@ -16,7 +16,7 @@
 //!
 //! An image lacks other threads, descriptors, and memory that the server maps itself. A lock that another thread
 //! held at the fork stays held. So the child may crash, stall, or answer wrongly. The first two are a
-//! [`Trouble`]. Against the third, a caller must check each answer that matters without snapshots.
+//! [`ProcessError`]. Against the third, a caller must check each answer that matters without snapshots.
 
 #[cfg_attr(
     not(all(
@@ -62,7 +62,7 @@ pub struct Call {
 
 /// Why there is no answer. The child is gone, and all its images with it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum ProcessError {
     /// This is not Linux with glibc as a shared library.
     Platform,
     /// The program's allocator does not get its memory from libc's `malloc`.
@@ -75,23 +75,23 @@ pub enum Trouble {
     Memory,
     /// The child panicked, or a signal ended it.
     Crashed,
-    /// It has not called [`beat`] for two seconds.
+    /// It has not called [`heartbeat`] for two seconds.
     Stalled,
     /// The caller did not want to wait any longer.
     Canceled,
 }
 
-impl fmt::Display for Trouble {
+impl fmt::Display for ProcessError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Platform => f.write_str("they need Linux with glibc"),
+            Self::Platform => f.write_str("the snapshot process needs Linux with glibc"),
             Self::Allocator => f.write_str("the program's global allocator does not use `malloc`"),
-            Self::Thread => f.write_str("a thread starts that they cannot hold"),
-            Self::System(cause) => write!(f, "their process cannot start: {cause}"),
-            Self::Memory => f.write_str("their process runs out of memory; raise `--memory`"),
-            Self::Crashed => f.write_str("their process keeps crashing"),
-            Self::Stalled => f.write_str("their process keeps stalling"),
-            Self::Canceled => f.write_str("their process was stopped"),
+            Self::Thread => f.write_str("the target starts a thread that a snapshot cannot hold"),
+            Self::System(cause) => write!(f, "the snapshot process cannot start: {cause}"),
+            Self::Memory => f.write_str("the snapshot process runs out of memory; raise `--memory`"),
+            Self::Crashed => f.write_str("the snapshot process keeps crashing"),
+            Self::Stalled => f.write_str("the snapshot process keeps stalling"),
+            Self::Canceled => f.write_str("the snapshot process was stopped"),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The same items for platforms that have no snapshots.
 
-use super::{Call, Image, Server, Trouble};
+use super::{Call, Image, ProcessError, Server};
 use std::time::Duration;
 
 /// A child that holds images. None can start here.
@@ -9,14 +9,14 @@ pub enum Process {}
 impl Process {
     /// # Errors
     /// Always.
-    pub fn start<'a>(_: &(dyn Fn() -> Server<'a> + Sync)) -> Result<Self, Trouble> {
-        Err(Trouble::Platform)
+    pub fn start<'a>(_: &(dyn Fn() -> Server<'a> + Sync)) -> Result<Self, ProcessError> {
+        Err(ProcessError::Platform)
     }
 
     /// # Errors
     /// There is no process to call.
-    pub fn call(&mut self, _: Call, _: &[u8], _: &dyn Fn() -> bool) -> Result<&[u8], Trouble> {
-        Err(Trouble::Platform)
+    pub fn call(&mut self, _: Call, _: &[u8], _: &dyn Fn() -> bool) -> Result<&[u8], ProcessError> {
+        Err(ProcessError::Platform)
     }
 
     /// There is no image to drop.
@@ -34,7 +34,7 @@ pub fn is_inside() -> bool {
 }
 
 /// Does nothing, since no parent is watching.
-pub fn beat() {}
+pub fn heartbeat() {}
 
 /// Always zero, since there is no child.
 pub fn cpu_time() -> Duration {

@@ -2,7 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of a test")]
 
-use misrule_interpose::snapshots::{Call, Image, Process, Trouble, beat, cpu_time, is_inside};
+use misrule_interpose::snapshots::{Call, Image, Process, ProcessError, cpu_time, heartbeat, is_inside};
 use std::cell::RefCell;
 use std::hash::{BuildHasher, DefaultHasher, Hash, Hasher, RandomState};
 use std::io::Read;
@@ -50,7 +50,12 @@ impl Keeper {
     }
 }
 
-fn call(process: &mut Process, from: u64, keep: Option<u64>, request: &[u8]) -> Result<Vec<u8>, Trouble> {
+fn call(
+    process: &mut Process,
+    from: u64,
+    keep: Option<u64>,
+    request: &[u8],
+) -> Result<Vec<u8>, ProcessError> {
     let call = Call { from: Image(from), is_new_thread: false, keep: keep.map(Image) };
     process.call(call, request, &|| false).map(<[u8]>::to_vec)
 }
@@ -121,27 +126,27 @@ fn what_ends_the_child_is_a_trouble() {
         if depth == u64::MAX { Vec::new() } else { [overflow(depth + 1), vec![frame[7] as u8]].concat() }
     }
     type Server = fn(&[u8]) -> Vec<u8>;
-    let servers: [(Server, Trouble); 6] = [
-        (|_| std::hint::black_box(Vec::with_capacity(1 << 31)), Trouble::Memory),
-        (|_| std::process::abort(), Trouble::Crashed),
-        (|_| std::panic::resume_unwind(Box::new(())), Trouble::Crashed),
-        (|_| overflow(0), Trouble::Crashed),
-        (|_| std::thread::scope(|scope| scope.spawn(Vec::new).join().unwrap()), Trouble::Thread),
+    let servers: [(Server, ProcessError); 6] = [
+        (|_| std::hint::black_box(Vec::with_capacity(1 << 31)), ProcessError::Memory),
+        (|_| std::process::abort(), ProcessError::Crashed),
+        (|_| std::panic::resume_unwind(Box::new(())), ProcessError::Crashed),
+        (|_| overflow(0), ProcessError::Crashed),
+        (|_| std::thread::scope(|scope| scope.spawn(Vec::new).join().unwrap()), ProcessError::Thread),
         (
             |_| {
                 std::iter::repeat(0)
-                    .inspect(|_| beat())
+                    .inspect(|_| heartbeat())
                     .skip_while(|it| std::hint::black_box(*it) == 0)
                     .collect()
             },
-            Trouble::Canceled,
+            ProcessError::Canceled,
         ),
     ];
-    for (server, trouble) in servers {
+    for (server, cause) in servers {
         let mut process = start(server);
-        let gives_up = || trouble == Trouble::Canceled;
+        let is_canceled = || cause == ProcessError::Canceled;
         let first = Call { from: Image::FIRST, is_new_thread: false, keep: None };
-        assert_eq!(process.call(first, &[], &gives_up), Err(trouble.clone()));
+        assert_eq!(process.call(first, &[], &is_canceled), Err(cause.clone()));
         assert!(call(&mut process, 0, None, &[]).is_err());
     }
 }
@@ -153,7 +158,7 @@ fn a_lock_that_was_held_at_the_fork_stalls_only_the_child() {
     let held = LOCK.lock().unwrap();
     let mut process = start(|_| LOCK.lock().unwrap().clone());
     drop(held);
-    assert_eq!(call(&mut process, 0, None, &[]), Err(Trouble::Stalled));
+    assert_eq!(call(&mut process, 0, None, &[]), Err(ProcessError::Stalled));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::clock::SCRATCH;
 use super::sys::{Registers, SignalInfo, number, with_arguments};
 use super::thread::{Awaited, Id, Next, State};
 use super::timeouts::Unit;
-use super::tracer::{Notice, Signals, Source, Tracer};
+use super::tracer::{Signals, TimerId, TimerSignal, Tracer};
 use libc::{EINVAL, c_int};
 use std::io;
 use std::time::Duration;
@@ -14,7 +14,7 @@ const SHORTEST: Duration = Duration::from_millis(1);
 
 /// The arguments of a call that sets or reads a timer.
 struct Access {
-    source: Source,
+    source: TimerId,
     unit: Unit,
     is_absolute: bool,
     /// The addresses of the new and the old setting, or 0.
@@ -26,15 +26,15 @@ impl Access {
     fn of(call: &Registers) -> Option<Self> {
         let Registers { rdi, rsi, rdx, r10, .. } = *call;
         let (source, new, old) = match number(call) {
-            libc::SYS_setitimer => (Source::Alarm, rsi, rdx),
-            libc::SYS_getitimer => (Source::Alarm, 0, rsi),
-            libc::SYS_timerfd_settime => (Source::File(rdi as c_int), rdx, r10),
-            libc::SYS_timerfd_gettime => (Source::File(rdi as c_int), 0, rsi),
-            libc::SYS_timer_settime => (Source::Posix(rdi as c_int), rdx, r10),
-            libc::SYS_timer_gettime => (Source::Posix(rdi as c_int), 0, rsi),
+            libc::SYS_setitimer => (TimerId::Alarm, rsi, rdx),
+            libc::SYS_getitimer => (TimerId::Alarm, 0, rsi),
+            libc::SYS_timerfd_settime => (TimerId::File(rdi as c_int), rdx, r10),
+            libc::SYS_timerfd_gettime => (TimerId::File(rdi as c_int), 0, rsi),
+            libc::SYS_timer_settime => (TimerId::Posix(rdi as c_int), rdx, r10),
+            libc::SYS_timer_gettime => (TimerId::Posix(rdi as c_int), 0, rsi),
             _ => return None,
         };
-        let is_alarm = source == Source::Alarm;
+        let is_alarm = source == TimerId::Alarm;
         let unit = if is_alarm { Unit::Microseconds } else { Unit::Nanoseconds };
         Some(Self {
             source,
@@ -54,7 +54,7 @@ impl Tracer {
             libc::SYS_alarm => {
                 let seconds = Duration::from_secs((call.rdi as u32).into());
                 let deadline = (!seconds.is_zero()).then(|| self.clock.now() + seconds);
-                let (left, _) = self.replace_timer(id, Source::Alarm, Some((deadline, Duration::ZERO)));
+                let (left, _) = self.replace_timer(id, TimerId::Alarm, Some((deadline, Duration::ZERO)));
                 left.as_nanos().div_ceil(1_000_000_000) as i64
             }
             // Timers of CPU time are for profilers, and never fire.
@@ -66,9 +66,9 @@ impl Tracer {
             libc::SYS_timer_create => self.create_timer(id).map_or(-i64::from(libc::EFAULT), |()| 0),
             libc::SYS_timer_delete => {
                 let process = self.process_of(id);
-                process.timers.remove(&Source::Posix(call.rdi as c_int));
+                process.timers.remove(&TimerId::Posix(call.rdi as c_int));
                 process
-                    .notices
+                    .timer_signals
                     .get_mut(call.rdi as u32 as usize)
                     .and_then(Option::take)
                     .map_or(-i64::from(EINVAL), |_| 0)
@@ -87,21 +87,21 @@ impl Tracer {
         let thread = self.thread(id);
         let Registers { rsi, rdx, .. } = thread.call;
         let tid = thread.tid;
-        let notices = &mut self.process_of(id).notices;
-        let own = notices.iter().position(Option::is_none).unwrap_or(notices.len());
-        let mut notice = Notice { signal: libc::SIGALRM, value: own as u64, thread: None };
+        let timer_signals = &mut self.process_of(id).timer_signals;
+        let own = timer_signals.iter().position(Option::is_none).unwrap_or(timer_signals.len());
+        let mut timer_signal = TimerSignal { signal: libc::SIGALRM, value: own as u64, thread: None };
         if rsi != 0 {
             // A `sigevent`.
             let int = |offset| tid.read(rsi + offset).ok().map(c_int::from_le_bytes);
-            notice = Notice {
+            timer_signal = TimerSignal {
                 value: u64::from_le_bytes(tid.read(rsi).ok()?),
                 signal: if int(12)? == libc::SIGEV_NONE { 0 } else { int(8)? },
                 thread: (int(12)? == libc::SIGEV_THREAD_ID).then_some(int(16)?.cast_unsigned()),
             };
         }
         tid.write(rdx, &(own as u32).to_le_bytes()).ok()?;
-        notices.resize(notices.len().max(own + 1), None);
-        notices[own] = Some(notice);
+        timer_signals.resize(timer_signals.len().max(own + 1), None);
+        timer_signals[own] = Some(timer_signal);
         Some(())
     }
 
@@ -123,7 +123,7 @@ impl Tracer {
                 if is_absolute { self.clock.when(time) } else { self.clock.now().saturating_add(time) };
             setting = Some(((!time.is_zero()).then_some(deadline), period));
         }
-        if let (Source::File(_), Some(_)) = (source, setting) {
+        if let (TimerId::File(_), Some(_)) = (source, setting) {
             // Setting a timerfd discards its unread expirations.
             let read = with_arguments(
                 Registers { orig_rax: libc::SYS_read as u64, ..call },
@@ -134,15 +134,15 @@ impl Tracer {
             }
         }
         let (left, period) = self.replace_timer(id, source, setting);
-        let is_told = old == 0 || tid.write(old, &[unit.bytes(period), unit.bytes(left)].concat()).is_ok();
-        Ok(if is_told { 0 } else { -i64::from(libc::EFAULT) })
+        let is_written = old == 0 || tid.write(old, &[unit.bytes(period), unit.bytes(left)].concat()).is_ok();
+        Ok(if is_written { 0 } else { -i64::from(libc::EFAULT) })
     }
 
     /// A setting is a deadline, unless the timer is off, and a period. Returns the time that was left, and the old period.
     fn replace_timer(
         &mut self,
         id: Id,
-        source: Source,
+        source: TimerId,
         setting: Option<(Option<Duration>, Duration)>,
     ) -> (Duration, Duration) {
         let now = self.clock.now();
@@ -168,7 +168,7 @@ impl Tracer {
         };
         let timers = &mut self.process_of(id).timers;
         timers.retain(
-            |source, _| !matches!(source, Source::File(file) if closed.contains(&file.cast_unsigned())),
+            |source, _| !matches!(source, TimerId::File(file) if closed.contains(&file.cast_unsigned())),
         );
     }
 
@@ -180,7 +180,7 @@ impl Tracer {
             .min()
     }
 
-    pub(super) fn ring_alarms(&mut self, now: Duration) -> io::Result<()> {
+    pub(super) fn fire_alarms(&mut self, now: Duration) -> io::Result<()> {
         let mut expired = Vec::new();
         for (id, process) in &mut self.processes {
             process.timers.retain(|source, (deadline, period)| {
@@ -194,23 +194,26 @@ impl Tracer {
                 missed.is_some()
             });
         }
-        expired.into_iter().try_for_each(|(process, source, count)| self.ring(process, source, count))
+        expired.into_iter().try_for_each(|(process, source, count)| self.fire(process, source, count))
     }
 
-    fn ring(&mut self, id: Id, source: Source, count: u32) -> io::Result<()> {
-        self.stir();
+    fn fire(&mut self, id: Id, source: TimerId, count: u32) -> io::Result<()> {
+        self.notify_change();
         let process = &self.processes[&id];
         match source {
-            Source::Alarm => process.tid.kill(libc::SIGALRM),
-            Source::Posix(timer) => {
-                let Some(Some(notice)) = process.notices.get(timer.cast_unsigned() as usize) else {
+            TimerId::Alarm => process.tid.kill(libc::SIGALRM),
+            TimerId::Posix(timer) => {
+                let Some(Some(timer_signal)) = process.timer_signals.get(timer.cast_unsigned() as usize)
+                else {
                     return Ok(());
                 };
                 let thread =
-                    notice.thread.and_then(|thread| self.threads.get(&thread)).map(|thread| thread.tid);
-                process.tid.queue(thread, &SignalInfo::of_timer(notice.signal, timer, notice.value));
+                    timer_signal.thread.and_then(|thread| self.threads.get(&thread)).map(|thread| thread.tid);
+                process
+                    .tid
+                    .queue(thread, &SignalInfo::of_timer(timer_signal.signal, timer, timer_signal.value));
             }
-            Source::File(file) => {
+            TimerId::File(file) => {
                 let is_free = |state: State| match state {
                     State::Waiting(wait) => !matches!(wait.awaited, Awaited::Child(_)),
                     State::Ready(next) => matches!(next, Next::Call),

@@ -35,10 +35,10 @@ impl Tracer {
         let tid = thread.tid;
         let earlier = thread.earlier.take().filter(|(_, place)| *place == call.rsp).map(|(wait, _)| wait);
         let timeout = earlier.map_or_else(|| Timeout::of(tid, call, &self.clock), |wait| wait.timeout);
-        let result = self.make(id, &timeout.map_or(*call, |timeout| timeout.endless(*call)), true)?;
+        let result = self.make(id, &timeout.map_or(*call, |timeout| timeout.removed_from(*call)), true)?;
         if !is_interruption(result) {
             if let Some(timeout) = timeout {
-                timeout.tell_left(tid, self.clock.now());
+                timeout.write_remaining(tid, self.clock.now());
             }
             self.answer(id, result);
             return Ok(Some(result));
@@ -58,13 +58,13 @@ impl Tracer {
             if earlier.and_then(|wait| wait.poll).is_some_and(|poll| poll <= self.clock.now()) {
                 _ = rustix::event::poll(&mut [], POLL_INTERVAL.try_into().ok().as_ref());
             }
-            self.look_again(id);
+            self.retry_later(id);
         }
         Ok(None)
     }
 
     /// Makes a waiting thread retry its call after [`POLL_INTERVAL`].
-    pub(super) fn look_again(&mut self, id: Id) {
+    pub(super) fn retry_later(&mut self, id: Id) {
         let now = self.clock.now();
         if let State::Waiting(wait) = &mut self.thread(id).state {
             wait.poll = Some(now + POLL_INTERVAL);
@@ -74,19 +74,19 @@ impl Tracer {
     /// Wakes a paused thread whose pause is over.
     pub(super) fn end_pause(&mut self, id: Id) {
         let thread = self.thread(id);
-        if thread.habits.pauses >= BUSY.0 {
-            thread.habits.idleness = IDLENESS_MAX - BUSY.1 * POLL;
+        if thread.activity.pauses >= BUSY.0 {
+            thread.activity.idleness = IDLENESS_MAX - BUSY.1 * POLL;
         }
         self.wake(id);
     }
 
     /// Counts a call that may get nothing done. Returns false if the thread is paused instead of making it.
     pub(super) fn may_idle(&mut self, id: Id, idleness: u32) -> bool {
-        let Thread { habits, call, .. } = self.thread(id);
-        habits.has_polled |=
+        let Thread { activity, call, .. } = self.thread(id);
+        activity.has_polled |=
             !matches!(number(call), libc::SYS_clock_gettime | libc::SYS_gettimeofday | libc::SYS_time);
-        habits.idleness += idleness;
-        let may = habits.idleness <= IDLENESS_MAX;
+        activity.idleness += idleness;
+        let may = activity.idleness <= IDLENESS_MAX;
         if !may {
             self.pause(id, true);
         }
@@ -115,11 +115,11 @@ impl Tracer {
         let call = self.thread(id).call;
         match self.attempt(id, &call)? {
             // If the thread is now too idle, its next such call pauses it.
-            Some(result) if result == -i64::from(libc::EAGAIN) => self.thread(id).habits.idleness += POLL,
+            Some(result) if result == -i64::from(libc::EAGAIN) => self.thread(id).activity.idleness += POLL,
             Some(result) => {
                 self.record(id, &call, result);
-                self.thread(id).habits.idleness = 0;
-                self.stir();
+                self.thread(id).activity.idleness = 0;
+                self.notify_change();
             }
             None => {}
         }
@@ -128,6 +128,6 @@ impl Tracer {
 
     /// Pauses the thread if it has made too many calls without progress, and returns whether it did.
     pub(super) fn is_paused(&mut self, id: Id) -> bool {
-        self.thread(id).habits.idleness >= IDLENESS_MAX && !self.may_idle(id, POLL)
+        self.thread(id).activity.idleness >= IDLENESS_MAX && !self.may_idle(id, POLL)
     }
 }

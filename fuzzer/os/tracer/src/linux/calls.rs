@@ -2,7 +2,7 @@
 
 use super::attempt::POLL;
 use super::files::wants_all;
-use super::filter::ENTANGLING;
+use super::filter::PREVENTS_SNAPSHOT;
 use super::streams::Stream;
 use super::sys::{is_interruption, number};
 use super::thread::{Awaited, Id};
@@ -36,7 +36,7 @@ impl Tracer {
             libc::SYS_epoll_ctl => {
                 let file = self.file(tid, call.rdx);
                 self.streams.is_input_polled |= file == File::Own(Stream::Input);
-                self.stir();
+                self.notify_change();
                 self.pass(id);
             }
             libc::SYS_close
@@ -46,26 +46,29 @@ impl Tracer {
             | libc::SYS_shutdown => {
                 self.files.clear();
                 self.forget_timer_files(id);
-                self.stir();
+                self.notify_change();
                 self.pass(id);
             }
             libc::SYS_socketpair => self.pair_sockets(id)?,
-            other if matches!(other, libc::SYS_eventfd2 | libc::SYS_prctl) || ENTANGLING.contains(&other) => {
-                self.is_entangled = true;
+            other
+                if matches!(other, libc::SYS_eventfd2 | libc::SYS_prctl)
+                    || PREVENTS_SNAPSHOT.contains(&other) =>
+            {
+                self.has_side_effects = true;
                 self.pass(id);
             }
             libc::SYS_connect => {
                 let result = self.make(id, &call, false)?;
                 if result == 0 || result == -i64::from(libc::EINPROGRESS) || is_interruption(result) {
                     self.note(Inexact::Connect);
-                    self.is_entangled = true;
+                    self.has_side_effects = true;
                 }
                 if is_interruption(result) {
                     self.pause(id, true);
                 } else {
                     self.answer(id, result);
                 }
-                self.stir();
+                self.notify_change();
             }
             libc::SYS_clock_gettime if !self.may_idle(id, POLL) => {}
             libc::SYS_gettimeofday | libc::SYS_time if !self.may_idle(id, 1) => {}
@@ -74,7 +77,7 @@ impl Tracer {
                 self.exit(id)?;
             }
             libc::SYS_rt_sigaction => self.note_fault_handler(id),
-            _ if self.answer_chance(id)
+            _ if self.answer_nondeterministic(id)
                 || self.set_alarm(id)?
                 || self.call_with_ids(id)?
                 || self.is_paused(id) => {}
@@ -97,7 +100,7 @@ impl Tracer {
             _ if self.may_idle(id, POLL) => {
                 self.clock.advance_to(timeout.map_or(Duration::ZERO, |timeout| timeout.deadline));
                 self.answer(id, 0);
-                self.make_way(id);
+                self.yield_turn(id);
             }
             _ => {}
         }

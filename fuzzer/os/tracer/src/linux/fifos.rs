@@ -25,7 +25,7 @@ fn opened(tid: Tid, call: &Registers) -> Option<(PathBuf, bool)> {
 
 impl Tracer {
     /// The thread has blocked in this call, and will retry it. If it opens a named pipe whose other end is awaited too, the tracer opens both ends, so that both retries succeed.
-    pub(super) fn meet_at_fifo(&mut self, id: Id, call: &Registers) {
+    pub(super) fn wait_for_fifo(&mut self, id: Id, call: &Registers) {
         let Some((path, writes)) = opened(self.thread(id).tid, call) else { return };
         let Some(file) = fs::metadata(&path).ok().filter(|file| file.file_type().is_fifo()) else { return };
         let name = (file.dev(), file.ino());
@@ -47,7 +47,7 @@ impl Tracer {
         let Some(both_ends) = thread.fifo.take().and_then(|fifo| fifo.both_ends) else { return Ok(false) };
         self.attempt(id, &call)?;
         drop(both_ends);
-        self.stir();
+        self.notify_change();
         Ok(true)
     }
 }

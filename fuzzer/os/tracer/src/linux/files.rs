@@ -94,7 +94,7 @@ impl Tracer {
         let tid = thread.tid;
         match self.file(tid, call.rdi) {
             File::Own(Stream::Input) if self.streams.has_input() => {
-                self.thread(id).habits.idleness = 0;
+                self.thread(id).activity.idleness = 0;
                 self.pass(id);
             }
             File::Own(Stream::Input) if self.streams.does_input_block() && call.rdi == 0 && call.rdx > 0 => {
@@ -162,7 +162,7 @@ impl Tracer {
         };
         let written = before + result.max(0) as u64;
         let thread = self.thread(id);
-        thread.habits.idleness = if result < 0 { thread.habits.idleness + POLL } else { 0 };
+        thread.activity.idleness = if result < 0 { thread.activity.idleness + POLL } else { 0 };
         if result > 0 && rest(tid, &call, written).is_some() {
             thread.written = Some((written, call.rsp));
             self.ready(id, Next::Call);
@@ -171,7 +171,7 @@ impl Tracer {
         }
         if result >= 0 {
             self.record(id, &next, result);
-            self.stir();
+            self.notify_change();
         }
         Ok(())
     }

@@ -32,7 +32,7 @@ const STOPPED: &[c_long] = &[
 
 /// These calls stop too, and rule out an image: they change state outside the process, or state that an image does not keep.
 #[rustfmt::skip]
-pub(super) const ENTANGLING: &[c_long] = &[
+pub(super) const PREVENTS_SNAPSHOT: &[c_long] = &[
     libc::SYS_creat, libc::SYS_openat2, libc::SYS_truncate, libc::SYS_unlink, libc::SYS_unlinkat, libc::SYS_rename,
     libc::SYS_renameat, libc::SYS_renameat2, libc::SYS_mkdir, libc::SYS_mkdirat, libc::SYS_rmdir, libc::SYS_link,
     libc::SYS_linkat, libc::SYS_symlink, libc::SYS_symlinkat, libc::SYS_mknod, libc::SYS_mknodat, libc::SYS_bind,
@@ -43,7 +43,7 @@ pub(super) const ENTANGLING: &[c_long] = &[
 
 /// A handler never sees these calls, unless the first filter stops them: they concern only the process itself.
 #[rustfmt::skip]
-const FREE: &[c_long] = &[
+const PROCESS_LOCAL: &[c_long] = &[
     libc::SYS_brk, libc::SYS_munmap, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_madvise, libc::SYS_mincore,
     libc::SYS_membarrier, libc::SYS_get_mempolicy, libc::SYS_pkey_alloc, libc::SYS_pkey_free, libc::SYS_pkey_mprotect,
     libc::SYS_rt_sigaction, libc::SYS_rt_sigprocmask, libc::SYS_rt_sigreturn, libc::SYS_rt_sigpending, libc::SYS_sigaltstack,
@@ -106,14 +106,14 @@ fn verdicts() -> [[u8; 8]; 2] {
 
 /// Whether the tracer has rules for the call.
 pub(super) fn is_stopped(call: c_long) -> bool {
-    STOPPED.contains(&call) || FREE.contains(&call)
+    STOPPED.contains(&call) || PROCESS_LOCAL.contains(&call)
 }
 
-/// A second filter, which stops all calls but the [`FREE`] ones.
-pub(super) fn for_host(address: u64) -> Vec<u8> {
+/// A second filter, which stops all calls but the [`PROCESS_LOCAL`] ones.
+pub(super) fn for_handler(address: u64) -> Vec<u8> {
     let [stop, allow] = verdicts();
     let mut all = vec![load(0)];
-    all.extend(FREE.iter().flat_map(|call| [equals(*call as u32, 0, 1), allow]));
+    all.extend(PROCESS_LOCAL.iter().flat_map(|call| [equals(*call as u32, 0, 1), allow]));
     let is_anonymous = instruction(BPF_JMP | BPF_JSET, libc::MAP_ANONYMOUS as u32, 0, 1);
     all.extend([equals(libc::SYS_mmap as u32, 0, 3), load_argument(3), is_anonymous, allow, stop]);
     placed(all, address)
@@ -128,7 +128,7 @@ pub(super) fn program(address: u64) -> Vec<u8> {
         all.push(equals(call as u32, 0, test.len() as u8));
         all.extend(test);
     };
-    for call in STOPPED.iter().chain(ENTANGLING) {
+    for call in STOPPED.iter().chain(PREVENTS_SNAPSHOT) {
         add(*call, &[stop]);
     }
     for call in MISSING {

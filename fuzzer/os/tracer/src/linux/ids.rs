@@ -52,7 +52,7 @@ impl Tracer {
 
     fn real(&self, id: Id) -> Option<Tid> {
         match id {
-            CALLER if self.host.is_some() => None,
+            CALLER if self.handler.is_some() => None,
             CALLER => Some(Tid(std::process::id().cast_signed())),
             OUTER_GROUP => getpgid(Pid::from_raw(self.root.0)).ok().map(|group| Tid(group.as_raw_pid())),
             _ => self.ids.iter().find(|(_, known)| **known == id).map(|(tid, _)| *tid),
@@ -91,15 +91,16 @@ impl Tracer {
         let tid = thread.tid;
         let mut call = thread.call;
         if number(&call) == libc::SYS_set_tid_address {
-            thread.joined_at = call.rdi;
+            thread.clear_child_tid = call.rdi;
         }
-        self.is_entangled |= matches!(number(&call), libc::SYS_setsid | libc::SYS_setpgid | libc::SYS_fcntl);
+        self.has_side_effects |=
+            matches!(number(&call), libc::SYS_setsid | libc::SYS_setpgid | libc::SYS_fcntl);
         for place in places {
             // A negative ID names a process group.
             let given = *argument(&mut call, *place) as c_int;
             if let Some(real) = self.real(given.unsigned_abs()) {
                 *argument(&mut call, *place) = i64::from(real.0 * given.signum()) as u64;
-            } else if self.host.is_some() && given != 0 && SENDS.contains(&number(&call)) {
+            } else if self.handler.is_some() && given != 0 && SENDS.contains(&number(&call)) {
                 // A server knows no other process.
                 self.answer(id, -i64::from(libc::ESRCH));
                 return Ok(());
@@ -135,7 +136,7 @@ impl Tracer {
         let victims: Vec<Id> = threads.map(|thread| thread.process).collect();
         victims.into_iter().try_for_each(|process| self.await_end(process))?;
         self.signals = Signals::Unknown;
-        self.stir_if(|thread| number(&thread.call) != libc::SYS_wait4);
+        self.notify_change_if(|thread| number(&thread.call) != libc::SYS_wait4);
         Ok(())
     }
 
@@ -149,7 +150,7 @@ impl Tracer {
         if number(&call) != libc::SYS_readlink
             && flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0
         {
-            self.is_entangled |= !path.as_deref().is_some_and(is_harmless);
+            self.has_side_effects |= !path.as_deref().is_some_and(is_harmless);
         }
         let Some(path) = path.filter(|path| path.starts_with("/proc/") && path.len() < 256) else {
             self.pass(id);

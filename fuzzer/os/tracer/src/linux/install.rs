@@ -24,7 +24,7 @@ impl Tracer {
         let tid = self.thread(id).tid;
         let entry = tid.registers()?;
         if entry.cs != LONG_MODE {
-            return Err(io::Error::other("it is no 64-bit program"));
+            return Err(io::Error::other("it is not a 64-bit program"));
         }
         let first = tid.read(entry.rip)?;
         tid.patch(entry.rip, [0x0f, 0x05, 0, 0, 0, 0, 0, 0])?;
@@ -48,8 +48,8 @@ impl Tracer {
                 libc::SYS_seccomp,
                 &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, clock::FILTER],
             )?)?;
-            if self.host.is_some() {
-                tid.write(clock::SCRATCH, &filter::for_host(clock::SCRATCH))?;
+            if self.handler.is_some() {
+                tid.write(clock::SCRATCH, &filter::for_handler(clock::SCRATCH))?;
                 succeeded(self.inject(
                     id,
                     libc::SYS_seccomp,

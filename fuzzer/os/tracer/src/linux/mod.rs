@@ -6,44 +6,44 @@ mod addresses;
 mod alarms;
 mod attempt;
 mod calls;
-mod chance;
 mod clock;
-mod family;
 mod fifos;
 mod files;
 mod filter;
 mod futex;
-mod host;
-mod hosted;
+mod handler;
 mod ids;
 mod image;
 mod install;
 mod journal;
+mod lifecycle;
+mod nondeterminism;
+mod offer;
 mod running;
-mod seat;
+mod scheduler;
 mod signals;
 mod streams;
 mod sys;
 mod thread;
 mod timeouts;
 mod tracer;
-mod turns;
+mod tracer_thread;
 mod watch;
 
 pub use clock::Clock;
-pub use host::{Asked, Host, Memory, OnSignal, Outcome, Stopped};
-pub use seat::Series;
+pub use handler::{Memory, OnSignal, Outcome, StoppedThread, Syscall, SyscallHandler};
+pub use tracer_thread::Series;
 
 use crate::step::{Cause, Identity, Reading, Step, Stepped};
-use seat::{Order, Seat};
 use std::io;
 use std::process::Command;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
+use tracer_thread::{Request, TracerThread};
 
 /// The first step of a program.
 #[derive(Debug)]
-struct First {
+struct FirstStep {
     input: Vec<u8>,
     before: Reading,
     after: Reading,
@@ -51,23 +51,23 @@ struct First {
 }
 
 #[derive(Debug)]
-enum Age {
+enum Progress {
     New,
     /// A copy. Its state is already past the first step, which the caller has yet to request.
-    Ahead(Rc<First>),
+    Restored(Rc<FirstStep>),
     /// It has taken only this step.
-    Young(Rc<First>),
-    Old,
+    AfterFirstStep(Rc<FirstStep>),
+    Later,
 }
 
 /// A program on a simulated clock, with all processes that it starts. They run only in a step, and are killed when this is dropped.
 #[derive(Debug)]
 pub struct Traced {
     id: u32,
-    seat: Rc<Seat>,
+    tracer_thread: Rc<TracerThread>,
     clock: Clock,
     identity: Identity,
-    age: Age,
+    progress: Progress,
 }
 
 impl Traced {
@@ -87,11 +87,14 @@ impl Traced {
         command: Command,
         clock: &Clock,
         identity: Identity,
-        host: Option<Arc<Mutex<dyn Host>>>,
+        handler: Option<Arc<Mutex<dyn SyscallHandler>>>,
     ) -> io::Result<Self> {
-        let seat = Rc::new(Seat::new()?);
-        let id = seat.order(Order::Start(command.into(), clock.clone(), identity, host))?.0.cast_unsigned();
-        Ok(Self { id, seat, clock: clock.clone(), identity, age: Age::New })
+        let tracer_thread = Rc::new(TracerThread::new()?);
+        let id = tracer_thread
+            .request(Request::Start(command.into(), clock.clone(), identity, handler))?
+            .0
+            .cast_unsigned();
+        Ok(Self { id, tracer_thread, clock: clock.clone(), identity, progress: Progress::New })
     }
 
     /// The real ID of its first process.
@@ -99,21 +102,21 @@ impl Traced {
         self.id
     }
 
-    /// Runs the program until all its threads are blocked. During a long step, this polls `is_called_off`.
+    /// Runs the program until all its threads are blocked. During a long step, this polls `is_canceled`.
     ///
     /// # Errors
     /// The tracer has lost track of the program, for example because the machine ran out of a resource. No step can follow.
     ///
     /// # Panics
     /// If this is the first step of a [copy](Image::start), and differs from the original's first step.
-    pub fn step(&mut self, step: Step, is_called_off: &dyn Fn() -> bool) -> io::Result<Stepped> {
+    pub fn step(&mut self, step: Step, is_canceled: &dyn Fn() -> bool) -> io::Result<Stepped> {
         let before = self.clock.reading();
         let input = match &step {
             Step { cause: Cause::Input(input), order: None, hold: None, .. } => Some(input),
             _ => None,
         };
-        match (std::mem::replace(&mut self.age, Age::Old), input) {
-            (Age::Ahead(first), _) => {
+        match (std::mem::replace(&mut self.progress, Progress::Later), input) {
+            (Progress::Restored(first), _) => {
                 assert_eq!(
                     (input, before),
                     (Some(&first.input), first.before),
@@ -122,25 +125,26 @@ impl Traced {
                 self.clock.set(first.after);
                 Ok(first.stepped.clone())
             }
-            (Age::New, Some(input)) => {
+            (Progress::New, Some(input)) => {
                 let input = input.clone();
-                let stepped = self.seat.step(step, is_called_off)?;
-                let first = First { input, before, after: self.clock.reading(), stepped: stepped.clone() };
-                self.age = Age::Young(first.into());
+                let stepped = self.tracer_thread.step(step, is_canceled)?;
+                let first =
+                    FirstStep { input, before, after: self.clock.reading(), stepped: stepped.clone() };
+                self.progress = Progress::AfterFirstStep(first.into());
                 Ok(stepped)
             }
-            _ => self.seat.step(step, is_called_off),
+            _ => self.tracer_thread.step(step, is_canceled),
         }
     }
 
     /// Keeps the program as it is after its first step, which must be an input without a race.
     ///
-    /// `None` at any other time, for a copy, and if a copy might differ: the program has had [side effects](Stepped::is_entangled), or has a child process, shared memory, or an open file that cannot be recreated.
+    /// `None` at any other time, for a copy, and if a copy might differ: the program has had [side effects](Stepped::has_side_effects), or has a child process, shared memory, or an open file that cannot be recreated.
     pub fn image(&mut self) -> Option<Image> {
-        let Age::Young(first) = &self.age else { return None };
-        let is_frozen = first.stepped.end.is_none() && self.seat.order(Order::Freeze).is_ok();
+        let Progress::AfterFirstStep(first) = &self.progress else { return None };
+        let is_frozen = first.stepped.end.is_none() && self.tracer_thread.request(Request::Freeze).is_ok();
         is_frozen.then(|| Image {
-            seat: Rc::clone(&self.seat),
+            tracer_thread: Rc::clone(&self.tracer_thread),
             identity: self.identity,
             first: Rc::clone(first),
         })
@@ -149,16 +153,16 @@ impl Traced {
 
 impl Drop for Traced {
     fn drop(&mut self) {
-        _ = self.seat.order(Order::Kill);
+        _ = self.tracer_thread.request(Request::Kill);
     }
 }
 
 /// A snapshot of a program after its first step. Copies start from it, and skip that step.
 #[derive(Debug)]
 pub struct Image {
-    seat: Rc<Seat>,
+    tracer_thread: Rc<TracerThread>,
     identity: Identity,
-    first: Rc<First>,
+    first: Rc<FirstStep>,
 }
 
 impl Image {
@@ -169,8 +173,14 @@ impl Image {
         if identity != self.identity || clock.reading() != self.first.before || input != self.first.input {
             return None;
         }
-        let id = self.seat.order(Order::Copy(clock.clone())).ok()?.0.cast_unsigned();
-        let age = Age::Ahead(Rc::clone(&self.first));
-        Some(Traced { id, seat: Rc::clone(&self.seat), clock: clock.clone(), identity, age })
+        let id = self.tracer_thread.request(Request::Copy(clock.clone())).ok()?.0.cast_unsigned();
+        let progress = Progress::Restored(Rc::clone(&self.first));
+        Some(Traced {
+            id,
+            tracer_thread: Rc::clone(&self.tracer_thread),
+            clock: clock.clone(),
+            identity,
+            progress,
+        })
     }
 }

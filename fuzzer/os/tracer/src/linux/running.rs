@@ -90,8 +90,8 @@ impl Tracer {
         let registers = tid.registers()?;
         if registers.orig_rax.cast_signed() >= 0 && is_interruption(registers.rax.cast_signed()) {
             tid.set_registers(&again(&registers))?;
-            self.meet_at_fifo(id, &registers);
-        } else if self.watch.lock().end != Some(End::CalledOff) {
+            self.wait_for_fifo(id, &registers);
+        } else if self.watch.lock().end != Some(End::Canceled) {
             self.spins += 1;
             self.note(Inexact::Spin);
         }

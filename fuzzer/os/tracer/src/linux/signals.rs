@@ -72,7 +72,7 @@ impl Tracer {
         let now = self.clock.now();
         let thread = self.thread(id);
         if let Some(timeout) = wait.timeout {
-            timeout.tell_left(thread.tid, now);
+            timeout.write_remaining(thread.tid, now);
         }
         thread.earlier = None;
         let written = thread.take_written();

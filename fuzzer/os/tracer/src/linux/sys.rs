@@ -163,7 +163,7 @@ impl Tid {
     }
 
     /// Pins the thread, and all threads that it starts, to one processor.
-    pub(super) fn stay_on(self, processor: Option<usize>) {
+    pub(super) fn pin_to(self, processor: Option<usize>) {
         let mut set = Processors::default();
         let Some((word, bit)) = processor.and_then(|it| Some((set.get_mut(it / 64)?, it % 64))) else {
             return;

@@ -60,13 +60,13 @@ pub(super) struct Wait {
     /// When the thread retries even if nothing has woken it.
     pub(super) poll: Option<Duration>,
     /// The shortest duration of this wait, if the thread is a poller.
-    pub(super) rest: Duration,
+    pub(super) backoff: Duration,
     /// Orders the waiting threads: the lowest has waited longest.
     pub(super) ticket: u64,
     /// Whether the wait began in the current step.
     pub(super) is_new: bool,
     /// Whether a change in the handler may end the wait.
-    pub(super) is_hosted: bool,
+    pub(super) is_in_handler: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -100,16 +100,16 @@ pub(super) struct Thread {
     pub(super) written: Option<(u64, u64)>,
     pub(super) fifo: Option<Fifo>,
     /// The address of the futex that Linux wakes when the thread exits.
-    pub(super) joined_at: u64,
+    pub(super) clear_child_tid: u64,
     /// Orders the ready threads: the lowest runs first.
     pub(super) ticket: u64,
     pub(super) is_held: bool,
-    pub(super) habits: Habits,
+    pub(super) activity: Activity,
 }
 
 /// Counters that detect a thread that polls or spins.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Habits {
+pub(super) struct Activity {
     /// Calls since it was last paused.
     pub(super) calls: u32,
     /// Grows with each yield, poll and reading of the clock since it last waited or got something done.
@@ -134,10 +134,10 @@ impl Thread {
             earlier: None,
             written: None,
             fifo: None,
-            joined_at: 0,
+            clear_child_tid: 0,
             ticket,
             is_held: false,
-            habits: Habits::default(),
+            activity: Activity::default(),
         }
     }
 
@@ -166,7 +166,7 @@ impl Thread {
     /// When it wakes. Oversleeping is always allowed, and waking a poller every few microseconds would be slow.
     pub(super) fn due(&self) -> Option<Duration> {
         let wait = self.wait()?;
-        let earliest = if self.habits.is_poller { wait.begun + wait.rest } else { Duration::ZERO };
+        let earliest = if self.activity.is_poller { wait.begun + wait.backoff } else { Duration::ZERO };
         wait.timeout.map(|timeout| timeout.deadline.max(earliest)).into_iter().chain(wait.poll).min()
     }
 }

@@ -92,13 +92,13 @@ impl Timeout {
     }
 
     /// The same call without a timeout.
-    pub(super) fn endless(&self, mut call: Registers) -> Registers {
+    pub(super) fn removed_from(&self, mut call: Registers) -> Registers {
         *argument(&mut call, self.place) = if self.unit == Unit::Milliseconds { u64::MAX } else { 0 };
         call
     }
 
     /// Writes the remaining time to the program's memory, if the call reports it.
-    pub(super) fn tell_left(&self, tid: Tid, now: Duration) {
+    pub(super) fn write_remaining(&self, tid: Tid, now: Duration) {
         if self.left != 0 {
             _ = tid.write(self.left, &self.unit.bytes(self.deadline.saturating_sub(now)));
         }
@@ -107,7 +107,7 @@ impl Timeout {
     /// The call has waited until the deadline. Returns its result.
     pub(super) fn expire(&self, tid: Tid, call: &Registers) -> i64 {
         if !matches!(number(call), libc::SYS_nanosleep | libc::SYS_clock_nanosleep) {
-            self.tell_left(tid, self.deadline);
+            self.write_remaining(tid, self.deadline);
         }
         match self.expiry {
             Expiry::Zero => 0,

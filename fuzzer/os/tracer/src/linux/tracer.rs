@@ -1,7 +1,7 @@
 //! The tracer's state for one program. Most of its methods are in the sibling modules.
 
 use super::clock::Clock;
-use super::host::{Host, Shared, lock};
+use super::handler::{Shared, SyscallHandler, lock};
 use super::streams::{Stream, Streams};
 use super::sys::{Stop, Tid, fix_addresses, next_stop, no_registers, withhold_descriptors};
 use super::thread::{Awaited, Id, Next, State, Thread, Wait};
@@ -27,12 +27,12 @@ const IDS_APART: Id = 10_007;
 /// How many starts get distinct IDs. The ID of a thread's CPU clock has only 28 bits for the thread's ID.
 const NUMBERS: Id = 25_000;
 
-/// A poller sleeps for the time since its program's last input or output divided by `REST.0`, and at most for `REST.1`.
-const REST: (u32, Duration) = (16, Duration::from_millis(50));
+/// A poller sleeps for the time since its program's last input or output divided by `BACKOFF.0`, and at most for `BACKOFF.1`.
+const BACKOFF: (u32, Duration) = (16, Duration::from_millis(50));
 
 /// A timer of a process that runs while no thread waits for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Source {
+pub(super) enum TimerId {
     /// The timer of `alarm` and `setitimer`.
     Alarm,
     File(c_int),
@@ -41,7 +41,7 @@ pub(super) enum Source {
 
 /// The signal that a POSIX timer sends when it expires.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Notice {
+pub(super) struct TimerSignal {
     pub(super) signal: c_int,
     pub(super) value: u64,
     pub(super) thread: Option<Id>,
@@ -52,16 +52,16 @@ pub(super) struct Process {
     pub(super) tid: Tid,
     pub(super) parent: Id,
     /// The timers that are set, each with its deadline and its period.
-    pub(super) timers: BTreeMap<Source, (Duration, Duration)>,
+    pub(super) timers: BTreeMap<TimerId, (Duration, Duration)>,
     /// By the number of the timer.
-    pub(super) notices: Vec<Option<Notice>>,
+    pub(super) timer_signals: Vec<Option<TimerSignal>>,
     /// The last argument of `rt_sigaction` for `SIGSEGV`, if that has a handler.
     pub(super) on_fault: Option<[u8; 32]>,
 }
 
 impl Process {
     pub(super) fn new(tid: Tid, parent: Id) -> Self {
-        Self { tid, parent, timers: BTreeMap::new(), notices: Vec::new(), on_fault: None }
+        Self { tid, parent, timers: BTreeMap::new(), timer_signals: Vec::new(), on_fault: None }
     }
 }
 
@@ -100,10 +100,10 @@ pub(super) struct Tracer {
     pub(super) clock: Clock,
     pub(super) watch: Arc<Watch>,
     pub(super) streams: Streams,
-    pub(super) host: Option<Shared>,
+    pub(super) handler: Option<Shared>,
     /// The number of changes in Linux's state, and the handler's count of changes when the tracer last checked it.
     pub(super) changes: u64,
-    pub(super) host_changes: u64,
+    pub(super) handler_changes: u64,
     pub(super) threads: BTreeMap<Id, Thread>,
     /// The processes that have not ended.
     pub(super) processes: BTreeMap<Id, Process>,
@@ -114,7 +114,7 @@ pub(super) struct Tracer {
     pub(super) files: BTreeMap<(Id, u32), File>,
     /// By inode.
     pub(super) sockets: BTreeMap<u64, Socket>,
-    pub(super) is_entangled: bool,
+    pub(super) has_side_effects: bool,
     pub(super) has_stepped: bool,
     /// New threads whose first stop came before their parent's `clone` event.
     pub(super) early: BTreeSet<Tid>,
@@ -131,7 +131,7 @@ pub(super) struct Tracer {
     pub(super) spins: u32,
     /// When the program last had input or output.
     pub(super) active: Duration,
-    may_rest: bool,
+    may_back_off: bool,
     tickets: u64,
 }
 
@@ -141,13 +141,13 @@ impl Tracer {
         mut command: Command,
         clock: Clock,
         identity: Identity,
-        host: Option<Shared>,
+        handler: Option<Shared>,
         watch: Arc<Watch>,
     ) -> io::Result<Self> {
         let inexact = fix_addresses().is_err().then_some(Inexact::Addresses);
         let streams = Streams::of(&mut command)?;
         // The handler would not see a write to a file that our own parent process has left open.
-        if host.is_some() {
+        if handler.is_some() {
             withhold_descriptors();
         }
         let mut child = command.spawn()?;
@@ -167,10 +167,10 @@ impl Tracer {
             next_id: id + 1,
             files: BTreeMap::new(),
             sockets: BTreeMap::new(),
-            is_entangled: host.is_some(),
-            host,
+            has_side_effects: handler.is_some(),
+            handler,
             changes: 0,
-            host_changes: 0,
+            handler_changes: 0,
             has_stepped: false,
             early: BTreeSet::new(),
             random: Xoshiro256PlusPlus::seed_from_u64(identity.seed),
@@ -181,15 +181,15 @@ impl Tracer {
             inexact,
             has_paused: false,
             spins: 0,
-            may_rest: !identity.polls_steadily,
+            may_back_off: !identity.polls_steadily,
             tickets: 0,
         };
-        tracer.open_gate(id).inspect_err(|_| tracer.kill())?;
+        tracer.release_shell(id).inspect_err(|_| tracer.kill())?;
         Ok(tracer)
     }
 
     /// Lets the shell of [`command`](crate::command) load the program.
-    fn open_gate(&mut self, id: Id) -> io::Result<()> {
+    fn release_shell(&mut self, id: Id) -> io::Result<()> {
         // A child is seized while it runs, so it may not have loaded the shell yet. Once it has stopped, it has.
         self.root.interrupt()?;
         while !matches!(next_stop()?.1, Stop::Other | Stop::Ended(_)) {
@@ -245,26 +245,26 @@ impl Tracer {
 
     pub(super) fn block(&mut self, id: Id, awaited: Awaited, timeout: Option<Timeout>) -> &mut Wait {
         let begun = self.clock.now();
-        let may_rest = self.may_rest;
-        let silence = if may_rest { begun.saturating_sub(self.active) } else { Duration::ZERO };
+        let may_back_off = self.may_back_off;
+        let silence = if may_back_off { begun.saturating_sub(self.active) } else { Duration::ZERO };
         let wait = Wait {
             awaited,
             begun,
-            rest: (silence / REST.0).clamp(POLL_INTERVAL, REST.1),
+            backoff: (silence / BACKOFF.0).clamp(POLL_INTERVAL, BACKOFF.1),
             timeout,
             poll: None,
             ticket: self.ticket(),
             is_new: true,
-            is_hosted: false,
+            is_in_handler: false,
         };
         if self.signals == Signals::Blocked {
             self.signals = Signals::Unknown;
         }
         let thread = self.thread(id);
-        thread.habits.idleness = 0;
-        let has_polled = std::mem::take(&mut thread.habits.has_polled);
-        let is_idle = has_polled && may_rest && matches!(awaited, Awaited::Paused { .. });
-        thread.habits.pauses = if is_idle { thread.habits.pauses.saturating_add(1) } else { 0 };
+        thread.activity.idleness = 0;
+        let has_polled = std::mem::take(&mut thread.activity.has_polled);
+        let is_idle = has_polled && may_back_off && matches!(awaited, Awaited::Paused { .. });
+        thread.activity.pauses = if is_idle { thread.activity.pauses.saturating_add(1) } else { 0 };
         thread.state = State::Waiting(wait);
         let State::Waiting(wait) = &mut thread.state else { unreachable!("it was just set") };
         wait
@@ -273,15 +273,15 @@ impl Tracer {
     /// Pauses a thread that would otherwise run forever.
     pub(super) fn pause(&mut self, id: Id, is_in_call: bool) {
         self.has_paused = true;
-        let habits = &mut self.thread(id).habits;
-        habits.calls = 0;
-        let has_polled = habits.has_polled;
+        let activity = &mut self.thread(id).activity;
+        activity.calls = 0;
+        let has_polled = activity.has_polled;
         let wait = self.block(id, Awaited::Paused { is_in_call }, None);
-        wait.poll = Some(wait.begun + if has_polled { wait.rest } else { POLL_INTERVAL });
+        wait.poll = Some(wait.begun + if has_polled { wait.backoff } else { POLL_INTERVAL });
     }
 
     /// Notes a change in Linux's state, so that the matching threads retry their blocked calls.
-    pub(super) fn stir_if(&mut self, is_concerned: impl Fn(&Thread) -> bool) {
+    pub(super) fn notify_change_if(&mut self, is_concerned: impl Fn(&Thread) -> bool) {
         self.changes += 1;
         self.mark_stale(is_concerned);
     }
@@ -295,13 +295,13 @@ impl Tracer {
         }
     }
 
-    pub(super) fn stir(&mut self) {
-        self.stir_if(|_| true);
+    pub(super) fn notify_change(&mut self) {
+        self.notify_change_if(|_| true);
     }
 
-    pub(super) fn tell_host(&self, tell: impl FnOnce(&mut (dyn Host + 'static))) {
-        if let Some(host) = &self.host {
-            tell(&mut *lock(host));
+    pub(super) fn with_handler(&self, act: impl FnOnce(&mut (dyn SyscallHandler + 'static))) {
+        if let Some(handler) = &self.handler {
+            act(&mut *lock(handler));
         }
     }
 

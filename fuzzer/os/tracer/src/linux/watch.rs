@@ -12,7 +12,7 @@ const INTERVAL: (Duration, Duration) = (Duration::from_millis(1), Duration::from
 /// A thread that has slept this long is blocked in a call that the filter does not stop.
 const ASLEEP_MAX: Duration = Duration::from_millis(40);
 
-/// What the tracer and the watcher share.
+/// What the tracer and the watchdog share.
 #[derive(Debug, Default)]
 pub(super) struct Watch(Mutex<Watched>);
 
@@ -33,7 +33,7 @@ impl Watch {
 }
 
 /// Watches one step.
-pub(super) struct Watcher<'a> {
+pub(super) struct Watchdog<'a> {
     watch: &'a Watch,
     slice: Duration,
     /// The CPU time that long turns may still use.
@@ -44,7 +44,7 @@ pub(super) struct Watcher<'a> {
     asleep: Duration,
 }
 
-impl<'a> Watcher<'a> {
+impl<'a> Watchdog<'a> {
     pub(super) fn new(watch: &'a Watch, step: &Step) -> Self {
         let zero = Duration::ZERO;
         Self { watch, slice: step.slice, left: step.busy_max, seen: None, computed: zero, asleep: zero }
@@ -54,9 +54,9 @@ impl<'a> Watcher<'a> {
         (self.slice / 2).clamp(INTERVAL.0, INTERVAL.1)
     }
 
-    pub(super) fn look(&mut self, is_called_off: bool) {
+    pub(super) fn check(&mut self, is_canceled: bool) {
         let mut watched = self.watch.lock();
-        watched.end = watched.end.or(is_called_off.then_some(End::CalledOff));
+        watched.end = watched.end.or(is_canceled.then_some(End::Canceled));
         let Some(tid) = watched.running else { return };
         let (used, is_asleep) = usage(tid).unwrap_or_default();
         match self.seen.replace((watched.turns, used)) {

@@ -10,7 +10,7 @@ use crate::state::threads::{Until, Waiting};
 use crate::state::{Rules, Setup, State};
 use misrule_abi::{Call, Error, OnThread};
 use misrule_interpose::kernel::{self, Kernel, Thread};
-use misrule_interpose::timeless;
+use misrule_interpose::without_advancing_time;
 use misrule_world::{Locals, caught_panic};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
@@ -25,10 +25,10 @@ const LAST_SLEEPS: u32 = 50;
 const TURNS_MAX: u32 = 100_000;
 
 /// How many threads may outlive their nodes in one process. They are never resumed, and keep their memory.
-const LEFT_MAX: usize = 1_000;
+const LEAKED_MAX: usize = 1_000;
 
 /// For each leaked thread, the futex that it waits for.
-static LEFT: Mutex<Vec<Option<usize>>> = Mutex::new(Vec::new());
+static LEAKED: Mutex<Vec<Option<usize>>> = Mutex::new(Vec::new());
 
 const OUTLIVES: Error =
     Error::Unsupported("threads that outlive their node: each must end once the node's tasks are dropped");
@@ -114,7 +114,7 @@ impl Machine {
     pub fn finish(&self) {
         for _ in 0..LAST_TURNS {
             let has_threads = self.with(|state| !state.threads.waiting.is_empty());
-            if !has_threads || !self.run_thread() && !self.with(State::hurry) {
+            if !has_threads || !self.run_thread() && !self.with(State::finish_pending) {
                 break;
             }
         }
@@ -124,7 +124,7 @@ impl Machine {
     /// [`enter`](Self::enter) only.
     pub fn kill(&self, drop: impl FnOnce()) {
         self.with(|state| state.is_dead = true);
-        timeless(|| {
+        without_advancing_time(|| {
             // A real crash runs no destructors, so a panic in one is not a failure.
             let _ = catch_unwind(AssertUnwindSafe(drop));
             self.finish();
@@ -132,8 +132,8 @@ impl Machine {
         let left = self.with(|state| std::mem::take(&mut state.threads.waiting));
         if !left.is_empty() {
             let word =
-                |waiting: &Waiting| if let Until::Word(word) = waiting.until { Some(word) } else { None };
-            with_left(|all| all.extend(left.iter().map(word)));
+                |waiting: &Waiting| if let Until::Futex(word) = waiting.until { Some(word) } else { None };
+            with_leaked(|all| all.extend(left.iter().map(word)));
         }
     }
 
@@ -159,17 +159,17 @@ impl Machine {
     /// The step cannot end while the main thread waits. So threads run, syncs finish and time passes inside
     /// it.
     fn wait_in_step(&self, until: &Until, mut left: Option<Duration>) -> Waited {
-        let word = if let Until::Word(word) = until { Some(*word) } else { None };
-        self.with(|state| state.threads.main_word = word);
-        let is_over = |state: &mut State| state.threads.main_word != word || state.has_happened(until);
+        let word = if let Until::Futex(word) = until { Some(*word) } else { None };
+        self.with(|state| state.threads.main_futex = word);
+        let is_over = |state: &mut State| state.threads.main_futex != word || state.has_happened(until);
         let mut turns = 0;
         while !self.with(is_over) {
             turns += 1;
             let goes_on = turns <= TURNS_MAX
                 && (self.run_thread()
-                    || self.with(|state| state.hurry() || state.skip_to_timeout(&mut left)));
+                    || self.with(|state| state.finish_pending() || state.skip_to_timeout(&mut left)));
             if !goes_on {
-                self.with(|state| state.threads.main_word = None);
+                self.with(|state| state.threads.main_futex = None);
                 return Waited::Stuck;
             }
         }
@@ -192,7 +192,7 @@ impl Machine {
         let (until, timeout) = match call {
             OnThread::Wake { word, count } => {
                 let woken = self.with(|state| state.threads.wake(word, count));
-                return if woken == 0 && with_left(|all| all.contains(&Some(word))) {
+                return if woken == 0 && with_leaked(|all| all.contains(&Some(word))) {
                     Err(OUTLIVES)
                 } else {
                     Ok(woken)
@@ -200,7 +200,7 @@ impl Machine {
             }
             OnThread::Yield if self.is_on_main_thread() => {
                 if !self.run_thread() {
-                    self.with(|state| state.hurry() || state.skip_to_timeout(&mut None));
+                    self.with(|state| state.finish_pending() || state.skip_to_timeout(&mut None));
                 }
                 return Ok(0);
             }
@@ -214,7 +214,7 @@ impl Machine {
             OnThread::Join(id) => (Until::Ended(id), None),
             // `parking_lot` makes no system call for a zero timeout. Returning at once here too keeps traces independent of tokio's features.
             OnThread::Wait { timeout: Some(Duration::ZERO), .. } => return Err(Error::Code(libc::ETIMEDOUT)),
-            OnThread::Wait { word, timeout } => (Until::Word(word), timeout),
+            OnThread::Wait { word, timeout } => (Until::Futex(word), timeout),
         };
         match self.wait(until.clone(), timeout) {
             Waited::Met => Ok(0),
@@ -236,13 +236,13 @@ impl Machine {
     }
 }
 
-fn with_left<R>(act: impl FnOnce(&mut Vec<Option<usize>>) -> R) -> R {
-    misrule_world::outside(|| act(&mut LEFT.lock().unwrap_or_else(PoisonError::into_inner)))
+fn with_leaked<R>(act: impl FnOnce(&mut Vec<Option<usize>>) -> R) -> R {
+    misrule_world::outside(|| act(&mut LEAKED.lock().unwrap_or_else(PoisonError::into_inner)))
 }
 
 impl State {
     /// Releases delayed work, or else finishes one sync; either normally takes a step of its own. Returns whether there was anything to do.
-    fn hurry(&mut self) -> bool {
+    fn finish_pending(&mut self) -> bool {
         let has_late = self.has_late();
         self.catch_up();
         has_late || self.sync_next()
@@ -283,18 +283,18 @@ impl Kernel for Machine {
     fn add_thread(&self, thread: Thread) -> Result<(), Error> {
         let waiting = Waiting { thread, until: Until::Now, deadline: None };
         self.with(|state| state.threads.waiting.push_back(waiting));
-        if with_left(|all| all.len() > LEFT_MAX) { Err(OUTLIVES) } else { Ok(()) }
+        if with_leaked(|all| all.len() > LEAKED_MAX) { Err(OUTLIVES) } else { Ok(()) }
     }
 
     fn refuse(&self, text: String) {
         Machine::refuse(self, text);
     }
 
-    fn lacks(&self, what: String) {
-        self.with(|state| _ = state.trouble.get_or_insert(what));
+    fn report_shortage(&self, what: String) {
+        self.with(|state| _ = state.shortage.get_or_insert(what));
     }
 
-    fn has_former_libc(&self) -> bool {
+    fn has_legacy_libc(&self) -> bool {
         self.with(|state| state.rules < Rules::V3)
     }
 

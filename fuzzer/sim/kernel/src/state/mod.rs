@@ -95,7 +95,7 @@ pub struct State {
     pub(crate) has_worked: bool,
     pub(crate) refused: Option<String>,
     /// Describes a resource that the real machine could not give the node.
-    pub(crate) trouble: Option<String>,
+    pub(crate) shortage: Option<String>,
     /// The place and message of a panic inside a call.
     pub(crate) panic: Option<(String, String)>,
 }
@@ -118,7 +118,7 @@ impl State {
             is_dead: false,
             has_worked: false,
             refused: None,
-            trouble: None,
+            shortage: None,
             panic: None,
         }
     }
@@ -200,8 +200,8 @@ impl State {
     }
 
     /// Takes the description of a resource that the real machine could not give the node, such as a thread. Its consequences are not failures of the service.
-    pub fn take_trouble(&mut self) -> Option<String> {
-        self.trouble.take()
+    pub fn take_shortage(&mut self) -> Option<String> {
+        self.shortage.take()
     }
 
     /// Takes the place and message of a panic inside a call, such as that of a step's budget.

@@ -17,7 +17,7 @@ pub(crate) enum Until {
     /// The next [`State::catch_up`].
     Late,
     /// A wake of the futex at this address.
-    Word(usize),
+    Futex(usize),
     /// The end of the thread with this id.
     Ended(usize),
     /// A sync.
@@ -43,7 +43,7 @@ pub(crate) struct Threads {
     /// Whether the running thread was resumed because its condition was met.
     pub(crate) is_met: bool,
     /// The futex that the main thread waits for.
-    pub(crate) main_word: Option<usize>,
+    pub(crate) main_futex: Option<usize>,
     /// Sleeps since the process has gone.
     pub(crate) last_sleeps: u32,
 }
@@ -64,9 +64,9 @@ impl Threads {
 
     /// Wakes at most `count` waiters of a futex, and returns how many.
     pub(crate) fn wake(&mut self, word: usize, count: usize) -> usize {
-        let mut woken = usize::from(self.main_word.take_if(|known| *known == word && count > 0).is_some());
+        let mut woken = usize::from(self.main_futex.take_if(|known| *known == word && count > 0).is_some());
         for waiting in &mut self.waiting {
-            if woken < count && matches!(waiting.until, Until::Word(known) if known == word) {
+            if woken < count && matches!(waiting.until, Until::Futex(known) if known == word) {
                 waiting.until = Until::Now;
                 woken += 1;
             }
@@ -87,7 +87,7 @@ impl State {
     pub(crate) fn has_happened(&self, until: &Until) -> bool {
         match until {
             Until::Now => true,
-            Until::Late | Until::Word(_) | Until::Deadline => false,
+            Until::Late | Until::Futex(_) | Until::Deadline => false,
             Until::Ended(id) => self.threads.waiting.iter().all(|waiting| waiting.thread.id() != *id),
             Until::Synced(ticket) => self.files.is_synced(*ticket),
             #[cfg(target_os = "linux")]
@@ -103,7 +103,7 @@ impl State {
         for (at, Waiting { until, deadline, .. }) in self.threads.waiting.iter().enumerate() {
             // In a process that is gone, only other threads are still worth waiting for.
             let gives_up =
-                self.is_dead && (deadline.is_some() || !matches!(until, Until::Word(_) | Until::Ended(_)));
+                self.is_dead && (deadline.is_some() || !matches!(until, Until::Futex(_) | Until::Ended(_)));
             let is_met = self.has_happened(until);
             if is_met || gives_up || deadline.is_some_and(|deadline| deadline <= self.now) {
                 able.push((at, is_met));

@@ -1,10 +1,10 @@
 //! The child: cuts itself off from its parent's descriptors and signals, then answers requests.
 
-use super::fibers::Fresh;
+use super::fibers::ThreadTemplate;
 use super::heap::{self, Heap, Installed};
 use super::images::Images;
 use super::pages::PAGE;
-use super::wire::{Counters, Ended, Frames, Order};
+use super::wire::{Counters, Envelope, ExitReason, Frames};
 use super::written::{self, Written};
 use crate::snapshots::{NAME, Server};
 use libc::{c_int, c_void};
@@ -32,17 +32,17 @@ pub fn is_inside() -> bool {
 
 /// In a child, shows that the server makes progress. It must call this at least every two seconds.
 #[inline]
-pub fn beat() {
+pub fn heartbeat() {
     // SAFETY: a child never unmaps its counters.
     if let Some(counters) = unsafe { COUNTERS.load(Relaxed).as_ref() } {
-        counters.beats.store(counters.beats.load(Relaxed) + 1, Relaxed);
+        counters.heartbeats.store(counters.heartbeats.load(Relaxed) + 1, Relaxed);
     }
 }
 
 /// Ends a child that is about to start a real thread, which no image could hold.
 pub(crate) fn refuse_thread() {
     if is_inside() {
-        Ended::Thread.exit();
+        ExitReason::Thread.exit();
     }
 }
 
@@ -107,22 +107,23 @@ pub(super) fn fork<'a>(
     make: &dyn Fn() -> Server<'a>,
 ) -> io::Result<libc::pid_t> {
     let layout = Layout::find()?;
-    let fresh = (layout.alignment <= PAGE).then(|| Fresh::find(&layout.stack, &layout.locals)).flatten();
+    let template =
+        (layout.alignment <= PAGE).then(|| ThreadTemplate::find(&layout.stack, &layout.locals)).flatten();
     let parent = std::process::id();
     // SAFETY: glibc keeps `malloc` usable in the child. Any other lock can only make it stall.
     match unsafe { libc::fork() } {
         -1 => Err(io::Error::last_os_error()),
         0 => {
             COUNTERS.store(ptr::from_ref(counters).cast_mut(), Relaxed);
-            fresh.into_iter().for_each(Fresh::install);
+            template.into_iter().for_each(ThreadTemplate::install);
             let live = || {
-                cut_off(socket, parent).ok_or(Ended::System)?;
+                detach(socket, parent).ok_or(ExitReason::System)?;
                 let (heaps, written) = prepare(&layout)?;
                 // All requests are parts of one execution, so none asks for a thread of its own.
                 crate::thread::here(|| serve(socket, counters, &layout, heaps, written, make))
-                    .ok_or(Ended::Crashed)
+                    .ok_or(ExitReason::Crashed)
             };
-            let Err(ended) = catch_unwind(AssertUnwindSafe(live)).unwrap_or(Err(Ended::Crashed));
+            let Err(ended) = catch_unwind(AssertUnwindSafe(live)).unwrap_or(Err(ExitReason::Crashed));
             ended.exit()
         }
         child => Ok(child),
@@ -132,7 +133,7 @@ pub(super) fn fork<'a>(
 /// Points all descriptors but the socket to `/dev/null`. A copy of a pipe would keep its reader waiting, even in another test.
 ///
 /// This uses only glibc's allocator. The program's own may have been locked at the fork.
-fn blank_descriptors(socket: &UnixStream) -> Option<()> {
+fn redirect_descriptors(socket: &UnixStream) -> Option<()> {
     // SAFETY: the calls get valid pointers, and an entry is read before the next one. Each descriptor stays open.
     unsafe {
         let null = libc::open(c"/dev/null".as_ptr(), libc::O_RDWR);
@@ -150,8 +151,8 @@ fn blank_descriptors(socket: &UnixStream) -> Option<()> {
 }
 
 /// Makes the child die with its parent, and detaches it from the descriptors and signals that they would share.
-fn cut_off(socket: &UnixStream, parent: u32) -> Option<()> {
-    blank_descriptors(socket)?;
+fn detach(socket: &UnixStream, parent: u32) -> Option<()> {
+    redirect_descriptors(socket)?;
     let mut signals = MaybeUninit::uninit();
     // SAFETY: these calls change only this process, and get valid pointers.
     unsafe {
@@ -168,13 +169,13 @@ fn cut_off(socket: &UnixStream, parent: u32) -> Option<()> {
     (std::os::unix::process::parent_id() == parent).then_some(())
 }
 
-fn prepare(layout: &Layout) -> Result<(Installed, &'static Written), Ended> {
+fn prepare(layout: &Layout) -> Result<(Installed, &'static Written), ExitReason> {
     // SAFETY: this is the child, and the loader has named the tables.
-    let heaps = unsafe { heap::install(&layout.tables) }.ok_or(Ended::System)?;
+    let heaps = unsafe { heap::install(&layout.tables) }.ok_or(ExitReason::System)?;
     let block = Heap::Images.serve(heaps, || Box::new(0_u8));
-    Heap::of((&raw const *block).addr()).ok_or(Ended::Allocator)?;
+    Heap::of((&raw const *block).addr()).ok_or(ExitReason::Allocator)?;
     // SAFETY: the heaps are installed.
-    let written = unsafe { written::watch(layout.stack.clone()) }.ok_or(Ended::System)?;
+    let written = unsafe { written::watch(layout.stack.clone()) }.ok_or(ExitReason::System)?;
     Ok((heaps, written))
 }
 
@@ -194,12 +195,12 @@ fn serve<'a>(
     let mut images = Images::new(heaps, written, layout.locals.clone());
     loop {
         frames.receive().ok()?;
-        let Order { call, forgotten, request } = Order::decode(frames.received())?;
+        let Envelope { call, forgotten, request } = Envelope::decode(frames.received())?;
         for image in forgotten {
             images.forget(image);
         }
         // SAFETY: the server has returned, and this loop uses no static and no thread-local.
-        unsafe { images.put_back(call) }?;
+        unsafe { images.restore(call) }?;
         // SAFETY: every image has the server at this address, and nothing else refers to it.
         let answer = Heap::Server.serve(heaps, || unsafe { (*black_box(server))(request) });
         counters.cpu_time.store(cpu_time().as_nanos() as u64, Relaxed);

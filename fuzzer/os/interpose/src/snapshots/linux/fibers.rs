@@ -8,7 +8,7 @@
 
 use super::heap::{self, REGION};
 use super::pages::map;
-use super::wire::Ended;
+use super::wire::ExitReason;
 use crate::snapshots::NAME;
 use libc::{c_void, pthread_attr_t};
 use std::ops::Range;
@@ -39,10 +39,10 @@ static FIBERS: [Fiber; FIBERS_MAX] =
 static RUNNING: AtomicUsize = AtomicUsize::new(0);
 static OWN_STACK: AtomicUsize = AtomicUsize::new(0);
 /// Set only in the child, and only if it can have fibers.
-static FRESH: OnceLock<Fresh> = OnceLock::new();
+static TEMPLATE: OnceLock<ThreadTemplate> = OnceLock::new();
 
 /// A copy of the top of a new thread's stack: its thread-locals and libc's thread control block.
-pub(super) struct Fresh {
+pub(super) struct ThreadTemplate {
     words: Vec<usize>,
     /// The addresses that `words` were copied from.
     range: Range<usize>,
@@ -52,28 +52,28 @@ pub(super) struct Fresh {
     drop_locals: unsafe extern "C" fn(),
 }
 
-impl Fresh {
+impl ThreadTemplate {
     /// Call this before the fork, on a thread with this stack and these blocks of thread-locals. No block may be aligned to more than a page. Returns `None` if this system cannot run fibers.
     pub(super) fn find(stack: &Range<usize>, locals: &[Range<usize>]) -> Option<Self> {
-        extern "C" fn copy(fresh: *mut c_void) -> *mut c_void {
+        extern "C" fn copy(template: *mut c_void) -> *mut c_void {
             // SAFETY: `find` waits for this thread. With that alignment each stack ends alike, so the range is this one's top.
             unsafe {
-                let fresh = &mut *fresh.cast::<Fresh>();
-                let end = libc::pthread_self() as usize + fresh.above;
-                fresh.range = end - size_of_val(&*fresh.words)..end;
-                let top = ptr::with_exposed_provenance(fresh.range.start);
-                fresh.words.as_mut_ptr().copy_from_nonoverlapping(top, fresh.words.len());
+                let template = &mut *template.cast::<ThreadTemplate>();
+                let end = libc::pthread_self() as usize + template.above;
+                template.range = end - size_of_val(&*template.words)..end;
+                let top = ptr::with_exposed_provenance(template.range.start);
+                template.words.as_mut_ptr().copy_from_nonoverlapping(top, template.words.len());
             }
             ptr::null_mut()
         }
         const HAS_FSGSBASE: libc::c_ulong = 1 << 1;
         let lowest = locals.iter().map(|block| block.start).filter(|start| stack.contains(start)).min()?;
         let mut thread = 0;
-        // SAFETY: glibc's function has this type. `fresh` outlives the thread, which is joined.
+        // SAFETY: glibc's function has this type. `template` outlives the thread, which is joined.
         unsafe {
             (cfg!(target_arch = "x86_64") && libc::getauxval(libc::AT_HWCAP2) & HAS_FSGSBASE != 0)
                 .then_some(())?;
-            let mut fresh = Self {
+            let mut template = Self {
                 words: vec![0; (stack.end - lowest).next_multiple_of(16) / size_of::<usize>()],
                 range: 0..0,
                 above: stack.end - libc::pthread_self() as usize,
@@ -81,14 +81,14 @@ impl Fresh {
                     libc::dlsym(libc::RTLD_DEFAULT, c"__call_tls_dtors".as_ptr()),
                 )?,
             };
-            let error = libc::pthread_create(&raw mut thread, ptr::null(), copy, (&raw mut fresh).cast());
-            (error == 0 && libc::pthread_join(thread, ptr::null_mut()) == 0).then_some(fresh)
+            let error = libc::pthread_create(&raw mut thread, ptr::null(), copy, (&raw mut template).cast());
+            (error == 0 && libc::pthread_join(thread, ptr::null_mut()) == 0).then_some(template)
         }
     }
 
     /// Lets the child have fibers.
     pub(super) fn install(self) {
-        let _ = FRESH.set(self);
+        let _ = TEMPLATE.set(self);
     }
 }
 
@@ -98,7 +98,7 @@ fn top(fiber: usize) -> usize {
 
 /// The number of the fiber whose memory has this address, such as its `pthread_t`.
 pub(crate) fn number(id: usize) -> Option<usize> {
-    FRESH.get().and(Some(id.wrapping_sub(START) / SLOT)).filter(|fiber| *fiber < FIBERS_MAX)
+    TEMPLATE.get().and(Some(id.wrapping_sub(START) / SLOT)).filter(|fiber| *fiber < FIBERS_MAX)
 }
 
 /// The memory of the fibers that have not ended.
@@ -118,25 +118,27 @@ pub(crate) unsafe fn spawn(attributes: *const pthread_attr_t, start: Start, argu
         unsafe { libc::pthread_attr_getstacksize(attributes, &raw mut size) };
     }
     let free = FIBERS.iter().position(|fiber| fiber.stack.load(Relaxed) == 0 && !fiber.is_held.load(Relaxed));
-    let Some((fresh, fiber)) = FRESH.get().zip(free).filter(|_| size == STACK) else { Ended::Thread.exit() };
+    let Some((template, fiber)) = TEMPLATE.get().zip(free).filter(|_| size == STACK) else {
+        ExitReason::Thread.exit()
+    };
     let top = top(fiber);
     // An earlier fiber may have mapped it, in any image.
     if map(&(top - STACK..top)).is_none()
         && std::io::Error::last_os_error().raw_os_error() != Some(libc::EEXIST)
     {
-        Ended::Memory.exit();
+        ExitReason::Memory.exit();
     }
-    let id = top - fresh.above;
+    let id = top - template.above;
     // Libc's record points to itself, and so may thread-locals.
     let moved =
-        |word: &usize| if fresh.range.contains(word) { top - (fresh.range.end - word) } else { *word };
+        |word: &usize| if template.range.contains(word) { top - (template.range.end - word) } else { *word };
     // The frame that `switch` pops: the thread pointer, six registers and the return address. `enter` reads two of the registers.
     let frame = [id, 0, 0, 0, start as usize, argument.expose_provenance(), 0, (enter as *const ()).addr()];
-    let stack = top - fresh.range.len() - size_of_val(&frame);
+    let stack = top - template.range.len() - size_of_val(&frame);
     // SAFETY: the slot is mapped, and no fiber uses it. The second word of libc's record points to the table of
     // thread-locals of libraries. The copied thread's is gone, so all fibers share this thread's.
     unsafe {
-        for (at, word) in frame.into_iter().chain(fresh.words.iter().map(moved)).enumerate() {
+        for (at, word) in frame.into_iter().chain(template.words.iter().map(moved)).enumerate() {
             ptr::with_exposed_provenance_mut::<usize>(stack).add(at).write(word);
         }
         let table = |record: usize| ptr::with_exposed_provenance_mut::<usize>(record).add(1);
@@ -173,32 +175,32 @@ pub(crate) unsafe fn pause() {
 /// Lets the fiber's slot be reused once it has ended. A joined fiber must have ended already, since nothing could run during the wait.
 pub(crate) fn release(fiber: usize, is_joined: bool) {
     if is_joined && FIBERS[fiber].stack.load(Relaxed) != 0 {
-        Ended::Thread.exit();
+        ExitReason::Thread.exit();
     }
     FIBERS[fiber].is_held.store(false, Relaxed);
 }
 
 /// The body of a fiber.
-extern "C" fn live(start: Start, argument: *mut c_void) -> ! {
+extern "C" fn fiber_main(start: Start, argument: *mut c_void) -> ! {
     start(argument);
     // SAFETY: a real thread calls it at its end too. `run` has left a frame, and this stack is never used again.
     unsafe {
-        (FRESH.get().expect("there is a fiber").drop_locals)();
+        (TEMPLATE.get().expect("there is a fiber").drop_locals)();
         FIBERS[RUNNING.load(Relaxed)].stack.store(0, Relaxed);
         switch(&mut 0, OWN_STACK.load(Relaxed));
     }
     unreachable!("a fiber that has ended is not run")
 }
 
-/// Calls [`live`] with the registers from `spawn`. Backtraces end here.
+/// Calls [`fiber_main`] with the registers from `spawn`. Backtraces end here.
 #[cfg(target_arch = "x86_64")]
 #[unsafe(naked)]
 unsafe extern "C" fn enter() {
     std::arch::naked_asm!(
         ".cfi_startproc; .cfi_undefined rip",
-        "mov rdi, r12; mov rsi, rbx; call {live}",
+        "mov rdi, r12; mov rsi, rbx; call {fiber_main}",
         ".cfi_endproc",
-        live = sym live,
+        fiber_main = sym fiber_main,
     )
 }
 
@@ -214,7 +216,7 @@ unsafe extern "C" fn switch(saved: *mut usize, stack: usize) {
 }
 
 #[cfg(not(target_arch = "x86_64"))]
-use live as enter;
+use fiber_main as enter;
 
 #[cfg(not(target_arch = "x86_64"))]
 unsafe extern "C" fn switch(_saved: *mut usize, _stack: usize) {

@@ -5,7 +5,7 @@
 //! of the heap. It needs no lock, since the child has one thread.
 
 use super::pages::{PAGE, map, protect};
-use super::wire::Ended;
+use super::wire::ExitReason;
 use libc::{c_int, c_void};
 use std::ops::Range;
 use std::ptr;
@@ -26,7 +26,7 @@ const LISTS: usize = SMALL / ALIGNMENT + 1 + 8 * (REGION / SMALL).ilog2() as usi
 
 /// The header before each block that the program sees.
 #[derive(Clone, Copy)]
-struct Head {
+struct Header {
     /// The size of the whole block, including this header and its padding.
     size: u32,
     /// The distance from the start of the whole block to the part that the program sees.
@@ -48,7 +48,7 @@ struct Control {
     /// For each heap, how many bytes are mapped.
     mapped: [usize; 2],
     /// libc's own `malloc_usable_size`.
-    older_size: unsafe extern "C" fn(*mut c_void) -> usize,
+    libc_usable_size: unsafe extern "C" fn(*mut c_void) -> usize,
 }
 
 const CONTROL: *mut Control = ptr::with_exposed_provenance_mut(START);
@@ -110,7 +110,7 @@ impl Heap {
     }
 
     /// Maps the heap up to an address. It stays mapped when an image lowers the top.
-    fn reach(self, _: Installed, end: usize) -> Option<()> {
+    fn map_up_to(self, _: Installed, end: usize) -> Option<()> {
         // SAFETY: `install` has mapped it, and nothing here allocates.
         let mapped = unsafe { &mut (*CONTROL).mapped[self as usize] };
         let wanted = end - self.start();
@@ -126,25 +126,25 @@ impl Heap {
     /// failure that only the images have caused.
     fn allocate(self, installed: Installed, size: usize, alignment: usize) -> *mut c_void {
         if size.max(alignment) >= REGION / 4 {
-            Ended::Memory.exit();
+            ExitReason::Memory.exit();
         }
-        let (list, size) = list_of(size_of::<Head>() + alignment.saturating_sub(ALIGNMENT) + size.max(1));
+        let (list, size) = list_of(size_of::<Header>() + alignment.saturating_sub(ALIGNMENT) + size.max(1));
         // SAFETY: `install` has mapped the state, and nothing here allocates. A free block is mapped, and so
-        // is a new one after `reach`. It has room for the head, since its start is a head short of `ALIGNMENT`.
+        // is a new one after `map_up_to`. It has room for the head, since its start is a head short of `ALIGNMENT`.
         unsafe {
             let state = &mut *self.state();
             let mut start = state.free[list];
             if start != 0 {
                 state.free[list] = ptr::with_exposed_provenance::<usize>(start).read();
-            } else if self.reach(installed, state.top + size).is_some() {
+            } else if self.map_up_to(installed, state.top + size).is_some() {
                 start = state.top;
                 state.top += size;
             } else {
-                Ended::Memory.exit();
+                ExitReason::Memory.exit();
             }
-            let address = (start + size_of::<Head>() + alignment - 1) & !(alignment - 1);
-            let block = ptr::with_exposed_provenance_mut::<Head>(address);
-            block.sub(1).write(Head { size: size as u32, offset: (address - start) as u32 });
+            let address = (start + size_of::<Header>() + alignment - 1) & !(alignment - 1);
+            let block = ptr::with_exposed_provenance_mut::<Header>(address);
+            block.sub(1).write(Header { size: size as u32, offset: (address - start) as u32 });
             block.cast()
         }
     }
@@ -176,11 +176,11 @@ pub(super) unsafe fn install(tables: &[Range<usize>]) -> Option<Installed> {
         CONTROL.write(Control {
             current: Heap::Images,
             mapped: [0; 2],
-            older_size: libc::malloc_usable_size,
+            libc_usable_size: libc::malloc_usable_size,
         });
         for heap in [Heap::Server, Heap::Images] {
-            let top = (heap.start() + size_of::<State>()).next_multiple_of(ALIGNMENT) + size_of::<Head>();
-            heap.reach(Installed(()), top)?;
+            let top = (heap.start() + size_of::<State>()).next_multiple_of(ALIGNMENT) + size_of::<Header>();
+            heap.map_up_to(Installed(()), top)?;
             (*heap.state()).top = top;
         }
         for table in tables {
@@ -231,7 +231,7 @@ unsafe extern "C" fn free(block: *mut c_void) {
     let Some(heap) = Heap::of(block.addr()) else { return };
     // SAFETY: the caller passes a block of ours, and gives it up.
     unsafe {
-        let Head { size, offset } = block.cast::<Head>().sub(1).read();
+        let Header { size, offset } = block.cast::<Header>().sub(1).read();
         let start = block.addr() - offset as usize;
         let first = &mut (*heap.state()).free[list_of(size as usize).0];
         ptr::with_exposed_provenance_mut::<usize>(start).write(std::mem::replace(first, start));
@@ -242,9 +242,9 @@ unsafe extern "C" fn usable_size(block: *mut c_void) -> usize {
     // SAFETY: the caller passes a block of ours or of libc's, or null.
     unsafe {
         if Heap::of(block.addr()).is_none() {
-            return ((*CONTROL).older_size)(block);
+            return ((*CONTROL).libc_usable_size)(block);
         }
-        let head = block.cast::<Head>().sub(1).read();
+        let head = block.cast::<Header>().sub(1).read();
         (head.size - head.offset) as usize
     }
 }

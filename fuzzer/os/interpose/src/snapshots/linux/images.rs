@@ -135,7 +135,7 @@ impl Images {
     ///
     /// # Safety
     /// The server must have returned, and no reference to a static or a thread-local may be in use.
-    pub(super) unsafe fn put_back(&mut self, call: Call) -> Option<()> {
+    pub(super) unsafe fn restore(&mut self, call: Call) -> Option<()> {
         let memory = self.held.get(&call.from)?;
         let locals = if call.is_new_thread { &self.held.get(&Image::FIRST)?.locals } else { &memory.locals };
         // SAFETY: each page was writable when it was copied, and none is ever unmapped. The caller vouches that

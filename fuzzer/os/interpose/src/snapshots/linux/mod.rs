@@ -9,9 +9,9 @@ mod wire;
 mod written;
 
 pub(crate) use child::refuse_thread;
-pub use child::{beat, is_inside};
+pub use child::{heartbeat, is_inside};
 
-use super::{Call, Image, Server, Trouble};
+use super::{Call, Image, ProcessError, Server};
 use std::io::{self, ErrorKind};
 use std::os::unix::net::UnixStream;
 use std::ptr::{self, NonNull};
@@ -19,12 +19,12 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::mpsc::{Sender, channel};
 use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
-use wire::{Counters, Ended, Frames, Order};
+use wire::{Counters, Envelope, ExitReason, Frames};
 
 /// How often the waiting parent checks on the child.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
-/// After this many checks without a [`beat`], the child has stalled.
-const LOOKS_MAX: u32 = 40;
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+/// After this many checks without a [`heartbeat`], the child has stalled.
+const MISSED_CHECKS_MAX: u32 = 40;
 
 /// The CPU time of all children so far, in nanoseconds.
 static CPU_TIME: AtomicU64 = AtomicU64::new(0);
@@ -50,10 +50,10 @@ impl Process {
     ///
     /// # Errors
     /// The system has no thread, process or descriptor left.
-    pub fn start<'a>(make: &(dyn Fn() -> Server<'a> + Sync)) -> Result<Self, Trouble> {
+    pub fn start<'a>(make: &(dyn Fn() -> Server<'a> + Sync)) -> Result<Self, ProcessError> {
         let start = || {
             let (ours, theirs) = UnixStream::pair()?;
-            ours.set_read_timeout(Some(LOOK_EVERY))?;
+            ours.set_read_timeout(Some(CHECK_INTERVAL))?;
             let shared = Shared::new()?;
             let child = Child::fork(&theirs, shared.counters(), make)?;
             Ok(Self {
@@ -64,10 +64,10 @@ impl Process {
                 counted: 0,
             })
         };
-        start().map_err(|error: io::Error| Trouble::System(error.to_string()))
+        start().map_err(|error: io::Error| ProcessError::System(error.to_string()))
     }
 
-    /// Sends a request to the server, and returns its answer. During a long wait, this calls `gives_up` periodically, and stops if that returns true.
+    /// Sends a request to the server, and returns its answer. During a long wait, this calls `is_canceled` periodically, and stops if that returns true.
     ///
     /// # Errors
     /// The child has ended, or is ended now. All later calls fail too.
@@ -75,11 +75,11 @@ impl Process {
         &mut self,
         call: Call,
         request: &[u8],
-        gives_up: &dyn Fn() -> bool,
-    ) -> Result<&[u8], Trouble> {
-        let order = Order { call, forgotten: std::mem::take(&mut self.forgotten), request };
-        let waited = match self.frames.send(&order.encode()) {
-            Ok(()) => self.wait(gives_up),
+        is_canceled: &dyn Fn() -> bool,
+    ) -> Result<&[u8], ProcessError> {
+        let envelope = Envelope { call, forgotten: std::mem::take(&mut self.forgotten), request };
+        let waited = match self.frames.send(&envelope.encode()) {
+            Ok(()) => self.wait(is_canceled),
             Err(_) => Err(self.end()),
         };
         let used = self.shared.counters().cpu_time.load(Relaxed);
@@ -97,37 +97,37 @@ impl Process {
         self.shared.counters().bytes.load(Relaxed)
     }
 
-    fn wait(&mut self, gives_up: &dyn Fn() -> bool) -> Result<(), Trouble> {
-        let mut beats = self.shared.counters().beats.load(Relaxed);
-        let mut looks = 0;
+    fn wait(&mut self, is_canceled: &dyn Fn() -> bool) -> Result<(), ProcessError> {
+        let mut heartbeats = self.shared.counters().heartbeats.load(Relaxed);
+        let mut missed = 0;
         loop {
             match self.frames.receive().map_err(|error| error.kind()) {
                 Ok(()) => return Ok(()),
                 Err(ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
                 Err(_) => return Err(self.end()),
             }
-            let before = std::mem::replace(&mut beats, self.shared.counters().beats.load(Relaxed));
-            looks = if before == beats { looks + 1 } else { 0 };
-            let trouble = match looks {
-                _ if gives_up() => Trouble::Canceled,
-                LOOKS_MAX.. => Trouble::Stalled,
+            let before = std::mem::replace(&mut heartbeats, self.shared.counters().heartbeats.load(Relaxed));
+            missed = if before == heartbeats { missed + 1 } else { 0 };
+            let cause = match missed {
+                _ if is_canceled() => ProcessError::Canceled,
+                MISSED_CHECKS_MAX.. => ProcessError::Stalled,
                 _ => continue,
             };
             self.end();
-            return Err(trouble);
+            return Err(cause);
         }
     }
 
     /// Kills the child. If it had exited already, the result gives the reason.
-    fn end(&mut self) -> Trouble {
+    fn end(&mut self) -> ProcessError {
         match self.child.take().and_then(Child::end) {
-            Some(Ended::Allocator) => Trouble::Allocator,
-            Some(Ended::Thread) => Trouble::Thread,
-            Some(Ended::Memory) => Trouble::Memory,
-            Some(Ended::System) => {
-                Trouble::System("it cannot map or list its memory; `--memory` may be too low".to_owned())
+            Some(ExitReason::Allocator) => ProcessError::Allocator,
+            Some(ExitReason::Thread) => ProcessError::Thread,
+            Some(ExitReason::Memory) => ProcessError::Memory,
+            Some(ExitReason::System) => {
+                ProcessError::System("it cannot map or list its memory; `--memory` may be too low".to_owned())
             }
-            Some(Ended::Crashed) | None => Trouble::Crashed,
+            Some(ExitReason::Crashed) | None => ProcessError::Crashed,
         }
     }
 }
@@ -174,7 +174,7 @@ impl Child {
         Ok(Self { id, thread, release })
     }
 
-    fn end(self) -> Option<Ended> {
+    fn end(self) -> Option<ExitReason> {
         let mut status = 0;
         // SAFETY: nobody has waited for the child, so the id is still its own.
         unsafe { libc::kill(self.id, libc::SIGKILL) };
@@ -184,7 +184,7 @@ impl Child {
         {}
         drop(self.release);
         let _ = self.thread.join();
-        libc::WIFEXITED(status).then(|| Ended::of(libc::WEXITSTATUS(status)))?
+        libc::WIFEXITED(status).then(|| ExitReason::of(libc::WEXITSTATUS(status)))?
     }
 }
 

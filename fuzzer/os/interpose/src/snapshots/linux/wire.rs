@@ -12,8 +12,8 @@ const FRAME_MAX: usize = 1 << 30;
 
 /// What the child counts, in memory that the parent reads at any time.
 pub(super) struct Counters {
-    /// Calls of `beat`.
-    pub(super) beats: AtomicU64,
+    /// Calls of `heartbeat`.
+    pub(super) heartbeats: AtomicU64,
     /// In nanoseconds.
     pub(super) cpu_time: AtomicU64,
     /// The size of all images.
@@ -22,7 +22,7 @@ pub(super) struct Counters {
 
 /// Why a child exits. The codes are unlikely to be those of a server that exits by itself.
 #[derive(Clone, Copy)]
-pub(super) enum Ended {
+pub(super) enum ExitReason {
     Crashed = 201,
     System,
     Allocator,
@@ -30,7 +30,7 @@ pub(super) enum Ended {
     Memory,
 }
 
-impl Ended {
+impl ExitReason {
     pub(super) fn of(code: c_int) -> Option<Self> {
         [Self::Crashed, Self::System, Self::Allocator, Self::Thread, Self::Memory]
             .into_iter()
@@ -44,13 +44,13 @@ impl Ended {
 }
 
 /// A request, with the images to restore, keep and drop.
-pub(super) struct Order<'a> {
+pub(super) struct Envelope<'a> {
     pub(super) call: Call,
     pub(super) forgotten: Vec<Image>,
     pub(super) request: &'a [u8],
 }
 
-impl<'a> Order<'a> {
+impl<'a> Envelope<'a> {
     pub(super) fn encode(&self) -> Vec<u8> {
         let Call { from, is_new_thread, keep } = self.call;
         debug_assert!(keep != Some(Image::FIRST), "the first image is never replaced");

@@ -5,7 +5,7 @@
 
 use super::heap::{self, REGION};
 use super::pages::{PAGE, map, protect};
-use super::wire::Ended;
+use super::wire::ExitReason;
 use libc::{c_int, c_void};
 use std::ops::Range;
 use std::ptr;
@@ -82,13 +82,13 @@ unsafe extern "C" fn on_fault(_: c_int, info: *mut libc::siginfo_t, _: *mut c_vo
     let address = unsafe { (*info).si_addr().addr() };
     // SAFETY: `watch` fills the list before it installs this handler.
     let written = unsafe { written() };
-    if admit(written, address / PAGE * PAGE).is_none() {
-        Ended::Crashed.exit();
+    if unprotect(written, address / PAGE * PAGE).is_none() {
+        ExitReason::Crashed.exit();
     }
 }
 
 /// Lets the child write to a page, if we have protected it. Any other fault is the server's own.
-fn admit(written: &Written, page: usize) -> Option<()> {
+fn unprotect(written: &Written, page: usize) -> Option<()> {
     let is_ours = written.protected.iter().any(|range| range.contains(&page));
     let at = written.count.load(SeqCst);
     if !is_ours || at == PAGES_MAX || written.pages().any(|(known, _)| known == page) {

@@ -1,6 +1,6 @@
 //! The state that Linux keeps for each thread. `fork` copies only a part of it, and only for the calling thread.
 
-use super::puppet::Puppet;
+use super::injector::Injector;
 use crate::linux::clock::SCRATCH;
 use crate::linux::sys::{Registers, succeeded};
 use crate::linux::thread::Id;
@@ -21,7 +21,7 @@ pub(super) struct Context {
     settings: [u8; 40],
     /// The address and the size of its list of robust mutexes.
     robust_list: [u64; 2],
-    joined_at: u64,
+    clear_child_tid: u64,
 }
 
 impl Context {
@@ -37,17 +37,17 @@ impl Context {
             mask: tid.mask()?,
             settings: tid.read(SCRATCH)?,
             robust_list: [tid.read(ROBUST_LIST)?, tid.read(ROBUST_LIST + 8)?].map(u64::from_le_bytes),
-            joined_at: thread.joined_at,
+            clear_child_tid: thread.clear_child_tid,
         })
     }
 
     /// Restores this state in a thread. No call may be injected into the thread afterward.
-    pub(super) fn give_to(&self, thread: &Puppet) -> io::Result<()> {
+    pub(super) fn restore_in(&self, thread: &Injector) -> io::Result<()> {
         thread.put(&self.settings)?;
         thread.call(libc::SYS_sigaltstack, &[SIGNAL_STACK])?;
         thread.call(libc::SYS_prctl, &[libc::PR_SET_NAME as u64, NAME])?;
         thread.call(libc::SYS_set_robust_list, &self.robust_list)?;
-        thread.call(libc::SYS_set_tid_address, &[self.joined_at])?;
+        thread.call(libc::SYS_set_tid_address, &[self.clear_child_tid])?;
         thread.tid.set_registers(&self.registers)?;
         thread.tid.set_vectors(&self.vectors)?;
         thread.tid.set_mask(self.mask)

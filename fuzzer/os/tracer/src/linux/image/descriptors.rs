@@ -1,6 +1,6 @@
 //! The open files of an image. A fork shares them with its parent, so each copy makes its own.
 
-use super::puppet::{Puppet, require};
+use super::injector::{Injector, require};
 use crate::linux::clock::SCRATCH;
 use crate::linux::streams::Stream;
 use crate::linux::tracer::Tracer;
@@ -72,7 +72,7 @@ fn field(text: &str, name: &str, radix: u32) -> io::Result<u64> {
 }
 
 /// Whether the caller's own parent has left the descriptor open. Every start shares it then, and so do copies.
-fn is_inherited(process: &Puppet, number: u64) -> bool {
+fn is_inherited(process: &Injector, number: u64) -> bool {
     let flags =
         fs::read_to_string(format!("/proc/self/fdinfo/{number}")).and_then(|text| field(&text, "flags:", 8));
     let name = |path: String| fs::read_link(path).ok();
@@ -82,14 +82,14 @@ fn is_inherited(process: &Puppet, number: u64) -> bool {
 }
 
 /// What `poll` says of a descriptor.
-fn readiness(process: &Puppet, number: u64) -> io::Result<i16> {
+fn readiness(process: &Injector, number: u64) -> io::Result<i16> {
     let wanted = (libc::POLLIN | libc::POLLOUT) as u64;
     process.call(libc::SYS_poll, &[process.put(&(number | wanted << 32).to_le_bytes())?, 1, 0])?;
     process.tid.read(SCRATCH + 6).map(i16::from_le_bytes)
 }
 
 /// Whether two descriptors with these flags share one open file. Docker refuses `kcmp`, so this changes a flag of one and looks at the other.
-fn are_one(process: &Puppet, [one, other]: [u64; 2], flags: u64) -> io::Result<bool> {
+fn share_open_file(process: &Injector, [one, other]: [u64; 2], flags: u64) -> io::Result<bool> {
     process.control(one, F_SETFL, flags ^ libc::O_NONBLOCK as u64)?;
     let seen = process.control(other, F_GETFL, 0);
     process.control(one, F_SETFL, flags)?;
@@ -109,7 +109,7 @@ fn content(path: &str) -> io::Result<Vec<u8>> {
     reader.read_exact(&mut bytes).map(|()| bytes)
 }
 
-fn interest(process: &Puppet, line: &str) -> io::Result<Interest> {
+fn interest(process: &Injector, line: &str) -> io::Result<Interest> {
     let descriptor = field(line, "tfd:", 10)?;
     // The number may stand for another file by now.
     require(stat(process.tid.path_of(descriptor))?.st_ino == field(line, "ino:", 16)?)?;
@@ -118,7 +118,7 @@ fn interest(process: &Puppet, line: &str) -> io::Result<Interest> {
 
 impl Descriptors {
     /// Records the descriptors of `process`, a fork of the traced program, and closes the ones that each copy recreates.
-    pub(super) fn take(process: &Puppet, tracer: &Tracer) -> io::Result<Self> {
+    pub(super) fn take(process: &Injector, tracer: &Tracer) -> io::Result<Self> {
         let mut all = Self::default();
         let mut numbers = Vec::new();
         for entry in fs::read_dir(format!("/proc/{}/fd", process.tid.0))? {
@@ -138,7 +138,7 @@ impl Descriptors {
         Ok(all)
     }
 
-    fn add(&mut self, process: &Puppet, number: u64, tracer: &Tracer) -> io::Result<()> {
+    fn add(&mut self, process: &Injector, number: u64, tracer: &Tracer) -> io::Result<()> {
         // Read the original's `fdinfo`, since a fork loses locks.
         let text = fs::read_to_string(format!("/proc/{}/fdinfo/{number}", tracer.root.0))?;
         let flags = field(&text, "flags:", 8)?;
@@ -149,7 +149,7 @@ impl Descriptors {
         for file in &mut self.files {
             if file.kind == kind
                 && file.flags == flags
-                && are_one(process, [file.numbers[0].0, number], flags)?
+                && share_open_file(process, [file.numbers[0].0, number], flags)?
             {
                 file.numbers.push(own);
                 return Ok(());
@@ -160,7 +160,7 @@ impl Descriptors {
     }
 
     /// `text` is the descriptor's `fdinfo`.
-    fn kind(&mut self, process: &Puppet, number: u64, text: &str, tracer: &Tracer) -> io::Result<Kind> {
+    fn kind(&mut self, process: &Injector, number: u64, text: &str, tracer: &Tracer) -> io::Result<Kind> {
         let link = process.tid.path_of(number);
         let file = stat(&link)?;
         let name = fs::read_link(&link)?.to_string_lossy().into_owned();
@@ -199,7 +199,7 @@ impl Descriptors {
     }
 
     /// Recreates the descriptors in `process`, a fork of the process that they were taken from.
-    pub(super) fn give_to(&self, process: &Puppet) -> io::Result<()> {
+    pub(super) fn restore_in(&self, process: &Injector) -> io::Result<()> {
         let aside = |number: u64| {
             let high = process.control(number, F_DUPFD, NUMBER_MAX + 1)?;
             process.call(libc::SYS_close, &[number]).map(|_| high)
@@ -235,7 +235,7 @@ impl Descriptors {
 }
 
 impl Pair {
-    fn make(&self, process: &Puppet) -> io::Result<[u64; 2]> {
+    fn make(&self, process: &Injector) -> io::Result<[u64; 2]> {
         match self {
             Self::Pipe { .. } => process.call(libc::SYS_pipe2, &[SCRATCH]),
             Self::Sockets { kind } => {
@@ -252,7 +252,7 @@ impl Pair {
 
 impl Open {
     /// Restores the state of a recreated file. All descriptors must already have their final numbers.
-    fn fill(&self, process: &Puppet) -> io::Result<()> {
+    fn fill(&self, process: &Injector) -> io::Result<()> {
         let own = self.numbers[0].0;
         match &self.kind {
             Kind::Path { position: position @ 1.., .. } => {

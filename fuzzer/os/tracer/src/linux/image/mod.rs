@@ -4,7 +4,7 @@
 
 mod context;
 mod descriptors;
-mod puppet;
+mod injector;
 
 use super::clock::{self, Clock};
 use super::signals::Masks;
@@ -14,8 +14,8 @@ use super::tracer::Tracer;
 use crate::step::Inexact;
 use context::Context;
 use descriptors::Descriptors;
+use injector::{Injector, SIBLING, require};
 use libc::c_int;
-use puppet::{Puppet, SIBLING, require};
 use std::fs;
 use std::io;
 use std::os::unix::ffi::OsStrExt;
@@ -30,7 +30,7 @@ const THREAD: c_int = libc::CLONE_VM
 
 #[derive(Debug)]
 pub(super) struct Frozen {
-    process: Puppet,
+    process: Injector,
     /// Its real IDs are those of the original.
     tracer: Tracer,
     /// In the order of the tracer's threads.
@@ -47,9 +47,11 @@ fn is_shared(line: &str) -> bool {
 }
 
 /// The ID of the program's only process, if that can be copied.
-fn alone(tracer: &mut Tracer) -> io::Result<Id> {
+fn copyable_process(tracer: &mut Tracer) -> io::Result<Id> {
     let id = tracer.ids[&tracer.root];
-    require(!tracer.is_entangled && tracer.journal.is_none() && tracer.inexact <= Some(Inexact::Addresses))?;
+    require(
+        !tracer.has_side_effects && tracer.journal.is_none() && tracer.inexact <= Some(Inexact::Addresses),
+    )?;
     require(tracer.processes.len() == 1 && tracer.threads.contains_key(&id) && !tracer.streams.has_input())?;
     for thread in tracer.threads.values() {
         require(thread.wait().is_some() && !Masks::of(thread.tid)?.has_any)?;
@@ -64,7 +66,7 @@ fn alone(tracer: &mut Tracer) -> io::Result<Id> {
 impl Frozen {
     /// Takes an image. The program notices nothing, even if this fails.
     pub(super) fn of(tracer: &mut Tracer) -> io::Result<Self> {
-        let first = alone(tracer)?;
+        let first = copyable_process(tracer)?;
         let directory = fs::read_link(format!("/proc/{}/cwd", tracer.root.0))?;
         let ids: Vec<Id> = tracer.threads.keys().copied().collect();
         let contexts = ids.into_iter().map(|id| Context::of(tracer, id)).collect::<io::Result<_>>()?;
@@ -72,19 +74,19 @@ impl Frozen {
         if !tracer.early.remove(&tid) {
             tid.next_stop()?;
         }
-        let process = Puppet::new(tid)?;
+        let process = Injector::new(tid)?;
         let descriptors = Descriptors::take(&process, tracer).inspect_err(|_| process.kill())?;
         Ok(Self { process, tracer: tracer.clone(), contexts, descriptors, directory })
     }
 
     /// The original and earlier copies must have ended, since all have the same three pipes.
     pub(super) fn copy(&self, clock: Clock, processor: Option<usize>) -> io::Result<Tracer> {
-        self.process.tid.stay_on(processor);
+        self.process.tid.pin_to(processor);
         let process = self.process.spawn(SIBLING)?;
-        self.revive(&process, clock).inspect_err(|_| process.kill())
+        self.restore(&process, clock).inspect_err(|_| process.kill())
     }
 
-    fn revive(&self, process: &Puppet, clock: Clock) -> io::Result<Tracer> {
+    fn restore(&self, process: &Injector, clock: Clock) -> io::Result<Tracer> {
         let mut tracer = self.tracer.clone();
         tracer.root = process.tid;
         tracer.clock = clock;
@@ -93,12 +95,12 @@ impl Frozen {
         clock::map(path, libc::MAP_FIXED, |call, arguments| process.call(call, arguments))?;
         // The caller may have removed and recreated the working directory.
         process.call(libc::SYS_chdir, &[process.put(self.directory.as_os_str().as_bytes())?])?;
-        self.descriptors.give_to(process)?;
+        self.descriptors.restore_in(process)?;
         // The first thread starts the others, so it comes last.
         for ((id, thread), context) in tracer.threads.iter_mut().zip(&self.contexts).rev() {
-            let puppet = if *id == thread.process { *process } else { process.spawn(THREAD)? };
-            context.give_to(&puppet)?;
-            thread.tid = puppet.tid;
+            let injector = if *id == thread.process { *process } else { process.spawn(THREAD)? };
+            context.restore_in(&injector)?;
+            thread.tid = injector.tid;
         }
         tracer.ids = tracer.threads.iter().map(|(id, thread)| (thread.tid, *id)).collect();
         tracer.processes.values_mut().for_each(|own| own.tid = process.tid);

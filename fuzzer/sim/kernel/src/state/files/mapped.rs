@@ -168,7 +168,7 @@ impl State {
     /// An error of a copy is the real machine's, and must not look like a fault of the node's disk.
     fn on_machine<R>(&mut self, result: io::Result<R>) -> Result<R> {
         result.map_err(|error| {
-            self.trouble.get_or_insert_with(|| format!("cannot keep a mapped file in memory: {error}"));
+            self.shortage.get_or_insert_with(|| format!("cannot keep a mapped file in memory: {error}"));
             Errno(libc::ENOMEM)
         })
     }

@@ -13,7 +13,7 @@ use std::task::{Poll, Waker};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(u32);
 
-struct Asked {
+struct PendingSync {
     ticket: Ticket,
     inode: Inode,
     with_metadata: bool,
@@ -22,7 +22,7 @@ struct Asked {
 
 #[derive(Default)]
 pub(super) struct Syncs {
-    waiting: VecDeque<Asked>,
+    waiting: VecDeque<PendingSync>,
     done: BTreeMap<Ticket, Result<()>>,
     count: u32,
 }
@@ -47,15 +47,15 @@ impl State {
         let syncs = &mut self.files.syncs;
         syncs.count += 1;
         let ticket = Ticket(syncs.count);
-        syncs.waiting.push_back(Asked { ticket, inode, with_metadata, waker: None });
+        syncs.waiting.push_back(PendingSync { ticket, inode, with_metadata, waker: None });
         Ok(ticket)
     }
 
     /// Takes the result of a sync, or wakes a task when it is there.
     pub fn poll_sync(&mut self, ticket: Ticket, waker: &Waker) -> Poll<Result<()>> {
         let syncs = &mut self.files.syncs;
-        if let Some(asked) = syncs.waiting.iter_mut().find(|asked| asked.ticket == ticket) {
-            self.wakes.extend(asked.waker.replace(waker.clone()).filter(|old| !old.will_wake(waker)));
+        if let Some(pending) = syncs.waiting.iter_mut().find(|pending| pending.ticket == ticket) {
+            self.wakes.extend(pending.waker.replace(waker.clone()).filter(|old| !old.will_wake(waker)));
         }
         syncs.done.remove(&ticket).map_or(Poll::Pending, Poll::Ready)
     }
@@ -77,10 +77,10 @@ impl State {
 
     /// Does the sync that has waited the longest. Returns whether there was one.
     pub fn sync_next(&mut self) -> bool {
-        let Some(asked) = self.files.syncs.waiting.pop_front() else { return false };
-        let result = self.sync_inode(asked.inode, asked.with_metadata);
-        self.files.syncs.done.insert(asked.ticket, result);
-        self.wakes.extend(asked.waker);
+        let Some(pending) = self.files.syncs.waiting.pop_front() else { return false };
+        let result = self.sync_inode(pending.inode, pending.with_metadata);
+        self.files.syncs.done.insert(pending.ticket, result);
+        self.wakes.extend(pending.waker);
         true
     }
 

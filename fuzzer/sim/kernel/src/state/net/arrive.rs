@@ -23,7 +23,7 @@ impl State {
                     self.abort(old, ECONNRESET);
                     self.forget(old, ends);
                 }
-                self.meet(ends);
+                self.accept_connection(ends);
             }
             (_, Some(id)) => self.arrive_at(id, ends, packet.body),
             (Body::Accept | Body::Data(_), None) => self.transmit(ends, Body::Reset),
@@ -32,7 +32,7 @@ impl State {
     }
 
     /// Handles a peer's request for a connection.
-    fn meet(&mut self, ends: Ends) {
+    fn accept_connection(&mut self, ends: Ends) {
         let listener = self.receiver(ends.0, |socket| matches!(socket.role, Role::Listening(_)));
         let Some(listener) = listener else { return self.transmit(ends, Body::Reset) };
         let Socket { family, options, .. } = &self.net.sockets[&listener];
@@ -143,17 +143,17 @@ impl State {
     /// The resets that a restarted peer would send this node, for each connection on which this node still retransmits, probes a full window, or sends keepalives.
     pub fn resets_from(&self, peer: NodeId) -> Vec<Packet> {
         let to_peer = self.net.connections.iter().filter(|((_, to), _)| self.node_at(to.ip()) == Some(peer));
-        let heard = to_peer.filter(|(_, id)| self.is_heard(**id));
-        heard.map(|((local, remote), _)| Packet::new(*remote, *local, Body::Reset)).collect()
+        let active = to_peer.filter(|(_, id)| self.sends_unprompted(**id));
+        active.map(|((local, remote), _)| Packet::new(*remote, *local, Body::Reset)).collect()
     }
 
     /// Whether this node would provoke that reset without its service doing anything.
     pub fn would_get(&self, reset: &Packet) -> bool {
-        self.net.connections.get(&(reset.to, reset.from)).is_some_and(|id| self.is_heard(*id))
+        self.net.connections.get(&(reset.to, reset.from)).is_some_and(|id| self.sends_unprompted(*id))
     }
 
     /// Whether a socket sends packets by itself.
-    fn is_heard(&self, id: SocketId) -> bool {
+    fn sends_unprompted(&self, id: SocketId) -> bool {
         let socket = &self.net.sockets[&id];
         match &socket.role {
             Role::Stream(stream) if stream.phase == Phase::Open => {

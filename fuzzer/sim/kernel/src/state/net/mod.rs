@@ -44,7 +44,7 @@ pub(crate) struct Network {
     /// The deadline of each connection whose peer is silent.
     deadlines: BTreeMap<SocketId, Duration>,
     /// Connections that have timed out in this step.
-    given_up: Vec<Ends>,
+    timed_out: Vec<Ends>,
     /// Connections with bytes that have arrived and cannot be read yet.
     late_streams: BTreeSet<Ends>,
     /// Datagrams that have arrived and wait for later ones.

@@ -205,7 +205,7 @@ impl State {
     /// Fails if another socket keeps this one from having the address.
     pub(super) fn check_port(&self, id: SocketId, address: SocketAddr) -> Result<()> {
         let own = &self.net.sockets[&id];
-        let is_in_the_way = |(other_id, other): (SocketId, &Socket)| {
+        let conflicts = |(other_id, other): (SocketId, &Socket)| {
             let bound = other.local.map_or(address.ip(), |local| local.ip());
             // A UDP socket that `connect` has given an IPv6 address still has its port for IPv4.
             let is_dual = other.protocol() == Protocol::Udp && bound.is_ipv6() && !other.options.is_only_v6;
@@ -218,7 +218,7 @@ impl State {
             let has_ended = matches!(&other.role, Role::Stream(stream) if stream.phase == Phase::Closed);
             other_id != id && !has_ended && other.protocol() == own.protocol() && overlaps && !shares
         };
-        if self.net.at_port(address.port(), true).any(is_in_the_way) { fail(EADDRINUSE) } else { Ok(()) }
+        if self.net.at_port(address.port(), true).any(conflicts) { fail(EADDRINUSE) } else { Ok(()) }
     }
 
     /// The address of a socket, which gets a port if it has none.

@@ -27,7 +27,7 @@ pub(super) struct Stream {
     /// Bytes sent that no window update of the peer has covered yet.
     pub(super) in_flight: usize,
     /// Bytes read since the last window update.
-    pub(super) untold: usize,
+    pub(super) unreported: usize,
     /// Whether the last call was a write, or a read that got nothing.
     pub(super) expects: bool,
 }

@@ -113,7 +113,7 @@ impl State {
     }
 
     /// Declares which peers are silent for now. Connections to them time out as Linux's retransmissions and keepalives would, unless the peers respond again in time.
-    pub fn lose_touch(&mut self, is_silent: impl Fn(NodeId) -> bool) {
+    pub fn set_silent_peers(&mut self, is_silent: impl Fn(NodeId) -> bool) {
         for ((_, peer), id) in &self.net.connections {
             let Socket { role: Role::Stream(stream), options, .. } = &self.net.sockets[id] else { continue };
             if stream.phase != Phase::Open {
@@ -139,17 +139,17 @@ impl State {
             self.abort(id, libc::ETIMEDOUT);
             if self.rules >= Rules::V3 {
                 let ends = self.net.sockets.get(&id).and_then(|socket| socket.local.zip(socket.peer));
-                self.net.given_up.extend(ends);
+                self.net.timed_out.extend(ends);
             }
         }
     }
 
     /// For each connection that has timed out since the last call: its peer, and the reset that a packet of
     /// that peer would get.
-    pub fn take_given_up(&mut self) -> Vec<(NodeId, Packet)> {
-        let given_up = std::mem::take(&mut self.net.given_up);
+    pub fn take_timed_out(&mut self) -> Vec<(NodeId, Packet)> {
+        let timed_out = std::mem::take(&mut self.net.timed_out);
         let reset = |(from, to): Ends| Some((self.node_at(to.ip())?, Packet::new(from, to, Body::Reset)));
-        given_up.into_iter().filter_map(reset).filter(|(peer, _)| *peer != self.me).collect()
+        timed_out.into_iter().filter_map(reset).filter(|(peer, _)| *peer != self.me).collect()
     }
 
     /// Ends a connection with an error. What has arrived can still be read, except under `Rules::V1`.
@@ -237,10 +237,13 @@ impl State {
             return Ok(count);
         }
         stream.received.drain(..count);
-        stream.untold += count;
-        let tells = stream.untold >= RECEIVE_WINDOW / 2 && stream.phase == Phase::Open && !stream.has_ended;
-        if let Some(ends) = socket.local.zip(socket.peer).filter(|_| tells && self.rules >= Rules::V2) {
-            let read = std::mem::take(&mut stream.untold);
+        stream.unreported += count;
+        let updates_window =
+            stream.unreported >= RECEIVE_WINDOW / 2 && stream.phase == Phase::Open && !stream.has_ended;
+        if let Some(ends) =
+            socket.local.zip(socket.peer).filter(|_| updates_window && self.rules >= Rules::V2)
+        {
+            let read = std::mem::take(&mut stream.unreported);
             self.transmit(ends, Body::Window(read));
         }
         Ok(count)

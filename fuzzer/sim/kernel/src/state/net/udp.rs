@@ -89,10 +89,10 @@ impl State {
 
     pub(super) fn take_datagram(&mut self, Packet { from, to, body, .. }: Packet) {
         let Body::Datagram { bytes, is_connected } = body else { return };
-        let hears = |socket: &Socket| {
+        let accepts = |socket: &Socket| {
             matches!(socket.role, Role::Datagrams(_)) && socket.peer.is_none_or(|peer| peer == from)
         };
-        let Some(id) = self.receiver(to, hears) else {
+        let Some(id) = self.receiver(to, accepts) else {
             if is_connected {
                 self.transmit((to, from), Body::Unreachable);
             }

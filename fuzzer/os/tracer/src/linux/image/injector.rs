@@ -10,12 +10,12 @@ pub(super) const SIBLING: c_int = libc::CLONE_PARENT | libc::SIGCHLD;
 
 /// A stopped thread that blocks all signals.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Puppet {
+pub(super) struct Injector {
     pub(super) tid: Tid,
     registers: Registers,
 }
 
-impl Puppet {
+impl Injector {
     pub(super) fn new(tid: Tid) -> io::Result<Self> {
         Ok(Self { tid, registers: tid.registers()? })
     }

@@ -1,12 +1,12 @@
 //! The thread that calls `ptrace`. Only the thread that has seized a process may trace it and its forks, so a program and its image share one.
 
-use super::chance::trap_cpuid;
 use super::clock::Clock;
-use super::host::{Host, Shared};
+use super::handler::{Shared, SyscallHandler};
 use super::image::Frozen;
+use super::nondeterminism::trap_cpuid;
 use super::sys::{Processors, Tid, allow_cpuid, processor};
 use super::tracer::Tracer;
-use super::watch::{Watch, Watched, Watcher};
+use super::watch::{Watch, Watchdog, Watched};
 use crate::step::{Identity, Step, Stepped};
 use std::cell::Cell;
 use std::io::{self, ErrorKind};
@@ -18,9 +18,9 @@ use std::thread::{self, Builder, JoinHandle, Thread};
 use std::time::Duration;
 
 /// A tracer thread that has panicked unparks nobody, so the caller checks this often.
-const PATIENCE: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-pub(super) enum Order {
+pub(super) enum Request {
     Start(Box<Command>, Clock, Identity, Option<Shared>),
     Step(Step),
     Freeze,
@@ -61,30 +61,31 @@ impl Programs {
     fn follow(&mut self, processor: Option<usize>) {
         if std::mem::replace(&mut self.processor, processor) != processor {
             let threads = self.running.iter().flat_map(|tracer| tracer.threads.values());
-            threads.map(|thread| thread.tid).chain([Tid::OWN]).for_each(|tid| tid.stay_on(processor));
+            threads.map(|thread| thread.tid).chain([Tid::OWN]).for_each(|tid| tid.pin_to(processor));
         }
     }
 
-    fn obey(&mut self, order: Order) -> Answer {
+    fn handle(&mut self, request: Request) -> Answer {
         let mut stepped = Stepped::default();
-        match (order, &mut self.running) {
-            (Order::Start(command, clock, identity, host), None) => {
-                self.running = Some(Tracer::start(*command, clock, identity, host, Arc::clone(&self.watch))?);
+        match (request, &mut self.running) {
+            (Request::Start(command, clock, identity, handler), None) => {
+                self.running =
+                    Some(Tracer::start(*command, clock, identity, handler, Arc::clone(&self.watch))?);
                 trap_cpuid();
             }
-            (Order::Copy(clock), None) => {
+            (Request::Copy(clock), None) => {
                 *self.watch.lock() = Watched::default();
                 self.running =
                     Some(self.frozen.as_ref().ok_or(ErrorKind::NotFound)?.copy(clock, self.processor)?);
             }
-            (Order::Step(step), Some(tracer)) => {
-                tracer.tell_host(Host::swap_locals);
+            (Request::Step(step), Some(tracer)) => {
+                tracer.with_handler(SyscallHandler::swap_locals);
                 let result = tracer.step(step);
-                tracer.tell_host(Host::swap_locals);
+                tracer.with_handler(SyscallHandler::swap_locals);
                 stepped = result?;
             }
-            (Order::Freeze, Some(tracer)) => self.frozen = Some(Frozen::of(tracer)?),
-            (Order::Kill, running) => running.take().iter_mut().for_each(Tracer::kill),
+            (Request::Freeze, Some(tracer)) => self.frozen = Some(Frozen::of(tracer)?),
+            (Request::Kill, running) => running.take().iter_mut().for_each(Tracer::kill),
             _ => return Err(ErrorKind::ResourceBusy.into()),
         }
         Ok((self.running.as_ref().map_or(Tid::OWN, |tracer| tracer.root), stepped))
@@ -101,7 +102,7 @@ struct Pin {
 impl Pin {
     fn new() -> Self {
         let allowed = Tid::OWN.processors();
-        Tid::OWN.stay_on(processor().filter(|_| allowed.is_some()));
+        Tid::OWN.pin_to(processor().filter(|_| allowed.is_some()));
         Self { allowed, is_not_send: PhantomData }
     }
 }
@@ -141,65 +142,65 @@ impl Drop for Series {
 
 /// The caller's handle to the tracer thread.
 #[derive(Debug)]
-pub(super) struct Seat {
+pub(super) struct TracerThread {
     watch: Arc<Watch>,
-    orders: Option<Sender<(Order, Caller)>>,
+    requests: Option<Sender<(Request, Caller)>>,
     answers: Receiver<Answer>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Seat {
+impl TracerThread {
     pub(super) fn new() -> io::Result<Self> {
         let watch = Arc::new(Watch::default());
         let shared = Arc::clone(&watch);
-        let (orders, asked) = channel();
+        let (requests, incoming) = channel();
         let (answer, answers) = channel();
         let thread = Builder::new().name("tracer".to_owned()).spawn(move || {
             let mut programs = Programs { watch: shared, ..Programs::default() };
-            while let Some((order, Caller { thread, processor })) = receive(&asked, thread::park) {
+            while let Some((request, Caller { thread, processor })) = receive(&incoming, thread::park) {
                 programs.follow(processor);
-                _ = answer.send(programs.obey(order));
+                _ = answer.send(programs.handle(request));
                 thread.unpark();
             }
         })?;
-        Ok(Self { watch, orders: Some(orders), answers, thread: Some(thread) })
+        Ok(Self { watch, requests: Some(requests), answers, thread: Some(thread) })
     }
 
     /// Sends a request, and stays on this processor while it waits. Between requests, Linux may move the caller to an idle processor.
-    fn ask(&self, order: Order, wait: impl FnMut()) -> Answer {
+    fn ask(&self, request: Request, wait: impl FnMut()) -> Answer {
         let _pin = (!IS_IN_SERIES.get()).then(Pin::new);
         let processor = processor();
-        if let Some((orders, tracer)) = self.orders.as_ref().zip(self.thread.as_ref()) {
-            _ = orders.send((order, Caller { thread: thread::current(), processor }));
+        if let Some((requests, tracer)) = self.requests.as_ref().zip(self.thread.as_ref()) {
+            _ = requests.send((request, Caller { thread: thread::current(), processor }));
             tracer.thread().unpark();
         }
         receive(&self.answers, wait).unwrap_or(Err(ErrorKind::BrokenPipe.into()))
     }
 
     /// Sends a request that runs none of the program's code.
-    pub(super) fn order(&self, order: Order) -> io::Result<Tid> {
-        self.ask(order, || thread::park_timeout(PATIENCE)).map(|(root, _)| root)
+    pub(super) fn request(&self, request: Request) -> io::Result<Tid> {
+        self.ask(request, || thread::park_timeout(CHECK_INTERVAL)).map(|(root, _)| root)
     }
 
     /// Runs a step, and meanwhile watches for threads that never stop.
-    pub(super) fn step(&self, step: Step, is_called_off: &dyn Fn() -> bool) -> io::Result<Stepped> {
-        let mut watcher = Watcher::new(&self.watch, &step);
+    pub(super) fn step(&self, step: Step, is_canceled: &dyn Fn() -> bool) -> io::Result<Stepped> {
+        let mut watchdog = Watchdog::new(&self.watch, &step);
         let mut waits = 0_u64;
         let wait = || {
             // The first wait may end at once, on an unpark left over from the previous request.
             if waits > 1 {
-                watcher.look(is_called_off());
+                watchdog.check(is_canceled());
             }
             waits += 1;
-            thread::park_timeout(watcher.interval());
+            thread::park_timeout(watchdog.interval());
         };
-        self.ask(Order::Step(step), wait).map(|(_, stepped)| stepped)
+        self.ask(Request::Step(step), wait).map(|(_, stepped)| stepped)
     }
 }
 
-impl Drop for Seat {
+impl Drop for TracerThread {
     fn drop(&mut self) {
-        self.orders = None;
+        self.requests = None;
         if let Some(tracer) = self.thread.take() {
             tracer.thread().unpark();
             _ = tracer.join();

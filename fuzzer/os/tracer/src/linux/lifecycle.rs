@@ -1,6 +1,6 @@
 //! Tracks threads and processes through `clone`, `execve` and exit.
 
-use super::host::Memory;
+use super::handler::Memory;
 use super::sys::{Tid, number};
 use super::thread::{Awaited, Id, Next, State, Thread};
 use super::tracer::{Process, Signals, Tracer};
@@ -36,11 +36,11 @@ impl Tracer {
         if flags & libc::CLONE_THREAD == 0 {
             let on_fault = self.process_of(id).on_fault;
             self.processes.insert(child, Process { on_fault, ..Process::new(tid, process) });
-            self.tell_host(|host| host.forked(process, child));
+            self.with_handler(|handler| handler.forked(process, child));
             process = child;
         }
-        let joined_at = if flags & libc::CLONE_CHILD_CLEARTID == 0 { 0 } else { call.r10 };
-        let thread = Thread { joined_at, ..Thread::new(tid, process, call, self.ticket()) };
+        let clear_child_tid = if flags & libc::CLONE_CHILD_CLEARTID == 0 { 0 } else { call.r10 };
+        let thread = Thread { clear_child_tid, ..Thread::new(tid, process, call, self.ticket()) };
         self.threads.insert(child, thread);
         if flags & libc::CLONE_VFORK == 0 {
             self.thread(id).state = State::Ready(Next::Cloned(child));
@@ -60,8 +60,8 @@ impl Tracer {
         self.threads.insert(process, Thread::new(tid, process, call, ticket));
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(process)));
         // `execve` has closed the descriptors with `O_CLOEXEC`.
-        self.tell_host(|host| host.loaded(process, Memory(tid)));
-        self.stir();
+        self.with_handler(|handler| handler.loaded(process, Memory(tid)));
+        self.notify_change();
         self.install(process)
     }
 
@@ -82,7 +82,7 @@ impl Tracer {
     }
 
     fn forget(&mut self, id: Id) {
-        if let Some(Thread { process, joined_at: address @ 1.., .. }) = self.threads.remove(&id) {
+        if let Some(Thread { process, clear_child_tid: address @ 1.., .. }) = self.threads.remove(&id) {
             self.wake_futex(process, address, u32::MAX, 1);
         }
     }
@@ -98,8 +98,8 @@ impl Tracer {
         }
         self.threads.retain(|_, thread| thread.process != id);
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(id)));
-        self.tell_host(|host| host.ended(id, status));
+        self.with_handler(|handler| handler.ended(id, status));
         self.signals = Signals::Unknown;
-        self.stir();
+        self.notify_change();
     }
 }

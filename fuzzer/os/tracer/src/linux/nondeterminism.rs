@@ -58,36 +58,36 @@ impl Tracer {
     }
 
     /// Answers a call whose real result would vary between runs. Returns false for any other call.
-    pub(super) fn answer_chance(&mut self, id: Id) -> bool {
+    pub(super) fn answer_nondeterministic(&mut self, id: Id) -> bool {
         let thread = self.thread(id);
         let Registers { rdi, rsi, rdx, .. } = thread.call;
         let tid = thread.tid;
-        let tell =
+        let put =
             |address: u64, bytes: &[u8]| (address == 0 || tid.write(address, bytes).is_ok()).then_some(0);
         let result = match number(&thread.call) {
             libc::SYS_getrandom => self.fill_randomly(tid, rdi, rsi),
-            libc::SYS_clock_gettime => tell(rsi, &Unit::Nanoseconds.bytes(self.clock.read(rdi as i32))),
+            libc::SYS_clock_gettime => put(rsi, &Unit::Nanoseconds.bytes(self.clock.read(rdi as i32))),
             // The second argument is the time zone, which is obsolete.
             libc::SYS_gettimeofday => {
-                tell(rdi, &Unit::Microseconds.bytes(self.clock.read(0))).and(tell(rsi, &[0; 8]))
+                put(rdi, &Unit::Microseconds.bytes(self.clock.read(0))).and(put(rsi, &[0; 8]))
             }
             libc::SYS_time => {
                 let seconds = self.clock.read(0).as_secs();
-                tell(rdi, &seconds.to_le_bytes()).and(Some(seconds.cast_signed()))
+                put(rdi, &seconds.to_le_bytes()).and(Some(seconds.cast_signed()))
             }
             libc::SYS_times => {
                 let ticks = self.clock.now().as_millis() as u64 / 10;
-                tell(rdi, &words(&[ticks, 0, 0, 0])).and(Some(ticks.cast_signed()))
+                put(rdi, &words(&[ticks, 0, 0, 0])).and(Some(ticks.cast_signed()))
             }
             libc::SYS_getrusage => {
-                tell(rsi, &[&Unit::Microseconds.bytes(self.clock.now())[..], &[0; 128]].concat())
+                put(rsi, &[&Unit::Microseconds.bytes(self.clock.now())[..], &[0; 128]].concat())
             }
             libc::SYS_sysinfo => {
                 let uptime = self.clock.read(libc::CLOCK_BOOTTIME).as_secs();
-                tell(rdi, &words(&[uptime, 0, 0, 0, MEMORY, MEMORY / 2, 0, 0, 0, 0, 1, 0, 0, 1]))
+                put(rdi, &words(&[uptime, 0, 0, 0, MEMORY, MEMORY / 2, 0, 0, 0, 0, 1, 0, 0, 1]))
             }
-            libc::SYS_getcpu => tell(rdi, &[0; 4]).and(tell(rsi, &[0; 4])),
-            libc::SYS_sched_getaffinity => tell(rdx, &PROCESSORS.to_le_bytes()).and(Some(8)),
+            libc::SYS_getcpu => put(rdi, &[0; 4]).and(put(rsi, &[0; 4])),
+            libc::SYS_sched_getaffinity => put(rdx, &PROCESSORS.to_le_bytes()).and(Some(8)),
             libc::SYS_sched_setaffinity => Some(0),
             _ => return false,
         };

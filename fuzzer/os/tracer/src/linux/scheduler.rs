@@ -24,15 +24,15 @@ const TURN: u32 = 64;
 const CALLS_MAX: (u32, u32) = (20_000, 6);
 
 /// Picks threads at random.
-struct Order {
+struct RandomOrder {
     random: Xoshiro256PlusPlus,
     /// A thread is picked anew at one call in this many. Some races need a thread to get far ahead.
-    seldom: u64,
+    switch_every: u64,
 }
 
-impl Order {
+impl RandomOrder {
     fn new(seed: u64) -> Self {
-        Self { random: Xoshiro256PlusPlus::seed_from_u64(seed), seldom: 1 << (seed % 3) }
+        Self { random: Xoshiro256PlusPlus::seed_from_u64(seed), switch_every: 1 << (seed % 3) }
     }
 }
 
@@ -60,10 +60,10 @@ impl Tracer {
             }
             Err(error) => return Err(error),
         };
-        let is_closed = self.streams.drain() && self.host.is_none() || self.threads.is_empty();
+        let is_closed = self.streams.drain() && self.handler.is_none() || self.threads.is_empty();
         for thread in self.threads.values_mut() {
-            thread.habits.naps = 0;
-            thread.habits.calls = 0;
+            thread.activity.naps = 0;
+            thread.activity.calls = 0;
             if let State::Waiting(wait) = &mut thread.state {
                 wait.is_new = false;
             }
@@ -77,7 +77,7 @@ impl Tracer {
             threads: self.threads.len(),
             is_held: self.threads.values().any(|thread| thread.is_held),
             has_spun: take(&mut self.spins) > 0,
-            is_entangled: self.is_entangled,
+            has_side_effects: self.has_side_effects,
             inexact: self.inexact,
             end: end.or(is_closed.then(|| End::Closed(self.status.map(ExitStatus::from_raw)))),
         })
@@ -94,7 +94,7 @@ impl Tracer {
     }
 
     fn run(&mut self, step: Step) -> io::Result<Option<End>> {
-        let mut order = step.order.map(Order::new);
+        let mut order = step.order.map(RandomOrder::new);
         let mut hold = step.hold;
         let deadline = self.clock.now() + step.busy_max;
         if step.is_urgent || matches!(step.cause, Cause::Input(_)) {
@@ -115,13 +115,13 @@ impl Tracer {
             if let Some(end) = end.or((self.streams.written.len() > BYTES_MAX).then_some(End::Flood)) {
                 return Ok(Some(end));
             }
-            self.hear_host();
+            self.poll_handler();
             last = self.interrupted()?.or_else(|| self.pick(last, &mut order));
             match last {
                 Some(id) => self.turn(id, &mut hold)?,
                 None if self.feed(&[])? || (naps.next().is_some() && self.end_naps()) => {}
                 None if !self.has_paused || !self.is_input_due() => return Ok(None),
-                // The watcher limits a thread that spins, by its CPU time.
+                // The watchdog limits a thread that spins, by its CPU time.
                 None if self.clock.now() > deadline + POLL_INTERVAL * self.spins => {
                     return Ok(Some(End::Busy));
                 }
@@ -140,13 +140,13 @@ impl Tracer {
     }
 
     /// Picks the next thread. Without a random order, it prefers the same thread, then woken threads, and then threads whose calls are worth retrying.
-    fn pick(&self, last: Option<Id>, order: &mut Option<Order>) -> Option<Id> {
+    fn pick(&self, last: Option<Id>, order: &mut Option<RandomOrder>) -> Option<Id> {
         let mut all = self.threads.iter().filter(|(_, thread)| can_run(thread));
-        let Some(Order { random, seldom }) = order else {
+        let Some(RandomOrder { random, switch_every }) = order else {
             return all.min_by_key(|(_, thread)| (thread.wait().is_some(), thread.ticket)).map(|(id, _)| *id);
         };
         let same = last.filter(|id| self.threads.get(id).is_some_and(can_run));
-        same.filter(|_| random.next_u64() % *seldom != 0).or_else(|| {
+        same.filter(|_| random.next_u64() % *switch_every != 0).or_else(|| {
             let place = random.next_u64().checked_rem(all.clone().count() as u64)?;
             all.nth(place as usize).map(|(id, _)| *id)
         })
@@ -184,20 +184,20 @@ impl Tracer {
 
     /// Returns false if the thread has stopped so often that it is paused.
     pub(super) fn count_stop(&mut self, id: Id, is_in_call: bool) -> bool {
-        let habits = &mut self.thread(id).habits;
-        habits.calls += 1;
-        let calls = habits.calls;
-        let most = CALLS_MAX.0 >> habits.pauses.min(CALLS_MAX.1);
+        let activity = &mut self.thread(id).activity;
+        activity.calls += 1;
+        let calls = activity.calls;
+        let most = CALLS_MAX.0 >> activity.pauses.min(CALLS_MAX.1);
         if calls >= most {
             self.pause(id, is_in_call);
         } else if calls.is_multiple_of(TURN) {
-            self.make_way(id);
+            self.yield_turn(id);
         }
         calls < most
     }
 
     /// Lets all other runnable threads run before this thread's next call.
-    pub(super) fn make_way(&mut self, id: Id) {
+    pub(super) fn yield_turn(&mut self, id: Id) {
         self.wake_where(|thread| matches!(thread.awaited(), Some(Awaited::Kernel { is_stale: true, .. })));
         self.thread(id).ticket = self.ticket();
     }
@@ -248,7 +248,7 @@ impl Tracer {
             return Ok(false);
         }
         let is_polled = self.streams.is_input_polled;
-        self.stir_if(|thread| {
+        self.notify_change_if(|thread| {
             is_polled
                 || !matches!(
                     number(&thread.call),
@@ -263,9 +263,9 @@ impl Tracer {
     fn expire(&mut self) -> io::Result<()> {
         let now = self.clock.now();
         if self.inexact == Some(Inexact::Connect) {
-            self.stir();
+            self.notify_change();
         }
-        self.ring_alarms(now)?;
+        self.fire_alarms(now)?;
         let all = self.threads.iter().filter_map(|(id, thread)| Some((thread.due()?, *id)));
         let mut expired: Vec<_> = all.filter(|(due, _)| *due <= now).collect();
         expired.sort_unstable();
@@ -280,14 +280,14 @@ impl Tracer {
         let mut first = None;
         for (id, thread) in &mut self.threads {
             let Some(deadline) = thread.nap() else { continue };
-            thread.habits.is_poller |= thread.habits.naps == NAPS_MAX;
-            let is_new = thread.wait().is_some_and(|wait| wait.is_new) && !thread.habits.is_poller;
-            if thread.habits.naps < NAPS_MAX && (is_new || self.streams.has_input()) {
+            thread.activity.is_poller |= thread.activity.naps == NAPS_MAX;
+            let is_new = thread.wait().is_some_and(|wait| wait.is_new) && !thread.activity.is_poller;
+            if thread.activity.naps < NAPS_MAX && (is_new || self.streams.has_input()) {
                 first = first.into_iter().chain([(deadline, *id)]).min();
             }
         }
         let Some((deadline, id)) = first else { return false };
-        self.thread(id).habits.naps += 1;
+        self.thread(id).activity.naps += 1;
         self.clock.advance_to(deadline);
         self.time_out(id, deadline);
         true

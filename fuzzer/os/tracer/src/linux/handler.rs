@@ -8,15 +8,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// Sees each call before the tracer handles it, except calls on memory and signals. All IDs are the virtual ones that the program sees.
-pub trait Host: Debug + Send {
+pub trait SyscallHandler: Debug + Send {
     /// The tracer's thread calls this before and after each step, so that thread-locals can move there and back.
     fn swap_locals(&mut self);
 
     /// Decides on a call.
     ///
     /// # Errors
-    /// Those of [`Stopped::make`].
-    fn call(&mut self, call: &mut dyn Stopped) -> io::Result<Outcome>;
+    /// Those of [`StoppedThread::make`].
+    fn call(&mut self, call: &mut dyn StoppedThread) -> io::Result<Outcome>;
 
     /// Grows whenever something happens that a call may [wait](Outcome::Wait) for.
     fn changes(&self) -> u64;
@@ -31,10 +31,10 @@ pub trait Host: Debug + Send {
     fn ended(&mut self, process: u32, status: c_int);
 }
 
-pub(super) type Shared = Arc<Mutex<dyn Host>>;
+pub(super) type Shared = Arc<Mutex<dyn SyscallHandler>>;
 
-pub(super) fn lock(host: &Shared) -> MutexGuard<'_, dyn Host + 'static> {
-    host.lock().unwrap_or_else(PoisonError::into_inner)
+pub(super) fn lock(handler: &Shared) -> MutexGuard<'_, dyn SyscallHandler + 'static> {
+    handler.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A handler's decision on a call.
@@ -43,14 +43,14 @@ pub enum Outcome {
     /// The call returns this value.
     Return(i64),
     /// The call returns this value, and had no effect. A thread that keeps making such calls is paused, and retries later.
-    InVain(i64),
+    NoProgress(i64),
     /// The call blocks. The handler sees it again after any change, and at the given time.
     Wait(Option<Duration>, OnSignal),
     /// Linux executes the call, which must neither block nor end another thread's wait.
     Pass,
     /// The tracer handles the call as it would without a handler.
-    Usual,
-    /// The step ends as [`CalledOff`](crate::End::CalledOff).
+    Unhandled,
+    /// The step ends as [`Canceled`](crate::End::Canceled).
     Halt,
 }
 
@@ -68,7 +68,7 @@ pub enum OnSignal {
 /// A call, and who makes it.
 #[derive(Clone, Copy, Debug)]
 #[expect(missing_docs, reason = "the names say it")]
-pub struct Asked {
+pub struct Syscall {
     pub number: c_long,
     pub arguments: [u64; 6],
     pub thread: u32,
@@ -82,9 +82,9 @@ pub struct Asked {
 }
 
 /// A thread at the start of a call.
-pub trait Stopped {
+pub trait StoppedThread {
     /// The call that the thread is about to make.
-    fn asked(&self) -> Asked;
+    fn syscall(&self) -> Syscall;
 
     /// Makes a real call in the thread. It must not block. Afterward the handler must answer the thread's own call itself.
     ///
@@ -93,7 +93,7 @@ pub trait Stopped {
     fn make(&mut self, number: c_long, arguments: &[u64]) -> io::Result<i64>;
 
     /// Reports that a real descriptor may have become ready.
-    fn stir(&mut self);
+    fn notify_change(&mut self);
 
     /// Whether the tracer has rules of its own for the call.
     fn is_known(&self) -> bool;

@@ -1,7 +1,7 @@
 //! Synthetic information about the machine: names, limits, and the parts of `/proc` that would differ between runs.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::guest::Guest;
+use crate::state::SimulatedSyscalls;
 use libc::c_int;
 use misrule_abi as abi;
 use misrule_kernel::files::memory_file;
@@ -17,7 +17,7 @@ use syscalls::Sysno as S;
 const HIDDEN: [&str; 7] =
     ["/sys/kernel", "/proc", "/sys/fs/cgroup", "/sys/class", "/sys/block", "/run", "/var/run"];
 /// The entries of `/proc/PID` that stay real.
-const STEADY: [&str; 10] =
+const REAL_ENTRIES: [&str; 10] =
     ["exe", "maps", "auxv", "cmdline", "comm", "environ", "limits", "fd", "cwd", "coredump_filter"];
 
 const FIXED: [(&str, &str); 14] = [
@@ -63,11 +63,11 @@ pub(crate) fn limit(call: &Call<'_>) -> Result {
             call.write(old, &16_384_u64.to_le_bytes().repeat(2)).and(DONE)
         }
         (libc::RLIMIT_CORE, _) => call.write(old, &[0; 16]).and(DONE),
-        _ => Ok(Outcome::Usual),
+        _ => Ok(Outcome::Unhandled),
     }
 }
 
-impl Guest {
+impl SimulatedSyscalls {
     fn host_name(&self) -> String {
         let mut name = String::new();
         _ = self.kernel(abi::Call::HostName(&mut name));
@@ -109,11 +109,11 @@ impl Guest {
     }
 
     /// Opens a synthetic file, or fails for a hidden one. `None` if the program may open the real file.
-    pub(crate) fn open_made_up(&self, call: &mut Call<'_>, path: &Path, flags: c_int) -> Option<Result> {
+    pub(crate) fn open_synthetic(&self, call: &mut Call<'_>, path: &Path, flags: c_int) -> Option<Result> {
         let text = path.to_str()?;
         let Some(content) = self.content(call, text) else {
-            let is_steady = of_process(text).is_some_and(|name| STEADY.contains(&name));
-            return (!is_steady && HIDDEN.iter().any(|start| path.starts_with(start)))
+            let is_real = of_process(text).is_some_and(|name| REAL_ENTRIES.contains(&name));
+            return (!is_real && HIDDEN.iter().any(|start| path.starts_with(start)))
                 .then_some(fail(libc::ENOENT));
         };
         let file = memory_file().and_then(|mut file| file.write_all(content.as_bytes()).map(|()| file));
@@ -124,7 +124,7 @@ impl Guest {
     }
 
     /// `uname`
-    pub(crate) fn tell_system(&self, call: &Call<'_>) -> Result {
+    pub(crate) fn uname(&self, call: &Call<'_>) -> Result {
         let fields = ["Linux", &self.host_name(), "6.1.0", "#1 SMP", "x86_64", "(none)"];
         call.write(call.arguments[0], fields.map(|field| format!("{field:\0<65}")).concat().as_bytes())
             .and(DONE)

@@ -55,7 +55,7 @@ pub(crate) struct Segment {
 }
 
 /// Handles the system calls of one program on a node, and of the processes that the program starts.
-pub struct Guest {
+pub struct SimulatedSyscalls {
     pub(crate) machine: Arc<Machine>,
     pub(crate) processes: BTreeMap<u32, Process>,
     pub(crate) open: BTreeMap<Fd, Open>,
@@ -76,17 +76,17 @@ pub struct Guest {
     /// How its first process has ended.
     pub status: Option<c_int>,
     /// The calls that failed as unavailable, although Linux has them. Most programs do without them.
-    pub lacked: BTreeSet<String>,
+    pub unavailable: BTreeSet<String>,
     pub(crate) first: Option<u32>,
 }
 
-impl fmt::Debug for Guest {
+impl fmt::Debug for SimulatedSyscalls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Guest").finish_non_exhaustive()
+        f.debug_struct("SimulatedSyscalls").finish_non_exhaustive()
     }
 }
 
-impl Guest {
+impl SimulatedSyscalls {
     /// A program that has yet to start.
     pub fn new(machine: Arc<Machine>, locks: Locks) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
@@ -107,7 +107,7 @@ impl Guest {
             stalled_until: Duration::ZERO,
             crashed: None,
             status: None,
-            lacked: BTreeSet::new(),
+            unavailable: BTreeSet::new(),
             first: None,
         }
     }
