@@ -48,9 +48,10 @@ fn mode(status: Status) -> u64 {
 pub(crate) fn stat(status: Status) -> Vec<u8> {
     #[rustfmt::skip]
     let fields = [
-        (0, 8, libc::makedev(DEVICE.0, DEVICE.1)), (8, 8, status.inode), (16, 8, status.links.into()), (24, 4, mode(status)),
-        (28, 4, NOBODY.into()), (32, 4, NOBODY.into()), (48, 8, status.len), (56, 8, BLOCK.into()),
-        (64, 8, status.len.div_ceil(512)), (72, 8, CHANGED), (88, 8, CHANGED), (104, 8, CHANGED),
+        (0, 8, libc::makedev(DEVICE.0, DEVICE.1)), (8, 8, status.inode), (16, 8, status.links.into()),
+        (24, 4, mode(status)), (28, 4, NOBODY.into()), (32, 4, NOBODY.into()), (48, 8, status.len),
+        (56, 8, BLOCK.into()), (64, 8, status.len.div_ceil(512)), (72, 8, CHANGED), (88, 8, CHANGED),
+        (104, 8, CHANGED),
     ];
     record(size_of::<libc::stat>(), &fields)
 }
@@ -60,9 +61,10 @@ pub(crate) fn statx(status: Status) -> Vec<u8> {
     const KNOWN: u64 = 0xfff;
     #[rustfmt::skip]
     let fields = [
-        (0, 4, KNOWN), (4, 4, BLOCK.into()), (16, 4, status.links.into()), (20, 4, NOBODY.into()), (24, 4, NOBODY.into()),
-        (28, 2, mode(status)), (32, 8, status.inode), (40, 8, status.len), (48, 8, status.len.div_ceil(512)),
-        (64, 8, CHANGED), (80, 8, CHANGED), (96, 8, CHANGED), (112, 8, CHANGED), (136, 4, DEVICE.0.into()), (140, 4, DEVICE.1.into()),
+        (0, 4, KNOWN), (4, 4, BLOCK.into()), (16, 4, status.links.into()), (20, 4, NOBODY.into()),
+        (24, 4, NOBODY.into()), (28, 2, mode(status)), (32, 8, status.inode), (40, 8, status.len),
+        (48, 8, status.len.div_ceil(512)), (64, 8, CHANGED), (80, 8, CHANGED), (96, 8, CHANGED),
+        (112, 8, CHANGED), (136, 4, DEVICE.0.into()), (140, 4, DEVICE.1.into()),
     ];
     record(256, &fields)
 }
@@ -71,8 +73,8 @@ pub(crate) fn statx(status: Status) -> Vec<u8> {
 pub(crate) fn statfs() -> Vec<u8> {
     #[rustfmt::skip]
     let fields = [
-        (0, 8, 0xef53), (8, 8, BLOCK.into()), (16, 8, 4 << 22), (24, 8, 3 << 22), (32, 8, 3 << 22), (40, 8, 4 << 20),
-        (48, 8, 3 << 20), (64, 8, 255), (72, 8, BLOCK.into()),
+        (0, 8, 0xef53), (8, 8, BLOCK.into()), (16, 8, 4 << 22), (24, 8, 3 << 22), (32, 8, 3 << 22),
+        (40, 8, 4 << 20), (48, 8, 3 << 20), (64, 8, 255), (72, 8, BLOCK.into()),
     ];
     record(size_of::<libc::statfs>(), &fields)
 }

@@ -30,7 +30,8 @@ const FIXED: [(&str, &str); 14] = [
     ("/proc/mounts", "/dev/root / ext4 rw 0 0\n"),
     (
         "/proc/meminfo",
-        "MemTotal: 16777216 kB\nMemFree: 8388608 kB\nMemAvailable: 8388608 kB\nBuffers: 0 kB\nCached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n",
+        "MemTotal: 16777216 kB\nMemFree: 8388608 kB\nMemAvailable: 8388608 kB\n\
+         Buffers: 0 kB\nCached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n",
     ),
     (
         "/proc/stat",

@@ -17,7 +17,9 @@ simulate! {
         if is_simulated(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: Some(offset(at)?) })
     }
     readv: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
-        if is_intercepted(fd) => scatter(parts, offset(count.into())?, |out| on(fd, OnDescriptor::Read { out, at: None }))
+        if is_intercepted(fd) => {
+            scatter(parts, offset(count.into())?, |out| on(fd, OnDescriptor::Read { out, at: None }))
+        }
     }
     preadv | preadv64: (fd: c_int, parts: *const iovec, count: c_int, at: off_t) -> ssize_t, {
         if is_simulated(fd) => scatter(parts, offset(count.into())?, |out| {
@@ -25,10 +27,14 @@ simulate! {
         })
     }
     write: (fd: c_int, from: *const c_void, count: size_t) -> ssize_t, {
-        if is_intercepted(fd) || is_output(fd) => on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: None })
+        if is_intercepted(fd) || is_output(fd) => {
+            on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: None })
+        }
     }
     pwrite | pwrite64: (fd: c_int, from: *const c_void, count: size_t, at: off_t) -> ssize_t, {
-        if is_simulated(fd) => on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: Some(offset(at)?) })
+        if is_simulated(fd) => {
+            on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: Some(offset(at)?) })
+        }
     }
     writev: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
         if is_intercepted(fd) || is_output(fd) => {
@@ -37,7 +43,8 @@ simulate! {
     }
     pwritev | pwritev64: (fd: c_int, parts: *const iovec, count: c_int, at: off_t) -> ssize_t, {
         if is_simulated(fd) => {
-            on(fd, OnDescriptor::Write { bytes: &gather(parts, offset(count.into())?), at: Some(offset(at)?) })
+            let bytes = &gather(parts, offset(count.into())?);
+            on(fd, OnDescriptor::Write { bytes, at: Some(offset(at)?) })
         }
     }
     // Rust aborts if these two say that a descriptor is not open, and a `static` may hold one of a node that
@@ -49,7 +56,9 @@ simulate! {
             libc::F_GETLK => {
                 on(fd, OnDescriptor::Control { command, value: 0 })?;
                 // Only another process could hold a conflicting lock, and a node is a single process.
-                (*std::ptr::with_exposed_provenance_mut::<libc::flock>(value.cast_unsigned() as usize)).l_type = libc::F_UNLCK as _;
+                let lock =
+                    std::ptr::with_exposed_provenance_mut::<libc::flock>(value.cast_unsigned() as usize);
+                (*lock).l_type = libc::F_UNLCK as _;
                 Ok(0)
             }
             _ => on(fd, OnDescriptor::Control { command, value: value as c_int }),
@@ -71,7 +80,9 @@ simulate! {
         if is_simulated(fd) => on(fd, OnDescriptor::Seek { by, from })
     }
     fsync: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Sync { with_metadata: true }) }
-    fdatasync: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Sync { with_metadata: false }) }
+    fdatasync: (fd: c_int) -> c_int, {
+        if is_simulated(fd) => on(fd, OnDescriptor::Sync { with_metadata: false })
+    }
     ftruncate | ftruncate64: (fd: c_int, len: off_t) -> c_int, {
         if is_simulated(fd) => on(fd, OnDescriptor::SetLen(offset(len)?))
     }
@@ -87,9 +98,13 @@ simulate! {
             Ok(if fallocate(fd, 0, at, len) == 0 { 0 } else { super::error().unsigned_abs() as usize })
         }
     }
-    flock: (fd: c_int, operation: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Lock(operation)) }
+    flock: (fd: c_int, operation: c_int) -> c_int, {
+        if is_simulated(fd) => on(fd, OnDescriptor::Lock(operation))
+    }
     // Hints, and metadata that the simulated disk does not keep.
-    posix_fadvise | posix_fadvise64 | sync_file_range: (fd: c_int, at: off_t, len: off_t, how: c_int) -> c_int, {
+    posix_fadvise | posix_fadvise64 | sync_file_range: (
+        fd: c_int, at: off_t, len: off_t, how: c_int
+    ) -> c_int, {
         if is_simulated(fd) => Ok(0)
     }
     fchmod | fchown | futimens | futimes: (fd: c_int, first: size_t, second: size_t) -> c_int, {
@@ -104,7 +119,9 @@ simulate! {
         else libc::syscall(libc::SYS_copy_file_range, from, at, to, place, count, flags) as ssize_t,
         if is_simulated(from.max(to)) => Err(Error::Code(libc::EXDEV))
     }
-    splice: (from: c_int, at: *mut off_t, to: c_int, place: *mut off_t, count: size_t, flags: c_uint) -> ssize_t, {
+    splice: (
+        from: c_int, at: *mut off_t, to: c_int, place: *mut off_t, count: size_t, flags: c_uint
+    ) -> ssize_t, {
         if is_simulated(from.max(to)) => Err(Error::Code(libc::EINVAL))
     }
     sendfile | sendfile64: (to: c_int, from: c_int, at: *mut off_t, count: size_t) -> ssize_t, {
@@ -118,11 +135,14 @@ simulate! {
     epoll_ctl: (epoll: c_int, operation: c_int, fd: c_int, event: *mut epoll_event) -> c_int, {
         if is_simulated(epoll) => {
             let given = event.as_ref().filter(|_| operation != libc::EPOLL_CTL_DEL);
-            let event = given.map(|event| Event { events: event.events, data: event.u64 }).unwrap_or_default();
+            let event =
+                given.map(|event| Event { events: event.events, data: event.u64 }).unwrap_or_default();
             ask(Call::Watch { epoll, operation, fd, event })
         }
     }
-    epoll_pwait: (epoll: c_int, out: *mut epoll_event, count: c_int, timeout: c_int, signals: *const c_void) -> c_int, {
+    epoll_pwait: (
+        epoll: c_int, out: *mut epoll_event, count: c_int, timeout: c_int, signals: *const c_void
+    ) -> c_int, {
         if is_simulated(epoll) => events(epoll, room(out.cast(), offset(count.into())? as usize), timeout)
     }
 
@@ -140,7 +160,9 @@ simulate! {
         }
     }
     msync: (at: *mut c_void, len: size_t, flags: c_int) -> c_int, {
-        if kernel::is_present() && flags & libc::MS_SYNC != 0 => ask(Call::SyncMappings(at.addr()..at.addr().saturating_add(len)))
+        if kernel::is_present() && flags & libc::MS_SYNC != 0 => {
+            ask(Call::SyncMappings(at.addr()..at.addr().saturating_add(len)))
+        }
     }
 }
 

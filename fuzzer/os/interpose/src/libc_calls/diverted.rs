@@ -35,7 +35,10 @@ macro_rules! divert {
             ".hidden misrule_diverted_start, misrule_diverted_end",
             "misrule_diverted_start:",
             $($(
-                concat!(".Ldiverted_", stringify!($name), ": .quad .Lname_", stringify!($name), ", ", $instead, ", 0"),
+                concat!(
+                    ".Ldiverted_", stringify!($name),
+                    ": .quad .Lname_", stringify!($name), ", ", $instead, ", 0"
+                ),
             )+)*
             "misrule_diverted_end:",
             $($(concat!(".Lname_", stringify!($name), ": .asciz \"", stringify!($name), "\""),)+)*
@@ -102,54 +105,55 @@ divert! {
 
     // These tune or watch the process, which is misrule's. No signal reaches a node, and nobody reads its system log.
     signal bsd_signal ssignal sysv_signal __sysv_signal sigset sigignore siginterrupt alarm ualarm setitimer
-    setrlimit setrlimit64 ulimit vlimit umask nice setpriority readahead
-    sched_setaffinity sched_setparam sched_setscheduler __sched_setscheduler
-    pthread_setaffinity_np pthread_setschedparam pthread_setschedprio
-    profil sprofil moncontrol monstartup __monstartup _mcleanup openlog syslog vsyslog __syslog_chk __vsyslog_chk fmtmsg => "{ignored}";
+    setrlimit setrlimit64 ulimit vlimit umask nice setpriority readahead sched_setaffinity sched_setparam
+    sched_setscheduler __sched_setscheduler pthread_setaffinity_np pthread_setschedparam pthread_setschedprio
+    profil sprofil moncontrol monstartup __monstartup _mcleanup openlog syslog vsyslog __syslog_chk
+    __vsyslog_chk fmtmsg => "{ignored}";
 
     // A node is the only process on its disk, so it gets every lock.
     lockf lockf64 => "{ignored}";
 
     // Files.
-    eventfd_read eventfd_write
-    mknod mknodat mkfifoat __xmknod __xmknodat __xstat __xstat64 __lxstat __lxstat64 __statfs __pipe
-    mkstemps mkstemps64 mkostemps mkostemps64 futimesat sync syncfs tee vmsplice
-    fstatfs fstatfs64 fstatvfs fstatvfs64 pathconf fpathconf name_to_handle_at open_by_handle_at
-    getxattr lgetxattr fgetxattr listxattr llistxattr flistxattr removexattr lremovexattr fremovexattr
-    getdents64 getdirentries getdirentries64 scandir scandir64 scandirat scandirat64
-    ftw ftw64 nftw nftw64 glob glob64 fts_close fts64_close
-    preadv2 preadv64v2 pwritev2 pwritev64v2 dup2 __dup2 dup3 close_range closefrom
-    aio_read aio_read64 aio_write aio_write64 aio_fsync aio_fsync64 aio_cancel aio_cancel64 aio_suspend aio_suspend64
-    lio_listio lio_listio64 inotify_add_watch inotify_rm_watch fanotify_init fanotify_mark
+    eventfd_read eventfd_write mknod mknodat mkfifoat __xmknod __xmknodat __xstat __xstat64 __lxstat
+    __lxstat64 __statfs __pipe mkstemps mkstemps64 mkostemps mkostemps64 futimesat sync syncfs tee vmsplice
+    fstatfs fstatfs64 fstatvfs fstatvfs64 pathconf fpathconf name_to_handle_at open_by_handle_at getxattr
+    lgetxattr fgetxattr listxattr llistxattr flistxattr removexattr lremovexattr fremovexattr getdents64
+    getdirentries getdirentries64 scandir scandir64 scandirat scandirat64 ftw ftw64 nftw nftw64 glob glob64
+    fts_close fts64_close preadv2 preadv64v2 pwritev2 pwritev64v2 dup2 __dup2 dup3 close_range closefrom
+    aio_read aio_read64 aio_write aio_write64 aio_fsync aio_fsync64 aio_cancel aio_cancel64 aio_suspend
+    aio_suspend64 lio_listio lio_listio64 inotify_add_watch inotify_rm_watch fanotify_init fanotify_mark
     // Waiting.
-    select __select pselect ppoll __ppoll_chk epoll_pwait2 pause sigsuspend __sigsuspend sigpause __sigpause __xpg_sigpause
-    sigwait sigwaitinfo sigtimedwait signalfd timer_create timer_delete timer_settime timer_gettime timer_getoverrun
-    timerfd_settime timerfd_gettime
+    select __select pselect ppoll __ppoll_chk epoll_pwait2 pause sigsuspend __sigsuspend sigpause __sigpause
+    __xpg_sigpause sigwait sigwaitinfo sigtimedwait signalfd timer_create timer_delete timer_settime
+    timer_gettime timer_getoverrun timerfd_settime timerfd_gettime
     // The network.
-    bindresvport rresvport rresvport_af rcmd rcmd_af rexec rexec_af ruserpass
-    ruserok ruserok_af iruserok iruserok_af __ivaliduser gethostbyaddr_r gethostbyname2_r getaddrinfo_a gai_suspend
-    getnetbyaddr_r getnetbyname_r getipv4sourcefilter setipv4sourcefilter getsourcefilter setsourcefilter
-    res_query res_querydomain res_search res_send res_mkquery res_nquery res_nquerydomain res_nsearch res_nsend res_nmkquery
-    __res_randomid gethostid getdomainname __getdomainname_chk
+    bindresvport rresvport rresvport_af rcmd rcmd_af rexec rexec_af ruserpass ruserok ruserok_af iruserok
+    iruserok_af __ivaliduser gethostbyaddr_r gethostbyname2_r getaddrinfo_a gai_suspend getnetbyaddr_r
+    getnetbyname_r getipv4sourcefilter setipv4sourcefilter getsourcefilter setsourcefilter res_query
+    res_querydomain res_search res_send res_mkquery res_nquery res_nquerydomain res_nsearch res_nsend
+    res_nmkquery __res_randomid gethostid getdomainname __getdomainname_chk
     // Other processes.
-    _IO_proc_close execl execle execlp execv execve execveat execvp execvpe fexecve clone __clone daemon forkpty wordexp thrd_create
-    wait __wait wait3 wait4 waitid waitpid __waitpid kill killpg sigqueue pthread_sigqueue ptrace
-    pidfd_open pidfd_getfd pidfd_send_signal process_madvise process_mrelease process_vm_readv process_vm_writev
-    shm_open shm_unlink shmget shmat shmdt shmctl sem_unlink semget semctl semop semtimedop msgget msgctl msgsnd msgrcv
-    mq_open __mq_open_2 mq_unlink mq_send mq_timedsend mq_receive mq_timedreceive mq_getattr mq_setattr mq_notify
+    _IO_proc_close execl execle execlp execv execve execveat execvp execvpe fexecve clone __clone daemon
+    forkpty wordexp thrd_create wait __wait wait3 wait4 waitid waitpid __waitpid kill killpg sigqueue
+    pthread_sigqueue ptrace pidfd_open pidfd_getfd pidfd_send_signal process_madvise process_mrelease
+    process_vm_readv process_vm_writev shm_open shm_unlink shmget shmat shmdt shmctl sem_unlink semget semctl
+    semop semtimedop msgget msgctl msgsnd msgrcv mq_open __mq_open_2 mq_unlink mq_send mq_timedsend mq_receive
+    mq_timedreceive mq_getattr mq_setattr mq_notify
     // The identity of the process, terminals, and logins.
-    setuid seteuid setreuid setresuid setfsuid setgid setegid setregid setresgid setfsgid setgroups initgroups capset
-    setsid setpgid __setpgid setpgrp chroot unshare setns personality modify_ldt ioperm iopl
-    getpt posix_openpt openpty login_tty vhangup login logout logwtmp updwtmp updwtmpx lckpwdf
+    setuid seteuid setreuid setresuid setfsuid setgid setegid setregid setresgid setfsgid setgroups initgroups
+    capset setsid setpgid __setpgid setpgrp chroot unshare setns personality modify_ldt ioperm iopl getpt
+    posix_openpt openpty login_tty vhangup login logout logwtmp updwtmp updwtmpx lckpwdf
     // The machine itself.
-    times ftime getdate_r adjtime adjtimex __adjtimex clock_adjtime ntp_adjtime ntp_gettime ntp_gettimex clock_settime settimeofday
-    sethostname setdomainname sethostid acct klogctl quotactl reboot swapon swapoff init_module delete_module
-    mount umount umount2 pivot_root mount_setattr move_mount open_tree fsopen fsconfig fsmount fspick => "{refused}";
+    times ftime getdate_r adjtime adjtimex __adjtimex clock_adjtime ntp_adjtime ntp_gettime ntp_gettimex
+    clock_settime settimeofday sethostname setdomainname sethostid acct klogctl quotactl reboot swapon swapoff
+    init_module delete_module mount umount umount2 pivot_root mount_setattr move_mount open_tree fsopen
+    fsconfig fsmount fspick => "{refused}";
 
     fdopen tmpfile tmpfile64 tmpnam tmpnam_r tempnam mktemp _IO_fopen _IO_popen setmntent __setmntent sem_open
     canonicalize_file_name get_current_dir_name getwd __getwd_chk fts_open fts64_open fts_read fts64_read
     fts_children fts64_children if_nameindex if_indextoname if_nametoindex getnetbyaddr getnetbyname
-    _IO_file_fopen _IO_file_open _IO_proc_open strfry pututline pututxline getpass getdate => "{refused_with_null}";
+    _IO_file_fopen _IO_file_open _IO_proc_open strfry pututline pututxline getpass
+    getdate => "{refused_with_null}";
 }
 
 unsafe extern "C" {

@@ -36,8 +36,9 @@ replace! {
         let on_wall = matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI);
         note(Kind::Clock, "clock_gettime", if on_wall { "SystemTime::now" } else { "Instant::now" });
         let now = here.clock(on_wall);
+        let value = timespec { tv_sec: now.as_secs().cast_signed(), tv_nsec: now.subsec_nanos().into() };
         // SAFETY: the caller says that there is room for it.
-        unsafe { time.write(timespec { tv_sec: now.as_secs().cast_signed(), tv_nsec: now.subsec_nanos().into() }) };
+        unsafe { time.write(value) };
         0
     };
     fn gettimeofday(time: *mut timeval, zone: *mut c_void) -> c_int, |here, next| {
@@ -46,8 +47,9 @@ replace! {
         }
         note(Kind::Clock, "gettimeofday", "gettimeofday");
         let now = here.clock(true);
+        let value = timeval { tv_sec: now.as_secs().cast_signed(), tv_usec: now.subsec_micros().into() };
         // SAFETY: the caller says that there is room for it.
-        unsafe { time.write(timeval { tv_sec: now.as_secs().cast_signed(), tv_usec: now.subsec_micros().into() }) };
+        unsafe { time.write(value) };
         0
     };
     fn time(time: *mut time_t) -> time_t, |here, next| {
@@ -88,12 +90,18 @@ replace! {
     };
     // A node sees the limits of misrule's process, and cannot change them.
     fn prlimit(process: pid_t, kind: c_int, new: *const c_void, old: *mut c_void) -> c_int, |_here, next| {
+        if !kernel::is_present() || new.is_null() {
+            return next();
+        }
         // SAFETY: these are the caller's arguments, or null.
-        if kernel::is_present() && !new.is_null() { unsafe { prlimit(process, kind, ptr::null(), old) } } else { next() }
+        unsafe { prlimit(process, kind, ptr::null(), old) }
     };
     fn prlimit64(process: pid_t, kind: c_int, new: *const c_void, old: *mut c_void) -> c_int, |_here, next| {
+        if !kernel::is_present() || new.is_null() {
+            return next();
+        }
         // SAFETY: these are the caller's arguments, or null.
-        if kernel::is_present() && !new.is_null() { unsafe { prlimit64(process, kind, ptr::null(), old) } } else { next() }
+        unsafe { prlimit64(process, kind, ptr::null(), old) }
     };
     fn uname(names: *mut libc::utsname) -> c_int, |here, next| {
         if !kernel::has_whole_libc() {

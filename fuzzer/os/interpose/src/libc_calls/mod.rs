@@ -76,7 +76,9 @@ macro_rules! next {
 /// Defines functions in place of libc's: the body gets the function that it replaces as `next`, and the state
 /// of the thread.
 macro_rules! replace {
-    ($(fn $name:ident($($argument:ident: $type:ty),*) -> $result:ty, |$here:ident, $next:ident| $body:expr;)*) => {$(
+    ($(
+        fn $name:ident($($argument:ident: $type:ty),*) -> $result:ty, |$here:ident, $next:ident| $body:expr;
+    )*) => {$(
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $name($($argument: $type),*) -> $result {
             let $next = || next!($name($($argument: $type),*) -> $result);
@@ -98,7 +100,8 @@ macro_rules! simulate {
         $(reads $path:ident as $call:literal,)? $(else $real:expr,)? if $is_ours:expr => $body:expr
     }) => {
         #[unsafe(no_mangle)]
-        #[allow(unused_unsafe, unused_variables, clippy::unnecessary_wraps, reason = "it depends on the body")]
+        #[allow(unused_unsafe, unused_variables, reason = "it depends on the body")]
+        #[allow(clippy::unnecessary_wraps, reason = "it depends on the body")]
         unsafe extern "C" fn $name($($argument: $type),*) -> $result {
             // SAFETY: the caller passes what libc requires, and the bodies rely on nothing else.
             let elsewhere = match unsafe { $is_ours.then(|| super::answer(stringify!($name), || $body)) } {

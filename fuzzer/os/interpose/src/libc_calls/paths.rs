@@ -19,11 +19,13 @@ simulate! {
     }
     // An old libc lacks these as functions, so they go to Linux directly.
     statx: (folder: c_int, path: *const c_char, flags: c_int, mask: c_uint, out: *mut libc::statx) -> c_int, {
-        reads path as "fs::metadata", else libc::syscall(libc::SYS_statx, folder, path, flags, mask, out) as c_int,
+        reads path as "fs::metadata",
+        else libc::syscall(libc::SYS_statx, folder, path, flags, mask, out) as c_int,
         if kernel::is_present() && !path.is_null() => put_statx(status_at(folder, path)?, out)
     }
     fstatat | fstatat64: (folder: c_int, path: *const c_char, out: *mut libc::stat, flags: c_int) -> c_int, {
-        reads path as "fs::metadata", else libc::syscall(libc::SYS_newfstatat, folder, path, out, flags) as c_int,
+        reads path as "fs::metadata",
+        else libc::syscall(libc::SYS_newfstatat, folder, path, out, flags) as c_int,
         if kernel::is_present() => put_stat(status_at(folder, path)?, out)
     }
     stat | stat64: (path: *const c_char, out: *mut libc::stat) -> c_int, {
@@ -35,7 +37,8 @@ simulate! {
         if kernel::is_present() => put_stat(status_at(AT_FDCWD, path)?, out)
     }
     fstat | fstat64: (fd: c_int, out: *mut libc::stat) -> c_int, {
-        else libc::syscall(libc::SYS_fstat, fd, out) as c_int, if is_simulated(fd) => put_stat(status(fd)?, out)
+        else libc::syscall(libc::SYS_fstat, fd, out) as c_int,
+        if is_simulated(fd) => put_stat(status(fd)?, out)
     }
     eaccess | euidaccess: (path: *const c_char, mode: c_int) -> c_int, {
         reads path as "access", if kernel::has_whole_libc() => status_at(AT_FDCWD, path).map(|_| 0)
@@ -44,38 +47,54 @@ simulate! {
         reads path as "access", if kernel::is_present() => status_at(AT_FDCWD, path).map(|_| 0)
     }
     readlink: (path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
-        reads path as "fs::read_link", if kernel::is_present() => status_at(AT_FDCWD, path).and(Err(Error::Code(libc::EINVAL)))
+        reads path as "fs::read_link",
+        if kernel::is_present() => status_at(AT_FDCWD, path).and(Err(Error::Code(libc::EINVAL)))
     }
     faccessat: (folder: c_int, path: *const c_char, mode: c_int, flags: c_int) -> c_int, {
         reads path as "access", if kernel::has_whole_libc() => status_at(folder, path).map(|_| 0)
     }
     readlinkat: (folder: c_int, path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
-        reads path as "fs::read_link", if kernel::has_whole_libc() => status_at(folder, path).and(Err(Error::Code(libc::EINVAL)))
+        reads path as "fs::read_link",
+        if kernel::has_whole_libc() => status_at(folder, path).and(Err(Error::Code(libc::EINVAL)))
     }
     // Before libc 2.36, `dlsym` finds an old `realpath` that takes no null.
     realpath: (path: *const c_char, out: *mut c_char) -> *mut c_char, {
         reads path as "fs::canonicalize", else real_path(path, out),
         if kernel::is_present() => absolute(path, out, libc::PATH_MAX as usize)
     }
-    getcwd: (out: *mut c_char, count: size_t) -> *mut c_char, { if kernel::is_present() => absolute(c".".as_ptr(), out, count) }
+    getcwd: (out: *mut c_char, count: size_t) -> *mut c_char, {
+        if kernel::is_present() => absolute(c".".as_ptr(), out, count)
+    }
 
-    mkdir: (path: *const c_char, mode: mode_t) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::MakeDirectory) }
+    mkdir: (path: *const c_char, mode: mode_t) -> c_int, {
+        if kernel::is_present() => at(AT_FDCWD, path, OnPath::MakeDirectory)
+    }
     mkdirat: (folder: c_int, path: *const c_char, mode: mode_t) -> c_int, {
         if kernel::is_present() => at(folder, path, OnPath::MakeDirectory)
     }
-    rmdir: (path: *const c_char) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::Remove { is_directory: true }) }
-    unlink: (path: *const c_char) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::Remove { is_directory: false }) }
-    unlinkat: (folder: c_int, path: *const c_char, flags: c_int) -> c_int, {
-        if kernel::is_present() => at(folder, path, OnPath::Remove { is_directory: flags & libc::AT_REMOVEDIR != 0 })
+    rmdir: (path: *const c_char) -> c_int, {
+        if kernel::is_present() => at(AT_FDCWD, path, OnPath::Remove { is_directory: true })
     }
-    rename: (path: *const c_char, to: *const c_char) -> c_int, { if kernel::is_present() => rename_at(AT_FDCWD, path, AT_FDCWD, to, 0) }
+    unlink: (path: *const c_char) -> c_int, {
+        if kernel::is_present() => at(AT_FDCWD, path, OnPath::Remove { is_directory: false })
+    }
+    unlinkat: (folder: c_int, path: *const c_char, flags: c_int) -> c_int, {
+        if kernel::is_present() => {
+            at(folder, path, OnPath::Remove { is_directory: flags & libc::AT_REMOVEDIR != 0 })
+        }
+    }
+    rename: (path: *const c_char, to: *const c_char) -> c_int, {
+        if kernel::is_present() => rename_at(AT_FDCWD, path, AT_FDCWD, to, 0)
+    }
     renameat: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char) -> c_int, {
         if kernel::is_present() => rename_at(folder, path, into, to, 0)
     }
     renameat2: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char, flags: c_uint) -> c_int, {
         if kernel::is_present() => rename_at(folder, path, into, to, flags)
     }
-    chmod: (path: *const c_char, mode: mode_t) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch) }
+    chmod: (path: *const c_char, mode: mode_t) -> c_int, {
+        if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)
+    }
     truncate | truncate64: (path: *const c_char, len: off_t) -> c_int, {
         if kernel::is_present() => {
             let fd = c_int::of(at(AT_FDCWD, path, OnPath::Open(libc::O_WRONLY))?);
@@ -85,17 +104,23 @@ simulate! {
 
     opendir: (path: *const c_char) -> *mut DIR, {
         reads path as "fs::read_dir",
-        if kernel::is_present() => Listing::open(c_int::of(at(AT_FDCWD, path, OnPath::Open(libc::O_DIRECTORY))?))
+        if kernel::is_present() => {
+            Listing::open(c_int::of(at(AT_FDCWD, path, OnPath::Open(libc::O_DIRECTORY))?))
+        }
     }
     fdopendir: (fd: c_int) -> *mut DIR, { if is_simulated(fd) => Listing::open(fd) }
     readdir | readdir64: (folder: *mut DIR) -> *mut dirent64, {
         if Listing::is(folder) => Ok((*folder.cast::<Listing>()).next().expose_provenance())
     }
     closedir: (folder: *mut DIR) -> c_int, {
-        if Listing::is(folder) => on(Box::from_raw(folder.cast::<Listing>()).fd, OnDescriptor::Close).or(Ok(0))
+        if Listing::is(folder) => {
+            on(Box::from_raw(folder.cast::<Listing>()).fd, OnDescriptor::Close).or(Ok(0))
+        }
     }
     rewinddir: (folder: *mut DIR) -> c_int, { if Listing::is(folder) => (*folder.cast::<Listing>()).rewind() }
-    seekdir | telldir | readdir_r | readdir64_r: (folder: *mut DIR, second: size_t, third: size_t) -> ssize_t, {
+    seekdir | telldir | readdir_r | readdir64_r: (
+        folder: *mut DIR, second: size_t, third: size_t
+    ) -> ssize_t, {
         if Listing::is(folder) => Err(Error::Unsupported("this way to read a directory"))
     }
 
@@ -105,7 +130,9 @@ simulate! {
     chown | lchown | utimes | utime: (path: *const c_char, second: size_t, third: size_t) -> c_int, {
         if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)
     }
-    utimensat | fchmodat | fchownat: (folder: c_int, path: *const c_char, third: size_t, fourth: size_t, fifth: size_t) -> c_int, {
+    utimensat | fchmodat | fchownat: (
+        folder: c_int, path: *const c_char, third: size_t, fourth: size_t, fifth: size_t
+    ) -> c_int, {
         if kernel::is_present() && !path.is_null() => at(folder, path, OnPath::Touch)
     }
     __open_2 | __open64_2: (path: *const c_char, flags: c_int) -> c_int, {
@@ -113,12 +140,16 @@ simulate! {
     }
     fopen | fopen64: (path: *const c_char, mode: *const c_char) -> *mut c_void, {
         reads path as "fopen", if kernel::is_present() => match status_at(AT_FDCWD, path) {
-            Err(other) if CStr::from_ptr(mode).to_bytes().iter().all(|letter| b"rbe".contains(letter)) => Err(other),
+            Err(other) if CStr::from_ptr(mode).to_bytes().iter().all(|letter| b"rbe".contains(letter)) => {
+                Err(other)
+            }
             _ => Err(STREAMS),
         }
     }
     creat | creat64: (path: *const c_char, mode: mode_t) -> c_int, {
-        if kernel::is_present() => at(AT_FDCWD, path, OnPath::Open(libc::O_WRONLY | libc::O_CREAT | libc::O_TRUNC))
+        if kernel::is_present() => {
+            at(AT_FDCWD, path, OnPath::Open(libc::O_WRONLY | libc::O_CREAT | libc::O_TRUNC))
+        }
     }
 }
 

@@ -10,7 +10,9 @@ pub(super) const STREAMS: Error = Error::Unsupported("the files of C's standard 
 macro_rules! refuse {
     ($($($name:ident)|+ -> $result:ty, $error:expr;)*) => {
         simulate! {$(
-            $($name)|+: (first: size_t, second: size_t, third: size_t, fourth: size_t, fifth: size_t) -> $result, {
+            $($name)|+: (
+                first: size_t, second: size_t, third: size_t, fourth: size_t, fifth: size_t
+            ) -> $result, {
                 if kernel::is_present() => Err($error)
             }
         )*}

@@ -14,7 +14,9 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 simulate! {
     socket: (domain: c_int, kind: c_int, protocol: c_int) -> c_int, {
-        if is_node() => has_kernel("socket", "a socket").and_then(|()| ask(Call::NewSocket { domain, kind, protocol }))
+        if is_node() => {
+            has_kernel("socket", "a socket").and_then(|()| ask(Call::NewSocket { domain, kind, protocol }))
+        }
     }
     bind: (fd: c_int, at: *const c_void, length: socklen_t) -> c_int, {
         if is_intercepted(fd) => on(fd, OnSocket::Bind(address(bytes(at, length as usize))?))
@@ -73,7 +75,9 @@ simulate! {
         fd: c_int, out: *mut c_void, count: size_t, flags: c_int, name: *mut c_void, length: *mut socklen_t
     ) -> ssize_t, {
         if is_intercepted(fd) => {
-            with_address(name, length, |from| on(fd, OnSocket::Receive { out: room(out, count), from, flags }))
+            with_address(name, length, |from| {
+                on(fd, OnSocket::Receive { out: room(out, count), from, flags })
+            })
         }
     }
     recvmsg: (fd: c_int, message: *mut msghdr, flags: c_int) -> ssize_t, {
@@ -94,19 +98,25 @@ simulate! {
     sendmmsg: (fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int) -> c_int, {
         if is_intercepted(fd) => Err(Error::Unsupported("batches of datagrams"))
     }
-    recvmmsg: (fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int, timeout: *mut c_void) -> c_int, {
+    recvmmsg: (
+        fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int, timeout: *mut c_void
+    ) -> c_int, {
         if is_intercepted(fd) => Err(Error::Unsupported("batches of datagrams"))
     }
 
     // Libc opens sockets of its own for these.
-    gethostbyname | gethostbyname2 | gethostbyaddr: (name: *const c_char, second: c_int, third: c_int) -> *mut c_void, {
+    gethostbyname | gethostbyname2 | gethostbyaddr: (
+        name: *const c_char, second: c_int, third: c_int
+    ) -> *mut c_void, {
         if is_node() => only_getaddrinfo("gethostbyname")
     }
     gethostbyname_r: (
         name: *const c_char, second: size_t, third: size_t, fourth: size_t, fifth: size_t, sixth: size_t
     ) -> c_int, { if is_node() => only_getaddrinfo("gethostbyname") }
     getifaddrs: (out: *mut c_void) -> c_int, {
-        if is_node() => has_kernel("getifaddrs", "getifaddrs").and(Err(Error::Unsupported("network interfaces")))
+        if is_node() => {
+            has_kernel("getifaddrs", "getifaddrs").and(Err(Error::Unsupported("network interfaces")))
+        }
     }
     getnameinfo: (
         at: *const c_void, length: socklen_t, host: *mut c_char, host_room: socklen_t, port: *mut c_char,
@@ -115,7 +125,9 @@ simulate! {
 }
 
 replace! {
-    fn getaddrinfo(name: *const c_char, port: *const c_char, hints: *const addrinfo, out: *mut *mut addrinfo) -> c_int,
+    fn getaddrinfo(
+        name: *const c_char, port: *const c_char, hints: *const addrinfo, out: *mut *mut addrinfo
+    ) -> c_int,
     |here, next| {
         if !here.is_node() {
             return next();
@@ -123,7 +135,8 @@ replace! {
         // SAFETY: the caller passes null or a string for the first two, null or hints, and a place for the
         // list.
         unsafe {
-            let text = |text: *const c_char| (!text.is_null()).then(|| CStr::from_ptr(text).to_string_lossy());
+            let text =
+                |text: *const c_char| (!text.is_null()).then(|| CStr::from_ptr(text).to_string_lossy());
             let (family, kind) = hints.as_ref().map_or((0, 0), |hints| (hints.ai_family, hints.ai_socktype));
             let Ok(port) = text(port).map_or(Ok(0), |port| port.parse()) else { return libc::EAI_SERVICE };
             let passive = hints.as_ref().is_some_and(|hints| hints.ai_flags & libc::AI_PASSIVE != 0);

@@ -34,8 +34,10 @@ replace! {
             return next();
         }
         match kernel::current(Arc::clone) {
-            // SAFETY: these are the caller's arguments.
-            Some(kernel) if is_rust_thread(start) => unsafe { spawn(&kernel, id, attributes, start, argument) },
+            Some(kernel) if is_rust_thread(start) => {
+                // SAFETY: these are the caller's arguments.
+                unsafe { spawn(&kernel, id, attributes, start, argument) }
+            }
             _ => refused("pthread_create", "thread::spawn", "threads of C code"),
         }
     };
@@ -72,7 +74,8 @@ replace! {
     };
     fn exit(code: c_int) -> c_int, |_here, next| {
         if kernel::is_present() {
-            let text = format!("misrule: a node calls `exit({code})` in {}, which ends all nodes", caller("exit"));
+            let place = caller("exit");
+            let text = format!("misrule: a node calls `exit({code})` in {place}, which ends all nodes");
             let _ = outside(|| writeln!(std::io::stderr(), "{text}"));
         }
         outside(next)

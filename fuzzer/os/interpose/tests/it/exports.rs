@@ -13,19 +13,22 @@ use std::process::Command;
 const HARMLESS: &[i64] = {
     use libc::*;
     &[
-        SYS_futex, SYS_mmap, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise, SYS_brk, SYS_mincore, SYS_remap_file_pages,
-        SYS_mlock, SYS_mlock2, SYS_munlock, SYS_mlockall, SYS_munlockall, SYS_pkey_alloc, SYS_pkey_free, SYS_pkey_mprotect,
-        SYS_memfd_create, SYS_rt_sigprocmask, SYS_rt_sigpending, SYS_sigaltstack, SYS_set_robust_list, SYS_rseq,
-        SYS_exit, SYS_exit_group, SYS_tgkill, SYS_sched_yield, SYS_clock_getres, SYS_getcpu,
-        SYS_gettid, SYS_getpid, SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getresuid, SYS_getresgid, SYS_getgroups,
+        SYS_futex, SYS_mmap, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise, SYS_brk, SYS_mincore,
+        SYS_remap_file_pages, SYS_mlock, SYS_mlock2, SYS_munlock, SYS_mlockall, SYS_munlockall,
+        SYS_pkey_alloc, SYS_pkey_free, SYS_pkey_mprotect, SYS_memfd_create, SYS_rt_sigprocmask,
+        SYS_rt_sigpending, SYS_sigaltstack, SYS_set_robust_list, SYS_rseq, SYS_exit, SYS_exit_group,
+        SYS_tgkill, SYS_sched_yield, SYS_clock_getres, SYS_getcpu, SYS_gettid, SYS_getpid, SYS_getuid,
+        SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getresuid, SYS_getresgid, SYS_getgroups,
         SYS_sched_get_priority_max, SYS_sched_get_priority_min, SYS_sched_getparam, SYS_sched_getscheduler,
-        SYS_read, SYS_write, SYS_writev, SYS_close, SYS_lseek, SYS_fstat, SYS_newfstatat, SYS_fcntl, SYS_ioctl,
+        SYS_read, SYS_write, SYS_writev, SYS_close, SYS_lseek, SYS_fstat, SYS_newfstatat, SYS_fcntl,
+        SYS_ioctl,
     ]
 };
 
 /// Nearly every function calls these. What they do is not the caller's request.
-const COMMON: &str = "malloc calloc realloc free abort exit __libc_fatal __assert_fail __stack_chk_fail __fortify_fail \
-    __dcgettext pthread_mutex_lock pthread_mutex_trylock pthread_mutex_unlock __pthread_mutex_unlock";
+const COMMON: &str = "malloc calloc realloc free abort exit __libc_fatal __assert_fail \
+    __stack_chk_fail __fortify_fail __dcgettext \
+    pthread_mutex_lock pthread_mutex_trylock pthread_mutex_unlock __pthread_mutex_unlock";
 
 fn objdump(flags: &[&str], file: &str) -> String {
     let output = Command::new("objdump").args(flags).arg(file).output().expect("objdump runs");

@@ -9,18 +9,19 @@ const STOPPED: &[c_long] = &[
     libc::SYS_clock_nanosleep, libc::SYS_sched_yield, libc::SYS_epoll_wait, libc::SYS_epoll_pwait,
     libc::SYS_epoll_pwait2, libc::SYS_poll, libc::SYS_ppoll, libc::SYS_select, libc::SYS_pselect6,
     libc::SYS_recvfrom, libc::SYS_recvmsg, libc::SYS_recvmmsg, libc::SYS_sendto, libc::SYS_sendmsg,
-    libc::SYS_sendmmsg, libc::SYS_accept, libc::SYS_accept4, libc::SYS_connect, libc::SYS_flock, libc::SYS_pause,
-    libc::SYS_rt_sigsuspend, libc::SYS_rt_sigtimedwait, libc::SYS_wait4, libc::SYS_waitid,
+    libc::SYS_sendmmsg, libc::SYS_accept, libc::SYS_accept4, libc::SYS_connect, libc::SYS_flock,
+    libc::SYS_pause, libc::SYS_rt_sigsuspend, libc::SYS_rt_sigtimedwait, libc::SYS_wait4, libc::SYS_waitid,
     // They may end a wait.
-    libc::SYS_epoll_ctl, libc::SYS_close, libc::SYS_close_range, libc::SYS_dup2, libc::SYS_dup3, libc::SYS_shutdown,
-    libc::SYS_exit, libc::SYS_kill, libc::SYS_tkill, libc::SYS_tgkill, libc::SYS_rt_sigqueueinfo,
-    libc::SYS_rt_tgsigqueueinfo, libc::SYS_pidfd_send_signal,
+    libc::SYS_epoll_ctl, libc::SYS_close, libc::SYS_close_range, libc::SYS_dup2, libc::SYS_dup3,
+    libc::SYS_shutdown, libc::SYS_exit, libc::SYS_kill, libc::SYS_tkill, libc::SYS_tgkill,
+    libc::SYS_rt_sigqueueinfo, libc::SYS_rt_tgsigqueueinfo, libc::SYS_pidfd_send_signal,
     // Time and randomness.
     libc::SYS_clock_gettime, libc::SYS_gettimeofday, libc::SYS_time, libc::SYS_times, libc::SYS_getrusage,
     libc::SYS_sysinfo, libc::SYS_getrandom, libc::SYS_getcpu, libc::SYS_sched_getaffinity,
-    libc::SYS_sched_setaffinity, libc::SYS_alarm, libc::SYS_setitimer, libc::SYS_getitimer, libc::SYS_timer_create,
-    libc::SYS_timer_delete, libc::SYS_timer_settime, libc::SYS_timer_gettime, libc::SYS_timer_getoverrun,
-    libc::SYS_timerfd_create, libc::SYS_timerfd_settime, libc::SYS_timerfd_gettime,
+    libc::SYS_sched_setaffinity, libc::SYS_alarm, libc::SYS_setitimer, libc::SYS_getitimer,
+    libc::SYS_timer_create, libc::SYS_timer_delete, libc::SYS_timer_settime, libc::SYS_timer_gettime,
+    libc::SYS_timer_getoverrun, libc::SYS_timerfd_create, libc::SYS_timerfd_settime,
+    libc::SYS_timerfd_gettime,
     // IDs.
     libc::SYS_getpid, libc::SYS_gettid, libc::SYS_getppid, libc::SYS_set_tid_address, libc::SYS_getpgid,
     libc::SYS_setpgid, libc::SYS_getsid, libc::SYS_setsid, libc::SYS_pidfd_open, libc::SYS_getpriority,
@@ -33,24 +34,26 @@ const STOPPED: &[c_long] = &[
 /// These calls stop too, and rule out an image: they change state outside the process, or state that an image does not keep.
 #[rustfmt::skip]
 pub(super) const PREVENTS_SNAPSHOT: &[c_long] = &[
-    libc::SYS_creat, libc::SYS_openat2, libc::SYS_truncate, libc::SYS_unlink, libc::SYS_unlinkat, libc::SYS_rename,
-    libc::SYS_renameat, libc::SYS_renameat2, libc::SYS_mkdir, libc::SYS_mkdirat, libc::SYS_rmdir, libc::SYS_link,
-    libc::SYS_linkat, libc::SYS_symlink, libc::SYS_symlinkat, libc::SYS_mknod, libc::SYS_mknodat, libc::SYS_bind,
-    libc::SYS_setsockopt, libc::SYS_shmget, libc::SYS_semget, libc::SYS_msgget, libc::SYS_mq_open, libc::SYS_io_setup,
-    libc::SYS_unshare, libc::SYS_chmod, libc::SYS_fchmod, libc::SYS_fchmodat, libc::SYS_chown, libc::SYS_fchown,
+    libc::SYS_creat, libc::SYS_openat2, libc::SYS_truncate, libc::SYS_unlink, libc::SYS_unlinkat,
+    libc::SYS_rename, libc::SYS_renameat, libc::SYS_renameat2, libc::SYS_mkdir, libc::SYS_mkdirat,
+    libc::SYS_rmdir, libc::SYS_link, libc::SYS_linkat, libc::SYS_symlink, libc::SYS_symlinkat,
+    libc::SYS_mknod, libc::SYS_mknodat, libc::SYS_bind, libc::SYS_setsockopt, libc::SYS_shmget,
+    libc::SYS_semget, libc::SYS_msgget, libc::SYS_mq_open, libc::SYS_io_setup, libc::SYS_unshare,
+    libc::SYS_chmod, libc::SYS_fchmod, libc::SYS_fchmodat, libc::SYS_chown, libc::SYS_fchown,
     libc::SYS_fchownat, libc::SYS_utimensat, libc::SYS_setxattr, libc::SYS_fsetxattr,
 ];
 
 /// A handler never sees these calls, unless the first filter stops them: they concern only the process itself.
 #[rustfmt::skip]
 const PROCESS_LOCAL: &[c_long] = &[
-    libc::SYS_brk, libc::SYS_munmap, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_madvise, libc::SYS_mincore,
-    libc::SYS_membarrier, libc::SYS_get_mempolicy, libc::SYS_pkey_alloc, libc::SYS_pkey_free, libc::SYS_pkey_mprotect,
-    libc::SYS_rt_sigaction, libc::SYS_rt_sigprocmask, libc::SYS_rt_sigreturn, libc::SYS_rt_sigpending, libc::SYS_sigaltstack,
-    libc::SYS_signalfd, libc::SYS_signalfd4, libc::SYS_restart_syscall, libc::SYS_clone, libc::SYS_fork, libc::SYS_vfork,
-    libc::SYS_exit_group, libc::SYS_set_robust_list, libc::SYS_get_robust_list, libc::SYS_arch_prctl, libc::SYS_prctl,
-    libc::SYS_pipe, libc::SYS_pipe2, libc::SYS_eventfd, libc::SYS_eventfd2, libc::SYS_memfd_create, libc::SYS_umask,
-    libc::SYS_clock_getres, libc::SYS_capget,
+    libc::SYS_brk, libc::SYS_munmap, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_madvise,
+    libc::SYS_mincore, libc::SYS_membarrier, libc::SYS_get_mempolicy, libc::SYS_pkey_alloc,
+    libc::SYS_pkey_free, libc::SYS_pkey_mprotect, libc::SYS_rt_sigaction, libc::SYS_rt_sigprocmask,
+    libc::SYS_rt_sigreturn, libc::SYS_rt_sigpending, libc::SYS_sigaltstack, libc::SYS_signalfd,
+    libc::SYS_signalfd4, libc::SYS_restart_syscall, libc::SYS_clone, libc::SYS_fork, libc::SYS_vfork,
+    libc::SYS_exit_group, libc::SYS_set_robust_list, libc::SYS_get_robust_list, libc::SYS_arch_prctl,
+    libc::SYS_prctl, libc::SYS_pipe, libc::SYS_pipe2, libc::SYS_eventfd, libc::SYS_eventfd2,
+    libc::SYS_memfd_create, libc::SYS_umask, libc::SYS_clock_getres, libc::SYS_capget,
     libc::SYS_sched_get_priority_max, libc::SYS_sched_get_priority_min, libc::SYS_ioprio_get,
 ];
 

@@ -60,7 +60,8 @@ impl Tracer {
     fn wake_in_others(&mut self, process: Id, at: u64) {
         self.wake_where(|thread| {
             thread.process != process
-                && matches!(thread.awaited(), Some(Awaited::Futex { address, .. }) if address % 4_096 == at % 4_096)
+                && matches!(thread.awaited(), Some(Awaited::Futex { address, .. })
+                    if address % 4_096 == at % 4_096)
         });
     }
 }

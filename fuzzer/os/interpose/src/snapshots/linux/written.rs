@@ -110,7 +110,8 @@ fn unprotect(written: &Written, page: usize) -> Option<()> {
 mod tests {
     #[test]
     fn only_private_writable_memory_outside_the_holes_is_watched() {
-        let maps = "1000-2000 r--p 0 0:0 1 /a b\n2000-9000 rw-p 0 0:0 0\n9000-a000 rw-s 0 0:0 0\na000-b000 rw-p 0 0:0 0\n";
+        let maps = "1000-2000 r--p 0 0:0 1 /a b\n2000-9000 rw-p 0 0:0 0\n\
+            9000-a000 rw-s 0 0:0 0\na000-b000 rw-p 0 0:0 0\n";
         assert_eq!(
             super::writable(maps, &[0x3000..0x5000, 0x8000..0xb000]),
             [0x2000..0x3000, 0x5000..0x8000]

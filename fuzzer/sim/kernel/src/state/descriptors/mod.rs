@@ -120,7 +120,8 @@ impl State {
 
     /// Whether the descriptor is a file that syncs at each write.
     pub fn syncs_writes(&mut self, fd: Fd) -> bool {
-        matches!(self.descriptors.object(fd), Ok(Object::File(id)) if self.mode(id).is_ok_and(|mode| mode.syncs))
+        let Ok(Object::File(id)) = self.descriptors.object(fd) else { return false };
+        self.mode(id).is_ok_and(|mode| mode.syncs)
     }
 
     pub(crate) fn close(&mut self, fd: Fd) -> Result<()> {
