@@ -1,6 +1,6 @@
 //! Checks that the samplers can draw each step of the failing schedules in this repository.
 
-use misrule_engine::Drawer;
+use misrule_engine::ChoiceGenerator;
 use misrule_search::arbitrary;
 use misrule_world::text::{parse_body, parse_header};
 use misrule_world::{
@@ -68,10 +68,10 @@ fn schedules(path: &Path) -> Vec<PathBuf> {
 
 fn is_drawn(wanted: Choice, enabled: &Enabled) -> bool {
     let mut rng = Rng::new(1);
-    let mut drawer = Drawer::new(FaultProfile::Default);
+    let mut generator = ChoiceGenerator::new(FaultProfile::Default);
     (0..DRAWS_MAX).any(|_| {
-        drawer.reset(enabled, &mut rng);
-        arbitrary(wanted.kind(), &mut drawer, enabled, &mut rng)
+        generator.reset(enabled, &mut rng);
+        arbitrary(wanted.kind(), &mut generator, enabled, &mut rng)
             .is_some_and(|drawn| essence(drawn, enabled) == essence(wanted, enabled))
     })
 }

@@ -5,7 +5,7 @@ mod drawable;
 
 pub use drawable::assert_drawable;
 
-use misrule_engine::Drawer;
+use misrule_engine::ChoiceGenerator;
 use misrule_search::{Campaign, CampaignError, Done, Observer, Outcome, Snapshots, Tasks};
 use misrule_world::{Choice, Enabled, FaultProfile, NodeId, Report, Rng, Run, Target, Violation, Watch};
 use std::time::Duration;
@@ -61,7 +61,7 @@ pub struct Driven {
 
 /// Draws choices and executes them. It keeps its buffers, so that tests can count allocations.
 pub struct Driver {
-    drawer: Drawer,
+    generator: ChoiceGenerator,
     report: Report,
 }
 
@@ -70,7 +70,7 @@ impl Driver {
     pub fn new(faults: FaultProfile) -> Self {
         let mut report = Report::default();
         report.keys.reserve(1_000);
-        Self { drawer: Drawer::new(faults), report }
+        Self { generator: ChoiceGenerator::new(faults), report }
     }
 
     /// Runs executions until all steps are done or one fails.
@@ -88,17 +88,17 @@ impl Driver {
         drive: Drive,
         see: &mut dyn FnMut(&Enabled, Choice),
     ) -> Driven {
-        let (Self { drawer, report }, mut rng) = (self, Rng::new(drive.seed));
+        let (Self { generator, report }, mut rng) = (self, Rng::new(drive.seed));
         let mut driven = Driven::default();
         while driven.steps < drive.steps {
             if driven.steps % drive.length == 0 {
                 run.reset(drive.seed + driven.steps, drive.watch, report);
-                drawer.reset(run.enabled(), &mut rng);
+                generator.reset(run.enabled(), &mut rng);
             }
             let enabled = run.enabled();
             let choice = match drive.also.filter(|_| rng.chance(1, 50)) {
                 Some(also) => also(rng.below(u32::from(enabled.nodes)) as NodeId, &mut rng),
-                None => drawer.pick(enabled, &mut rng).expect("something can always happen"),
+                None => generator.pick(enabled, &mut rng).expect("something can always happen"),
             };
             see(enabled, choice);
             run.step(choice, report);

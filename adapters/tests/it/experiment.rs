@@ -174,7 +174,10 @@ fn a_bug_whose_program_is_not_built_is_left_out() {
     let output = folder.run("experiment tiny.toml --out r --json");
     assert_eq!((output.status.code(), json(&output)["cells"].as_array().unwrap().len()), (Some(0), 2));
     let warned = text(&output.stderr);
-    assert!(warned.contains("there is no program nowhere: the cells that need it are left out"), "{warned}");
+    assert!(
+        warned.contains("there is no program nowhere: the campaigns that need it are left out"),
+        "{warned}"
+    );
     assert_eq!(folder.run("experiment tiny.toml --out r --tier seconds").status.code(), Some(64));
 }
 

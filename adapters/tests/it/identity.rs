@@ -144,7 +144,7 @@ fn a_campaign_runs_only_the_node_that_it_names() {
     write_schedule(&folder, "corpus/echo/b.schedule", "deleted.py");
     write_schedule(&folder, "corpus/echo/c.schedule", "node.py");
     let output = fuzz(&folder, "node.py", "");
-    assert!(text(&output.stdout).contains("corpus      1 schedules"), "{output:?}");
-    assert!(text(&output.stderr).contains("skips 2 schedule(s)"), "{output:?}");
+    assert!(text(&output.stdout).contains("corpus      1 schedule\n"), "{output:?}");
+    assert!(text(&output.stderr).contains("skips 2 schedules"), "{output:?}");
     assert!(ran(&folder, "node.py") && !ran(&folder, "other.py"));
 }

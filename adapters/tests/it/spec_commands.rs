@@ -130,7 +130,7 @@ fn a_kept_refusal_is_a_regression_test_in_a_moved_checkout() {
     }
     says(&folder.run("regress"), 0, &["fails_as_recorded=1"]);
     // The entry replays under its own specification, whatever the campaign has.
-    says(&folder.run(FUZZ), 0, &["corpus      1 schedules"]);
+    says(&folder.run(FUZZ), 0, &["corpus      1 schedule\n"]);
     let known = json(&folder.run(&format!("{FUZZ} --spec tla/Map.tla --conformance always --json")));
     assert_eq!(known["failures"][0]["known"], true, "{known}");
     write(&folder, "tla/Map.tla", &MAP.replace("Parity", "Odd"));

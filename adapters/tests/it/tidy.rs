@@ -198,6 +198,7 @@ fn boundaries_hold() {
         "fuzzer/checkers/history/src/",
         "fuzzer/checkers/tla/src/",
         "fuzzer/attach/spec/src/",
+        "fuzzer/attach/workloads/src/",
         "fuzzer/run/lab/src/statistics/",
         "models/src/",
     ];
@@ -241,12 +242,14 @@ fn crates_depend_only_on_those_below_them_in_the_architecture() {
         ("checks", "history models world"),
         ("engine", "history interpose models world"),
         ("search", "edges engine interpose models world"),
-        ("kernel", "interpose world"),
+        ("kernel", "abi interpose world"),
         ("models", ""),
         ("report", ""),
+        ("protocols", ""),
         ("history", ""),
         ("tla", ""),
-        ("interpose", ""),
+        ("interpose", "abi"),
+        ("abi", ""),
     ]);
     let mut problems = Vec::new();
     for (name, (row, directory)) in &rows {

@@ -6,7 +6,7 @@
 use crate::host::{self, Host};
 use crate::park::{BUSY_POLLS, Run};
 use misrule_interpose::runtime::{self, Runtime};
-use misrule_interpose::{IS_ACTIVE, aside};
+use misrule_interpose::{IS_ACTIVE, on_scratch_thread};
 use misrule_kernel::{Rules, State};
 use misrule_world::{mix, outside};
 use std::future::poll_fn;
@@ -28,7 +28,7 @@ pub(crate) fn prepare() {
     let first_runtime = || drop(Builder::new_current_thread().enable_all().build());
     outside(|| {
         ONCE.call_once(|| {
-            aside(first_runtime);
+            on_scratch_thread(first_runtime);
             if IS_ACTIVE && !runtime::is_controlled() {
                 let _ = writeln!(std::io::stderr(), "warning: {UNCONTROLLED}");
             }

@@ -8,9 +8,9 @@ use crate::park::Run;
 use crate::view::View;
 use misrule_interpose::runtime::Runtime;
 use misrule_kernel::files::Shared;
-use misrule_kernel::labels::Labels;
-use misrule_kernel::net::{KINDS, Packet};
+use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_kernel::{Disorder, Rules, State};
+use misrule_protocols::Labels;
 use misrule_world::{
     BootError, Context, DrawName, Input, NodeId, Recovery, Settings, Setup, System, TOKIO_RULES, Vocabulary,
     caught_panic, log,
@@ -180,7 +180,7 @@ impl Cluster {
         });
         // Stores to mapped files are in the page cache before anything leaves the node.
         host.machine.with(State::write_back);
-        if let Some(trouble) = host.machine.with(State::take_trouble) {
+        if let Some(trouble) = host.machine.with(State::take_shortage) {
             misrule_world::machine::fails(trouble);
         }
         let caught = caught_panic();
@@ -212,7 +212,7 @@ impl Cluster {
     /// A node that abandons a connection sends nothing. Its peer finds out only if it probes the connection,
     /// so the reset that answers the probe is queued on the link until the partition ends.
     fn answer_probes(&self, host: &Host, cx: &mut Context<Packet>) {
-        for (node, reset) in host.machine.with(State::take_given_up) {
+        for (node, reset) in host.machine.with(State::take_timed_out) {
             let probes = |peer: Arc<Host>| peer.machine.with(|state| state.would_get(&reset));
             if self.host(node).is_some_and(probes) {
                 cx.send(node, reset);
@@ -223,7 +223,12 @@ impl Cluster {
     /// Names the request or reply in a packet, while a trace is recorded.
     fn labelled(&self, mut packet: Packet) -> Packet {
         if log::wanted() && self.rules >= Rules::V2 {
-            self.labels.borrow_mut().name(&mut packet);
+            let mut labels = self.labels.borrow_mut();
+            match &packet.body {
+                Body::Connect => labels.forget(packet.from, packet.to),
+                Body::Data(bytes) => packet.label = labels.see(packet.from, packet.to, bytes),
+                _ => {}
+            }
         }
         packet
     }
@@ -311,7 +316,7 @@ impl System for Cluster {
                 if self.rules >= Rules::V2 {
                     let is_cut_off = |node| self.rules >= Rules::V3 && cx.is_cut_off(node);
                     let is_silent = |node| self.is_gone(node) || is_cut_off(node);
-                    server.host.machine.with(|state| state.lose_touch(is_silent));
+                    server.host.machine.with(|state| state.set_silent_peers(is_silent));
                 }
                 let run = if self.recovers.get().is_some() {
                     // In the liveness phase, a timer takes more rounds the more often it has fired. The tick

@@ -17,7 +17,7 @@ fn seen(seed: u64, faults: FaultProfile) -> History {
     let schedule = Schedule { choices: Vec::new(), tail: Some(tail) };
     let (mut events, mut asked) = (Vec::new(), 0);
     let replayed = replay(run.as_mut(), seed, &schedule, Watch::default(), false, &mut |_, step| {
-        for event in &step.told.clients {
+        for event in &step.details.clients {
             asked += usize::from(matches!(event, ClientEvent::Asked { .. }));
             if asked <= 1_000 {
                 events.push(*event);

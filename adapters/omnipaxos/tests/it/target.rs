@@ -22,7 +22,7 @@ fn a_trace_has_the_log_of_the_crate() {
     let schedule = Schedule { choices: Vec::new(), tail: Some(tail) };
     let mut run = open(&omnipaxos(), &[], "fifo", &[]);
     let steps = replay(&mut *run, 1, &schedule, QUIET, true, &mut |_, _| {}).trace.steps;
-    let lines: usize = steps.iter().map(|step| step.told.log.len()).sum();
+    let lines: usize = steps.iter().map(|step| step.details.log.len()).sum();
     assert!(lines > 100, "{lines}");
 }
 
@@ -60,7 +60,7 @@ fn a_trace_grows_linearly_with_its_steps() {
         let mut bytes = 0;
         let replayed =
             replay(&mut *run, 1, &schedule, Watch { model: true, ..QUIET }, false, &mut |_, step| {
-                let changes = step.told.changes.iter().chain(&step.told.model);
+                let changes = step.details.changes.iter().chain(&step.details.model);
                 bytes += changes.map(|change| change.after.len()).sum::<usize>();
             });
         assert_eq!(replayed.steps(), steps);

@@ -90,7 +90,7 @@ impl Launcher {
     /// Discards all images for good once a node has changed a file: a real start might read or remove that
     /// file.
     pub(crate) fn invalidate_images(&self, process: &Process) {
-        if process.is_entangled() {
+        if process.has_side_effects() {
             self.images.take();
         }
     }

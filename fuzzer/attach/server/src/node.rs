@@ -103,7 +103,7 @@ impl NodeStep<'_> {
         }
         let program = &programs[usize::from(me)];
         match Running::start(program, &self.node.machine, &self.node.locks, &self.node.clock, identity) {
-            Ok(running) => self.program(role).insert(running).guest().outlives_disk = role == Role::Client,
+            Ok(running) => self.program(role).insert(running).syscalls().outlives_disk = role == Role::Client,
             Err(error) => machine::fails(format_args!("`{program}` cannot be started: {error}")),
         }
     }
@@ -156,7 +156,7 @@ impl NodeStep<'_> {
         }
         self.node.machine.with(State::write_back);
         self.note_disk();
-        if let Some(trouble) = self.node.machine.with(State::take_trouble) {
+        if let Some(trouble) = self.node.machine.with(State::take_shortage) {
             machine::fails(trouble);
         }
         // Short sleeps advance the node's clock inside a step. The cluster's time follows, so that no node
@@ -194,7 +194,7 @@ impl NodeStep<'_> {
         else {
             return false;
         };
-        running.guest().stalled_until = self.node.stalled_until;
+        running.syscalls().stalled_until = self.node.stalled_until;
         let written = match running.step(now, order) {
             Err(error) if misrule_tracer::is_shortage(&error) => {
                 machine::fails(format_args!("a node cannot be watched: {error}"))

@@ -1,9 +1,8 @@
 //! One program on a node, with all processes that it starts.
 
-use misrule_interpose::kernel::Kernel;
 use misrule_kernel::Machine;
 use misrule_launch::{Lines, Program, excerpt};
-use misrule_syscalls::{Guest, Locks};
+use misrule_syscalls::{Locks, SimulatedSyscalls};
 use misrule_tracer::{Cause, Clock, End, Identity, Step, Stepped, Traced};
 use misrule_world::{cancel, outside};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
@@ -48,7 +47,7 @@ const SPINS_MAX: u32 = 500;
 
 pub(crate) struct Running {
     traced: Option<Traced>,
-    guest: Arc<Mutex<Guest>>,
+    syscalls: Arc<Mutex<SimulatedSyscalls>>,
     machine: Arc<Machine>,
     /// The result of the last step, without its output.
     pub(crate) last: Stepped,
@@ -81,8 +80,8 @@ impl Running {
         let mut command = program.command(true);
         let kept = INHERITED_ENV.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
         command.env_clear().envs(kept).envs(FIXED_ENV).current_dir("/").process_group(0);
-        let guest = Arc::new(Mutex::new(Guest::new(Arc::clone(machine), locks.clone())));
-        let traced = Traced::start_with(command, clock, identity, Some(guest.clone()))?;
+        let syscalls = Arc::new(Mutex::new(SimulatedSyscalls::new(Arc::clone(machine), locks.clone())));
+        let traced = Traced::start_with(command, clock, identity, Some(syscalls.clone()))?;
         // Linux would write a core dump to the real disk.
         _ = prlimit(
             Pid::from_raw(traced.id().cast_signed()),
@@ -91,7 +90,7 @@ impl Running {
         );
         Ok(Self {
             traced: Some(traced),
-            guest,
+            syscalls,
             machine: Arc::clone(machine),
             last: Stepped::default(),
             seen: None,
@@ -103,8 +102,8 @@ impl Running {
         })
     }
 
-    pub(crate) fn guest(&self) -> MutexGuard<'_, Guest> {
-        self.guest.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn syscalls(&self) -> MutexGuard<'_, SimulatedSyscalls> {
+        self.syscalls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn can_run(&self, now: Duration) -> bool {
@@ -157,11 +156,11 @@ impl Running {
     /// The exit status, once all processes have ended, one has crashed, or the first has failed. A successful
     /// exit of the first process does not count, because daemons fork and exit.
     pub(crate) fn status(&self) -> Option<ExitStatus> {
-        let guest = self.guest();
+        let syscalls = self.syscalls();
         let is_over = matches!(self.last.end, Some(End::Closed(_)));
-        guest
+        syscalls
             .crashed
-            .or(guest.status.filter(|status| *status != 0))
+            .or(syscalls.status.filter(|status| *status != 0))
             .or(is_over.then_some(0))
             .map(ExitStatus::from_raw)
     }
@@ -175,7 +174,7 @@ impl Running {
     /// The text to append to an error: the unsupported calls that the program has tried, and the end of its
     /// log.
     pub(crate) fn last_lines(&self) -> String {
-        let lacked = self.guest().lacked.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+        let lacked = self.syscalls().unavailable.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
         let lacked =
             if lacked.is_empty() { lacked } else { format!("; it has tried {lacked}, which misrule lacks") };
         if self.tail.is_empty() {
@@ -195,7 +194,7 @@ impl Running {
 
     /// Kills the program and closes its descriptors. Its node keeps running.
     pub(crate) fn kill(self) {
-        self.guest().close_all();
+        self.syscalls().close_all();
     }
 }
 

@@ -124,7 +124,7 @@ impl NodeStep<'_> {
     /// Puts the node's outgoing packets on the links, and reports its timers to the world.
     fn end(&mut self) {
         let (sent, mut given_up) =
-            self.node.machine.with(|state| (state.sent().collect::<Vec<_>>(), state.take_given_up()));
+            self.node.machine.with(|state| (state.sent().collect::<Vec<_>>(), state.take_timed_out()));
         // The peer of a connection that has timed out gets a reset only if it probes.
         given_up
             .retain(|(node, reset)| self.with_kernel(*node, |state| state.would_get(reset)) == Some(true));
@@ -163,7 +163,7 @@ impl NodeStep<'_> {
                     self.cx.is_cut_off(node)
                         || self.execution.records[usize::from(node)].machine.strong_count() == 0
                 };
-                self.node.machine.with(|state| state.lose_touch(is_silent));
+                self.node.machine.with(|state| state.set_silent_peers(is_silent));
             }
             Input::Timer(timer) => {
                 let (_, time) = Cluster::WAITS[usize::from(timer)];

@@ -1,7 +1,7 @@
 //! Collects the records of an execution's steps, with no follower that could end it.
 
 use crate::records::{Head, Records};
-use misrule_engine::{Chooser, Execution, Misfit, Mode, SPEC, TailChooser, Unwatched, execute};
+use misrule_engine::{Chooser, Execution, IfDisabled, Mode, SPEC, TailChooser, Unwatched, execute};
 use misrule_tla::{Spec, Value};
 use misrule_world::observe::{Datum, Event, Observer, SpecCounts, Step, Values};
 use misrule_world::{Choice, Key, NodeId, Report, Run, Schedule, Setup, SetupError, Target, Violation};
@@ -65,7 +65,7 @@ impl Probe {
         let mut tail = TailChooser::of(schedule);
         execute(
             &mut *self.run,
-            Mode { seed, watch: SPEC, misfit: Misfit::Skip },
+            Mode { seed, watch: SPEC, if_disabled: IfDisabled::Skip },
             &schedule.choices,
             tail.as_mut().map(|tail| tail as &mut dyn Chooser),
             &mut Unwatched,

@@ -7,8 +7,8 @@ use crate::exit::{Error, INPUT, INTERRUPTED, OK, UNWRITTEN};
 use crate::interrupt;
 use crate::session::Session;
 use clap::{Args, Subcommand};
+use misrule_campaign::corpus_coverage::{self, CorpusCoverage, GroupCoverage, LostPoint, Minimized, Size};
 use misrule_campaign::coverage::{Group, abridged};
-use misrule_campaign::survey::{self, Loss, Minimized, Reach, Size, Survey};
 use misrule_host::files::read_text;
 use misrule_report::terminal::{clean, grouped};
 use serde_json::{Map, Value, json};
@@ -72,43 +72,43 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let watch = Stopwatch::start();
     let limits = flags.workers.limits();
     let minimizes = matches!(arguments.command, Command::Minimize { .. });
-    let _lock = minimizes.then(|| survey::lock(session, &flags.directory)).transpose()?;
-    let survey = Survey::of(session, &flags.directory, flags.lens.as_deref(), limits)?;
+    let _lock = minimizes.then(|| corpus_coverage::lock(session, &flags.directory)).transpose()?;
+    let coverage = CorpusCoverage::of(session, &flags.directory, flags.lens.as_deref(), limits)?;
     let minimizes = minimizes && !interrupt::requested();
     if minimizes && matches!(arguments.command, Command::Minimize { force: false, .. }) {
-        survey::check_losses(&flags.directory, &survey)?;
+        corpus_coverage::check_losses(&flags.directory, &coverage)?;
     }
-    let minimized = minimizes.then(|| survey::minimize(session, &survey, limits)).transpose()?;
+    let minimized = minimizes.then(|| corpus_coverage::minimize(session, &coverage, limits)).transpose()?;
     if interrupt::requested() {
         session.warn("interrupted; the corpus has all its coverage")?;
         return Ok(INTERRUPTED);
     }
     let unwritten = minimized.as_ref().map_or(&[][..], |minimized| &minimized.problems);
     for problem in
-        [&survey.notes[..], &survey.unused, &survey.failing, unwritten].into_iter().flat_map(abridged)
+        [&coverage.notes[..], &coverage.unused, &coverage.failing, unwritten].into_iter().flat_map(abridged)
     {
         session.warn(&problem)?;
     }
     let seconds = watch.elapsed().as_secs_f64();
     if flags.json {
-        write_json(session, &as_json(&survey, minimized.as_ref(), seconds))?;
+        write_json(session, &as_json(&coverage, minimized.as_ref(), seconds))?;
     } else {
-        for reach in &survey.reaches {
+        for reach in &coverage.groups {
             in_words(session, reach)?;
         }
         if let Some(Minimized { before, after, .. }) = &minimized {
             writeln!(session.out, "before     {}\nafter      {}\n", size_words(*before), size_words(*after))?;
         }
-        let ((points, lost), failing) = (totals(&survey), survey.failing.len());
-        let schedules = schedules(&survey, minimized.as_ref());
-        let unused = survey.unused.len();
+        let ((points, lost), failing) = (totals(&coverage), coverage.failing.len());
+        let schedules = schedules(&coverage, minimized.as_ref());
+        let unused = coverage.unused.len();
         writeln!(
             session.out,
             "schedules={schedules} points={points} lost={lost} unused={unused} failing={failing} \
              seconds={seconds:.1}"
         )?;
     }
-    Ok(match (unwritten, &survey.unused[..]) {
+    Ok(match (unwritten, &coverage.unused[..]) {
         ([], []) => OK,
         ([], _) => INPUT,
         _ => UNWRITTEN,
@@ -116,20 +116,20 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 }
 
 /// The number of usable schedules, after minimization if there was one.
-fn schedules(survey: &Survey, minimized: Option<&Minimized>) -> u64 {
+fn schedules(coverage: &CorpusCoverage, minimized: Option<&Minimized>) -> u64 {
     minimized.map_or_else(
-        || survey.reaches.iter().map(|reach| reach.files.0 as u64).sum(),
+        || coverage.groups.iter().map(|reach| reach.files.0 as u64).sum(),
         |it| it.after.schedules,
     )
 }
 
 /// The points that are reached, and those that are lost.
-fn totals(survey: &Survey) -> (usize, usize) {
-    let points = survey.reaches.iter().flat_map(|reach| &reach.lenses).map(|(_, reached, _)| reached).sum();
-    (points, survey.reaches.iter().map(|reach| reach.lost.len()).sum())
+fn totals(coverage: &CorpusCoverage) -> (usize, usize) {
+    let points = coverage.groups.iter().flat_map(|reach| &reach.lenses).map(|(_, reached, _)| reached).sum();
+    (points, coverage.groups.iter().map(|reach| reach.lost.len()).sum())
 }
 
-fn lost_of(reach: &Reach, lens: &str) -> usize {
+fn lost_of(reach: &GroupCoverage, lens: &str) -> usize {
     reach.lost.iter().filter(|loss| loss.lens == lens).count()
 }
 
@@ -142,7 +142,7 @@ fn size_words(Size { schedules, steps, bytes }: Size) -> String {
     )
 }
 
-fn in_words(session: &mut Session<'_>, reach: &Reach) -> Result<(), Error> {
+fn in_words(session: &mut Session<'_>, reach: &GroupCoverage) -> Result<(), Error> {
     let Group { target, settings, contract, varied, .. } = &reach.group;
     let settings: Vec<String> = settings.iter().map(|(name, value)| format!(" {name}={value}")).collect();
     let varied = if varied.is_empty() { String::new() } else { format!(", varied: {}", varied.join(" ")) };
@@ -191,8 +191,8 @@ fn in_words(session: &mut Session<'_>, reach: &Reach) -> Result<(), Error> {
     Ok(writeln!(session.out)?)
 }
 
-fn as_json(survey: &Survey, minimized: Option<&Minimized>, seconds: f64) -> Value {
-    let group = |reach: &Reach| {
+fn as_json(coverage: &CorpusCoverage, minimized: Option<&Minimized>, seconds: f64) -> Value {
+    let group = |reach: &GroupCoverage| {
         let Group { target, settings, contract, spec, varied } = &reach.group;
         let lens = |(name, points, recorded): &(String, usize, usize)| {
             json!({
@@ -202,7 +202,7 @@ fn as_json(survey: &Survey, minimized: Option<&Minimized>, seconds: f64) -> Valu
                 "lost": lost_of(reach, name),
             })
         };
-        let loss = |it: &Loss| {
+        let loss = |it: &LostPoint| {
             json!({
                 "lens": it.lens,
                 "file": it.file.display().to_string(),
@@ -226,14 +226,14 @@ fn as_json(survey: &Survey, minimized: Option<&Minimized>, seconds: f64) -> Valu
             "lost": reach.lost.iter().map(loss).collect::<Value>(),
         })
     };
-    let (points, lost) = totals(survey);
+    let (points, lost) = totals(coverage);
     let mut object = json!({
-        "schedules": schedules(survey, minimized),
+        "schedules": schedules(coverage, minimized),
         "points": points,
         "lost": lost,
-        "groups": survey.reaches.iter().map(group).collect::<Value>(),
-        "unused": survey.unused,
-        "failing": survey.failing,
+        "groups": coverage.groups.iter().map(group).collect::<Value>(),
+        "unused": coverage.unused,
+        "failing": coverage.failing,
         "seconds": seconds,
     });
     if let Some(Minimized { before, after, problems }) = minimized {

@@ -15,7 +15,7 @@ use misrule_engine::{
 };
 use misrule_files::commands;
 use misrule_files::failures::{self, shrunk};
-use misrule_host::brake::{Brake, EXPLAIN_FOR};
+use misrule_host::deadline::{Deadline, EXPLAIN_FOR};
 use misrule_report as report;
 use misrule_world::{Choice, Header, Run, Schedule, ScheduleFile, Settings, Setup, Target, Violation};
 use serde_json::{Value, json};
@@ -85,25 +85,25 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let _watchdog = watchdog(arguments, session, &interim, &file);
     let path = session.at(&out);
     let interim = session.at(&interim);
-    let brake = Brake::for_processes(target, arguments.time.unwrap_or(Duration::MAX));
+    let deadline = Deadline::if_slow(target, arguments.time.unwrap_or(Duration::MAX));
     // The minimizer gets its own world, because `keep` needs the vocabulary of the loaded one to print
     // schedules.
-    let braked = brake.on(&loaded.attached);
-    let run = &mut *open(&braked, &loaded.setup)?;
-    let opened = Opened { target: &braked, setup: &loaded.setup, run, drawn: None };
+    let time_limited = deadline.wrap_target(&loaded.attached);
+    let run = &mut *open(&time_limited, &loaded.setup)?;
+    let opened = Opened { target: &time_limited, setup: &loaded.setup, run, drawn: None };
     let keep = |choices: &[Choice]| folder::write(&interim, &text(&loaded, &as_found, choices, None));
     let mut failure = shorten(arguments, session, opened, seed, violation, checked.replay, &keep);
     let smallest = shrunk::setup(target, &loaded.setup, &failure.shrunk)?;
     failure.shrunk = Shrunk::between(&as_found, &smallest.settings);
-    let mut run = open(&braked, &smallest)?;
-    brake.arm(target.capabilities().is_slow.then_some(EXPLAIN_FOR));
+    let mut run = open(&time_limited, &smallest)?;
+    deadline.set(target.capabilities().is_slow.then_some(EXPLAIN_FOR));
     let fingerprint = failure.fingerprint.to_string();
     let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
     let replay = replay_recorded(&mut *run, seed, &schedule, Some(&fingerprint), true, &mut |_, _| {});
-    let same = (!brake.has_cut()).then(|| replay.fingerprint() == Some(failure.fingerprint));
+    let same = (!deadline.has_canceled()).then(|| replay.fingerprint() == Some(failure.fingerprint));
     let is_timed = target.capabilities().is_slow || arguments.time.is_some();
-    brake.arm(is_timed.then_some(Duration::MAX));
-    let is_replaced = is_in_place && failures::replace(session, &loaded, &failure, &smallest, &brake)?;
+    deadline.set(is_timed.then_some(Duration::MAX));
+    let is_replaced = is_in_place && failures::replace(session, &loaded, &failure, &smallest, &deadline)?;
     (loaded.setup, loaded.run) = (smallest.clone(), open(&loaded.attached, &smallest)?);
     if !is_replaced {
         let hash = target
@@ -124,8 +124,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             failure.capture().map(|it| it.as_replay(run.vocabulary(), &schedule.choices, &failure.violation));
         let replay = captured.as_ref().unwrap_or(&replay);
         let verdict = (failure.class, failure.evidence.clone());
-        brake.arm(is_timed.then_some(EXPLAIN_FOR));
-        let shown = shown::classified(&mut loaded, replay, verdict, &session.name, &brake);
+        deadline.set(is_timed.then_some(EXPLAIN_FOR));
+        let shown = shown::classified(&mut loaded, replay, verdict, &session.name, &deadline);
         summary.in_words(session, shown)?;
     }
     Ok(if same == Some(false) { DIVERGED } else { OK })
@@ -193,7 +193,7 @@ fn shorten(
     let mut can_write = true;
     let mut minimizing = Minimizing::new(&violation, choices.len(), arguments.quiet);
     let mut goes_on = |attempts: &Attempts<'_>| {
-        if let Some(better) = minimizing.tell(session, attempts) {
+        if let Some(better) = minimizing.update(session, attempts) {
             can_write = keep(&better).is_ok();
         }
         let in_time = arguments.time.is_none_or(|limit| stopwatch.elapsed() < limit);

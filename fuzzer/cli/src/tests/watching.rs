@@ -14,7 +14,7 @@ fn minute() -> Sandbox {
         let warnings = vec!["the lens is full".to_owned()];
         let (seconds, cells) = (f64::from(second), second.into());
         recorder
-            .tell(&Status { target: "kv".to_owned(), seconds, cells, warnings, ..Status::default() })
+            .record(&Status { target: "kv".to_owned(), seconds, cells, warnings, ..Status::default() })
             .unwrap();
     }
     sandbox

@@ -28,6 +28,9 @@ pub struct Step {
     /// Whether its node changed its disk. Only a replay knows that, and it is not stored.
     #[serde(skip)]
     pub(crate) has_written: bool,
+    /// Whether its node crashed before the step ended. Only a replay knows that, and it is not stored.
+    #[serde(skip)]
+    pub is_cut_by_crash: bool,
 }
 
 impl Step {
@@ -43,6 +46,7 @@ impl Step {
             details,
             recovery,
             has_written: false,
+            is_cut_by_crash: false,
         })
     }
 }
@@ -119,7 +123,9 @@ struct Recording<'a> {
 impl Recording<'_> {
     fn record(&mut self, step: u32, run: &dyn Run, report: &Report, recovery: bool) {
         let Some(mut recorded) = Step::of(step, report, recovery) else { return };
-        recorded.has_written = run.enabled().last().writes > 0;
+        let last = run.enabled().last();
+        recorded.has_written = last.writes > 0;
+        recorded.is_cut_by_crash = last.died && last.node.is_some();
         if self.is_hashed {
             self.hash.update(&self.vocabulary, report.choice, &recorded.details);
         }

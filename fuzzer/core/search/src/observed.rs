@@ -6,7 +6,7 @@ use crate::path::Path;
 use crate::step::Event;
 use crate::strategy::Strategy;
 use misrule_engine::{Combination, Execution, TraceRecorder, Watcher};
-use misrule_interpose::snapshots::beat;
+use misrule_interpose::snapshots::heartbeat;
 use misrule_world::{Choice, Key, Report, Run, mix};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
@@ -119,7 +119,7 @@ impl<'a> Recorder<'a> {
 
 impl Watcher for Recorder<'_> {
     fn on_step(&mut self, number: u32, run: &dyn Run, report: &Report) {
-        beat();
+        heartbeat();
         self.trace.record(number, report, false);
         if report.keys.is_empty() || number < self.from {
             return;

@@ -26,7 +26,7 @@ pub fn pulse_with(pulse: fn()) {
 pub fn requested() -> bool {
     if snapshots::is_inside() {
         // This is the snapshot process. Its parent sends the heartbeat, and ends it on cancellation.
-        snapshots::beat();
+        snapshots::heartbeat();
         return false;
     }
     HEARTBEAT.get().inspect(|pulse| pulse());

@@ -7,7 +7,9 @@ use misrule_host::session::Session;
 use misrule_models::predicates::Granularity;
 use misrule_models::presets::Facets;
 use misrule_models::{at_model, model_lens_name};
-use misrule_search::{CELL_ORDER, GOALS, Listens, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals};
+use misrule_search::{
+    CELL_ORDER, DefaultLenses, GOALS, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals,
+};
 use misrule_world::observe::{at_spec, spec_lens_name};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
 use misrule_world::{Contract, FaultProfile, Setting, Settings, TOKIO_RULES, Target};
@@ -173,12 +175,13 @@ pub fn lenses(
     guidance: &str,
     may_model_refuse: bool,
 ) -> Result<Vec<String>, Error> {
-    let listens = StrategyEntry::named(guidance).map_or(Listens::Nothing, |strategy| strategy.listens);
+    let lens_default =
+        StrategyEntry::named(guidance).map_or(DefaultLenses::Nothing, |strategy| strategy.default_lenses);
     let mut chosen: Vec<String> = Vec::new();
     let usable = usable(target, settings);
     let unfollowed = is_unfollowed(target, settings);
     match given {
-        None => chosen = default_lenses(target, &usable, listens, may_model_refuse),
+        None => chosen = default_lenses(target, &usable, lens_default, may_model_refuse),
         Some("none" | "") => {}
         Some(names) => {
             for name in names.split(',').map(str::trim) {
@@ -201,7 +204,7 @@ pub fn lenses(
             chosen.sort_by_key(|name| (SIGNALS.iter().any(|(signal, _)| signal == name), name == CELL_ORDER));
         }
     }
-    if chosen.is_empty() && listens != Listens::Nothing {
+    if chosen.is_empty() && lens_default != DefaultLenses::Nothing {
         let text =
             format!("strategy `{guidance}` needs a lens; name one with --lens, or use --strategy random");
         return Err(Error::Usage(text));
@@ -232,7 +235,12 @@ fn picks_predicates(target: &Target, full: &str) -> bool {
 }
 
 /// The lenses of a strategy if the user names none.
-fn default_lenses(target: &Target, usable: &[&str], listens: Listens, may_model_refuse: bool) -> Vec<String> {
+fn default_lenses(
+    target: &Target,
+    usable: &[&str],
+    lens_default: DefaultLenses,
+    may_model_refuse: bool,
+) -> Vec<String> {
     let is_preferred = |full: &&str| model_lens_name(full).is_some() == may_model_refuse;
     // Picks the first of `names` that the target has, or else its first lens. Lenses of the preferred view,
     // model or implementation, take priority.
@@ -243,11 +251,13 @@ fn default_lenses(target: &Target, usable: &[&str], listens: Listens, may_model_
         let best = cheap.min_by_key(|full| (!is_preferred(full), rank(full).unwrap_or(names.len())));
         best.map(|full| (*full).to_owned())
     };
-    match listens {
-        Listens::Nothing => Vec::new(),
-        Listens::To(name) if SIGNALS.iter().any(|(signal, _)| *signal == name) => vec![name.to_owned()],
-        Listens::To(name) => vec![best(&[name]).unwrap_or_else(|| "happens-before".to_owned())],
-        Listens::Defaults => {
+    match lens_default {
+        DefaultLenses::Nothing => Vec::new(),
+        DefaultLenses::Named(name) if SIGNALS.iter().any(|(signal, _)| *signal == name) => {
+            vec![name.to_owned()]
+        }
+        DefaultLenses::Named(name) => vec![best(&[name]).unwrap_or_else(|| "happens-before".to_owned())],
+        DefaultLenses::Standard => {
             let states = best(&[Granularity::LENS, "delivery"]);
             let mut lenses: Vec<String> = states.into_iter().chain([SHAPE.to_owned()]).collect();
             if has_goals(target, &lenses) {

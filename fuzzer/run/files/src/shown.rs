@@ -17,7 +17,7 @@ pub fn steps(trace: &Trace, target: &Target, vocabulary: &Vocabulary) -> Vec<Ste
 /// One step.
 pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabulary: &Vocabulary) -> Step {
     let has_cluster_timers = target.capabilities().has_cluster_timers;
-    let told = &step.told;
+    let told = &step.details;
     let numbering = vocabulary.numbering();
     let changes = match told.node {
         // The fields of a cluster already contain their nodes' names.

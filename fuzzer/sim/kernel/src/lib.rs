@@ -6,7 +6,6 @@
 //! release.
 
 mod disorder;
-pub mod labels;
 mod machine;
 mod state;
 

@@ -7,7 +7,7 @@ mod file;
 
 use crate::host;
 pub use file::{File, OpenOptions};
-use misrule_interpose::kernel::Status;
+use misrule_abi::Status;
 use misrule_kernel::files::{Place, is_directory};
 use misrule_kernel::{Errno, Rules, State};
 use std::collections::VecDeque;

@@ -6,7 +6,7 @@ use hyper::body::{Bytes, Incoming};
 use hyper::service::service_fn;
 use hyper::{HeaderMap, Request, Response, client, server};
 use hyper_util::rt::{TokioExecutor, TokioIo};
-use misrule_kernel::labels::Labels;
+use misrule_protocols::Labels;
 use misrule_world::Rng;
 use std::convert::Infallible;
 use std::net::SocketAddr;

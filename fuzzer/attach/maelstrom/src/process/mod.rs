@@ -96,8 +96,8 @@ impl Process {
     }
 
     /// Whether the process has had an effect that an image cannot capture, such as changing a file.
-    pub(crate) fn is_entangled(&self) -> bool {
-        self.traced().is_some_and(|traced| traced.last.is_entangled)
+    pub(crate) fn has_side_effects(&self) -> bool {
+        self.traced().is_some_and(|traced| traced.last.has_side_effects)
     }
 
     /// Limits the memory that the node allocates from now on. Memory that it reserved at its start does not

@@ -58,7 +58,7 @@ impl Traced {
             Some(End::Closed(status)) => Err(NodeError::ended(status)),
             Some(End::Busy) => Err(NodeError::busy(busy_max)),
             Some(End::Flood) => Err(NodeError::flood()),
-            Some(End::CalledOff) => Err(NodeError::Unwatched),
+            Some(End::Canceled) => Err(NodeError::Unwatched),
             None if is_unresponsive => Err(NodeError::new(
                 "node-settles",
                 "does not read its input: all its threads sleep without a timer",

@@ -15,7 +15,7 @@ fn calls(run: &mut dyn Run, seed: u64, schedule: &Schedule) -> Vec<(usize, Strin
         .steps
         .iter()
         .enumerate()
-        .flat_map(|(at, step)| step.told.log.iter().map(move |line| (at, line)));
+        .flat_map(|(at, step)| step.details.log.iter().map(move |line| (at, line)));
     lines.filter_map(|(at, line)| Some((at, line.split_once(Timing::CALL)?.1.to_owned()))).collect()
 }
 

@@ -16,7 +16,7 @@ use clap::Args;
 use hangs::HangWatchdog;
 use misrule_engine::{Difference, Schedules};
 use misrule_files::spec::{attached, evaluated};
-use misrule_interpose::{Asked, record, recorded};
+use misrule_interpose::{RecordedCall, record, recorded};
 use misrule_world::{Run, Setup, Target};
 use serde_json::json;
 use std::time::Duration;
@@ -119,7 +119,7 @@ struct Divergence {
     between: &'static str,
     found: Difference,
     /// The nondeterministic calls that nodes had made by then, latest first.
-    suspects: Vec<Asked>,
+    suspects: Vec<RecordedCall>,
     /// The likely cause, if there are no suspects.
     hint: String,
 }
@@ -190,7 +190,7 @@ fn report(
     session: &mut Session<'_>,
     target: &Target,
     digest: Option<&str>,
-    asked: &[Asked],
+    asked: &[RecordedCall],
     differs: Option<&Divergence>,
 ) -> Result<u8, Error> {
     let processes = 1 + u8::from(session.program.is_some());

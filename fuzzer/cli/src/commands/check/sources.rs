@@ -3,7 +3,7 @@
 use crate::exit::Error;
 use crate::session::Session;
 use misrule_engine::{Difference, replay};
-use misrule_interpose::{Asked, IS_ACTIVE, Kind, record, recorded};
+use misrule_interpose::{IS_ACTIVE, Kind, RecordedCall, record, recorded};
 use misrule_world::{Run, Schedule, Watch};
 use serde_json::{Value, json};
 
@@ -22,14 +22,14 @@ fn advice(kind: Kind) -> &'static str {
 }
 
 /// The nondeterministic calls that nodes made up to the step that differs, latest first.
-pub(super) fn suspects(run: &mut dyn Run, seed: u64, found: &Difference) -> Vec<Asked> {
+pub(super) fn suspects(run: &mut dyn Run, seed: u64, found: &Difference) -> Vec<RecordedCall> {
     let choices = found.choices[..found.step.min(found.choices.len())].to_vec();
     record();
     replay(run, seed, &Schedule { choices, tail: None }, Watch::default(), false, &mut |_, _| {});
     recorded().into_iter().filter(|asked| !asked.kind.is_fixed()).collect()
 }
 
-pub(super) fn json(asked: &Asked) -> Value {
+pub(super) fn json(asked: &RecordedCall) -> Value {
     json!({
         "call": asked.call,
         "place": asked.place,
@@ -41,7 +41,7 @@ pub(super) fn json(asked: &Asked) -> Value {
 }
 
 /// Prints each call site, with its count and advice.
-pub(super) fn print(session: &mut Session<'_>, asked: &[Asked]) -> Result<(), Error> {
+pub(super) fn print(session: &mut Session<'_>, asked: &[RecordedCall]) -> Result<(), Error> {
     if !IS_ACTIVE {
         writeln!(
             session.out,
@@ -62,10 +62,10 @@ pub(super) fn print(session: &mut Session<'_>, asked: &[Asked]) -> Result<(), Er
     Ok(writeln!(session.out)?)
 }
 
-fn print_one(session: &mut Session<'_>, asked: &Asked) -> Result<(), Error> {
+fn print_one(session: &mut Session<'_>, asked: &RecordedCall) -> Result<(), Error> {
     let caller = asked.callers.first().map_or_else(String::new, |caller| format!(" (called by {caller})"));
     writeln!(session.out, "  `{}` in {}{caller}", asked.call, asked.place)?;
-    let count = match (asked.count, asked.is_often) {
+    let count = match (asked.count, asked.is_truncated) {
         (1, false) => "once".to_owned(),
         (count, false) => format!("{count} times"),
         (count, true) => format!("{count} times or more"),
@@ -83,7 +83,11 @@ pub(super) fn place(found: &Difference) -> String {
 }
 
 /// Prints what probably makes two executions differ.
-pub(super) fn print_causes(session: &mut Session<'_>, suspects: &[Asked], hint: &str) -> Result<(), Error> {
+pub(super) fn print_causes(
+    session: &mut Session<'_>,
+    suspects: &[RecordedCall],
+    hint: &str,
+) -> Result<(), Error> {
     for suspect in suspects {
         print_one(session, suspect)?;
     }

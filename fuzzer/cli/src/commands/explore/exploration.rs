@@ -76,7 +76,7 @@ impl Exploration {
         let sending = |choice: &Choice| {
             let sender = self.replay.trace.steps.get(sent_at(choice)? as usize)?;
             let at = sender.sent.iter().position(|id| Some(*id) == choice.message())?;
-            sender.told.effects.iter().filter(|line| line.starts_with("sent ")).nth(at)
+            sender.details.effects.iter().filter(|line| line.starts_with("sent ")).nth(at)
         };
         let step = |choice: &Choice| Step {
             typed: Some(named(*choice, sent_at(choice), self.target.capabilities(), vocabulary)),

@@ -107,7 +107,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         Format::Perfetto => export::perfetto(&trace),
         Format::Mermaid => export::mermaid(&trace),
         Format::Edn => {
-            let told: Vec<_> = checked.replay.trace.steps.iter().map(|step| &step.told).collect();
+            let told: Vec<_> = checked.replay.trace.steps.iter().map(|step| &step.details).collect();
             edn::text(&told, vocabulary, loaded.target.specification, session)?
         }
         Format::Text => {

@@ -11,7 +11,7 @@ use crate::session::Session;
 use clap::{Args, Parser, Subcommand};
 use flags::Test;
 use misrule_campaign::Audience;
-use misrule_campaign::steady::Steady;
+use misrule_campaign::steady::SteadyExecution;
 use misrule_host::files::quoted;
 use serde_json::json;
 use translate::Translation;
@@ -76,11 +76,11 @@ fn test(flags: &Test, session: &mut Session<'_>) -> Result<u8, Error> {
         Some(pace) => misrule_campaign::run_after_steady(session, target, &options, pace)?,
         None => misrule_campaign::run(session, target, &options)?,
     };
-    if let Some(note) = finished.steady.as_ref().and_then(Steady::note) {
+    if let Some(note) = finished.steady.as_ref().and_then(SteadyExecution::note) {
         writeln!(session.err, "note: {note}")?;
         notes.push(note.to_owned());
     }
-    let steady = finished.steady.as_ref().map(Steady::json);
+    let steady = finished.steady.as_ref().map(SteadyExecution::json);
     fuzz::print_with(
         session,
         &finished,

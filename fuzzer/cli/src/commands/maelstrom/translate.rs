@@ -2,7 +2,7 @@
 
 use super::flags::{Concurrency, Distribution, Own, Test};
 use crate::exit::Error;
-use misrule_campaign::steady::{Logs, Pace};
+use misrule_campaign::steady::{Logs, SteadyOptions};
 use misrule_host::files::quoted;
 use misrule_world::{CLIENTS_MAX, Target};
 use std::time::Duration;
@@ -30,7 +30,7 @@ pub(super) struct Translation {
     /// The command `fuzz` with its arguments.
     pub(super) words: Vec<String>,
     /// The steady execution, if there is one.
-    pub(super) pace: Option<Pace>,
+    pub(super) pace: Option<SteadyOptions>,
     /// Notes on flags that misrule ignores or interprets differently.
     pub(super) notes: Vec<String>,
 }
@@ -55,7 +55,7 @@ impl Translation {
         words.extend(set.iter().flat_map(|(name, value)| ["--set".to_owned(), format!("{name}={value}")]));
         words.extend(own(&flags.own));
 
-        let pace = (flags.rate > 0.0).then(|| Pace {
+        let pace = (flags.rate > 0.0).then(|| SteadyOptions {
             seconds: flags.time_limit,
             rate: flags.rate,
             patience: Duration::from_secs(flags.time_limit) / 2,

@@ -10,7 +10,7 @@ use crate::recipe::{Point, Recipe};
 use crate::recovery::Recoveries;
 use crate::varying::Worlds;
 use misrule_engine::{Execution, Mode, Watcher, apart, execute, resume};
-use misrule_interpose::snapshots::beat;
+use misrule_interpose::snapshots::heartbeat;
 use misrule_world::{Report, Run, SetupError};
 
 /// An execution that leaves a kept schedule.
@@ -104,14 +104,14 @@ struct Heartbeat;
 
 impl Watcher for Heartbeat {
     fn on_step(&mut self, _: u32, _: &dyn Run, _: &Report) {
-        beat();
+        heartbeat();
     }
 
     fn on_recovery_step(&mut self, _: u32, _: &dyn Run, _: &Report) {
-        beat();
+        heartbeat();
     }
 
     fn before_untraced_step(&mut self, _: &dyn Run) {
-        beat();
+        heartbeat();
     }
 }

@@ -8,7 +8,7 @@ use crate::archive::Archive;
 use crate::driver::Leg;
 use crate::path::Path;
 use crate::recipe::Point;
-use misrule_interpose::snapshots::Trouble;
+use misrule_interpose::snapshots::ProcessError;
 use misrule_world::Choice;
 use std::collections::BTreeMap;
 
@@ -24,12 +24,12 @@ pub(super) enum Miss {
     Diverged,
     /// The target does not support this kind of snapshot.
     Unsupported,
-    Trouble(Trouble),
+    ProcessError(ProcessError),
 }
 
-impl From<Trouble> for Miss {
-    fn from(trouble: Trouble) -> Self {
-        Self::Trouble(trouble)
+impl From<ProcessError> for Miss {
+    fn from(trouble: ProcessError) -> Self {
+        Self::ProcessError(trouble)
     }
 }
 

@@ -8,7 +8,7 @@ use crate::codec::{decode, encode};
 use crate::counts::Counts;
 use crate::driver::Leg;
 use misrule_engine::Combination;
-use misrule_interpose::snapshots::{Call, Image, Process, Trouble};
+use misrule_interpose::snapshots::{Call, Image, Process, ProcessError};
 use misrule_world::{Choice, cancel};
 use serde::de::DeserializeOwned;
 use std::borrow::Cow;
@@ -31,7 +31,7 @@ struct Client {
 }
 
 impl Images {
-    pub(super) fn start(campaign: &Campaign<'_>, bytes_max: u64) -> Result<Self, Trouble> {
+    pub(super) fn start(campaign: &Campaign<'_>, bytes_max: u64) -> Result<Self, ProcessError> {
         let process = Process::start(&|| {
             let mut server = Server::new(campaign);
             Box::new(move |request| server.answer(request))
@@ -77,8 +77,8 @@ impl Images {
 }
 
 impl Client {
-    fn call<T: DeserializeOwned>(&mut self, call: Call, request: &Request<'_>) -> Result<T, Trouble> {
-        decode(self.process.call(call, &encode(request), &cancel::requested)?).ok_or(Trouble::Crashed)
+    fn call<T: DeserializeOwned>(&mut self, call: Call, request: &Request<'_>) -> Result<T, ProcessError> {
+        decode(self.process.call(call, &encode(request), &cancel::requested)?).ok_or(ProcessError::Crashed)
     }
 
     /// Sends a request, and keeps an image of the resulting state unless the answer is `None`.

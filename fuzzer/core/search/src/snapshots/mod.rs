@@ -22,7 +22,7 @@ use cache::Miss;
 use clones::Clones;
 use images::Images;
 use misrule_engine::Fingerprint;
-use misrule_interpose::snapshots::Trouble;
+use misrule_interpose::snapshots::ProcessError;
 use misrule_world::{Run, SetupError, cancel};
 
 /// Replays that verify snapshots get one step per this many steps of branches.
@@ -129,7 +129,7 @@ impl Snapshots {
                 self.counts.steps_replayed += u64::from(branch.origin.depth);
                 let has_arrived = task.observed.before.len() == branch.origin.depth;
                 match miss {
-                    Miss::Trouble(trouble) => self.lose_process(&trouble),
+                    Miss::ProcessError(trouble) => self.lose_process(&trouble),
                     Miss::Diverged if has_arrived && !cancel::requested() => self.disable_after_mismatch(),
                     Miss::Diverged | Miss::Unsupported => {}
                 }
@@ -190,15 +190,15 @@ impl Snapshots {
 
     /// Handles the loss of the image process. Call it after replaying the branch: if the target itself
     /// crashes or hangs, that replay does not return.
-    fn lose_process(&mut self, trouble: &Trouble) {
+    fn lose_process(&mut self, trouble: &ProcessError) {
         self.mechanism = Mechanism::Images(None);
-        if *trouble == Trouble::Memory {
+        if *trouble == ProcessError::Memory {
             self.bytes_max /= 4;
         }
         self.restarts += match trouble {
-            Trouble::Canceled => 0,
-            Trouble::Thread | Trouble::Memory | Trouble::Crashed | Trouble::Stalled => 1,
-            Trouble::Platform | Trouble::Allocator | Trouble::System(_) => RESTARTS_MAX + 1,
+            ProcessError::Canceled => 0,
+            ProcessError::Thread | ProcessError::Memory | ProcessError::Crashed | ProcessError::Stalled => 1,
+            ProcessError::Platform | ProcessError::Allocator | ProcessError::System(_) => RESTARTS_MAX + 1,
         };
         if self.restarts > RESTARTS_MAX {
             self.counts.off = Some(trouble.to_string());

@@ -62,10 +62,10 @@ fn what_goes_wrong_in_a_snapshot_turns_them_off_and_is_no_failure() {
         (Quirk::ForksBadly, "its `fork`, `save` or `load` loses state"),
         (Quirk::PanicsInImages, "it keeps state outside its heap"),
         (Quirk::AbortsInImages, "keeps crashing"),
-        (Quirk::StartsThread, "a thread starts"),
+        (Quirk::StartsThread, "starts a thread"),
     ] {
         let outcome = campaign(&gossip(quirk), &setup, SnapshotUse::Compared);
-        let cause = if HAS_IMAGES || quirk == Quirk::ForksBadly { cause } else { "they need Linux" };
+        let cause = if HAS_IMAGES || quirk == Quirk::ForksBadly { cause } else { "needs Linux" };
         assert!(
             outcome.summary.snapshots.off.as_ref().is_some_and(|off| off.contains(cause)),
             "{:?}",

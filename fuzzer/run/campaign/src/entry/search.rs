@@ -2,7 +2,7 @@
 
 use super::states::{Recorder, States};
 use misrule_engine::{
-    Budget, Candidate, Drifted, FULL, Fingerprint, PLAIN, Script, Worth, minimize, search_near,
+    Budget, Candidate, Drifted, FULL, Fingerprint, Fitness, PLAIN, Script, minimize, search_near,
 };
 use misrule_files::resolve;
 use misrule_files::schedules::Loaded;
@@ -98,7 +98,7 @@ impl Search<'_, '_> {
             let mut found = None;
             self.near(*watch, (0, Duration::MAX), false, &mut |candidate| {
                 found = Repair::failing(candidate, seed).map(|repair| (repair, candidate.has_ended));
-                Worth::Enough
+                Fitness::Done
             });
             let Some((repair, has_ended)) = found else { break };
             if wanted
@@ -132,7 +132,7 @@ impl Search<'_, '_> {
             self.near(*watch, (NEAR_STEPS, self.time / parts * part), true, &mut |candidate| {
                 let is_wanted = candidate.execution.violation.as_ref().is_some_and(|it| wanted.is(it, false));
                 found = is_wanted.then(|| Repair::failing(candidate, seed)).flatten();
-                if is_wanted { Worth::Enough } else { Worth::Part(0) }
+                if is_wanted { Fitness::Done } else { Fitness::Partial(0) }
             });
             found
         });
@@ -160,7 +160,7 @@ impl Search<'_, '_> {
         self.near(FULL, (NEAR_STEPS, self.time), false, &mut |candidate| {
             let execution = candidate.execution;
             if execution.violation.is_some() {
-                return Worth::Part(0);
+                return Fitness::Partial(0);
             }
             let part = match &mut record {
                 Some((recorder, hashes)) => {
@@ -175,9 +175,9 @@ impl Search<'_, '_> {
             }
             more -= u32::from(found.is_some());
             if more == 0 || is_whole && candidate.followed == steps {
-                Worth::Enough
+                Fitness::Done
             } else {
-                Worth::Part(part)
+                Fitness::Partial(part)
             }
         });
         let seed = self.loaded.file.header.seed;
@@ -195,14 +195,14 @@ impl Search<'_, '_> {
         })
     }
 
-    /// Runs candidates until `score` returns [`Worth::Enough`], or the steps or the time are used up. At
+    /// Runs candidates until `score` returns [`Fitness::Done`], or the steps or the time are used up. At
     /// least one runs.
     fn near(
         &mut self,
         watch: Watch,
         (steps, time): (u64, Duration),
         has_tails: bool,
-        score: &mut dyn FnMut(&Candidate<'_>) -> Worth,
+        score: &mut dyn FnMut(&Candidate<'_>) -> Fitness,
     ) {
         let Self { loaded, script, recovery, since, tried, was_late, alive, .. } = self;
         let drifted =
@@ -217,7 +217,7 @@ impl Search<'_, '_> {
             let is_late = spent < steps && since.elapsed() >= time;
             *tried += 1;
             *was_late = *was_late || is_late;
-            if spent >= steps || is_late { Worth::Enough } else { worth }
+            if spent >= steps || is_late { Fitness::Done } else { worth }
         });
     }
 

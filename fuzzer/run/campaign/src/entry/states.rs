@@ -1,6 +1,6 @@
 //! The states that a guard passes through. Its last comments record them, so that a repair has something to reach.
 
-use misrule_engine::{Execution, Misfit, Mode, Watcher, execute};
+use misrule_engine::{Execution, IfDisabled, Mode, Watcher, execute};
 use misrule_files::resolve;
 use misrule_files::schedules::{Loaded, noted};
 use misrule_models::{has_model_lens, stable_hash};
@@ -82,7 +82,11 @@ impl Recorder {
             conformance: false,
         };
         let run = misrule_search::open(loaded.target, &Setup { lenses, ..loaded.setup.clone() }).ok()?;
-        Some(Self { lens, run, mode: Mode { seed: loaded.file.header.seed, watch, misfit: Misfit::Skip } })
+        Some(Self {
+            lens,
+            run,
+            mode: Mode { seed: loaded.file.header.seed, watch, if_disabled: IfDisabled::Skip },
+        })
     }
 
     /// The states of these choices, without those of a recovery.
@@ -108,7 +112,7 @@ fn lenses(loaded: &Loaded<'_>, named: Option<&str>) -> Option<Vec<String>> {
 }
 
 impl Watcher for States {
-    fn saw(&mut self, step: u32, _: &dyn Run, report: &Report) {
+    fn on_step(&mut self, step: u32, _: &dyn Run, report: &Report) {
         let mut keys: Vec<_> = report.keys.iter().map(|key| (key.facet, key.code)).collect();
         keys.sort_unstable();
         self.hashes.extend((!keys.is_empty()).then(|| stable_hash(&keys) as u32));

@@ -86,7 +86,7 @@ pub(crate) fn check(
     let until = |known: &[String]| resolve::until(target, &options.until, known);
     if target.capabilities().announces_goals && (options.goal.is_some() || until(&properties).is_err()) {
         let mut declare = |_, step: &Step| {
-            let lines = step.told.log.iter().filter_map(|line| Line::parse(line)?.ok());
+            let lines = step.details.log.iter().filter_map(|line| Line::parse(line)?.ok());
             properties.extend(lines.filter(|line| line.kind == Kind::Always).map(|line| property(line.name)));
         };
         // The campaign reports a node that does not start, which helps more than an unknown name.

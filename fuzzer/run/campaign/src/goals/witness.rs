@@ -1,6 +1,6 @@
 //! Minimizes and saves a schedule that reaches a goal.
 
-use misrule_engine::{Budget, Fingerprint, GoesOn, minimize, replay_recorded};
+use misrule_engine::{Budget, Fingerprint, ShouldContinue, minimize, replay_recorded};
 use misrule_files::failures::Saver;
 use misrule_files::folder::write;
 use misrule_files::schedules;
@@ -35,7 +35,7 @@ impl Witness {
         goal: &str,
         choices: &[Choice],
         budget: Budget,
-        goes_on: &mut GoesOn<'_>,
+        goes_on: &mut ShouldContinue<'_>,
     ) -> Result<Option<Self>, Error> {
         let setup = saver.own_setup()?;
         let run = open(saver.target, &setup).map_err(|error| Error::Internal(error.to_string()))?;

@@ -8,7 +8,7 @@ use crate::corpus;
 use crate::coverage::Opened;
 use crate::goals::Witness;
 use crate::plan::Plan;
-use misrule_engine::{Attempts, Class, Combination, Execution, Misfit, Mode, execute_explicit};
+use misrule_engine::{Attempts, Class, Combination, Execution, IfDisabled, Mode, execute_explicit};
 use misrule_files::failures::Saver;
 use misrule_files::folder::Folder;
 use misrule_files::schedules;
@@ -19,7 +19,7 @@ use misrule_host::heartbeat;
 use misrule_host::session::Session;
 use misrule_report::Style;
 use misrule_search::codec::{decode, encode};
-use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, Observer, Reaching, Snapshots};
+use misrule_search::{Campaign, CampaignError, Done, Entry, Found, GoalWitness, Job, Observer, Snapshots};
 use misrule_world::{Target, Watch, cancel};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -54,7 +54,7 @@ impl Worker<'_> {
     /// execution replays exactly.
     fn minimizes_for(&self, found: &Found) -> Duration {
         let is_exact = found.captured.as_ref().is_some_and(misrule_engine::Capture::is_exact);
-        match (is_exact, self.campaign.counts_on_arrival() && self.campaign.goes_on_after(found)) {
+        match (is_exact, self.campaign.counts_on_arrival() && self.campaign.continues_after(found)) {
             (false, _) => MINIMIZE_FOR,
             (true, true) => MINIMIZE_EXACT_FOR,
             (true, false) => Duration::MAX,
@@ -136,7 +136,7 @@ impl Worker<'_> {
                 let saved = self.saver.of(failure.seed, failure.combination).save(&failure, slot, deadline);
                 Ok(Answer::Saved(saved.map(Box::new).map_err(|error| error.to_string())))
             }
-            Order::Witness(Reaching { seed, combination, choices }) => {
+            Order::Witness(GoalWitness { seed, combination, choices }) => {
                 let options = self.campaign.options;
                 let goal = options.goal.as_deref().ok_or_else(wrong_order)?;
                 let begun = Stopwatch::start();
@@ -315,7 +315,7 @@ impl Process<'_, '_> {
                     .open(&loaded.setup);
                 let mut run = run.map_err(|error| Error::Internal(error.to_string()))?;
                 let watch = Watch { model: true, conformance: true, ..Watch::default() };
-                let mode = Mode { seed: loaded.file.header.seed, watch, misfit: Misfit::Repair };
+                let mode = Mode { seed: loaded.file.header.seed, watch, if_disabled: IfDisabled::Repair };
                 execute_explicit(&mut *run, mode, &loaded.file.schedule.choices, &mut Execution::default());
                 Ok(Answer::Survived)
             }

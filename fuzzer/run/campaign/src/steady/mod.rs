@@ -7,7 +7,7 @@ mod figures;
 use crate::options::Audience;
 use crate::plan::Plan;
 use crate::verdict::Verdict;
-use misrule_engine::{Capturing, Execution, Failure, Misfit, Mode, RecoveryEnd, Watcher, execute};
+use misrule_engine::{Execution, Failure, IfDisabled, Mode, RecoveryEnd, TraceRecorder, Watcher, execute};
 use misrule_files::failures::{Draws, Saved, Saver, Slot};
 use misrule_files::{resolve, spec};
 use misrule_host::clock::Stopwatch;
@@ -87,7 +87,7 @@ impl SteadyExecution {
         let numbering = run.vocabulary().numbering();
         let choices = vec![Choice::Recover { core: whole_core(nodes) }];
         let watch = Watch { trace: true, ..Watch::default() };
-        let mode = Mode { seed: mix(plan.search.seed), watch, misfit: Misfit::Skip };
+        let mode = Mode { seed: mix(plan.search.seed), watch, if_disabled: IfDisabled::Skip };
         let started = Stopwatch::start();
         let mut execution = Execution::default();
         let timer = Timer {
@@ -97,8 +97,13 @@ impl SteadyExecution {
             is_waiting: false,
             has_stopped: false,
         };
-        let mut logger =
-            Logger { session, logs: options.logs, numbering, capturing: Capturing::default(), timer };
+        let mut logger = Logger {
+            session,
+            logs: options.logs,
+            numbering,
+            trace_recorder: TraceRecorder::default(),
+            timer,
+        };
         plan.deadline.set(Some(options.patience.saturating_add(LAST_REPLY)));
         execute(&mut *run, mode, &choices, None, &mut logger, &mut Report::default(), &mut execution);
         let is_stopped = plan.deadline.has_canceled();
@@ -107,7 +112,7 @@ impl SteadyExecution {
         let failure = execution.violation.filter(|_| !is_stopped);
         failure.iter().try_for_each(|violation| spec::evaluated(plan.spec(), violation))?;
         let failure = failure
-            .map(|violation| Failure::as_captured(violation, choices, logger.capturing.capture(&*run)));
+            .map(|violation| Failure::as_captured(violation, choices, logger.trace_recorder.capture(&*run)));
         let traffic = Traffic::take(&mut run.about().tally);
         // Nodes may take long to start.
         let has_begun = traffic.requests.iter().any(|requests| requests.asked > 0);
@@ -241,7 +246,7 @@ struct Logger<'s, 'a> {
     session: &'s mut Session<'a>,
     logs: Logs,
     numbering: Numbering,
-    capturing: Capturing,
+    trace_recorder: TraceRecorder,
     timer: Timer<'s>,
 }
 
@@ -259,15 +264,15 @@ impl Logger<'_, '_> {
 }
 
 impl Watcher for Logger<'_, '_> {
-    fn saw(&mut self, step: u32, run: &dyn Run, report: &Report) {
+    fn on_step(&mut self, step: u32, run: &dyn Run, report: &Report) {
         self.print(report);
-        self.capturing.saw(step, run, report);
+        self.trace_recorder.on_step(step, run, report);
         self.timer.after_step(report);
     }
 
-    fn saw_recovery(&mut self, step: u32, run: &dyn Run, report: &Report) {
+    fn on_recovery_step(&mut self, step: u32, run: &dyn Run, report: &Report) {
         self.print(report);
-        self.capturing.saw_recovery(step, run, report);
+        self.trace_recorder.on_recovery_step(step, run, report);
         self.timer.after_step(report);
     }
 }

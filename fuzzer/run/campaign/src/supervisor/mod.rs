@@ -332,7 +332,7 @@ impl<'m, 's> Supervisor<'m, 's> {
             ))?;
         }
         if self.plan.options.stop_after != 1 || self.campaign.counts_on_arrival() {
-            self.tasks.foresee(found);
+            self.tasks.add_early_failure(found);
         }
         Ok(())
     }

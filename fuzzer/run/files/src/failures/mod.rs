@@ -426,6 +426,6 @@ fn history(replay: &Replay, run: &dyn Run) -> Result<Option<History>, Error> {
     if vocabulary.clients == 0 {
         return Ok(None);
     }
-    let events = replay.trace.steps.iter().flat_map(|step| &step.told.clients);
+    let events = replay.trace.steps.iter().flat_map(|step| &step.details.clients);
     histories::history(vocabulary, events).map(Some).map_err(|error| Error::Internal(error.to_string()))
 }

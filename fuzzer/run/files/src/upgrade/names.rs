@@ -1,6 +1,6 @@
 //! Finds the message at each position by executing the schedule.
 
-use misrule_engine::{Chooser, Execution, Misfit, Mode, Unwatched, execute};
+use misrule_engine::{Chooser, Execution, IfDisabled, Mode, Unwatched, execute};
 use misrule_world::text::{Position, Written};
 use misrule_world::{
     Choice, Comment, CommentPlace, Enabled, MessageId, NO_CLIENT, Report, Run, Schedule, Vocabulary, Watch,
@@ -22,7 +22,7 @@ pub(super) fn name_messages(run: &mut dyn Run, written: &Written) -> Named {
     let mut namer =
         Namer { choices: &mut choices, next: 0, open: written.positions.iter().copied().collect() };
     // Without a model, so that as few checkers as possible end the execution early.
-    let mode = Mode { seed: file.header.seed, watch: Watch::default(), misfit: Misfit::Skip };
+    let mode = Mode { seed: file.header.seed, watch: Watch::default(), if_disabled: IfDisabled::Skip };
     execute(
         run,
         mode,
