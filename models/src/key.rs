@@ -34,8 +34,8 @@ impl KeyWriter {
     /// When more than 64 bits are written in all: an error of the lens.
     pub fn put(&mut self, value: u64, bits: u32) -> &mut Self {
         assert!(self.bits + bits <= 64, "a key has 64 bits");
-        let max = (1_u64 << bits) - 1;
-        self.code = (self.code << bits) | value.min(max);
+        let max = u64::MAX.unbounded_shr(64 - bits);
+        self.code = self.code.unbounded_shl(bits) | value.min(max);
         self.bits += bits;
         self
     }
@@ -105,6 +105,13 @@ mod tests {
     use crate::fixtures::Two;
     use crate::presets::Pairs;
     use crate::{LensSet, Replica};
+
+    #[test]
+    fn a_field_may_have_any_width() {
+        for bits in 0..=64 {
+            assert_eq!(KeyWriter::default().put(u64::MAX, bits).code().count_ones(), bits);
+        }
+    }
 
     /// A change of these values makes the archives of older builds useless, and pages disagree.
     #[test]

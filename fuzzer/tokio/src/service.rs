@@ -100,13 +100,14 @@ impl Service {
     /// must be linearizable, and they must get answers again once faults stop.
     ///
     /// # Panics
-    /// If there is no such operation: an error of the adapter.
+    /// If `operations` is empty or names an unknown one: an error of the adapter.
     #[must_use]
     pub fn clients<F, A>(mut self, count: u8, operations: &[&str], ask: F) -> Self
     where
         F: Fn(Request) -> A + Send + Sync + 'static,
         A: Future<Output = io::Result<Answer>> + 'static,
     {
+        assert!(count == 0 || !operations.is_empty(), "clients need at least one operation");
         self.clients = Some(Clients::new(count, operations, ask));
         self
     }

@@ -364,6 +364,8 @@ impl PartialEq for State {
         self.nodes == other.nodes
             && self.traffic == other.traffic
             && (self.proposed, self.faults) == (other.proposed, other.faults)
+            // An invariant reads this mark, so an explorer must not merge states that differ in it.
+            && self.marks.rewritten == other.marks.rewritten
     }
 }
 

@@ -1,6 +1,6 @@
 //! Reads steps of the implementation as actions of the model.
 //!
-//! The mapping deviates only at crash points: with every setting of the target, each step of the protocol is
+//! The mapping deviates only at crash points: with every setting that has a model, each step of the protocol is
 //! an action of the model. The model ignores these steps:
 //!
 //! | ignored | why nothing of the model can change |

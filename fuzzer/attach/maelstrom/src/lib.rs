@@ -30,16 +30,12 @@ mod repeats;
 mod services;
 mod settings;
 
-cfg_select! {
-    all(target_os = "linux", not(misrule_portable)) => {
-        mod linux;
-        use linux as platform;
-    }
-    _ => {
-        mod portable;
-        use portable as platform;
-    }
-}
+#[cfg(all(target_os = "linux", not(misrule_portable)))]
+#[path = "linux.rs"]
+mod platform;
+#[cfg(any(not(target_os = "linux"), misrule_portable))]
+#[path = "portable.rs"]
+mod platform;
 
 use checker::{LENS, PROPERTIES, WorkloadChecker};
 use execution::Execution;

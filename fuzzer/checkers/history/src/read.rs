@@ -232,17 +232,22 @@ pub fn column(text: &str, line: u64, field: &str) -> usize {
 
 /// Writes a history; [`read`] gives the same operations again, with events numbered from 1.
 ///
-/// An abandoned operation gets only its invocation, which makes no difference to any checker.
+/// An abandoned operation gets only its invocation, unless its process goes on to another operation.
 pub fn print(history: &History) -> String {
     let mut events: Vec<(u64, String)> = Vec::new();
+    let mut abandoned = std::collections::BTreeMap::new();
     for operation in history.operations() {
-        events.push((operation.invoked, line(operation, "invoke", &operation.argument, None)));
+        let end_of_last: String = abandoned.remove(&operation.process).unwrap_or_default();
+        events.push((operation.invoked, end_of_last + &line(operation, "invoke", &operation.argument, None)));
         match (&operation.outcome, operation.returned) {
             (Outcome::Ok(result), Some(event)) => events.push((event, line(operation, "ok", result, None))),
             (Outcome::Failed { error }, Some(event)) => {
                 events.push((event, line(operation, "fail", &operation.argument, error.as_deref())));
             }
-            _ => {}
+            _ => {
+                abandoned
+                    .insert(operation.process, line(operation, "info", &operation.argument, None) + "\n");
+            }
         }
     }
     sort_by_number(&mut events, |(event, _)| *event);

@@ -87,6 +87,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         }
         commands::announce(session, &loaded)?;
         if loaded.ends_process() && session.program.is_some() {
+            if arguments.log || arguments.full || arguments.until.or(arguments.r#break).is_some() {
+                session.warn(
+                    "this schedule ends its process, so --log, --full, --until and --break have no effect",
+                )?;
+            }
             let Some((code, object)) = replay_ending(arguments, &loaded, session)? else {
                 return Ok(INTERRUPTED);
             };

@@ -37,7 +37,7 @@ pub trait System: Sized + 'static {
     /// Starts or restarts node [`Context::me`]. Only its disk survives a crash.
     ///
     /// # Errors
-    /// The node cannot start. That is a failure, unless its record log has just reported an error.
+    /// The node cannot start. That is a failure, unless its disk has just reported an injected error.
     fn boot(&self, cx: &mut Context<Self::Message>) -> Result<Self::Node, BootError>;
 
     /// Hands an input to a node.

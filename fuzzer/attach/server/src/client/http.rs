@@ -31,11 +31,27 @@ pub(super) fn request(text: &str, headers: &BTreeMap<String, String>) -> Result<
 }
 
 /// The status, the body, and whether the connection takes another request.
-pub(super) fn response(bytes: &[u8], has_ended: bool) -> Result<(u16, Vec<u8>, bool), ParseError> {
-    let head = Response::parse(bytes, HEADERS_MAX)?;
+pub(super) fn response(mut bytes: &[u8], has_ended: bool) -> Result<(u16, Vec<u8>, bool), ParseError> {
+    let mut head = Response::parse(bytes, HEADERS_MAX)?;
+    // Interim responses come before the real one. After 101 the connection no longer speaks HTTP.
+    while matches!(head.status, 100 | 102..200) {
+        bytes = &bytes[head.length..];
+        head = Response::parse(bytes, HEADERS_MAX)?;
+    }
     if head.status < 200 {
         return Err(ParseError::Invalid);
     }
     let body = head.framing()?.body(&bytes[head.length..], has_ended, HEADERS_MAX)?;
     Ok((head.status, body, head.keeps_alive()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::response;
+
+    #[test]
+    fn interim_responses_are_skipped() {
+        let bytes = b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n7";
+        assert_eq!(response(bytes, false).ok(), Some((200, b"7".to_vec(), true)));
+    }
 }

@@ -19,6 +19,14 @@ fn what_is_written_reads_back() {
 }
 
 #[test]
+fn a_process_that_goes_on_after_an_unknown_outcome_reads_back() {
+    let events = ["invoke", "info", "invoke", "ok"];
+    let lines = events.map(|kind| format!(r#"{{"process":1,"type":"{kind}","f":"write","value":1}}"#));
+    let history = read(&lines.join("\n")).unwrap();
+    assert_eq!(read(&print(&history)), Ok(history));
+}
+
+#[test]
 fn lines_are_the_numbers_of_events() {
     let text = "\u{feff}{\"process\":7,\"type\":\"invoke\",\"f\":\"get\",\"key\":\"\u{e9}\"}\r\n\r\n \
                 {\"process\":7,\"type\":\"ok\",\"f\":\"get\",\"value\":[true,\"x\\n\",null]}";

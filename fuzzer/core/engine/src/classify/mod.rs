@@ -200,7 +200,7 @@ fn by_checkers(
         _ if followed == walked => {
             format!("the protocol's model takes the same {walked} steps and breaks no rule")
         }
-        _ => format!("it departs from the protocol's model in {} of {followed} steps", followed - walked),
+        _ => format!("the protocol's model does not take {} of its {followed} steps", followed - walked),
     };
     (Class::Implementation, text)
 }

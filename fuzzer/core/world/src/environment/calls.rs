@@ -82,7 +82,7 @@ impl Environment {
         let gives_up = result.as_ref().is_err_and(|unwound| self.gives_up(node, unwound));
         let crash = self.after_disk(node).or(gives_up.then(|| Keep::prefix(0)));
         // The system promises nothing after a crash that its contract excludes, so the execution ends here.
-        self.is_full |= gives_up && !self.may_stop(node);
+        self.has_ended_early |= gives_up && !self.may_stop(node);
         // A real process would be dead after its crash point, so a panic there is no failure.
         if let Err(unwound) = result
             && crash.is_none()

@@ -47,7 +47,7 @@ impl Environment {
         contents: &mut dyn Contents,
         report: &mut Report,
     ) -> Result<Next, Effect> {
-        if self.is_full {
+        if self.has_ended_early {
             return Err(Effect::DISK_FULL);
         }
         match choice {

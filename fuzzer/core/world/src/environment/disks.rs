@@ -140,8 +140,8 @@ impl Environment {
             self.enabled.files |= 1 << node;
             self.current_step.disk_events.insert(DiskEvents::FILES);
             // Correct code can fill the simulated disk, so this ends the execution without a failure.
-            if disk.is_full() && !self.is_full {
-                self.is_full = true;
+            if disk.is_full() && !self.has_ended_early {
+                self.has_ended_early = true;
                 self.ended_full += 1;
             }
         }

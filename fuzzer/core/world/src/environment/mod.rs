@@ -148,7 +148,7 @@ pub(crate) struct Environment {
     /// Whether the checker is skipped from here on.
     pub(crate) skips_checker: bool,
     /// Whether a full disk has ended the execution.
-    is_full: bool,
+    has_ended_early: bool,
     pub(crate) recovery: Option<Box<ActiveRecovery>>,
 
     // About this step.
@@ -193,7 +193,7 @@ impl Environment {
             watch: Watch::default(),
             keeps_messages: false,
             skips_checker: false,
-            is_full: false,
+            has_ended_early: false,
             recovery: None,
             touched: 0,
             died: false,
@@ -222,7 +222,7 @@ impl Environment {
         #[cfg(debug_assertions)]
         self.enabled.assert_counts();
         self.watch = self.narrowed(watch);
-        self.is_full = false;
+        self.has_ended_early = false;
         self.begin_observing();
         // The cuts and restarts of a recovery are not faults that the search drew.
         if let Some(recovery) = self.recovery.take() {

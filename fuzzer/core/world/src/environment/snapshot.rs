@@ -26,7 +26,7 @@ pub(crate) struct SavedEnvironment {
 
 impl Environment {
     pub(crate) fn can_save(&self) -> bool {
-        let is_ending = self.recovery.is_some() || self.is_full;
+        let is_ending = self.recovery.is_some() || self.has_ended_early;
         // A snapshot holds neither the recorder nor the target's thread-locals. A target that asked for
         // entropy or the time may have filled those.
         !is_ending && !self.watch.trace && !misrule_interpose::has_answered()
@@ -59,7 +59,7 @@ impl Environment {
 
     /// Copies into the existing buffers. Call [`end_execution`](Self::end_execution) first.
     pub(crate) fn load(&mut self, saved: &SavedEnvironment, call_state: &mut CallState) {
-        debug_assert!(self.recovery.is_none() && !self.is_full, "the last execution has ended");
+        debug_assert!(self.recovery.is_none() && !self.has_ended_early, "the last execution has ended");
         self.disks.clone_from(&saved.disks);
         call_state.draws.clone_from(&saved.draws);
         misrule_interpose::seed(saved.draws.seed);

@@ -57,8 +57,9 @@ pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> 
     let long = |at: usize| value.as_chunks().0.get(at).map(|bytes| u64::from_ne_bytes(*bytes)).ok_or(short);
     let time =
         || Ok::<_, Errno>(Duration::from_secs(long(0)?).saturating_add(Duration::from_micros(long(1)?)));
-    // Linux doubles what it is asked for.
-    let buffer = |least: i32| Ok::<_, Errno>((int(0)?.min(212_992) * 2).max(least));
+    // Linux reads the size as unsigned, caps it, and doubles it.
+    let buffer =
+        |least: i32| Ok::<_, Errno>((int(0)?.cast_unsigned().min(212_992).cast_signed() * 2).max(least));
     match name {
         (SOL_SOCKET, libc::SO_LINGER) => options.linger = (int(0)? != 0).then_some(int(1)?),
         (SOL_SOCKET, libc::SO_RCVTIMEO) => {
