@@ -15,7 +15,8 @@ fn main() {
     if !Path::new("../.git").exists() || Path::new("../.cargo-ok").exists() {
         return;
     }
-    // The log of HEAD grows with each commit and checkout. Without that log, any reference may be the one that moved.
+    // The log of HEAD grows with each commit and checkout. Without that log, any reference may be the one
+    // that moved.
     let logged = git(&["rev-parse", "--git-path", "logs/HEAD"]).is_some_and(|log| watch(&log));
     for name in if logged { &["HEAD"][..] } else { &["HEAD", "refs", "reftable"] } {
         git(&["rev-parse", "--git-path", name]).inspect(|path| _ = watch(path));
@@ -29,7 +30,8 @@ fn main() {
     println!("cargo:rustc-env=MISRULE_CLONE_COMMIT={commit}{}", changes.map_or("", |_| "-dirty"));
 }
 
-/// Runs this script again when a file changes. Returns whether it exists: cargo takes a missing file for a changed one.
+/// Runs this script again when a file changes. Returns whether it exists: cargo takes a missing file for a
+/// changed one.
 fn watch(path: &str) -> bool {
     let path = Path::new("..").join(path);
     let exists = path.exists();

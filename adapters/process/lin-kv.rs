@@ -1,7 +1,7 @@
 //! A linearizable key-value store for Maelstrom: n1 has the data, and other nodes hand requests on to it.
 //!
-//! With `--bug`, those nodes remember what n1 answered and reply to reads from that: after a write by way of another node the
-//! value is old.
+//! With `--bug`, those nodes remember what n1 answered and reply to reads from that: after a write by way of
+//! another node the value is old.
 
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

@@ -1,4 +1,5 @@
-//! What the harnesses of turmoil and madsim share: clients, a plan of faults, the check of the history, and the campaign.
+//! What the harnesses of turmoil and madsim share: clients, a plan of faults, the check of the history, and
+//! the campaign.
 
 use crate::proto::{GetRequest, PutRequest, register_client::RegisterClient};
 use misrule_history::specifications::Named;
@@ -111,7 +112,8 @@ impl Plan {
     }
 }
 
-/// Takes `SEED SIMULATIONS` from the command line. Exits with 1 at the first history that is not linearizable.
+/// Takes `SEED SIMULATIONS` from the command line. Exits with 1 at the first history that is not
+/// linearizable.
 pub fn campaign(simulate: fn(&Plan)) -> ExitCode {
     let numbers: Vec<_> = std::env::args().skip(1).map(|word| word.parse::<u32>()).collect();
     let [Ok(seed), Ok(simulations)] = numbers[..] else {

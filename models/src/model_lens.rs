@@ -58,8 +58,9 @@ impl<State, T: Hash> Lens<State> for Hashed<State, T> {
     }
 }
 
-/// The default lens: all fields of the state as they are printed. Numbers below [`EXACT`] count by value, larger ones only by
-/// how they compare with each other. A term or a counter that keeps growing therefore stops adding coverage.
+/// The default lens: all fields of the state as they are printed. Numbers below [`EXACT`] count by value,
+/// larger ones only by how they compare with each other. A term or a counter that keeps growing therefore
+/// stops adding coverage.
 pub(crate) struct WholeState;
 
 const EXACT: u64 = 4;

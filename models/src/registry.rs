@@ -1,5 +1,5 @@
-//! The built-in models by name and size, for `model list`, `model check` and `model graph`. A target registers its own model
-//! with `Target::model`.
+//! The built-in models by name and size, for `model list`, `model check` and `model graph`. A target
+//! registers its own model with `Target::model`.
 
 use crate::raft::{self, Raft};
 use crate::sequence_paxos::{Bounds, Network, Rules, SequencePaxos};

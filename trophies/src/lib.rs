@@ -1,5 +1,6 @@
-//! What the programs over openraft share: a node on the store in memory that the project publishes, and a network that
-//! hands each request for entries to the program, which delivers and answers it. Everybody votes for everybody.
+//! What the programs over openraft share: a node on the store in memory that the project publishes, and a
+//! network that hands each request for entries to the program, which delivers and answers it. Everybody votes
+//! for everybody.
 
 pub mod omnipaxos_servers;
 pub mod openraft_10;

@@ -1,5 +1,5 @@
-//! A cluster of openraft 0.10 in one process. The log is durable, and the state machine is not. Nodes reach each other only
-//! within a group, and no clock starts elections.
+//! A cluster of openraft 0.10 in one process. The log is durable, and the state machine is not. Nodes reach
+//! each other only within a group, and no clock starts elections.
 
 use futures_util::{Stream, TryStreamExt};
 use openraft10::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};

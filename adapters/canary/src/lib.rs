@@ -1,5 +1,5 @@
-//! Two tiny targets for checking the harness itself: `canary-fails` violates its checker in every schedule that
-//! delivers a few messages, `canary-passes` never does. A harness that cannot tell them apart is broken.
+//! Two tiny targets for checking the harness itself: `canary-fails` violates its checker in every schedule
+//! that delivers a few messages, `canary-passes` never does. A harness that cannot tell them apart is broken.
 //!
 //! Both are two nodes that pass a counter to and fro. The counter must not exceed a bound: the failing one
 //! counts on without end, the passing one starts again at zero.

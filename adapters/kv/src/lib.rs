@@ -1,10 +1,11 @@
-//! A replicated key-value service as a target: a sample of our own, written well, with its own storage engine and
-//! planted bugs.
+//! A replicated key-value service as a target: a sample of our own, written well, with its own storage engine
+//! and planted bugs.
 //!
-//! Some nodes keep one log (Raft, small) and apply it to some keys: `put`, `get`, `cas`. Reads go through the log too.
-//! A call that a client makes again takes effect once. Each node keeps its log in a write-ahead log with checksums,
-//! syncs it in a local step that may cover several entries (group commit), and now and then writes a snapshot under
-//! another name, syncs it, renames it into place, syncs the directory, and begins a new log file behind it.
+//! Some nodes keep one log (Raft, small) and apply it to some keys: `put`, `get`, `cas`. Reads go through the
+//! log too. A call that a client makes again takes effect once. Each node keeps its log in a write-ahead log
+//! with checksums, syncs it in a local step that may cover several entries (group commit), and now and then
+//! writes a snapshot under another name, syncs it, renames it into place, syncs the directory, and begins a
+//! new log file behind it.
 //!
 //! With `workload=cycle` and at least 4 `keys`, the keys form a ring that clients rearrange. `rotate` is an
 //! optimistic transaction: the leader reads some keys from its state machine, and proposes an entry with this
@@ -44,8 +45,8 @@
 //! # What is left out
 //!
 //! The protocol leaves out changes of membership, leases,
-//! leadership transfer, a pre-vote, and flow control: a leader sends three entries at a time and sends them again
-//! with each heartbeat until they are answered.
+//! leadership transfer, a pre-vote, and flow control: a leader sends three entries at a time and sends them
+//! again with each heartbeat until they are answered.
 //!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
@@ -115,7 +116,8 @@ const TIMER_ROUNDS: [u32; 2] = [5, 3];
 pub fn open(setup: &Setup) -> Result<(Kv, Replication<Kv>), SetupError> {
     let (kv, settings, disk) = (Kv::new(setup)?, &setup.settings, setup.contract.disk);
     let policy = Recovery::of_majority(settings.integer("nodes") as NodeId);
-    // Entries that are still on their way reach the disks after clients have stopped. Each fills at least one block.
+    // Entries that are still on their way reach the disks after clients have stopped. Each fills at least one
+    // block.
     let entry_bytes = settings.integer("value").max(disk.tear.unit.into());
     let disk_bytes_max = policy.disk_bytes_max.max(100 * entry_bytes);
     let policy = Recovery { timers: TIMER_ROUNDS.to_vec(), disk_bytes_max, ..policy };

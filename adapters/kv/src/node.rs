@@ -1,7 +1,7 @@
 //! A running node: its state, and what every part of the protocol does to it.
 //!
-//! The protocol is Raft (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, figure
-//! 2; section 7 for snapshots), small: `elect` has elections, `replicate` the log, `client` requests.
+//! The protocol is Raft (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014,
+//! figure 2; section 7 for snapshots), small: `elect` has elections, `replicate` the log, `client` requests.
 
 use crate::bugs::Bug;
 use crate::disk::{Options, StoreError};

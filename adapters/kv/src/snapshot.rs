@@ -1,7 +1,7 @@
 //! The snapshot file: one record, as in the write-ahead log, that holds the state machine.
 //!
-//! It is written under another name, synced, renamed into place, and the directory synced: before that last sync a
-//! crash leaves the old snapshot or the new one, each whole.
+//! It is written under another name, synced, renamed into place, and the directory synced: before that last
+//! sync a crash leaves the old snapshot or the new one, each whole.
 
 use crate::bugs::Bug;
 use crate::bytes::Reader;

@@ -86,8 +86,8 @@ impl Store {
         self.wal.is_synced()
     }
 
-    /// Makes a snapshot durable and begins a segment at it; `log` has the machine's index as its base. Everything is
-    /// durable then.
+    /// Makes a snapshot durable and begins a segment at it; `log` has the machine's index as its base.
+    /// Everything is durable then.
     ///
     /// # Errors
     /// As for [`promise`](Self::promise).
@@ -101,7 +101,8 @@ impl Store {
         if std::mem::take(&mut self.skips_dir_sync) { Ok(()) } else { self.options.sync_directory(self.disk) }
     }
 
-    /// Begins the next segment and removes the one before. Until the new one has a durable name, the old one stays.
+    /// Begins the next segment and removes the one before. Until the new one has a durable name, the old one
+    /// stays.
     fn roll(&mut self, promise: Promise, log: &Log) -> Result<(), StoreError> {
         // An engine that refuses a torn older segment syncs each one before it begins the next.
         if self.options.bug == Bug::TornOlderSegmentRefused {

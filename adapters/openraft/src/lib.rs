@@ -73,8 +73,8 @@ use workload::changes;
 /// fits between two ticks, and a request's timeout also leaves time for a flush.
 const TIMER_ROUNDS: [u32; 2] = [3, 5];
 
-/// The longest that a voter waits: a lease, an election timeout, and two more if it has seen a longer log. That is
-/// five ticks, and the first tick may come at once.
+/// The longest that a voter waits: a lease, an election timeout, and two more if it has seen a longer log.
+/// That is five ticks, and the first tick may come at once.
 const SILENT_TICKS: u32 = 6;
 
 /// The target `openraft`.

@@ -12,7 +12,8 @@ pub(crate) struct Members {
     pub(crate) id: Option<LogId>,
     /// The voters and learners.
     pub(crate) configuration: Configuration,
-    /// Whether it has more than two sets of voters, as 0.10 allows. Its configuration has only the first and the last.
+    /// Whether it has more than two sets of voters, as 0.10 allows. Its configuration has only the first and
+    /// the last.
     pub(crate) is_wider: bool,
 }
 

@@ -1,4 +1,5 @@
-//! Requests and their answers: a request goes out as a message, and its future waits for the message that answers it.
+//! Requests and their answers: a request goes out as a message, and its future waits for the message that
+//! answers it.
 
 use crate::image::{SharedImage, lock};
 use crate::message::{Body, Wire};

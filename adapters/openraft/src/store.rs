@@ -1,7 +1,7 @@
 //! A node's log and vote, over an [`Image`](crate::image::Image) and the disk below it.
 //!
-//! A write is one record of the disk's log. With late flushes it waits for a local step that syncs the disk, and openraft
-//! hears then that it is durable; else the disk is synced at once.
+//! A write is one record of the disk's log. With late flushes it waits for a local step that syncs the disk,
+//! and openraft hears then that it is durable; else the disk is synced at once.
 
 use crate::bugs::Bug;
 use crate::image::{Change, SharedImage, Waiter, lock};

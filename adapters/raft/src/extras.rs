@@ -1,4 +1,5 @@
-//! Options and calls that only some users of the crate need. All are off by default, and older releases lack them.
+//! Options and calls that only some users of the crate need. All are off by default, and older releases lack
+//! them.
 
 use misrule_world::{Setting, Settings, Target};
 

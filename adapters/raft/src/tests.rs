@@ -1,5 +1,5 @@
-//! A twin of the target that is not deterministic: now and then a tick of the clock counts twice, by a number that goes on
-//! from one execution to the next.
+//! A twin of the target that is not deterministic: now and then a tick of the clock counts twice, by a number
+//! that goes on from one execution to the next.
 
 use crate::message::Wire;
 use crate::node::Node;

@@ -1,8 +1,8 @@
 //! redb's storage on a file of the world's disk.
 //!
-//! redb's "assumptions about underlying media" (its `docs/design.md`): single bytes are written wholly or not at
-//! all, what `fsync` covered is durable, bytes outside a write never change. It assumes nothing of the order of
-//! writes between two syncs, nor of sectors.
+//! redb's "assumptions about underlying media" (its `docs/design.md`): single bytes are written wholly or not
+//! at all, what `fsync` covered is durable, bytes outside a write never change. It assumes nothing of the
+//! order of writes between two syncs, nor of sectors.
 
 use misrule_goals::always;
 use misrule_world::{DiskError, DiskFile};

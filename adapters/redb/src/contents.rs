@@ -12,7 +12,8 @@ pub(crate) const PLACES: usize = TABLES * KEYS;
 /// How many persistent savepoints clients keep at once.
 pub const SAVED: usize = 2;
 
-/// The number at each place; 0 where there is none. Numbers are arguments of requests, so each is written once.
+/// The number at each place; 0 where there is none. Numbers are arguments of requests, so each is written
+/// once.
 pub type Contents = [[u32; KEYS]; TABLES];
 
 /// The number that stands for bytes that no request wrote.

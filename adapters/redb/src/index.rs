@@ -1,4 +1,5 @@
-//! A multimap table that repeats the values of each other table. redb frees and repairs its pages with other code.
+//! A multimap table that repeats the values of each other table. redb frees and repairs its pages with other
+//! code.
 
 use crate::contents::{Contents, KEYS, decode, encode};
 use crate::tables::corrupted;

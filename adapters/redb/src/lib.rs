@@ -10,8 +10,8 @@
 //! the first request. Then `opens-after-crash` fails, up to release 5.0.1: a process that ends after redb has
 //! set the length of the new file, and before its header is there, leaves a file that redb refuses as one
 //! that is not a database. No commit is lost, and redb does not promise to initialize a file that is not
-//! empty; but its user has to see that it may be removed (`recreate`), or has to create it under another name and rename
-//! it.
+//! empty; but its user has to see that it may be removed (`recreate`), or has to create it under another name
+//! and rename it.
 //!
 //! Where the setting `peer` shares the file, `kill` ends one writer in the middle of a call. With
 //! `rare-calls`, a transaction may end in a panic, and a request for a lock or for the file's length may
@@ -27,10 +27,12 @@
 //!   or a panic has left.
 //! - `reads-see-one-commit`: a read transaction sees what was committed when it began, a restored savepoint
 //!   is what was saved.
-//! - `requests-succeed`: no other error, and no panic (the world's checker). redb refuses exactly the savepoints
-//!   that a restored older one made invalid, and a multimap holds what was put into it.
-//! - `io-error-stops-writes`: after an I/O error, no write transaction begins until the database is opened again.
-//! - `locks-keep-others-out`: with the setting `peer`, a second process opens the file only as the first one allows.
+//! - `requests-succeed`: no other error, and no panic (the world's checker). redb refuses exactly the
+//!   savepoints that a restored older one made invalid, and a multimap holds what was put into it.
+//! - `io-error-stops-writes`: after an I/O error, no write transaction begins until the database is opened
+//!   again.
+//! - `locks-keep-others-out`: with the setting `peer`, a second process opens the file only as the first one
+//!   allows.
 //! - `header-is-locked`: with `peer`, a process writes the header only under its lock.
 //! - `commits-show-once-synced`: with `peer`, the header shows a commit to readers after its sync, and by the
 //!   end of the call.
@@ -59,9 +61,9 @@
 //! redb claims that it needs atomic bytes, durable syncs and powersafe overwrite, nothing more. The default
 //! is `posix-min,block=64`: blocks small enough to tear a commit slot (128 bytes) and the header (320 bytes),
 //! which is what the claim allows. `block=1` is the whole claim, and slow; `block=512` is what disks with
-//! sectors do. A torn header can bring back a commit that was rolled back (`docs/evidence/trophies.md`), which
-//! `transactions-are-atomic` reports. The name of the file is synced by the client, as redb leaves that to
-//! its user.
+//! sectors do. A torn header can bring back a commit that was rolled back (`docs/evidence/trophies.md`),
+//! which `transactions-are-atomic` reports. The name of the file is synced by the client, as redb leaves that
+//! to its user.
 //!
 //! Left out: several threads, calls of two processes that overlap, and calls while a panic unwinds.
 //!

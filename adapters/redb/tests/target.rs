@@ -1,4 +1,5 @@
-//! The target as a whole: determinism, every operation, and crashes everywhere, also in the middle of a repair.
+//! The target as a whole: determinism, every operation, and crashes everywhere, also in the middle of a
+//! repair.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -125,8 +126,8 @@ fn nightly_crashes_under_the_contract_are_silent() {
     }
 }
 
-/// One durable commit, a second one that loses power at each of its operations with some of its blocks, then a
-/// start that loses power at each of its operations, then a start.
+/// One durable commit, a second one that loses power at each of its operations with some of its blocks, then
+/// a start that loses power at each of its operations, then a start.
 #[test]
 #[ignore = "slow"]
 fn nightly_power_is_lost_at_every_operation_of_a_commit_and_of_the_repair() {

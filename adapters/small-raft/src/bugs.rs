@@ -1,5 +1,5 @@
-//! The planted bugs: each off unless the setting `bug` names it, each one condition at the place where an implementer
-//! would err.
+//! The planted bugs: each off unless the setting `bug` names it, each one condition at the place where an
+//! implementer would err.
 
 /// The log length from which `vote-lost-in-long-log` loses votes.
 pub(crate) const LONG_LOG: u32 = 6;

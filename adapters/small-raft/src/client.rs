@@ -1,5 +1,6 @@
-//! What clients ask: to append, to read (thesis, section 6.4), and to add or remove a server (thesis, section 4.1, with
-//! the correction of 2015: a leader changes nothing before it has committed an entry of its own term).
+//! What clients ask: to append, to read (thesis, section 6.4), and to add or remove a server (thesis, section
+//! 4.1, with the correction of 2015: a leader changes nothing before it has committed an entry of its own
+//! term).
 
 use crate::bugs::Bug;
 use crate::message::{Entry, Message, Payload, bit};

@@ -1,8 +1,10 @@
-//! A small Raft as a target: a sample implementation of our own, plainly written from the paper, with planted bugs.
+//! A small Raft as a target: a sample implementation of our own, plainly written from the paper, with planted
+//! bugs.
 //!
 //! Sources: Ongaro, Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, figure 2; Ongaro,
-//! "Consensus: Bridging Theory and Practice", 2014, chapter 4 for changes of one server at a time (with the correction
-//! that he published in 2015) and section 6.4 for reads that are confirmed by a round of heartbeats.
+//! "Consensus: Bridging Theory and Practice", 2014, chapter 4 for changes of one server at a time (with the
+//! correction that he published in 2015) and section 6.4 for reads that are confirmed by a round of
+//! heartbeats.
 //!
 //! A server writes term, vote and log as records to the simulated disk. The local step `sync` makes them
 //! durable, and messages that depend on them wait until then.
@@ -12,8 +14,8 @@
 //! TLA+ specification. `reads` checks the clients' reads, `mapping` translates steps into actions of the Raft
 //! model, and [`BUGS`] lists the planted bugs.
 //!
-//! What this implementation leaves out: snapshots (the log is never cut), a state machine (a read returns how much is
-//! committed), pre-votes, leader transfer, the catching up of new servers before they are added.
+//! What this implementation leaves out: snapshots (the log is never cut), a state machine (a read returns how
+//! much is committed), pre-votes, leader transfer, the catching up of new servers before they are added.
 //!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
@@ -72,8 +74,8 @@ pub fn small_raft() -> Target {
         if is_modeled(&setup.settings) {
             checker = checker.follows(setup, mapping::model(setup)?, mapping::Steps::new(setup))?;
         }
-        // A server that has removed itself never campaigns, though it may be the only one that could win (Ongaro's
-        // thesis, section 4.2.2). So changes of members come with no promise of progress.
+        // A server that has removed itself never campaigns, though it may be the only one that could win
+        // (Ongaro's thesis, section 4.2.2). So changes of members come with no promise of progress.
         let is_fixed = !setup.settings.is_on("membership");
         let nodes = setup.settings.integer("nodes") as NodeId;
         let policy = Recovery { timers: TIMER_ROUNDS.to_vec(), ..Recovery::of_majority(nodes) };

@@ -12,7 +12,8 @@ const FOLDERS: [&str; 4] = ["adapters/tests/planted", "adapters/tests/checkers",
 /// A crash point late in a long call has a chance of about one in 100,000.
 const DRAWS_MAX: u32 = 3_000_000;
 
-/// Replays each failing schedule of the target, and draws choices before each step until one equals that step.
+/// Replays each failing schedule of the target, and draws choices before each step until one equals that
+/// step.
 ///
 /// # Panics
 /// If a step is never drawn, or the target has no failing schedule.
@@ -76,8 +77,8 @@ fn is_drawn(wanted: Choice, enabled: &Enabled) -> bool {
     })
 }
 
-/// The choice without the arguments that have too many equivalent values to wait for one: the client and the fresh
-/// value of a request, and the units that a crash keeps. The tests of `draw_keep` cover the last.
+/// The choice without the arguments that have too many equivalent values to wait for one: the client and the
+/// fresh value of a request, and the units that a crash keeps. The tests of `draw_keep` cover the last.
 fn essence(mut choice: Choice, enabled: &Enabled) -> Choice {
     match &mut choice {
         Choice::Crash { keep, .. } | Choice::CrashAt { keep, .. } => *keep = Keep::NONE,

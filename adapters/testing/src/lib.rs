@@ -120,7 +120,8 @@ impl Default for Driver {
     }
 }
 
-/// Runs the jobs of a search in order, without the files and reports of a real campaign, and returns all its counts.
+/// Runs the jobs of a search in order, without the files and reports of a real campaign, and returns all its
+/// counts.
 ///
 /// # Errors
 /// A target that cannot be opened or a strategy that does not exist, before anything runs; an internal error.

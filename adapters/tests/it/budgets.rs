@@ -1,5 +1,5 @@
-//! Failures of nodes that are processes are reported from the execution that failed, and commands end when they are told to.
-//! The nodes here sleep for an hour where a command without a bound would wait for them.
+//! Failures of nodes that are processes are reported from the execution that failed, and commands end when
+//! they are told to. The nodes here sleep for an hour where a command without a bound would wait for them.
 
 #![cfg(target_os = "linux")]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]

@@ -54,7 +54,8 @@ fn nightly_a_target_that_ends_its_process_is_a_failure_and_the_campaign_goes_on(
         ("starts-thread", "no-panic", "20s"),
     ] {
         let line = format!(
-            "fuzz canary-passes --set misbehaves={misdeed} --seed 1 --executions 24 --stop-after 0 --no-minimize --workers 2 \
+            "fuzz canary-passes --set misbehaves={misdeed} --seed 1 --executions 24 --stop-after 0 \
+             --no-minimize --workers 2 \
              --memory 300 --hang-after {hang_after} --json"
         );
         let told = json(&folder, &line);
@@ -74,7 +75,8 @@ fn nightly_a_target_that_ends_its_process_is_a_failure_and_the_campaign_goes_on(
     }
 }
 
-const CAMPAIGN: &str = "fuzz small-raft --set bug=vote-not-durable --seed 7 --executions 20000 --stop-after 0 --no-minimize --json";
+const CAMPAIGN: &str = "fuzz small-raft --set bug=vote-not-durable --seed 7 --executions 20000 \
+    --stop-after 0 --no-minimize --json";
 
 #[test]
 #[ignore = "needs /proc"]

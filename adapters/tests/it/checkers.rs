@@ -1,5 +1,6 @@
-//! Every checker has a schedule that it must fail and one that it must pass: `checkers/<checker>/fails.schedule` and
-//! `passes.schedule`. Where no target of ours can fail a checker, the example `misbehaves` does.
+//! Every checker has a schedule that it must fail and one that it must pass:
+//! `checkers/<checker>/fails.schedule` and `passes.schedule`. Where no target of ours can fail a checker, the
+//! example `misbehaves` does.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -69,8 +70,8 @@ const PAIRS: [(&str, &str); 58] = [
     ("vote-respected", "vote-respected"),
 ];
 
-/// Not replayed as they stand: one is an entry of a corpus, the others fail only on omnipaxos 0.2.3, openraft 0.9.24, raft
-/// 0.3.0 and redb 4.1.0, whose binaries are not built here and which `.ci/run history` replays.
+/// Not replayed as they stand: one is an entry of a corpus, the others fail only on omnipaxos 0.2.3, openraft
+/// 0.9.24, raft 0.3.0 and redb 4.1.0, whose binaries are not built here and which `.ci/run history` replays.
 const ELSEWHERE: [&str; 5] = [
     "regression",
     "omnipaxos-decided-index-lowered",

@@ -46,7 +46,8 @@ fn on(folder: &Folder, command: &str, name: &str, schedule: &str) -> Value {
 /// Replays every schedule of a release. Returns the files and their replays.
 fn replay_all(release: &str, folder: &Folder) -> (BTreeMap<String, String>, BTreeMap<String, Value>) {
     let mut files = unpack(&format!("{release}/schedules.txt"), folder);
-    // Their targets are in the example projects, which `tests/compat/check` runs, or they start a node program.
+    // Their targets are in the example projects, which `tests/compat/check` runs, or they start a node
+    // program.
     files.retain(|name, schedule| {
         let is_elsewhere = name.starts_with("adapters/examples/") || header(schedule, "set node=").is_some();
         name.ends_with(".schedule") && !is_elsewhere
@@ -227,10 +228,12 @@ fn renamed_words_of_the_command_line_work() {
     let folder = Folder::new("renamed");
     let fuzz = "fuzz small-raft --set bug=vote-ignores-log --seed 3 --workers 0 --json";
     let old = json(&folder.run(&format!(
-        "{fuzz} --minimize no --set sessions=2 --contract clock=drift-10 --until leader-completeness --out old"
+        "{fuzz} --minimize no --set sessions=2 --contract clock=drift-10 --until leader-completeness \
+         --out old"
     )));
     let new = json(&folder.run(&format!(
-        "{fuzz} --no-minimize --set clients=2 --contract clock=within-10% --until leader-has-committed --out new"
+        "{fuzz} --no-minimize --set clients=2 --contract clock=within-10% --until leader-has-committed \
+         --out new"
     )));
     assert_eq!(old["verdict"], "fail", "{old}");
     for field in ["corpus_digest", "contract", "settings", "executions"] {

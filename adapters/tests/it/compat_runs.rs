@@ -62,7 +62,8 @@ fn a_coverage_corpus_of_each_release_reaches_all_its_points_and_seeds_a_campaign
             [schedules, points, 0],
             "{coverage}"
         );
-        let fuzz = "fuzz two-phase-commit --strategy frontier --seed 2 --steps 3000 --workers 0 --corpus seeds --json";
+        let fuzz = "fuzz two-phase-commit --strategy frontier --seed 2 --steps 3000 --workers 0 \
+            --corpus seeds --json";
         let campaign = json(&folder.run(fuzz));
         assert_eq!(campaign["corpus"]["replayed"], schedules, "{campaign}");
         for (name, text) in files {

@@ -1,7 +1,7 @@
 //! Inside a crate, modules import each other in one direction only.
 //!
-//! A module counts together with its children, which may use it freely: they are its parts. So the rule is about siblings, at
-//! every depth. Tests and documentation do not count.
+//! A module counts together with its children, which may use it freely: they are its parts. So the rule is
+//! about siblings, at every depth. Tests and documentation do not count.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -87,7 +87,8 @@ fn mentions(text: &str) -> Vec<Mention> {
     found
 }
 
-/// The module that defines what `path` names inside `module`. It follows imports, so a re-export hides nothing.
+/// The module that defines what `path` names inside `module`. It follows imports, so a re-export hides
+/// nothing.
 fn home(modules: &Crate, module: &[String], path: &[String], hops: u32) -> Names {
     let mut here = module.to_vec();
     for (at, name) in path.iter().enumerate() {

@@ -139,7 +139,8 @@ fn what_no_program_understands_is_refused_with_its_place() {
         (
             "two-phase-commit",
             "two-phase-comit",
-            "tiny.toml:10:1: bug `commit-on-first-yes`, arm `random`: unknown target `two-phase-comit` (did you mean `two-phase-commit`?)",
+            "tiny.toml:10:1: bug `commit-on-first-yes`, arm `random`: unknown target `two-phase-comit` (did \
+             you mean `two-phase-commit`?)",
         ),
         (
             "\"frontier\"",
@@ -191,8 +192,10 @@ fn a_report_says_what_was_found_out_and_what_is_missing() {
     let out = text(&output.stdout);
     assert_eq!(output.status.code(), Some(0), "{output:?}");
     for expected in [
-        "missing             canary-fails: `frontier` against `random`: 0 and 0 of 3 campaigns have a result; 0 were lost.",
-        "not enough to tell  commit-on-first-yes: `frontier` against `random`: 3 and 3 campaigns are too few for a test (",
+        "missing             canary-fails: `frontier` against `random`: 0 and 0 of 3 campaigns have a \
+         result; 0 were lost.",
+        "not enough to tell  commit-on-first-yes: `frontier` against `random`: 3 and 3 campaigns are too \
+         few for a test (",
         "comparisons=2 sooner=0 later=0 unknown=1 missing=1 campaigns=6 page=r/report.html",
     ] {
         assert!(out.contains(expected), "{expected}\n{out}");
@@ -341,7 +344,15 @@ fn the_granularity_experiment_can_run() {
 fn other_failures_are_not_the_bug() {
     let folder = Folder::new("others");
     let text = TINY.replace("count-bounded", "panic").replace("budget = \"20s\"", "executions = 40");
-    write(&folder, "tiny.toml", &text.replace("\n[[bug]]\ntarget = \"two-phase-commit\"\nset = { bug = \"commit-on-first-yes\" }\ntier = \"seconds\"\n", ""));
+    write(
+        &folder,
+        "tiny.toml",
+        &text.replace(
+            "\n[[bug]]\ntarget = \"two-phase-commit\"\n\
+        set = { bug = \"commit-on-first-yes\" }\ntier = \"seconds\"\n",
+            "",
+        ),
+    );
     assert_eq!(folder.run("experiment tiny.toml --out r").status.code(), Some(0));
     let rows = lines(&folder, "r/results.jsonl");
     assert_eq!(rows.len(), 6);
@@ -374,7 +385,8 @@ fn a_campaign_is_short_of_cpu_time_only_if_it_ends_by_itself() {
     stand_in(&folder, "spins", &format!("{summary}; {spin}"));
     stand_in(&folder, "ends", &format!("{summary}; echo \"$summary\""));
     let arm = |name| format!("[[arm]]\nname = \"{name}\"\nguidance = \"random\"\nprogram = \"{name}\"\n");
-    let plan = "question = \"?\"\nseed = 1\ncampaigns = 2\ncpu-budget = \"200ms\"\n[[bug]]\ntarget = \"canary-passes\"";
+    let plan = "question = \"?\"\nseed = 1\ncampaigns = 2\ncpu-budget = \"200ms\"\n[[bug]]\n\
+        target = \"canary-passes\"";
     write(&folder, "cpu.toml", &format!("{plan}\n{}{}", arm("spins"), arm("ends")));
     let output = folder.run("experiment cpu.toml --out r --workers 1");
     assert_eq!(output.status.code(), Some(2), "{output:?}");
@@ -496,7 +508,8 @@ fn a_budget_of_cpu_time_ends_a_campaign() {
     let bugs =
         "[[bug]]\ntarget = \"canary-passes\"\n[[bug]]\ntarget = \"canary-fails\"\ncpu-budget = \"20s\"";
     let plan = format!(
-        "question = \"?\"\nseed = 1\ncampaigns = 2\ncpu-budget = \"500ms\"\n{bugs}\n[[arm]]\nguidance = \"random\"\n"
+        "question = \"?\"\nseed = 1\ncampaigns = 2\ncpu-budget = \"500ms\"\n{bugs}\n[[arm]]\n\
+         guidance = \"random\"\n"
     );
     write(&folder, "cpu.toml", &plan);
     let output = folder.run("experiment cpu.toml --out r --workers 1");

@@ -152,6 +152,7 @@ fn the_report_of_a_panic_names_its_requests() {
     let folder = Folder::new("panic-request");
     fs::write(folder.path().join("p.schedule"), include_str!("../checkers/panic/fails.schedule")).unwrap();
     let report = text(&folder.run("replay p.schedule").stdout);
-    let requests = "\nrequest    n3 gets the request `append 0` in step 11\n           n3 gets the request `trim` in step 27\n";
+    let requests = "\nrequest    n3 gets the request `append 0` in step 11\n           n3 gets the request \
+        `trim` in step 27\n";
     assert!(report.contains(requests), "{report}");
 }

@@ -1,8 +1,9 @@
-//! Bad input, as a whole program meets it: mutated files in every reader, and wrong command lines. Each ends with an exit
-//! code that says whose fault it is, in one clear error with a position, and never by a panic, a hang, all memory, or an
-//! escape sequence on the terminal.
+//! Bad input, as a whole program meets it: mutated files in every reader, and wrong command lines. Each ends
+//! with an exit code that says whose fault it is, in one clear error with a position, and never by a panic, a
+//! hang, all memory, or an escape sequence on the terminal.
 //!
-//! `MISRULE_MUTANTS=10000 cargo nextest run -p misrule-adapters --run-ignored all hostile` tries 10,000 files and not some hundred.
+//! `MISRULE_MUTANTS=10000 cargo nextest run -p misrule-adapters --run-ignored all hostile` tries 10,000 files
+//! and not some hundred.
 
 #![cfg(unix)]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
@@ -267,7 +268,8 @@ fn wrong_values(option: &str, kind: &str) -> &'static [&'static str] {
     }
 }
 
-/// Each command with each of its options and values that it cannot take, and with what is wrong for any command.
+/// Each command with each of its options and values that it cannot take, and with what is wrong for any
+/// command.
 fn wrong_lines(folder: &Folder) -> Vec<Vec<String>> {
     let mut lines = Vec::new();
     for (command, needed) in COMMANDS {

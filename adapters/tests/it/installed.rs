@@ -1,4 +1,5 @@
-//! The binary as a fresh clone builds it: it knows its commit, and passes the corpus without optional targets.
+//! The binary as a fresh clone builds it: it knows its commit, and passes the corpus without optional
+//! targets.
 
 use crate::common::{Folder, json, text};
 use std::path::Path;

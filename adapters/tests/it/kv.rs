@@ -1,4 +1,5 @@
-//! The target `kv` through the program: crash states that were counted by hand, and the histories of failures.
+//! The target `kv` through the program: crash states that were counted by hand, and the histories of
+//! failures.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -38,8 +39,8 @@ fn points(after_operations: &[u64]) -> Vec<u64> {
 }
 
 /// Below a durable name n blocks that wait for a sync leave 2^n states. In blocks of 64 bytes, as
-/// `adapters/kv/tests/it/storage.rs` adds up the bytes: a promise and an entry without a value take 1, a put takes 2, a
-/// snapshot of two keys and the first record of a log that has one put take 3.
+/// `adapters/kv/tests/it/storage.rs` adds up the bytes: a promise and an entry without a value take 1, a put
+/// takes 2, a snapshot of two keys and the first record of a log that has one put take 3.
 #[test]
 #[ignore = "slow"]
 fn crash_states_are_as_counted_by_hand() {
@@ -61,7 +62,8 @@ fn crash_states_are_as_counted_by_hand() {
     // While the snapshot is made a put waits, in the old log file.
     let old = waiting(put);
     let snapshot = points(&[
-        // Created: not there, or empty. Written: not there, or any set of blocks. Synced: not there, or whole.
+        // Created: not there, or empty. Written: not there, or any set of blocks. Synced: not there, or
+        // whole.
         old * 2,
         old * (1 + waiting(snapshot)),
         old * 2,

@@ -48,7 +48,8 @@ fn raising_a_budget_again_and_again_gives_the_campaign_of_the_last_one() {
 #[ignore = "slow"]
 fn a_campaign_that_ended_at_a_failure_resumes_past_it() {
     let folder = Folder::new("past-a-failure");
-    let start = "fuzz small-raft --set bug=vote-ignores-log --seed 1 --executions 400 --no-minimize --workers 1 --json";
+    let start = "fuzz small-raft --set bug=vote-ignores-log --seed 1 --executions 400 --no-minimize \
+        --workers 1 --json";
     let whole = json(&folder.run(&format!("{start} --stop-after 0")));
     let first = json(&folder.run(&format!("{start} --out parts")));
     assert!(first["executions"].as_u64() < whole["executions"].as_u64(), "{first}");

@@ -16,7 +16,8 @@ fn run_after(folder: &Folder, setup: &str, line: &str) -> Output {
 
 fn fuzz(workers: u32) -> String {
     format!(
-        "fuzz echo --set 'node=python3 {NODE}' --set nodes=1 --seed 1 --executions 2 --steps-max 20 --workers {workers}"
+        "fuzz echo --set 'node=python3 {NODE}' --set nodes=1 --seed 1 --executions 2 --steps-max 20 \
+         --workers {workers}"
     )
 }
 

@@ -95,7 +95,8 @@ fn a_node_that_never_gets_ready_fails() {
 #[test]
 #[ignore = "slow"]
 fn a_timeout_does_not_overtake_the_earlier_timer_of_a_peer() {
-    let arguments = "echo --set nodes=2 --set delay=10 --set availability=total --faults none --executions 6 --steps-max 200";
+    let arguments = "echo --set nodes=2 --set delay=10 --set availability=total --faults none \
+        --executions 6 --steps-max 200";
     let told = json(&fuzz("quirks.py none", arguments));
     assert_eq!(told["verdict"], "pass", "{told:#}");
 }

@@ -1,5 +1,5 @@
-//! Campaigns find the bugs of kv and raft that take more than a random search. Each has a schedule in `planted/`, which
-//! `checkers.rs` replays with and without the bug.
+//! Campaigns find the bugs of kv and raft that take more than a random search. Each has a schedule in
+//! `planted/`, which `checkers.rs` replays with and without the bug.
 
 use crate::common::{Folder, json};
 use std::collections::BTreeSet;
@@ -17,7 +17,8 @@ const FOUND: [(&str, &str, &str); 9] = [
     ("raft", "read-before-reload", "apply=later"),
 ];
 
-/// A campaign of this size may miss these, so only their schedules are tested. The benchmarks search for them.
+/// A campaign of this size may miss these, so only their schedules are tested. The benchmarks search for
+/// them.
 const REPLAYED_ONLY: [&str; 23] = [
     "acknowledgement-to-next-leader",
     "adjacent-reads-coalesced",
@@ -62,7 +63,8 @@ fn nightly_each_bug_is_found_and_its_schedule_fails_only_with_it() {
     let folder = Folder::new("planted");
     for (target, bug, setting) in FOUND {
         let line = format!(
-            "fuzz {target} --set bug={bug} --set {setting} --seed 3 --steps 6e5 --workers 0 --no-minimize --json"
+            "fuzz {target} --set bug={bug} --set {setting} --seed 3 --steps 6e5 --workers 0 --no-minimize \
+             --json"
         );
         let found = json(&folder.run(&line));
         let path =

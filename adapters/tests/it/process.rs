@@ -1,5 +1,5 @@
-//! Programs in several languages, each a node with a planted bug: `misrule fuzz` finds it, and nothing in the program without
-//! it.
+//! Programs in several languages, each a node with a planted bug: `misrule fuzz` finds it, and nothing in the
+//! program without it.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 

@@ -218,7 +218,8 @@ fn full_links_are_no_failure_of_a_sound_target() {
     let folder = Folder::new("capacity");
     for target in ["kv", "omnipaxos", "raft", "two-phase-commit"] {
         let settings = if target == "omnipaxos" {
-            // A server of omnipaxos that restarts may stay out: corpus/omnipaxos/restarted-server-stays-out.schedule.
+            // A server of omnipaxos that restarts may stay out:
+            // corpus/omnipaxos/restarted-server-stays-out.schedule.
             "--contract fifo,capacity=1,no-crash --set trim=off"
         } else {
             "--contract capacity=1"

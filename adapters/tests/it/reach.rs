@@ -1,4 +1,5 @@
-//! The search can draw each step of each known failure, and a campaign names the faults that it never injected.
+//! The search can draw each step of each known failure, and a campaign names the faults that it never
+//! injected.
 
 use crate::common::{Folder, json, text};
 use misrule_testing::assert_drawable;

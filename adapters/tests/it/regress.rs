@@ -12,7 +12,8 @@ use std::process::Command;
 /// A schedule in which the canary does this to its process: it needs 150 repeats of a count.
 pub(crate) fn misbehaving(misdeed: &str, expect: &str) -> String {
     let mut text = format!(
-        "misrule schedule 1\ntarget canary-passes 0.1.0\nset misbehaves={misdeed}\ncontract reorder\nseed 1\n{expect}\n\n"
+        "misrule schedule 1\ntarget canary-passes 0.1.0\nset misbehaves={misdeed}\ncontract reorder\n\
+         seed 1\n{expect}\n\n"
     );
     for count in 1..=150 {
         writeln!(text, "timer 2 resend\ndeliver 2->1 Count {count}").unwrap();
@@ -119,7 +120,8 @@ fn the_workflow_of_a_new_project_works() {
     let cargo = folder.path().join("cargo");
     let program = env!("CARGO_BIN_EXE_misrule");
     let shim = format!(
-        "#!/bin/sh\n[ \"$1\" = build ] && exit\nshift 3\nexec {program} $(echo \"$@\" | sed 's/--time 60s/--steps 500/; s/--time 5h/--steps 500/')\n"
+        "#!/bin/sh\n[ \"$1\" = build ] && exit\nshift 3\n\
+         exec {program} $(echo \"$@\" | sed 's/--time 60s/--steps 500/; s/--time 5h/--steps 500/')\n"
     );
     std::fs::write(&cargo, shim).unwrap();
     std::fs::set_permissions(&cargo, std::fs::Permissions::from_mode(0o755)).unwrap();

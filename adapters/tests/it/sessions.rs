@@ -1,12 +1,12 @@
 //! Runs the sessions in the Markdown pages: each command behind a `$` in a `console` block must print
 //! what follows it.
 //!
-//! A line `...` stands for any lines, `…` inside a line for any text, and numbers stand for any numbers: figures
-//! and hashes on a page are real, but the next build may show others. White space is not compared, since columns
-//! move with the figures.
+//! A line `...` stands for any lines, `…` inside a line for any text, and numbers stand for any numbers:
+//! figures and hashes on a page are real, but the next build may show others. White space is not compared,
+//! since columns move with the figures.
 //!
-//! A block with a name, such as `toml misrule.toml`, is a file that the sessions of its page find. So are `adapters/`
-//! and the node of the page about TLA+.
+//! A block with a name, such as `toml misrule.toml`, is a file that the sessions of its page find. So are
+//! `adapters/` and the node of the page about TLA+.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -105,7 +105,8 @@ fn normal_lines<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     lines.map(normal).filter(|line| !line.is_empty()).collect()
 }
 
-/// A search path on which our programs come first. The examples are packages of their own, which `--workspace` builds.
+/// A search path on which our programs come first. The examples are packages of their own, which
+/// `--workspace` builds.
 fn search_path() -> std::ffi::OsString {
     let program = Path::new(env!("CARGO_BIN_EXE_misrule"));
     let folder = program.parent().unwrap();

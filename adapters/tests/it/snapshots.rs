@@ -41,7 +41,8 @@ fn a_campaign_resumes_with_another_use_of_snapshots() {
 #[ignore = "slow"]
 fn the_granularity_adapts_alike_with_workers_and_across_a_resume() {
     let folder = Folder::new("granularity");
-    let fuzz = "fuzz two-phase-commit --strategy frontier --contract fifo,no-crash --steps-max 40 --shards 2 --seed 1";
+    let fuzz = "fuzz two-phase-commit --strategy frontier --contract fifo,no-crash --steps-max 40 \
+        --shards 2 --seed 1";
     let whole = json(&folder.run(&format!("{fuzz} --lens shape,adaptive --workers 0 --steps 300000 --json")));
     let granularity = &whole["granularity"];
     assert_eq!(granularity["changes"][0]["lens"], "cell-order", "{whole}");

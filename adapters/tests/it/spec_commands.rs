@@ -1,4 +1,5 @@
-//! A TLA+ specification through campaigns and commands. The one here only counts crashes, so it is cheap to follow.
+//! A TLA+ specification through campaigns and commands. The one here only counts crashes, so it is cheap to
+//! follow.
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use crate::common::{Folder, Server, json, text};
@@ -172,8 +173,10 @@ fn any_schedule_replays_against_a_specification() {
 #[test]
 fn the_summary_says_what_was_followed_and_workers_agree() {
     let folder = project("summary", 1000);
-    let campaign = "[guided]\ntarget = \"two-phase-commit\"\nspec = \"tla/Map.tla\"\nstrategy = \"frontier\"\n\
-                    seed = 1\nfaults = \"crash=2000\"\nsteps-max = 60\nexecutions = 80\nview = [\"Parity\", \"view\", \"action\"]\n";
+    let campaign = "[guided]\ntarget = \"two-phase-commit\"\nspec = \"tla/Map.tla\"\n\
+        strategy = \"frontier\"\n\
+                    seed = 1\nfaults = \"crash=2000\"\nsteps-max = 60\nexecutions = 80\n\
+        view = [\"Parity\", \"view\", \"action\"]\n";
     write(&folder, "misrule.toml", campaign);
     let [one, two] =
         [0, 2].map(|workers| json(&folder.run(&format!("fuzz guided --json --workers {workers}"))));
@@ -243,7 +246,8 @@ fn a_slow_specification_is_no_hang_of_the_target() {
         write(&folder, "long.schedule", &format!("{header}\ntail seed=1 steps={steps} faults=none\n"));
         let said = json(&folder.run("regress long.schedule --spec tla/Map.tla --hang-after 500ms --json"));
         let result = &said["results"][0];
-        // On a fast machine, the execution that lasts long enough is beyond the specification's limit of work.
+        // On a fast machine, the execution that lasts long enough is beyond the specification's limit of
+        // work.
         let is_beyond = result["outcome"] == "unknown" && said.to_string().contains("takes too much work");
         assert!(result["outcome"] == "passes-as-recorded" || is_beyond, "{said}");
         result["seconds"].as_f64().unwrap() > 0.6

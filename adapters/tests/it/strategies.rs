@@ -76,7 +76,8 @@ fn nightly_every_strategy_runs_on_every_target_and_is_the_same_twice() {
                 _ => "",
             };
             let line = format!(
-                "fuzz {target} --guidance frontier --lens {signal}{beside} --seed 7 --steps 2000 --stop-after 0 --json"
+                "fuzz {target} --guidance frontier --lens {signal}{beside} --seed 7 --steps 2000 \
+                 --stop-after 0 --json"
             );
             let (first, second) = (json(&folder, &line), json(&folder, &line));
             assert_eq!(first["corpus_digest"], second["corpus_digest"], "{line}");

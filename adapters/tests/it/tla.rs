@@ -1,4 +1,5 @@
-//! The specifications and mappings in `adapters/*/tla`: they accept correct executions, and refuse planted bugs on their own.
+//! The specifications and mappings in `adapters/*/tla`: they accept correct executions, and refuse planted
+//! bugs on their own.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -51,7 +52,8 @@ fn edit(folder: &Folder, file: &str, old: &str, new: &str) {
 
 /// A random campaign that only the specification checks, in every step.
 fn fuzz(folder: &Folder, target: &str, module: &str, steps: u32, more: &[&str]) -> Output {
-    let flags = "--spec-only --conformance always --strategy random --steps-max 300 --seed 1 --workers 0 --no-minimize --json";
+    let flags = "--spec-only --conformance always --strategy random --steps-max 300 --seed 1 --workers 0 \
+        --no-minimize --json";
     let line = format!("fuzz {target} --spec {module}.tla --steps {steps} {flags}");
     folder.command(&line).args(more).output().unwrap()
 }
@@ -77,7 +79,8 @@ fn is_an_error(output: &Output, words: &str) {
     assert!(text(&output.stderr).contains(words), "{output:?}");
 }
 
-/// Replays a target's recorded failures. Returns how many there are, and the bugs that the specification accepts.
+/// Replays a target's recorded failures. Returns how many there are, and the bugs that the specification
+/// accepts.
 fn accepted(folder: &Folder, target: &str, module: &str) -> (usize, Vec<String>) {
     let names = fs::read_dir(folder.path().join("bug")).unwrap().map(|file| file.unwrap().file_name());
     let bug = |name: &str| Some(name.strip_prefix(target)?.strip_suffix(".schedule")?[1..].to_owned());
@@ -93,7 +96,8 @@ fn accepted(folder: &Folder, target: &str, module: &str) -> (usize, Vec<String>)
     (files.len(), missed.map(|(bug, _)| bug).collect())
 }
 
-/// Follows executions in which nodes crash or meet disk errors in the middle of calls. Campaigns draw few of those.
+/// Follows executions in which nodes crash or meet disk errors in the middle of calls. Campaigns draw few of
+/// those.
 fn survives_cut_steps(folder: &Folder, target: &Target, module: &str, settings: &[(&str, &str)]) {
     let read = |name: &str| fs::read(folder.path().join(name)).ok();
     let [module, config] = ["tla", "cfg"].map(|ending| format!("{module}.{ending}"));

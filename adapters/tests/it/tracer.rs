@@ -156,7 +156,8 @@ fn most_executions_fail_over_whatever_the_timeouts_are() {
 fn requests_are_deleted_although_that_changes_the_messages_that_time_waits_for() {
     let folder = Folder::new("paced");
     let mut lines = vec![format!(
-        "misrule schedule 2\ntarget echo 0.2.0\nset delay=10\nset nodes=2\nset rules=3\nset {}\ncontract reorder\nseed 1\n",
+        "misrule schedule 2\ntarget echo 0.2.0\nset delay=10\nset nodes=2\nset rules=3\nset {}\n\
+         contract reorder\nseed 1\n",
         node("ticks-tell-requests.py")
     )];
     for request in 1..=5 {
@@ -186,7 +187,8 @@ fn nightly_pauses_and_delays_outlast_the_timeouts_unless_faults_are_off() {
 fn nodes_start_once_for_a_seed_unless_one_changes_a_file() {
     for (habit, start, starts) in [("starts", "copy", 2), ("starts", "fresh", 6), ("writes", "copy", 6)] {
         let arguments = format!(
-            "unique-ids --set nodes=2 --set start={start} --strategy rounds --shards 1 --executions 3 --steps-max 20"
+            "unique-ids --set nodes=2 --set start={start} --strategy rounds --shards 1 --executions 3 \
+             --steps-max 20"
         );
         let told = fuzz(&Folder::new("starts"), &format!("habits.py {habit}"), &arguments);
         assert_eq!(told["verdict"], "pass", "{told:#}");
@@ -211,7 +213,8 @@ fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
         assert_eq!(output.matches("a node called `connect`").count(), 2, "{output}");
     }
     let schedule = format!(
-        "misrule schedule 2\ntarget unique-ids 0.2.0\nset {}\nset rules=3\ncontract reorder\nseed 1\n\nrequest 1 generate client=1\n",
+        "misrule schedule 2\ntarget unique-ids 0.2.0\nset {}\nset rules=3\ncontract reorder\nseed 1\n\n\
+         request 1 generate client=1\n",
         node("habits.py connects")
     );
     fs::write(folder.path().join("passes.schedule"), schedule).unwrap();

@@ -6,7 +6,8 @@ use crate::common::{Folder, Server, json, text};
 use serde_json::json;
 use std::fs;
 
-const FUZZ: &str = "fuzz two-phase-commit --vary all,contract=default/fifo --strategy frontier --steps-max 200 --seed 1 --json";
+const FUZZ: &str = "fuzz two-phase-commit --vary all,contract=default/fifo --strategy frontier \
+    --steps-max 200 --seed 1 --json";
 
 fn read(folder: &Folder, path: &str) -> String {
     fs::read_to_string(folder.path().join(path)).unwrap()
@@ -102,7 +103,8 @@ fn a_corpus_keeps_the_settings_of_each_file() {
 #[ignore = "slow"]
 fn both_schedules_of_a_failure_replay_with_their_own_settings() {
     let folder = Folder::new("vary-failure");
-    let fuzz = "fuzz two-phase-commit --set bug=duplicate-vote-counts-twice --vary all,contract=fifo/reorder+dup --json";
+    let fuzz = "fuzz two-phase-commit --set bug=duplicate-vote-counts-twice \
+        --vary all,contract=fifo/reorder+dup --json";
     for flags in ["--seed 1", "--seed 2", "--seed 3 --no-explain"] {
         let told = json(&folder.run(&format!("{fuzz} {flags} --workers 0")));
         let failure = &told["failures"][0];
@@ -187,7 +189,8 @@ fn an_execution_that_kills_its_worker_keeps_its_settings() {
 #[ignore = "slow"]
 fn a_setting_that_only_turns_the_model_off_is_not_needed() {
     let folder = Folder::new("vary-class");
-    let fuzz = "fuzz raft --set pre-vote=on --set priorities=on --vary group-commit=on/off --until no-panic --workers 0";
+    let fuzz = "fuzz raft --set pre-vote=on --set priorities=on --vary group-commit=on/off --until no-panic \
+        --workers 0";
     let mut has_drawn = false;
     for seed in 1..=4 {
         let told = json(&folder.run(&format!("{fuzz} --seed {seed} --json")));

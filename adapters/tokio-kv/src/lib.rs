@@ -1,5 +1,5 @@
-//! A replicated key-value service on tokio as a target. `service.rs` is the service, as one would write it without misrule;
-//! this file is its adapter.
+//! A replicated key-value service on tokio as a target. `service.rs` is the service, as one would write it
+//! without misrule; this file is its adapter.
 
 // The service uses these in place of tokio's own.
 use misrule_tokio::{fs, net, select, spawn};

@@ -1,11 +1,12 @@
 //! A key-value store that a chain of nodes replicates, as an ordinary tokio service.
 //!
-//! The first node takes all writes, and each node passes them on to the next one once they are on its disk. The last one
-//! answers all reads, and a write is acknowledged once it is there (van Renesse and Schneider 2004, "Chain replication for
-//! supporting high throughput and availability"). Clients may ask any node. The chain is fixed: while a node is down, writes wait.
+//! The first node takes all writes, and each node passes them on to the next one once they are on its disk.
+//! The last one answers all reads, and a write is acknowledged once it is there (van Renesse and Schneider
+//! 2004, "Chain replication for supporting high throughput and availability"). Clients may ask any node. The
+//! chain is fixed: while a node is down, writes wait.
 //!
-//! This file does not name misrule. The crate that includes it says what `fs`, `net`, `select` and `spawn` are, and how to sync a
-//! folder.
+//! This file does not name misrule. The crate that includes it says what `fs`, `net`, `select` and `spawn`
+//! are, and how to sync a folder.
 
 use crate::{fs, net, select, spawn, sync_folder};
 use std::io::{self, ErrorKind};
@@ -204,7 +205,8 @@ impl Node {
         new.map(|(place, entry)| format!("{place} {} {}\n", entry.key, entry.value)).collect()
     }
 
-    /// Sends writes to the next node, which first says how many it has, and then how many have reached the end.
+    /// Sends writes to the next node, which first says how many it has, and then how many have reached the
+    /// end.
     async fn pass_on(&self, next: &str) -> io::Result<()> {
         let (mut reader, mut writer) = net::TcpStream::connect((next, CHAIN)).await?.into_split();
         let (mut lines, mut stored) = (Lines::default(), self.stored.subscribe());

@@ -41,7 +41,8 @@ fn nightly_every_recovery_answers_clients() {
     assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
 }
 
-/// Bugs with a schedule in `adapters/tests/planted/` need a longer campaign. `adapters/tests/it/checkers.rs` replays them.
+/// Bugs with a schedule in `adapters/tests/planted/` need a longer campaign. `adapters/tests/it/checkers.rs`
+/// replays them.
 #[test]
 #[ignore = "slow"]
 fn each_bug_is_found() {

@@ -1,5 +1,5 @@
-//! The planted bugs: each off unless the setting `bug` names it. `benches/ladder.toml` says how long random schedules
-//! take to show each, and which settings the last two need.
+//! The planted bugs: each off unless the setting `bug` names it. `benches/ladder.toml` says how long random
+//! schedules take to show each, and which settings the last two need.
 
 /// A planted bug.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -29,7 +29,8 @@ struct Saved {
 }
 
 impl TwoPhaseChecker {
-    /// A checker for `managers` and `transactions` at once, computing `lenses`; keys carry the position in it.
+    /// A checker for `managers` and `transactions` at once, computing `lenses`; keys carry the position in
+    /// it.
     ///
     /// # Errors
     /// Sizes out of range, or a lens that does not exist.

@@ -5,7 +5,8 @@
 //! flush. An unsynced record that survives a crash counts too: its action comes before the crash, as if the
 //! sync had just returned.
 //!
-//! Several transactions are the instances of a family ([`crate::model`]). There are no declared deviations but that of crash points:
+//! Several transactions are the instances of a family ([`crate::model`]). There are no declared deviations
+//! but that of crash points:
 //! - a begun transaction found undecided at a restart is aborted, which the model allows at any time;
 //! - a vote against is `RmAbort`, and the abort that follows `TmAbort`;
 //! - managers pass on only outcomes that they were told, so that the model's message was sent;

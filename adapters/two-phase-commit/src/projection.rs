@@ -103,8 +103,8 @@ impl Transaction {
     }
 }
 
-/// Role of a node: managers 0 idle, 1 prepared, 2 in doubt, 3 decided; coordinator 4 idle, 5 waits for votes, 6
-/// decided, 7 decided and restarted since.
+/// Role of a node: managers 0 idle, 1 prepared, 2 in doubt, 3 decided; coordinator 4 idle, 5 waits for votes,
+/// 6 decided, 7 decided and restarted since.
 fn role(node: NodeId, lane: &Lane) -> u8 {
     match (node == COORDINATOR, lane.phase) {
         (true, Phase::Idle | Phase::Prepared) => 4,
@@ -136,8 +136,8 @@ fn delivered(node: NodeId, at: usize, message: Message, before: &Lane, after: &L
     })
 }
 
-/// `term` is the round, `log_term` whether a record waits for the disk, `length` the number of yes votes known,
-/// `commit` whether the outcome is known.
+/// `term` is the round, `log_term` whether a record waits for the disk, `length` the number of yes votes
+/// known, `commit` whether the outcome is known.
 impl Replicas for Transaction {
     fn count(&self) -> NodeId {
         self.count

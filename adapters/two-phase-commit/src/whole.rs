@@ -1,7 +1,7 @@
 //! The lenses `message`, `persistence` and `detailed` over the model's state. Rounds do not count.
 //!
-//! `message` has decisions and sent messages, `persistence` adds crashes, and `detailed` the votes that the coordinator has
-//! counted.
+//! `message` has decisions and sent messages, `persistence` adds crashes, and `detailed` the votes that the
+//! coordinator has counted.
 
 use crate::model::State;
 use misrule_models::presets::{Detail, Whole};

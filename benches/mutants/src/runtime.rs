@@ -1,8 +1,9 @@
 //! Becomes the module `mutant` of the mutated crate.
 //!
-//! `MUTANT=CRATE:N` turns one mutant on. `MUTANT=CRATE:probe` watches all, and changes nothing. At its exit the
-//! process writes `mutants.log`, with a line for each watched mutant that was reached: its number, and whether
-//! it was infected. Infected means that it changed a value, or would have. A deleted call counts as a change.
+//! `MUTANT=CRATE:N` turns one mutant on. `MUTANT=CRATE:probe` watches all, and changes nothing. At its exit
+//! the process writes `mutants.log`, with a line for each watched mutant that was reached: its number, and
+//! whether it was infected. Infected means that it changed a value, or would have. A deleted call counts as a
+//! change.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU8};
@@ -95,8 +96,8 @@ pub(crate) fn condition(number: usize, value: bool) -> bool {
     force(number + 1, false, force(number, true, value))
 }
 
-/// Dropping a left operand matters only if the right one disagrees. A probe must not evaluate that, so it counts
-/// too many. The active mutant leaves the count to [`both`].
+/// Dropping a left operand matters only if the right one disagrees. A probe must not evaluate that, so it
+/// counts too many. The active mutant leaves the count to [`both`].
 #[inline]
 pub(crate) fn left(number: usize, neutral: bool, value: bool) -> bool {
     if has(number, ACTIVE) {

@@ -1,7 +1,7 @@
 //! Finds the places to mutate, and wraps each in a call of the runtime.
 //!
-//! Only values are wrapped and no branch is copied, so types and borrows stay as they were. Macros, constants,
-//! patterns and tests are left alone.
+//! Only values are wrapped and no branch is copied, so types and borrows stay as they were. Macros,
+//! constants, patterns and tests are left alone.
 
 use std::ops::Range;
 use syn::spanned::Spanned;

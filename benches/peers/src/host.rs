@@ -1,5 +1,5 @@
-//! What small-raft needs of `misrule_world`, as a plain list of effects: so its sources compile here unmodified, and each
-//! tool can carry out the effects in its own way.
+//! What small-raft needs of `misrule_world`, as a plain list of effects: so its sources compile here
+//! unmodified, and each tool can carry out the effects in its own way.
 
 pub type NodeId = u8;
 

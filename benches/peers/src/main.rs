@@ -1,4 +1,5 @@
-//! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule: docs/evidence/benchmarks.md.
+//! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule:
+//! docs/evidence/benchmarks.md.
 //!
 //! ```sh
 //! cargo run --release                                   # 21 seeds a bug and tool, and the table
@@ -8,8 +9,8 @@
 //! cargo run --release -- stateright vote-ignores-log 1  # one run: tool, bug, seed
 //! ```
 //!
-//! The table takes 45 CPU minutes, and needs `cargo build --release` at the root first. Executions end after 400
-//! steps in Stateright (one node down at most), 100 events per node in Shuttle, 10 simulated seconds in
+//! The table takes 45 CPU minutes, and needs `cargo build --release` at the root first. Executions end after
+//! 400 steps in Stateright (one node down at most), 100 events per node in Shuttle, 10 simulated seconds in
 //! turmoil and 30,000 steps in misrule. Beyond the harness lines in the table, the other tools share 78
 //! lines, and Stateright needs another 79.
 

@@ -54,7 +54,8 @@ pub fn library() -> Contest {
     Contest { bugs: &BUGS, tools, steps: "steps_found" }
 }
 
-/// The service tokio-kv, with all the bugs that it has, under turmoil and misrule. A step is an answered request.
+/// The service tokio-kv, with all the bugs that it has, under turmoil and misrule. A step is an answered
+/// request.
 pub fn service() -> Contest {
     let adapter = lines(&[include_str!("../../../adapters/tokio-kv/src/lib.rs")]);
     let tools = vec![
@@ -165,7 +166,8 @@ fn medians(runs: &[Run], seeds: usize) -> String {
     }
 }
 
-/// Runs every tool on every bug with so many seeds, and prints one row a tool. Each run goes to standard error, as CSV.
+/// Runs every tool on every bug with so many seeds, and prints one row a tool. Each run goes to standard
+/// error, as CSV.
 pub fn table(contest: &Contest, seeds: usize) {
     let bugs = contest.bugs;
     eprintln!("tool,bug,seed,found,cpu_seconds,steps");
@@ -181,7 +183,8 @@ pub fn table(contest: &Contest, seeds: usize) {
             let right = half(right);
             [left.join().expect("runs do not panic"), right].concat()
         });
-        // Runs that end within milliseconds would measure startup, so the rate comes from a run without a bug.
+        // Runs that end within milliseconds would measure startup, so the rate comes from a run without a
+        // bug.
         let sound = run(contest, tool, NO_BUG, 1);
         assert!(!sound.found, "{} reports a failure without a bug", tool.name);
         let medians: Vec<String> = cells.iter().map(|runs| medians(runs, seeds)).collect();

@@ -80,8 +80,8 @@ impl Node {
     }
 }
 
-/// misrule's `committed-logs-agree` and `leader-has-committed`: no server commits another entry at the same index, and leaders of
-/// later terms have every committed entry.
+/// misrule's `committed-logs-agree` and `leader-has-committed`: no server commits another entry at the same
+/// index, and leaders of later terms have every committed entry.
 pub fn check<'a>(nodes: impl Iterator<Item = &'a Node> + Clone) -> Result<(), String> {
     for a in nodes.clone() {
         for b in nodes.clone() {

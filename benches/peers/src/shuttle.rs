@@ -1,5 +1,5 @@
-//! small-raft under Shuttle: each message on its way is a task, so the scheduler decides what arrives next. A task a
-//! server fires timers, syncs its disk, lets clients write and restarts it.
+//! small-raft under Shuttle: each message on its way is a task, so the scheduler decides what arrives next. A
+//! task a server fires timers, syncs its disk, lets clients write and restarts it.
 
 use crate::host::{Disk, Input, NodeId};
 use crate::message::Message;

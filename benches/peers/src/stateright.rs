@@ -1,4 +1,5 @@
-//! small-raft under Stateright: each server is an actor, and its simulation checker walks through the model at random.
+//! small-raft under Stateright: each server is an actor, and its simulation checker walks through the model
+//! at random.
 
 use crate::host::{Disk, Input, NodeId};
 use crate::keys::Said;

@@ -1,5 +1,5 @@
-//! A key-value store in one SQLite database. Each request has a connection and a thread of its own, so SQLite's
-//! locks decide who goes first.
+//! A key-value store in one SQLite database. Each request has a connection and a thread of its own, so
+//! SQLite's locks decide who goes first.
 
 use misrule::world::Setting;
 use misrule_tokio::{Answer, Node, Request, Service, per_node};

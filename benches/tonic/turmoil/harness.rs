@@ -39,7 +39,8 @@ fn simulate(plan: &Plan) {
         match event {
             Event::Crash(node) => sim.crash(node),
             Event::Restart(node) if !sim.is_host_running(node) => sim.bounce(node),
-            // `hold` stops both directions. `partition_oneway` would lose segments, which turmoil never sends again.
+            // `hold` stops both directions. `partition_oneway` would lose segments, which turmoil never sends
+            // again.
             Event::Cut(from, to) => sim.hold(from, to),
             Event::Heal(from, to) => sim.release(from, to),
             Event::Restart(_) | Event::End => {}

@@ -61,8 +61,8 @@ struct Accepted {
     unstable: Vec<String>,
 }
 
-/// Tests that the schedules in `folder/TARGET/` behave as recorded, for each of `targets`. Each schedule is one test, named
-/// after its file. This is the whole `main` of a test without a harness:
+/// Tests that the schedules in `folder/TARGET/` behave as recorded, for each of `targets`. Each schedule is
+/// one test, named after its file. This is the whole `main` of a test without a harness:
 ///
 /// ```toml
 /// [[test]]
@@ -77,8 +77,8 @@ struct Accepted {
 /// }
 /// ```
 ///
-/// `folder` is relative to the package. `cargo test --test corpus -- --update` lets schedules whose bugs are fixed record that
-/// they pass.
+/// `folder` is relative to the package. `cargo test --test corpus -- --update` lets schedules whose bugs are
+/// fixed record that they pass.
 #[expect(clippy::needless_pass_by_value, reason = "as in `main`")]
 pub fn corpus_tests(targets: Vec<Target>, folder: &str) -> ExitCode {
     in_session(&targets, |session| {

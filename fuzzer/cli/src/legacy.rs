@@ -1,5 +1,6 @@
-//! Command lines of earlier releases. Renamed words are rewritten before clap sees them, so help and completions show
-//! only the present ones. A word whose feature is gone gets a message that names its replacement.
+//! Command lines of earlier releases. Renamed words are rewritten before clap sees them, so help and
+//! completions show only the present ones. A word whose feature is gone gets a message that names its
+//! replacement.
 //!
 //! Contract words and settings occur in files too, so `misrule_world::renamed` has those.
 

@@ -2,9 +2,9 @@
 //!
 //! # The command line
 //!
-//! [`main`] gives your targets every command of the `misrule` program: `cargo run -- fuzz`, `replay`, `explore` and the others.
-//! [`corpus_tests`] runs each saved schedule as a test. If you need neither, depend on `misrule-test`, which has the rest of
-//! this crate and builds faster.
+//! [`main`] gives your targets every command of the `misrule` program: `cargo run -- fuzz`, `replay`,
+//! `explore` and the others. [`corpus_tests`] runs each saved schedule as a test. If you need neither, depend
+//! on `misrule-test`, which has the rest of this crate and builds faster.
 //!
 //! | feature | adds to [`main`] |
 //! | --- | --- |
@@ -67,7 +67,8 @@ pub fn main(targets: Vec<Target>) -> ExitCode {
     })
 }
 
-/// Runs a command with the streams and the directory of this process, unless the process was started as a worker.
+/// Runs a command with the streams and the directory of this process, unless the process was started as a
+/// worker.
 fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) -> ExitCode {
     let name = std::env::args_os().next();
     let name = name.as_ref().and_then(|program| Path::new(program).file_stem());

@@ -1,8 +1,8 @@
-//! A toy target with clients: a register on two nodes. Node 1 has the newest value and a version; node 2 follows. A
-//! read at node 2 asks node 1 which version it must have, and waits for that.
+//! A toy target with clients: a register on two nodes. Node 1 has the newest value and a version; node 2
+//! follows. A read at node 2 asks node 1 which version it must have, and waits for that.
 //!
-//! Planted bug: node 1 answers with the version that this client has seen. So no client ever sees its own past undone,
-//! and only two of them together see that a value is stale.
+//! Planted bug: node 1 answers with the version that this client has seen. So no client ever sees its own
+//! past undone, and only two of them together see that a value is stale.
 
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;

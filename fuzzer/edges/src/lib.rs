@@ -14,8 +14,8 @@ use std::sync::atomic::{AtomicPtr, Ordering};
 static FIRST: AtomicPtr<u8> = AtomicPtr::new(ptr::null_mut());
 static END: AtomicPtr<u8> = AtomicPtr::new(ptr::null_mut());
 
-/// Called by instrumented code before `main`, once for each crate and with the same range: the linker puts all counters
-/// of a program into one section. Those of a shared library loaded later are not counted.
+/// Called by instrumented code before `main`, once for each crate and with the same range: the linker puts
+/// all counters of a program into one section. Those of a shared library loaded later are not counted.
 ///
 /// # Safety
 /// `first..end` must be writable bytes that live as long as the program, with no references to them.
@@ -45,8 +45,8 @@ pub fn take(each: &mut dyn FnMut(usize)) {
     let mut at = 0;
     while at < count {
         if at + WORD <= count {
-            // SAFETY: `at + WORD` bytes from `first` on are counters, which live as long as the program; they have no
-            // references to them, and need not be aligned for this read.
+            // SAFETY: `at + WORD` bytes from `first` on are counters, which live as long as the program; they
+            // have no references to them, and need not be aligned for this read.
             let word = unsafe { first.add(at).cast::<u64>().read_unaligned() };
             if word == 0 {
                 at += WORD;

@@ -154,8 +154,8 @@ impl Executor {
         self.current.as_ref().map_or(Instant::START, |current| current.shared.now())
     }
 
-    /// The events that tasks wait for: timers by deadline, then completions; equal ones in the order in which tasks
-    /// came to wait for them.
+    /// The events that tasks wait for: timers by deadline, then completions; equal ones in the order in which
+    /// tasks came to wait for them.
     pub fn events(&self) -> Vec<Event> {
         let Some(current) = &self.current else { return Vec::new() };
         let events = current.shared.events();

@@ -1,4 +1,5 @@
-//! [`sometimes!`] and [`always!`], for code that misrule tests. Depend on this crate to use them without the rest of misrule.
+//! [`sometimes!`] and [`always!`], for code that misrule tests. Depend on this crate to use them without the
+//! rest of misrule.
 //!
 //! Outside an execution of misrule they do nothing: they load one flag and do not evaluate their condition.
 //!
@@ -14,11 +15,12 @@
 #[doc(hidden)]
 pub mod internal;
 
-/// Names a goal: a situation that some execution should reach. It is reached where this line runs and the condition, if there
-/// is one, is true. The search returns to goals, and a campaign lists those that it never reached.
+/// Names a goal: a situation that some execution should reach. It is reached where this line runs and the
+/// condition, if there is one, is true. The search returns to goals, and a campaign lists those that it never
+/// reached.
 ///
-/// The name is a constant of 1 to 100 bytes on one line. Calls with the same name are one goal. The condition must have no side
-/// effects, since only misrule evaluates it.
+/// The name is a constant of 1 to 100 bytes on one line. Calls with the same name are one goal. The condition
+/// must have no side effects, since only misrule evaluates it.
 ///
 /// ```compile_fail,E0080
 /// misrule_goals::sometimes!("", true);
@@ -33,11 +35,11 @@ macro_rules! sometimes {
     };
 }
 
-/// States an invariant. If the condition is false, the step fails, with the name as its property. Unlike `assert!`, it does not
-/// panic, and it does nothing outside misrule.
+/// States an invariant. If the condition is false, the step fails, with the name as its property. Unlike
+/// `assert!`, it does not panic, and it does nothing outside misrule.
 ///
-/// Names and conditions follow the rules of [`sometimes!`], but it need not ever run. In the property, spaces and
-/// punctuation of the name become `-`.
+/// Names and conditions follow the rules of [`sometimes!`], but it need not ever run. In the property, spaces
+/// and punctuation of the name become `-`.
 #[macro_export]
 macro_rules! always {
     ($name:expr, $condition:expr $(,)?) => {
@@ -45,8 +47,8 @@ macro_rules! always {
     };
 }
 
-/// Assigns the goals of a module and its submodules to one target, in a program that has several. Goals that nobody assigns
-/// belong to every target. Repeat it to assign a module to more targets.
+/// Assigns the goals of a module and its submodules to one target, in a program that has several. Goals that
+/// nobody assigns belong to every target. Repeat it to assign a module to more targets.
 ///
 /// ```
 /// // The module that this line is in.

@@ -1,5 +1,5 @@
-//! Records where cargo took the sources from. A package or a checkout in cargo's cache never changes, so this runs once. The commit
-//! of a clone does change: `adapters/build.rs` stamps it into the binary alone.
+//! Records where cargo took the sources from. A package or a checkout in cargo's cache never changes, so this
+//! runs once. The commit of a clone does change: `adapters/build.rs` stamps it into the binary alone.
 
 #[path = "src/build/detect.rs"]
 mod detect;

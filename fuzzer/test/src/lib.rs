@@ -2,7 +2,8 @@
 //!
 //! # This crate and `misrule`
 //!
-//! This is the crate `misrule` without its command line, so it builds faster. Rename it, and your code works with either:
+//! This is the crate `misrule` without its command line, so it builds faster. Rename it, and your code works
+//! with either:
 //!
 //! ```toml
 //! [dev-dependencies]

@@ -8,8 +8,9 @@ use misrule_world::Target;
 use std::io;
 use std::path::Path;
 
-/// Replays a schedule and panics if a property fails, whatever the schedule's header expects. `misrule export --as test`
-/// writes tests that call this. A specification that the schedule names is looked for in the package and above it.
+/// Replays a schedule and panics if a property fails, whatever the schedule's header expects.
+/// `misrule export --as test` writes tests that call this. A specification that the schedule names is looked
+/// for in the package and above it.
 ///
 /// # Panics
 /// A property fails, a choice no longer fits the program, or `schedule` is not a schedule of `target`.

@@ -142,7 +142,8 @@ impl Recovers<Cluster> for ServiceChecker {
         true
     }
 
-    /// A client that got an error has finished, though it has no answer. The error may be a failed comparison.
+    /// A client that got an error has finished, though it has no answer. The error may be a failed
+    /// comparison.
     fn duty(&self, now: &Recovering<'_, Cluster>, _: u8, node: NodeId) -> Duty {
         if now.system.has_erred(node) { Duty::Erred } else { Duty::Usual }
     }

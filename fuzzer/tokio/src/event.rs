@@ -4,11 +4,11 @@ use crate::host;
 use misrule_world::observe::{self, Datum};
 use std::fmt::Debug;
 
-/// Tells a TLA+ specification that this node has just taken one of its actions. It does nothing unless a specification follows
-/// the execution.
+/// Tells a TLA+ specification that this node has just taken one of its actions. It does nothing unless a
+/// specification follows the execution.
 ///
-/// A tuple, array or `Vec` lists the arguments. Any other value is the only argument. misrule reads their `Debug` text, so a
-/// struct becomes a record.
+/// A tuple, array or `Vec` lists the arguments. Any other value is the only argument. misrule reads their
+/// `Debug` text, so a struct becomes a record.
 ///
 /// ```
 /// misrule_tokio::event("TMCommit", ());

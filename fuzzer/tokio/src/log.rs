@@ -20,7 +20,8 @@ pub(crate) fn collect<R>(code: impl FnOnce() -> R) -> R {
     tracing::dispatcher::with_default(outside(|| DISPATCH.get_or_init(make)), code)
 }
 
-/// Formats events whether or not a trace is recorded: that runs code of the service, which may panic or read the clock.
+/// Formats events whether or not a trace is recorded: that runs code of the service, which may panic or read
+/// the clock.
 struct Lines(Targets);
 
 impl Subscriber for Lines {

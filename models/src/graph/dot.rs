@@ -5,8 +5,8 @@ use crate::{Fields, Model};
 use petgraph::visit::EdgeRef;
 use std::fmt::Write;
 
-/// `graph` as DOT: a node for each state with its fields, an edge for each transition with its action, initial
-/// states drawn bold. The same graph gives the same text.
+/// `graph` as DOT: a node for each state with its fields, an edge for each transition with its action,
+/// initial states drawn bold. The same graph gives the same text.
 pub fn to_dot<M: Model>(graph: &StateGraph<M>) -> String {
     let mut out = String::from("digraph states {\n  node [shape=box, fontname=monospace];\n");
     for node in graph.graph.node_indices() {

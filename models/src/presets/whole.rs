@@ -1,7 +1,8 @@
-//! `message`, `persistence` and `detailed`: one key for the state of the whole cluster, at three granularities.
+//! `message`, `persistence` and `detailed`: one key for the state of the whole cluster, at three
+//! granularities.
 //!
-//! Each granularity refines the one before. Terms count by their order and indexes by their distance from the longest log,
-//! so a cluster that repeats itself in later terms adds no keys.
+//! Each granularity refines the one before. Terms count by their order and indexes by their distance from the
+//! longest log, so a cluster that repeats itself in later terms adds no keys.
 //!
 //! `openraft` shows no timers. `two-phase-commit` has phases instead of terms, and its `@model` lenses see no
 //! queues.
@@ -13,8 +14,9 @@ use std::hash::Hasher;
 /// The granularity of a whole-state key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Detail {
-    /// Who runs, who leads in which term, logs, commit indexes and members. As in the Raft abstraction of `ModelFuzz` (Gulcan
-    /// et al., 2025), a node that does not lead has no role or term, and votes do not count.
+    /// Who runs, who leads in which term, logs, commit indexes and members. As in the Raft abstraction of
+    /// `ModelFuzz` (Gulcan et al., 2025), a node that does not lead has no role or term, and votes do not
+    /// count.
     Message,
     /// Adds what a node must persist, its term and its vote, and how far its disk lags behind its memory.
     Persistence,
@@ -37,8 +39,8 @@ impl Detail {
         Self::ALL.map(|(detail, name)| ModelLens::of(name, detail))
     }
 
-    /// Hashes the nodes of a replicated log at this granularity. `more` returns a code for whatever else a node has
-    /// at this granularity.
+    /// Hashes the nodes of a replicated log at this granularity. `more` returns a code for whatever else a
+    /// node has at this granularity.
     pub fn digest_replicas<V: Replicas + ?Sized>(
         self,
         view: &V,
@@ -103,7 +105,8 @@ impl HighestTerms {
 
 /// A state that can be hashed at each granularity.
 pub trait Whole {
-    /// Writes everything at `detail` into `hasher`, in a fixed order. Numbers that keep growing must be normalized.
+    /// Writes everything at `detail` into `hasher`, in a fixed order. Numbers that keep growing must be
+    /// normalized.
     fn digest(&self, detail: Detail, hasher: &mut StableHasher);
 }
 

@@ -15,7 +15,8 @@ pub struct Configuration {
     pub learners: u8,
     /// The outgoing voters that become learners when the joint configuration ends.
     pub learners_next: u8,
-    /// Whether the leader leaves the joint configuration without being asked. The model lets it do so at any time.
+    /// Whether the leader leaves the joint configuration without being asked. The model lets it do so at any
+    /// time.
     pub leaves_itself: bool,
 }
 
@@ -104,8 +105,8 @@ impl Configuration {
 }
 
 impl fmt::Display for Configuration {
-    /// `1,2,3`, with `&1,2` for the voters before a joint configuration, `+4` for learners, `-1` for those that become
-    /// learners.
+    /// `1,2,3`, with `&1,2` for the voters before a joint configuration, `+4` for learners, `-1` for those
+    /// that become learners.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let parts =
             [("", self.voters), ("&", self.outgoing), ("+", self.learners), ("-", self.learners_next)];

@@ -94,8 +94,8 @@
 //! - Crashes in the middle of an action.
 //! - State machines and client sessions.
 //!
-//! The kit for replicated logs checks applied state, the content of snapshots, sessions, and the log after a crash
-//! inside a step, on the implementation: see `misrule::checks::EARLY_PROPERTIES`.
+//! The kit for replicated logs checks applied state, the content of snapshots, sessions, and the log after a
+//! crash inside a step, on the implementation: see `misrule::checks::EARLY_PROPERTIES`.
 
 mod configuration;
 mod deliver;

@@ -74,8 +74,8 @@ impl State {
         let commits_more = reached > self.committed.len();
         commit(self, node, reached);
         if commits_more {
-            // The model has not seen the step that committed this, and that step may have changed the members too.
-            // Without members, `commit-needs-durable-quorum` holds until the next commit.
+            // The model has not seen the step that committed this, and that step may have changed the members
+            // too. Without members, `commit-needs-durable-quorum` holds until the next commit.
             self.committed_in = Configuration::default();
         }
         if seen.role == Role::Leader {
@@ -86,8 +86,8 @@ impl State {
         }
     }
 
-    /// Corrects [`resync_node`](Self::resync_node) for a node that has not just started: its disk may lag behind its
-    /// memory, and it may have counted votes or acknowledgments.
+    /// Corrects [`resync_node`](Self::resync_node) for a node that has not just started: its disk may lag
+    /// behind its memory, and it may have counted votes or acknowledgments.
     pub fn resync_volatile(&mut self, node: NodeId, seen: &Volatile<'_>) {
         let ours = self.node_mut(node);
         (ours.disk.term, ours.disk.vote) = seen.synced;

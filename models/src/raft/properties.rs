@@ -23,7 +23,8 @@ const PROPERTIES: &[Property<Raft>] = &[
     Property { name: "read-confirmed", kind: Kind::Sometimes, holds: read_confirmed },
 ];
 
-/// The properties of a model: the first one only where configurations change, the last two only where there are reads.
+/// The properties of a model: the first one only where configurations change, the last two only where there
+/// are reads.
 pub(super) fn of(raft: &Raft) -> &'static [Property<Raft>] {
     let end = PROPERTIES.len() - if raft.has_reads() { 0 } else { 2 };
     &PROPERTIES[usize::from(!raft.has_changes())..end]

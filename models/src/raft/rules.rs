@@ -5,7 +5,8 @@
 #[expect(clippy::struct_excessive_bools, reason = "each is a rule of its own")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rules {
-    /// The disk lags behind memory until [`Action::Persist`](super::Action::Persist); otherwise each action persists at its end.
+    /// The disk lags behind memory until [`Action::Persist`](super::Action::Persist); otherwise each action
+    /// persists at its end.
     pub disk_lags: bool,
     /// Votes and answers wait for the disk.
     pub persist_before_reply: bool,
@@ -46,8 +47,8 @@ pub struct Rules {
     pub cuts_refused: bool,
     /// A leader resumes its term after a restart.
     pub leads_again: bool,
-    /// In an open network, messages may wait for the disk while the node goes on. In a bounded one they do so with
-    /// [`disk_lags`](Self::disk_lags).
+    /// In an open network, messages may wait for the disk while the node goes on. In a bounded one they do so
+    /// with [`disk_lags`](Self::disk_lags).
     pub late_flush: bool,
     /// How the configuration changes.
     pub membership: Membership,

@@ -113,7 +113,8 @@ impl Script {
     }
 }
 
-/// Figure 8 of the paper: an entry of an old term that a majority has is replaced, unless it must not be counted.
+/// Figure 8 of the paper: an entry of an old term that a majority has is replaced, unless it must not be
+/// counted.
 #[test]
 fn figure_8() {
     for (commits_own_term_only, broken) in [(true, false), (false, true)] {
@@ -267,7 +268,8 @@ const RULES: [(&str, u64); 11] = [
     ("crate", 12_754),
 ];
 
-/// In an open network: a vote waits for the disk, and leaves after it even where the voter has gone on to a newer term.
+/// In an open network: a vote waits for the disk, and leaves after it even where the voter has gone on to a
+/// newer term.
 #[test]
 fn what_waits_for_the_disk_leaves_after_it() {
     for late_flush in [true, false] {
@@ -291,7 +293,8 @@ fn what_waits_for_the_disk_leaves_after_it() {
     }
 }
 
-/// What a crash takes of the log, it takes of what is committed, though an older suffix of that length is on the disk.
+/// What a crash takes of the log, it takes of what is committed, though an older suffix of that length is on
+/// the disk.
 #[test]
 fn a_crash_loses_the_commit_of_what_was_not_synced() {
     let model = Raft::open(3, Rules::crate_0_7()).unwrap();

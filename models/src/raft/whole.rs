@@ -11,7 +11,8 @@ impl Whole for State {
     }
 }
 
-/// Messages that wait for the disk, reads that wait for a quorum, and the votes and acknowledgments counted so far.
+/// Messages that wait for the disk, reads that wait for a quorum, and the votes and acknowledgments counted
+/// so far.
 fn buffers(node: &NodeState) -> u64 {
     let mut key = KeyWriter::default();
     key.put((node.pending.len() + node.held.len() - node.freed) as u64, 2);

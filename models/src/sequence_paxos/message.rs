@@ -96,7 +96,8 @@ pub enum Message {
         n: Ballot,
         /// The first number of a new session.
         sequence: Sequence,
-        /// The leader's decided index; 0 without [`Rules::decided_in_accept`](super::Rules::decided_in_accept).
+        /// The leader's decided index; 0 without
+        /// [`Rules::decided_in_accept`](super::Rules::decided_in_accept).
         decided: u32,
         /// The entries and where they go.
         sync: LogSync,
@@ -107,7 +108,8 @@ pub enum Message {
         n: Ballot,
         /// The next number of the session.
         sequence: Sequence,
-        /// The leader's decided index; 0 without [`Rules::decided_in_accept`](super::Rules::decided_in_accept).
+        /// The leader's decided index; 0 without
+        /// [`Rules::decided_in_accept`](super::Rules::decided_in_accept).
         decided: u32,
         /// The entries to append.
         entries: Vec<u32>,
@@ -135,7 +137,8 @@ pub enum Message {
     },
     /// The sender recovers or has lost messages and asks for a `Prepare`.
     PrepareReq {
-        /// The sender's promise; zero without [`Rules::guarded_prepare_req`](super::Rules::guarded_prepare_req).
+        /// The sender's promise; zero without
+        /// [`Rules::guarded_prepare_req`](super::Rules::guarded_prepare_req).
         n: Ballot,
     },
     /// Proposals on their way to the leader.

@@ -380,8 +380,8 @@ impl Hash for State {
     }
 }
 
-/// A list of entries, cut to its end if it is long. A trace shows the fields after every step, so their size must not grow
-/// with the log.
+/// A list of entries, cut to its end if it is long. A trace shows the fields after every step, so their size
+/// must not grow with the log.
 struct Tail<'a>(&'a [u32]);
 
 impl Display for Tail<'_> {

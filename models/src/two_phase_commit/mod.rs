@@ -22,9 +22,9 @@
 //! - The coordinator's request to prepare, and a vote against: a resource manager prepares or aborts unasked
 //!   and says nothing when it aborts; the coordinator then aborts of its own accord. Acknowledgments, and the
 //!   forgetting of decided transactions after them, are left out too.
-//! - Messages are never lost for good, and a sent message is never forgotten: the model allows everything that
-//!   a lossy link allows, since a message need not be received, but cannot say that a message *must* be sent
-//!   again.
+//! - Messages are never lost for good, and a sent message is never forgotten: the model allows everything
+//!   that a lossy link allows, since a message need not be received, but cannot say that a message *must* be
+//!   sent again.
 //! - A decision and a vote are written and sent in one step; the moment between the write and the send, and
 //!   writes that a crash tears or loses, are left out. An implementation that sends before its write is safe
 //!   shows as a refusal after the crash.

@@ -8,7 +8,8 @@ pub trait Instances: Model {
     /// The transactions that have begun.
     fn instances(state: &Self::State) -> impl Iterator<Item = &State>;
 
-    /// The transaction that an action belongs to, and the action there; `None` if it belongs to none or to all.
+    /// The transaction that an action belongs to, and the action there; `None` if it belongs to none or to
+    /// all.
     fn within<'a>(state: &'a Self::State, action: &Self::Action) -> Option<(&'a State, Action)>;
 }
 

@@ -6,7 +6,8 @@ use misrule_models::presets::{Delivery, Pairs};
 use misrule_models::raft::{Action, Envelope, LogEntry, Message, Raft, Rules};
 use misrule_models::{Event, Key, Kind, Lens, Model, NodeId, Walk, Walked};
 
-/// Terms in which a leader takes entries, replicates and commits some of them, and loses the others by a crash.
+/// Terms in which a leader takes entries, replicates and commits some of them, and loses the others by a
+/// crash.
 fn script(terms: u32) -> Vec<Event<Action>> {
     let mut actions = Vec::new();
     let mut log: Vec<LogEntry> = Vec::new();

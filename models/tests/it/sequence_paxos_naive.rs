@@ -4,12 +4,12 @@
 //!
 //! Variables kept identical, so that states can be counted: as listed in the model's documentation. The
 //! paper's `promises`, `accepted`, `maxProm` and `currentRnd` are cleared when a server stops to lead; the
-//! suffixes in `promises` are dropped once a majority is reached, since nothing reads them afterwards. A promise
-//! on its way says where its suffix starts, or that it has none; in the paper only the leader knows, and states
-//! that differ in the start of a promise nobody waits for any more are one (202,505 instead of 204,238 states of
-//! three nodes).
-//! Recovery, which the `PlusCal` module leaves out, is the paper's: `PrepareReq` to all after a restart and to
-//! the other end after a reconnection, state RECOVER when the other end is the leader.
+//! suffixes in `promises` are dropped once a majority is reached, since nothing reads them afterwards. A
+//! promise on its way says where its suffix starts, or that it has none; in the paper only the leader knows,
+//! and states that differ in the start of a promise nobody waits for any more are one (202,505 instead of
+//! 204,238 states of three nodes). Recovery, which the `PlusCal` module leaves out, is the paper's:
+//! `PrepareReq` to all after a restart and to the other end after a reconnection, state RECOVER when the
+//! other end is the leader.
 
 #![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a test")]
 
@@ -438,7 +438,8 @@ impl Model for Naive {
     }
 }
 
-/// Of the model: (reachable states, whether agreement holds), and the properties true in some state, or false.
+/// Of the model: (reachable states, whether agreement holds), and the properties true in some state, or
+/// false.
 fn ours(servers: usize, fifo: bool, bounds: Bounds) -> ((usize, bool), Vec<(&'static str, bool)>) {
     let network = if fifo { Network::Fifo } else { Network::Tracked };
     let model = SequencePaxos::bounded(servers as u8, Rules::paper(), network, bounds);

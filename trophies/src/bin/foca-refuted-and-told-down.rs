@@ -1,4 +1,5 @@
-//! foca 2.0.0: one lost datagram, and a member that has refuted the suspicion in time is told all the same that it is down.
+//! foca 2.0.0: one lost datagram, and a member that has refuted the suspicion in time is told all the same
+//! that it is down.
 
 use foca::{AccumulatingRuntime, Config, Foca, NoCustomBroadcast, OwnedNotification, PostcardCodec, Timer};
 use rand::{SeedableRng, rngs::SmallRng};

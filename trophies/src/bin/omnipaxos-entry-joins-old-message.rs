@@ -1,4 +1,5 @@
-//! omnipaxos 0.2.4 decides different entries when a repeated `Promise` arrives between two appends of one batch.
+//! omnipaxos 0.2.4 decides different entries when a repeated `Promise` arrives between two appends of one
+//! batch.
 
 use omnipaxos::{ClusterConfig, OmniPaxos, ServerConfig, macros::Entry, messages::Message};
 use omnipaxos_storage::memory_storage::MemoryStorage;

@@ -31,7 +31,8 @@ fn run(servers: &mut [Server], mut messages: Vec<Message<Write>>) {
     }
 }
 
-/// How many entries each server decides if the requests of two followers arrive on time, or after their promises.
+/// How many entries each server decides if the requests of two followers arrive on time, or after their
+/// promises.
 fn decided(is_late: bool) -> [usize; 3] {
     let mut servers = [1, 2, 3].map(server);
     servers[0].reconnected(3);

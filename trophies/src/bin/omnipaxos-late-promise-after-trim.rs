@@ -1,4 +1,5 @@
-//! omnipaxos 0.2.4: a late `Promise` makes the leader read a trimmed part of its log, and a follower loses its own.
+//! omnipaxos 0.2.4: a late `Promise` makes the leader read a trimmed part of its log, and a follower loses
+//! its own.
 //!
 //! This is a release build's behavior. With overflow checks, as in a debug build, the leader panics.
 

@@ -1,5 +1,5 @@
-//! omnipaxos 0.2.4: two servers decide different first entries. A new leader installs the snapshot of a promise that it
-//! has forgotten, without its decided index. With overflow checks, the leader panics instead.
+//! omnipaxos 0.2.4: two servers decide different first entries. A new leader installs the snapshot of a
+//! promise that it has forgotten, without its decided index. With overflow checks, the leader panics instead.
 
 use misrule_trophies::omnipaxos_servers::{Add, Server, settle};
 use omnipaxos::{ClusterConfig, ServerConfig, util::LogEntry};

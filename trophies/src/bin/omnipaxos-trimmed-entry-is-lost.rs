@@ -43,7 +43,8 @@ fn main() -> ExitCode {
     servers[1].try_become_leader();
     deliver(&mut servers, &mut network, &[(2, 1), (1, 2), (2, 1)]);
 
-    // n1 fails, n3 is back and stands for election. n2 sends it what it lacks, from the decided index of n3 on.
+    // n1 fails, n3 is back and stands for election. n2 sends it what it lacks, from the decided index of n3
+    // on.
     servers[2].try_become_leader();
     servers[2].append(Write("b")).expect("n3 will lead");
     network.clear();

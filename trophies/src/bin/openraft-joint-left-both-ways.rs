@@ -1,4 +1,5 @@
-//! openraft 0.9.25: two leaders leave a joint configuration in opposite directions, and both acknowledge writes.
+//! openraft 0.9.25: two leaders leave a joint configuration in opposite directions, and both acknowledge
+//! writes.
 
 use misrule_trophies::{Append, node, write};
 use openraft::{Raft, RaftLogReader, RaftStorage, raft::VoteRequest};

@@ -1,4 +1,5 @@
-//! openraft 0.9.25: a leader stops for good when a follower stands for election while the leader waits for its disk.
+//! openraft 0.9.25: a leader stops for good when a follower stands for election while the leader waits for
+//! its disk.
 
 use misrule_trophies::{entries, node};
 use openraft::Vote;

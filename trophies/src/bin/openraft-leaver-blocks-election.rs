@@ -1,4 +1,5 @@
-//! openraft 0.9.25: a leader that is deposed while it removes itself leaves a healthy cluster without a leader for good.
+//! openraft 0.9.25: a leader that is deposed while it removes itself leaves a healthy cluster without a
+//! leader for good.
 
 use misrule_trophies::openraft_pair::Pair;
 use std::{collections::BTreeSet, error::Error, process::ExitCode, time::Duration};

@@ -1,4 +1,5 @@
-//! openraft 0.9.25: a former leader leaves out an entry, and the follower that gets the next one stops for good.
+//! openraft 0.9.25: a former leader leaves out an entry, and the follower that gets the next one stops for
+//! good.
 
 use misrule_trophies::{entries, node, write};
 use openraft::raft::AppendEntriesResponse::{HigherVote, Success};

@@ -1,5 +1,5 @@
-//! openraft 0.10.2: two leaders commit different entries. A voter empties its log for a snapshot, crashes before that is
-//! installed, and then elects a node of the configuration before.
+//! openraft 0.10.2: two leaders commit different entries. A voter empties its log for a snapshot, crashes
+//! before that is installed, and then elects a node of the configuration before.
 
 use misrule_trophies::openraft_10::{Cluster, Raft};
 use std::{collections::BTreeSet, error::Error, process::ExitCode, time::Duration};

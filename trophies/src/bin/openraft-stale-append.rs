@@ -1,4 +1,5 @@
-//! openraft 0.9.25: a former leader sends a later leader's entries, and a follower has a log that no leader ever had.
+//! openraft 0.9.25: a former leader sends a later leader's entries, and a follower has a log that no leader
+//! ever had.
 
 use misrule_trophies::{entries, node, write};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse::Success};

@@ -1,4 +1,5 @@
-//! raft 0.7.0: a read request that is delivered twice lets a deposed leader confirm a stale read in `Safe` mode.
+//! raft 0.7.0: a read request that is delivered twice lets a deposed leader confirm a stale read in `Safe`
+//! mode.
 
 use raft::eraftpb::{Message, MessageType};
 use raft::{Config, RawNode, storage::MemStorage};

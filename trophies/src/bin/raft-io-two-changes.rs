@@ -42,7 +42,8 @@ fn main() -> ExitCode {
     // Node 1 leads and removes node 2. Nobody hears of that.
     cluster.elect(1, &[1, 2, 3]);
     cluster.step(1, Event::RemoveServer(2), &[]);
-    // Node 2 leads and removes node 1, although it has committed nothing in its term. Two of three commit that, and a command.
+    // Node 2 leads and removes node 1, although it has committed nothing in its term. Two of three commit
+    // that, and a command.
     cluster.ticks(20, 3, &[]);
     cluster.ticks(20, 4, &[]);
     cluster.elect(2, &[2, 3, 4]);

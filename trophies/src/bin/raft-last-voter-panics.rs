@@ -1,4 +1,5 @@
-//! raft 0.7.0: the last voter of a group panics when it elects itself while an entry is on its way to the disk.
+//! raft 0.7.0: the last voter of a group panics when it elects itself while an entry is on its way to the
+//! disk.
 
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChange, ConfChangeType, Entry, EntryType, Message, MessageType};

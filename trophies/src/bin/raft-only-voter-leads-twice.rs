@@ -1,5 +1,5 @@
-//! raft 0.7.0: the only voter sends entries before its term is saved. After a crash it leads that term again, and a
-//! learner commits another entry than its leader.
+//! raft 0.7.0: the only voter sends entries before its term is saved. After a crash it leads that term again,
+//! and a learner commits another entry than its leader.
 
 use misrule_trophies::raft_nodes::{Node, deliver, handle_ready};
 use raft::{Config, RawNode, storage::MemStorage};

@@ -11,7 +11,8 @@ fn start(id: u64, storage: MemStorage) -> Node {
     RawNode::new(&config, storage, &logger).expect("a valid configuration")
 }
 
-/// Handles a `Ready` in the documented order: entries, then the hard state. Returns the first message for node `to`.
+/// Handles a `Ready` in the documented order: entries, then the hard state. Returns the first message for
+/// node `to`.
 fn handle_ready(node: &mut Node, to: u64) -> Message {
     let mut ready = node.ready();
     let mut messages = ready.take_messages();

@@ -33,7 +33,8 @@ fn main() -> ExitCode {
         deliver(&mut nodes, |message| message.from == 3);
     }
     change(&mut nodes, ConfChangeType::RemoveNode, 2);
-    // Node 2 is shut down, and the link heals. Node 3 asks only node 2 for votes, and ignores node 1 for its lower term.
+    // Node 2 is shut down, and the link heals. Node 3 asks only node 2 for votes, and ignores node 1 for its
+    // lower term.
     let is_stuck = (0..10_000).all(|_| {
         nodes[0].tick();
         nodes[2].tick();

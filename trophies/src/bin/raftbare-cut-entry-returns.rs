@@ -1,4 +1,5 @@
-//! raftbare 0.2.2: an entry that a follower has cut returns after a crash, and is committed in place of a command.
+//! raftbare 0.2.2: an entry that a follower has cut returns after a crash, and is committed in place of a
+//! command.
 
 use misrule_trophies::raftbare_nodes::{deliver, start, talk};
 use raftbare::{Action, Node};

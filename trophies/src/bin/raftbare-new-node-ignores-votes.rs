@@ -1,4 +1,5 @@
-//! raftbare 0.2.2: two healthy nodes of three never elect a leader, if one has voted before it knows the cluster.
+//! raftbare 0.2.2: two healthy nodes of three never elect a leader, if one has voted before it knows the
+//! cluster.
 
 use misrule_trophies::raftbare_nodes::{deliver, start, talk};
 use std::process::ExitCode;

@@ -1,4 +1,5 @@
-//! raftbare 0.2.2: a node votes for a candidate whose log is older than its own, and a committed command is lost.
+//! raftbare 0.2.2: a node votes for a candidate whose log is older than its own, and a committed command is
+//! lost.
 
 use misrule_trophies::raftbare_nodes::{start, talk};
 use raftbare::{Action, Node};
@@ -20,8 +21,8 @@ fn main() -> ExitCode {
     talk(&mut three, &mut two);
     let committed = three.get_commit_status(command).is_committed();
 
-    // Node 2 asks for votes in vain. Node 1 hears of its term, and asks for votes itself: node 2 must refuse, but compares
-    // only the lengths of the logs.
+    // Node 2 asks for votes in vain. Node 1 hears of its term, and asks for votes itself: node 2 must refuse,
+    // but compares only the lengths of the logs.
     two.handle_election_timeout();
     two.actions_mut().for_each(drop::<Action>);
     one.heartbeat();

@@ -1,4 +1,5 @@
-//! redb 4.6.0: a writer builds on a file length that another one has not synced, and a power failure ruins the file.
+//! redb 4.6.0: a writer builds on a file length that another one has not synced, and a power failure ruins
+//! the file.
 
 use misrule_trophies::redb_handles::Handle;
 use redb::{Builder, ConcurrencyMode, Database, Error, TableDefinition, backends::FileBackend};
@@ -39,7 +40,8 @@ fn main() -> Result<ExitCode, Error> {
     SYNC_FAILS.store(true, Relaxed);
     println!("first writer: {:?}", put(&first, 10_000_000));
     drop(first);
-    // The power fails in the second one's first sync. Of all that was not synced, one sector reaches the disk.
+    // The power fails in the second one's first sync. Of all that was not synced, one sector reaches the
+    // disk.
     println!("second writer: {:?}", put(&second, 3_000_000));
     let mut left = fs::read(path("disk"))?;
     let cache = fs::read(path("cache"))?;

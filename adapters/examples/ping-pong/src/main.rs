@@ -1,5 +1,5 @@
-//! A complete target in one file: n1 sends numbered pings, n2 answers each with a pong, and n1 counts the rounds. It has a
-//! planted bug; look for `BUG`.
+//! A complete target in one file: n1 sends numbered pings, n2 answers each with a pong, and n1 counts the
+//! rounds. It has a planted bug; look for `BUG`.
 
 use misrule::{Actor, Context, Target, names};
 

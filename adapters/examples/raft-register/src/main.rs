@@ -1,5 +1,5 @@
-//! A complete target over a published crate: a register that the crate `raft` of tikv replicates, with clients, disks,
-//! lenses, checkers and recoveries. It has a planted bug; look for `BUG`.
+//! A complete target over a published crate: a register that the crate `raft` of tikv replicates, with
+//! clients, disks, lenses, checkers and recoveries. It has a planted bug; look for `BUG`.
 
 use misrule::checks::{Applied, Entry, Facts, Log, Promise, Replica, Replicated, Replication, replicated};
 use misrule::history::specifications::{Cell, Named};
@@ -77,7 +77,8 @@ impl Node {
         Ok(())
     }
 
-    /// Applies entries. A client that asks again has its call twice in the log: the second time nothing happens.
+    /// Applies entries. A client that asks again has its call twice in the log: the second time nothing
+    /// happens.
     fn apply(&mut self, entries: &[RaftEntry], cx: &mut Context<Message>) {
         for entry in entries {
             // A new leader begins with an entry without data.

@@ -1,5 +1,5 @@
-//! A target over the published crate `raftbare`, for docs/tutorials/published-crate.md. The crate takes messages and timeouts, and says what
-//! to save and send. This adapter connects that to misrule.
+//! A target over the published crate `raftbare`, for docs/tutorials/published-crate.md. The crate takes
+//! messages and timeouts, and says what to save and send. This adapter connects that to misrule.
 //!
 //! If your crate writes its own log through a trait, see the example `raft-io-log`.
 
@@ -63,8 +63,8 @@ const ELECTION: u8 = 0;
 const HEARTBEAT: u8 = 1;
 
 impl Server {
-    /// Does what the crate asks for: saves, syncs, and only then sends. Follow such rules of a crate exactly, or misrule
-    /// finds the bug in your adapter.
+    /// Does what the crate asks for: saves, syncs, and only then sends. Follow such rules of a crate exactly,
+    /// or misrule finds the bug in your adapter.
     fn settle(&mut self, cx: &mut Context<Message>) -> Result<(), DiskError> {
         let mut messages = Vec::new();
         while let Some(action) = self.raft.actions_mut().next() {
@@ -102,8 +102,8 @@ impl Server {
     }
 }
 
-/// misrule calls `boot` at the start and after each crash, `handle` for each input, and `view` after each step. It counts
-/// nodes from 0, and raftbare from 1.
+/// misrule calls `boot` at the start and after each crash, `handle` for each input, and `view` after each
+/// step. It counts nodes from 0, and raftbare from 1.
 impl System for Cluster {
     type Node = Server;
     type Message = Message;
@@ -196,8 +196,8 @@ struct View {
 
 fields!(View { replica.leads, replica.term, log, replica.commit });
 
-/// Describes a node's state, its log and what its messages promise. In return the target gets ten safety properties, coverage
-/// and a liveness check.
+/// Describes a node's state, its log and what its messages promise. In return the target gets ten safety
+/// properties, coverage and a liveness check.
 impl Replicated for Cluster {
     fn replica(&self, view: &View) -> Replica {
         view.replica
@@ -226,7 +226,8 @@ impl Replicated for Cluster {
     }
 }
 
-/// Names messages, timers and requests, and sets the fault model: raftbare allows lost and reordered messages.
+/// Names messages, timers and requests, and sets the fault model: raftbare allows lost and reordered
+/// messages.
 pub(crate) fn raftbare_log() -> Target {
     replicated("raftbare-log", |setup| {
         let mut vocabulary = Vocabulary {

@@ -1,4 +1,5 @@
-//! A lock that travels around a ring as a token, checked against a model. It has a planted bug; look for `BUG`.
+//! A lock that travels around a ring as a token, checked against a model. It has a planted bug; look for
+//! `BUG`.
 //!
 //! # What this model leaves out
 //! Hop numbers, duplicates and crashes.

@@ -1,5 +1,5 @@
-//! Registers that a majority of nodes keeps (Attiya, Bar-Noy and Dolev 1995), as an ordinary tokio service. It has a planted
-//! bug; look for `BUG`.
+//! Registers that a majority of nodes keeps (Attiya, Bar-Noy and Dolev 1995), as an ordinary tokio service.
+//! It has a planted bug; look for `BUG`.
 
 // These work on every system. On Linux with glibc, `use tokio::{fs, net};` does too.
 use misrule_tokio::{fs, net};
@@ -11,7 +11,8 @@ use tokio::task::JoinSet;
 
 const PORT: u16 = 7000;
 
-/// The time of a write, and what it wrote. The greatest version is the newest; a register that nobody wrote has the least.
+/// The time of a write, and what it wrote. The greatest version is the newest; a register that nobody wrote
+/// has the least.
 type Version = (u32, u32);
 
 struct Node {
@@ -58,8 +59,8 @@ impl Node {
     async fn answer(&self, mut stream: BufReader<net::TcpStream>) -> io::Result<()> {
         let line = read_line(&mut stream).await?;
         let (time, value) = match line.trim_end().splitn(3, ' ').collect::<Vec<_>>()[..] {
-            // BUG: the other nodes may have an older version, and the next client gets that. First tell a majority of the one
-            // that this returns.
+            // BUG: the other nodes may have an older version, and the next client gets that. First tell a
+            // majority of the one that this returns.
             ["get", key] => self.tell_majority(key, (0, 0)).await?,
             ["put", key, value] => {
                 let (time, _) = self.tell_majority(key, (0, 0)).await?;

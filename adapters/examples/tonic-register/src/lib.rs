@@ -1,5 +1,5 @@
-//! Registers that a majority of nodes keeps (Attiya, Bar-Noy and Dolev 1995), as an ordinary tonic service. It has a planted
-//! bug; look for `BUG` in `store.rs`.
+//! Registers that a majority of nodes keeps (Attiya, Bar-Noy and Dolev 1995), as an ordinary tonic service.
+//! It has a planted bug; look for `BUG` in `store.rs`.
 
 mod store;
 

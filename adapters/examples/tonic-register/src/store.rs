@@ -36,7 +36,8 @@ impl Store {
         if version <= old {
             return Ok(old);
         }
-        // tonic drops a handler when its caller gives up. A task of its own holds the lock until the write is over.
+        // tonic drops a handler when its caller gives up. A task of its own holds the lock until the write is
+        // over.
         let directory = self.directory.clone();
         let writing = tokio::spawn(async move {
             let mut changed = registers.clone();
@@ -59,7 +60,8 @@ async fn replace_file(directory: &Path, contents: &[u8]) -> io::Result<()> {
     file.flush().await?;
     file.sync_all().await?;
     fs::rename(new, directory.join(FILE)).await?;
-    // BUG: a crash can undo the rename, and with it an acknowledged write. Add `sync_directory(directory).await?;` here.
+    // BUG: a crash can undo the rename, and with it an acknowledged write. Add
+    // `sync_directory(directory).await?;` here.
     Ok(())
 }
 

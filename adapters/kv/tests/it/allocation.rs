@@ -1,4 +1,5 @@
-//! In the steady state steps allocate nothing but what the disk does for names, and starts for what they read.
+//! In the steady state steps allocate nothing but what the disk does for names, and starts for what they
+//! read.
 
 use misrule_kv::kv;
 use misrule_testing::{Drive, Driver, open};

@@ -1,4 +1,5 @@
-//! Campaigns: silent without a bug under every honest disk, loud with each bug under the weakest disk that permits it.
+//! Campaigns: silent without a bug under every honest disk, loud with each bug under the weakest disk that
+//! permits it.
 
 use crate::campaigns::{options, run, setup};
 use misrule_engine::check;
@@ -16,8 +17,8 @@ fn nightly_nothing_is_found_without_a_bug() {
         for (guidance, given) in
             [("random", [].as_slice()), ("frontier", &[("nodes", "5"), ("snapshot-every", "2")])]
         {
-            // Calls that were given up stay open for ever, and each may take effect at any later time: what long
-            // executions show of clients cannot always be decided.
+            // Calls that were given up stay open for ever, and each may take effect at any later time: what
+            // long executions show of clients cannot always be decided.
             let options = Options { steps_max: 3_000, ..options(guidance, 100_000) };
             let outcome = run(&setup(given, disk, &LENSES), &options);
             let found = outcome.failures.first().map(|failure| &failure.violation);
@@ -74,7 +75,8 @@ fn nightly_large_values_do_not_count_as_a_disk_that_keeps_growing() {
     assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
 }
 
-/// For each bug the weakest disk that permits it, in how many steps it is found at most, and what may be wrong first.
+/// For each bug the weakest disk that permits it, in how many steps it is found at most, and what may be
+/// wrong first.
 const FOUND: [(&str, &str, u64, &[&str]); 11] = [
     ("ack-before-sync", "explicit-sync", 500_000, &["promises-are-durable"]),
     (

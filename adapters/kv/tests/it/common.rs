@@ -101,8 +101,8 @@ pub fn workload(name: &str, bug: &str) -> Workload {
 pub struct Legal<'a> {
     /// Views of the node: what one of them holds for durable must have survived.
     pub any: Vec<View>,
-    /// The views that the node has had: what is not durable may be from any of them. A leader may replace entries
-    /// that were durable, and until that is durable itself the old ones may come back.
+    /// The views that the node has had: what is not durable may be from any of them. A leader may replace
+    /// entries that were durable, and until that is durable itself the old ones may come back.
     pub past: &'a [View],
 }
 
@@ -198,8 +198,8 @@ impl<'a> Exhaustive<'a> {
         Self { workload, setup, node, twice: false, sync_outcomes: false, each, counts, past: Vec::new() }
     }
 
-    /// Goes through every crash of the workload; the first that recovers to a state that is not legal, or fails an
-    /// checker.
+    /// Goes through every crash of the workload; the first that recovers to a state that is not legal, or
+    /// fails an checker.
     pub fn run(&mut self) -> Option<String> {
         let mut cluster = Cluster::new(&self.setup);
         self.past.clear();

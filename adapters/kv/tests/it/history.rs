@@ -9,7 +9,8 @@ use misrule_history::{History, Limits, Order, Verdict, print, read};
 use misrule_kv::kv;
 use misrule_world::{ClientEvent, FaultProfile, Schedule, Tail, Watch, histories};
 
-/// What 50 clients saw of the service until they had asked a thousand times; the service itself checks nothing.
+/// What 50 clients saw of the service until they had asked a thousand times; the service itself checks
+/// nothing.
 fn seen(seed: u64, faults: FaultProfile) -> History {
     let given = [("clients", "50"), ("keys", "5"), ("history", "off")];
     let mut run = kv().open(&setup(&given, "posix-min", &[])).unwrap();

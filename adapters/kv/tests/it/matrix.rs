@@ -1,5 +1,5 @@
-//! Bugs against contracts: among the crash states of the workloads is the bad one of a planted bug exactly where the
-//! contract permits it. What the table in `bugs.rs` says.
+//! Bugs against contracts: among the crash states of the workloads is the bad one of a planted bug exactly
+//! where the contract permits it. What the table in `bugs.rs` says.
 
 use crate::common::{Exhaustive, small_blocks};
 use misrule_kv::Bug;

@@ -1,5 +1,5 @@
-//! The storage engine alone, exhaustively: every crash state at every disk operation of a small workload recovers to
-//! a legal state; and so does every crash of the start that follows.
+//! The storage engine alone, exhaustively: every crash state at every disk operation of a small workload
+//! recovers to a legal state; and so does every crash of the start that follows.
 
 use crate::common::{Counts, Exhaustive, Workload, small_blocks, workload};
 use misrule_world::DiskPreset;
@@ -57,8 +57,8 @@ const OPENING: usize = HEAD + 1 + 20 + 5 + 12;
 /// An entry without its value.
 const ENTRY: usize = 11;
 
-/// Sums over the points of a step: before the first of its operations, between steps and in the step, and after each
-/// operation.
+/// Sums over the points of a step: before the first of its operations, between steps and in the step, and
+/// after each operation.
 fn sum(points: &[u32]) -> usize {
     points.iter().map(|count| *count as usize).sum()
 }
@@ -70,8 +70,8 @@ fn counted(workload: &Workload) -> (Exhaustive<'_>, Counts) {
     (all, counts)
 }
 
-/// A point where n blocks wait for a sync, below a durable name, leaves 2^n images: each block has bytes that are
-/// not zero.
+/// A point where n blocks wait for a sync, below a durable name, leaves 2^n images: each block has bytes that
+/// are not zero.
 #[test]
 fn states_of_appends_are_counted() {
     let workload = workload("append", "none");
@@ -82,7 +82,8 @@ fn states_of_appends_are_counted() {
     let waiting = |blocks: u32| 1 << blocks;
     // Each step begins with two points: a crash between steps, and one before its first operation.
     let steps = [
-        // Two election timers without any operation, and one that writes a promise, syncs it, and writes an entry.
+        // Two election timers without any operation, and one that writes a promise, syncs it, and writes an
+        // entry.
         vec![1, 1],
         vec![1, 1],
         vec![1, 1, waiting(promise), 1, waiting(noop)],
@@ -103,8 +104,8 @@ fn states_of_appends_are_counted() {
     assert_eq!((counts.points, counts.sets, counts.images), (points, expected, expected));
 }
 
-/// The step that makes a snapshot while a put waits for its sync. Sets of units are 2^n for n units; images are
-/// fewer, since content without a name is not seen.
+/// The step that makes a snapshot while a put waits for its sync. Sets of units are 2^n for n units; images
+/// are fewer, since content without a name is not seen.
 #[test]
 fn states_of_a_snapshot_are_counted() {
     let workload = workload("snapshot", "none");

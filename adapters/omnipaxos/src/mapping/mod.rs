@@ -1,7 +1,7 @@
 //! Reads steps of the implementation as actions of the model.
 //!
-//! The mapping deviates only at crash points: with every setting that has a model, each step of the protocol is
-//! an action of the model. The model ignores these steps:
+//! The mapping deviates only at crash points: with every setting that has a model, each step of the protocol
+//! is an action of the model. The model ignores these steps:
 //!
 //! | ignored | why nothing of the model can change |
 //! | --- | --- |

@@ -4,7 +4,8 @@ use misrule_omnipaxos::{Kind, omnipaxos};
 use misrule_testing::{Drive, Driver, FOLLOWED, open};
 use misrule_world::{Choice, Report, Watch};
 
-/// The crate consumes a delivered message while the world keeps it for the model, so the list in these is copied.
+/// The crate consumes a delivered message while the world keeps it for the model, so the list in these is
+/// copied.
 const WITH_LIST: [Kind; 4] = [Kind::Promise, Kind::AcceptSync, Kind::AcceptDecide, Kind::ProposalForward];
 
 #[test]

@@ -20,8 +20,8 @@ impl Shadow {
         &self.log
     }
 
-    /// Reads the log of a node. Entries that a snapshot has replaced are those that are `committed`. Logs that have
-    /// an entry of the same term at an index are the same up to there.
+    /// Reads the log of a node. Entries that a snapshot has replaced are those that are `committed`. Logs
+    /// that have an entry of the same term at an index are the same up to there.
     pub(super) fn follow(&mut self, image: &Image, committed: &Log<LogEntry>) {
         let length = image.length().saturating_sub(1) as u32;
         let term = |index: u32| match image.entry(u64::from(index)) {

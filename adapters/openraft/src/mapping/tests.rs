@@ -1,5 +1,5 @@
-//! A twin of the mapping that hides changes of membership from the model, which goes on by the first one. The library then
-//! commits by other majorities than the model knows, which the model must refuse.
+//! A twin of the mapping that hides changes of membership from the model, which goes on by the first one. The
+//! library then commits by other majorities than the model knows, which the model must refuse.
 
 use super::{Events, Steps, model};
 use crate::openraft;

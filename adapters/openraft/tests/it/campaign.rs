@@ -57,7 +57,8 @@ fn nightly_nothing_is_found_without_a_bug() {
     }
 }
 
-/// Disks that keep more than what was synced, and disks that report errors: a node gives up then, and starts again.
+/// Disks that keep more than what was synced, and disks that report errors: a node gives up then, and starts
+/// again.
 #[test]
 #[ignore = "slow"]
 fn nightly_other_disks_are_survived() {
@@ -131,8 +132,8 @@ fn nightly_the_model_refuses_nothing() {
     ];
     for given in settings {
         let setup = setup(given, "explicit-sync", &["pairs@model", "waiting@impl"]);
-        // Where operators ask for elections, only every other campaign of this length installs a snapshot: further seeds
-        // follow until all is seen.
+        // Where operators ask for elections, only every other campaign of this length installs a snapshot:
+        // further seeds follow until all is seen.
         let (mut seen, mut unseen) = (BTreeSet::new(), Vec::new());
         for seed in 1..=12 {
             let options = Options { seed, conformance: Conformance::Always, ..options("frontier", 60_000) };

@@ -67,7 +67,8 @@ const CHANGES: [&[(&str, &str)]; 4] = [
     &[("learners", "2"), ("transfer", "off")],
 ];
 
-/// Asks for other members more often than campaigns do: for nodes 1 to 3, at any node, whatever operation has that place.
+/// Asks for other members more often than campaigns do: for nodes 1 to 3, at any node, whatever operation has
+/// that place.
 const CHANGE: Also = |node, rng| Choice::Request {
     node,
     operation: 3 + rng.below(8) as u8,
@@ -75,8 +76,8 @@ const CHANGE: Also = |node, rng| Choice::Request {
     argument: rng.below(3),
 };
 
-/// Drives clusters of one kind through changes of membership. Returns in how many executions the membership was another one,
-/// and in how many a node has applied a joint one.
+/// Drives clusters of one kind through changes of membership. Returns in how many executions the membership
+/// was another one, and in how many a node has applied a joint one.
 fn follow_changes(fixed: [(&str, &str); 2], seed: u64, steps: u64) -> [u64; 2] {
     let mut sometimes = Vec::new();
     for contract in ["fifo", "reorder+loss+dup", "reorder,ordered"] {
@@ -101,8 +102,8 @@ fn follow_changes(fixed: [(&str, &str); 2], seed: u64, steps: u64) -> [u64; 2] {
 #[test]
 #[ignore = "slow"]
 fn nightly_changes_of_membership_are_followed() {
-    // Changes are rare where each write waits for a choice, and more nodes have to be heard: one seed in four sees no
-    // joint membership there, and others follow then.
+    // Changes are rare where each write waits for a choice, and more nodes have to be heard: one seed in four
+    // sees no joint membership there, and others follow then.
     for (nodes, flush, steps) in
         [("3", "now", 10_000), ("3", "late", 10_000), ("5", "now", 10_000), ("5", "late", 40_000)]
     {
@@ -147,7 +148,8 @@ fn nightly_changes_of_membership_go_on_after_crash_points() {
     }
 }
 
-/// The model takes over the state of a node that starts after a crash point. What the node commits in that step is not on its disk yet.
+/// The model takes over the state of a node that starts after a crash point. What the node commits in that
+/// step is not on its disk yet.
 #[test]
 #[ignore = "slow"]
 fn nightly_a_commit_during_a_start_may_be_lost() {
@@ -155,8 +157,9 @@ fn nightly_a_commit_during_a_start_may_be_lost() {
     assert_eq!(drive(&mut *run, 2, 40_000, Some(EITHER)), None);
 }
 
-/// The same with late flushes. A start is a deviation only where the crash has kept what was never synced: always on a disk
-/// where writes are durable at once, sometimes where a crash keeps some of them, and never on others.
+/// The same with late flushes. A start is a deviation only where the crash has kept what was never synced:
+/// always on a disk where writes are durable at once, sometimes where a crash keeps some of them, and never
+/// on others.
 #[test]
 #[ignore = "slow"]
 fn nightly_every_step_is_followed_with_late_flushes() {
@@ -230,7 +233,8 @@ fn nightly_it_goes_on_with_late_flushes() {
     }
 }
 
-/// What a bug of the storage lets out before the sync, the model refuses to let out. The kit's properties would speak first.
+/// What a bug of the storage lets out before the sync, the model refuses to let out. The kit's properties
+/// would speak first.
 #[test]
 #[ignore = "slow"]
 fn what_leaves_before_its_sync_is_refused() {
@@ -275,15 +279,16 @@ fn nightly_it_goes_on_after_a_disk_that_refuses() {
         let tally = run.about().tally;
         assert_eq!(deviations(&tally), [DISK_REFUSED]);
         assert!(tally.deviations[0].1 > 50, "{:?}", tally.deviations);
-        // Once in some 10,000 steps a disk that refuses leaves entries that the mapping cannot trace to a request.
+        // Once in some 10,000 steps a disk that refuses leaves entries that the mapping cannot trace to a
+        // request.
         let unmapped = tally.events.count(Outcome::Unmapped);
         assert!(unmapped <= 2, "{unmapped} unmapped events");
         assert_eq!(tally.steps_followed - tally.steps_walked, tally.deviations[0].1 + unmapped);
     }
 }
 
-/// A disk that says it has synced and has not is what no protocol survives: the model must say so, or a checker that
-/// looks at the same step.
+/// A disk that says it has synced and has not is what no protocol survives: the model must say so, or a
+/// checker that looks at the same step.
 #[test]
 #[ignore = "slow"]
 fn a_disk_that_lies_is_noticed() {

@@ -176,7 +176,8 @@ impl Steps {
         match seen.input {
             Some(Input::Message { from, message }) => {
                 map_message((*from, me), message, before, view, &mut self.spare, out);
-                // A snapshot that the node has asked for brings its configuration, even if the log has that entry.
+                // A snapshot that the node has asked for brings its configuration, even if the log has that
+                // entry.
                 let index = message.get_snapshot().get_metadata().index;
                 if self.membership
                     && before.wants_snapshot
@@ -443,7 +444,8 @@ impl Mapping<Raft> for Steps {
         }
     }
 
-    /// The model has checked what was sent, so that only the variables of the step's node are left to compare.
+    /// The model has checked what was sent, so that only the variables of the step's node are left to
+    /// compare.
     fn compare(&self, seen: &Seen<'_, Raft>, state: &State, full: bool) -> Option<String> {
         let node = seen.node?;
         let view = &seen.views[usize::from(node)].state;

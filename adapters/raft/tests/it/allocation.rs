@@ -21,7 +21,7 @@ fn following_allocates_next_to_nothing() {
     let watched = count(Watch { keys: true, conformance: false, ..FOLLOWED });
     let followed = count(Watch { keys: true, ..FOLLOWED });
     assert!(followed - watched < STEPS / 1_000, "comparing allocates: {watched} and {followed}");
-    // The crate allocates. What is added is a copy of each delivered message, since the world keeps the input for the
-    // model while the crate consumes it; `models/tests/it/raft_allocation.rs` has the model alone.
+    // The crate allocates. What is added is a copy of each delivered message, since the world keeps the input
+    // for the model while the crate consumes it; `models/tests/it/raft_allocation.rs` has the model alone.
     assert!(watched - plain < STEPS / 5, "{plain} and {watched}");
 }

@@ -106,8 +106,8 @@ fn nightly_changes_of_membership_are_followed() {
     }
 }
 
-/// Where the disk is synced later in all cases, a node that votes alone leads, and tells learners so, before its vote is on
-/// its disk. The model does not let it.
+/// Where the disk is synced later in all cases, a node that votes alone leads, and tells learners so, before
+/// its vote is on its disk. The model does not let it.
 #[test]
 #[ignore = "slow"]
 fn a_node_that_votes_alone_leads_too_early() {
@@ -128,8 +128,8 @@ fn finds_nothing_but(property: &str, given: &[(&str, &str)], contract: &str, exe
     assert!(found > 0);
 }
 
-/// The model goes on behind crash points and disks that refuse, which are deviations. That includes a disk that refuses
-/// the vote of a lone voter, which the crate has made the leader by then.
+/// The model goes on behind crash points and disks that refuse, which are deviations. That includes a disk
+/// that refuses the vote of a lone voter, which the crate has made the leader by then.
 #[test]
 #[ignore = "slow"]
 fn nightly_changes_of_membership_go_on_after_faults_of_disks() {
@@ -208,8 +208,8 @@ fn nightly_it_goes_on_after_a_disk_that_refuses() {
     }
 }
 
-/// A lease of the crate lasts for longer than others wait for the leader, even where clocks agree. The steps are those of the
-/// model: it is the property that does not hold.
+/// A lease of the crate lasts for longer than others wait for the leader, even where clocks agree. The steps
+/// are those of the model: it is the property that does not hold.
 #[test]
 #[ignore = "slow"]
 fn a_read_by_lease_is_stale() {
@@ -299,7 +299,8 @@ fn the_same_steps_are_followed_twice_alike() {
     assert_eq!(tally(), tally());
 }
 
-/// Where the disk is synced later even in cases in which the crate then panics, the model follows up to there.
+/// Where the disk is synced later even in cases in which the crate then panics, the model follows up to
+/// there.
 #[test]
 #[ignore = "slow"]
 fn always_later_is_followed_up_to_the_panics_of_the_crate() {

@@ -137,7 +137,8 @@ fn nightly_known_panics_of_the_crate_are_found() {
     }
 }
 
-/// A leader that was made a learner goes on, and where one other node votes it answers reads without asking it.
+/// A leader that was made a learner goes on, and where one other node votes it answers reads without asking
+/// it.
 #[test]
 #[ignore = "slow"]
 fn a_leader_that_votes_no_more_reads_what_is_stale() {

@@ -122,7 +122,8 @@ impl Node {
             {
                 (Answer::Refused, None)
             }
-            // These releases refuse a savepoint after a persistent one in the same transaction. 4.3.0 fixed that.
+            // These releases refuse a savepoint after a persistent one in the same transaction. 4.3.0 fixed
+            // that.
             #[cfg(feature = "until-4-2")]
             Err(Error::InvalidSavepoint) => (Answer::Refused, None),
             Err(error) => (Answer::Stopped, Some(trouble(&error))),

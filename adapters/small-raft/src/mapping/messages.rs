@@ -3,8 +3,9 @@
 use crate::message::{BATCH, Entry, Message, Payload};
 use misrule_models::raft::{self as model, Change, LogEntry};
 
-/// Commands get odd numbers, which the model never reads as changes of members. An entry names all members, so its change
-/// adds those and removes everyone else; the model applies it only if exactly one voter differs.
+/// Commands get odd numbers, which the model never reads as changes of members. An entry names all members,
+/// so its change adds those and removes everyone else; the model applies it only if exactly one voter
+/// differs.
 pub(super) fn to_entry(entry: Entry) -> LogEntry {
     let value = match entry.payload {
         Payload::Nothing => 0,

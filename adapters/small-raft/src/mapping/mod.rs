@@ -1,15 +1,16 @@
 //! Reads the steps of a server as actions of the [Raft model](misrule_models::raft).
 //!
-//! A step becomes, in this order: its input, what the server decided because of it, and its messages. The model checks a
-//! message that waits for a sync when the server queues it.
+//! A step becomes, in this order: its input, what the server decided because of it, and its messages. The
+//! model checks a message that waits for a sync when the server queues it.
 //!
 //! The server and the model differ in three ways:
 //!
-//! - Every `Appended` carries a round of heartbeats. While a read waits for that round, it is also a `HeartbeatReply`.
-//! - A leader counts acknowledgments from non-members, and the model drops them. The mapping delivers the newest one again
-//!   when its sender joins, as if the network had delayed it.
-//! - A crash may keep any prefix of the unsynced records, and the model's disk keeps none. Such a restart is the deviation
-//!   [`KEPT_UNSYNCED`]. It does not excuse a vote that nobody has asked for.
+//! - Every `Appended` carries a round of heartbeats. While a read waits for that round, it is also a
+//!   `HeartbeatReply`.
+//! - A leader counts acknowledgments from non-members, and the model drops them. The mapping delivers the
+//!   newest one again when its sender joins, as if the network had delayed it.
+//! - A crash may keep any prefix of the unsynced records, and the model's disk keeps none. Such a restart is
+//!   the deviation [`KEPT_UNSYNCED`]. It does not excuse a vote that nobody has asked for.
 
 mod messages;
 
@@ -58,8 +59,8 @@ struct Known {
     confirmed: [u32; NODES_MAX],
     /// The highest term in which each peer has asked for its vote, even in a step that was cut short.
     asked: [u32; NODES_MAX],
-    /// Candidate and term of an unasked vote that it has started with. It is kept because nothing is compared at a
-    /// start after a crash point.
+    /// Candidate and term of an unasked vote that it has started with. It is kept because nothing is compared
+    /// at a start after a crash point.
     invented: Option<(NodeId, u32)>,
 }
 

@@ -87,7 +87,8 @@ fn nightly_a_member_of_etcd_rejoins_despite_faults() {
     let replay = after_removal(&folder);
     let loss = |operation| format!("crash 3 keep=none at={operation}; {WAIT}");
 
-    // A power loss at each disk operation of `start.sh`. The reply of n1 marks the end of the wait in the log.
+    // A power loss at each disk operation of `start.sh`. The reply of n1 marks the end of the wait in the
+    // log.
     let mut has_retried_add = false;
     let after_script = (1..30).find(|&operation| {
         let log = replay(&format!("{}; request 1 get k0 client=1; timer 1 replies", loss(operation)));

@@ -137,9 +137,12 @@ def ask():
     peer = socket.create_connection(('n2', 80))
     peer.send(b'GET /0\\r\\n\\r\\n')
     return peer.recv(4)
-for act in (ask, lambda: open(real).read(), lambda: open(real, 'w'), lambda: os.unlink(real), lambda: os.rename('0', real),
-        lambda: open('/proc/self/root' + real, 'w'), lambda: os.fchmod(os.open(real, 0), 0), lambda: os.kill({}, 0),
-        lambda: socket.create_connection(('127.0.0.1', {})), lambda: socket.socket(socket.AF_UNIX).connect('{}')):
+for act in (ask, lambda: open(real).read(), lambda: open(real, 'w'), lambda: os.unlink(real), lambda: \
+         os.rename('0', real),
+        lambda: open('/proc/self/root' + real, 'w'), lambda: os.fchmod(os.open(real, 0), 0), lambda: \
+         os.kill({}, 0),
+        lambda: socket.create_connection(('127.0.0.1', {})), lambda: \
+         socket.socket(socket.AF_UNIX).connect('{}')):
     try: print(act())
     except OSError: print('no')",
         real.display(),
@@ -208,7 +211,8 @@ fn the_writes_of_a_recovery_do_not_overlap() {
     let program = "import json, sys, time
 for line in sys.stdin:
     time.sleep(1)
-    print(json.dumps(dict(type='generate_ok', id=int(time.monotonic()), in_reply_to=json.loads(line)['msg_id'])), flush=True)";
+    print(json.dumps(dict(type='generate_ok', id=int(time.monotonic()), \
+        in_reply_to=json.loads(line)['msg_id'])), flush=True)";
     let store = Store::new("syncs").with("nodes", &3).with("workload", &"unique-ids").running(program);
     let client = format!("{} run.py", store.python);
     let store = store.with("requests", &"{}").with("client", &client);
@@ -230,7 +234,8 @@ fn servers_that_start_together_read_different_times() {
 #[test]
 #[ignore = "slow"]
 fn a_jump_moves_only_the_time_of_day() {
-    let program = "import time\nbefore = time.time(), time.monotonic()\ntime.sleep(2)\nprint(round(time.time() - before[0]), round(time.monotonic() - before[1]))";
+    let program = "import time\nbefore = time.time(), time.monotonic()\ntime.sleep(2)\n\
+        print(round(time.time() - before[0]), round(time.monotonic() - before[1]))";
     let store = Store::new("syncs").with("jumps", &60).running(program);
     assert_eq!(store.printed("request 1 run; request 1 clock-back 60; timer 1 3s"), ["-58 2"]);
 }
@@ -277,7 +282,8 @@ fn a_template_that_would_give_false_failures_is_an_error() {
 #[test]
 #[ignore = "slow"]
 fn nightly_a_full_disk_and_an_endless_loop_leave_the_execution_undecided() {
-    let fills = "import time\nfor name in range(10, 50):\n  open(str(name), 'wb').write(b'x' * (4 << 20))\n  time.sleep(.05)";
+    let fills = "import time\nfor name in range(10, 50):\n  open(str(name), 'wb').write(b'x' * (4 << \
+        20))\n  time.sleep(.05)";
     for program in [fills, "while True: pass"] {
         let steps = "request 1 run; timer 1 3s; timer 1 3s; recover 1";
         assert_eq!(Store::new("syncs").running(program).verdict(steps), "unknown", "{program}");
@@ -358,7 +364,8 @@ fn a_wrong_setting_has_its_line_if_it_is_from_the_file() {
 fn reports_have_words_for_stalls_pauses_and_replies() {
     let store = Store::new("syncs").with("never", &json!({ "eight": "stored 8" }));
     let steps = format!(
-        "draw 1 stall 5; {PUT}; timer 1 replies; request 1 get k0 client=1; clog 1->1; request 1 put k0=8 client=1"
+        "draw 1 stall 5; {PUT}; timer 1 replies; request 1 get k0 client=1; clog 1->1; request 1 put k0=8 \
+         client=1"
     );
     let shown = text(&store.on_steps("show --trust", &steps).stdout);
     assert!(shown.contains("c1#2 is answered 7"), "{shown}");
@@ -373,7 +380,8 @@ fn reports_have_words_for_stalls_pauses_and_replies() {
 #[ignore = "slow"]
 fn lines_of_the_log_are_events_of_a_specification() {
     let store = Store::new("syncs").with("events", &json!({ "Store": r"stored (\d+)" }));
-    let module = "---- MODULE Grows ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 0\nStore(n, v) == n = 1 /\\ v > x /\\ x' = v\nNext == \\E v \\in 1..9 : Store(1, v)\n====\n";
+    let module = "---- MODULE Grows ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 0\n\
+        Store(n, v) == n = 1 /\\ v > x /\\ x' = v\nNext == \\E v \\in 1..9 : Store(1, v)\n====\n";
     fs::write(store.folder.path().join("Grows.tla"), module).unwrap();
     fs::write(store.folder.path().join("Grows.cfg"), "INIT Init\nNEXT Next\n").unwrap();
     for (value, code) in [(8, 0), (6, 1)] {

@@ -1,4 +1,5 @@
-//! A small random driver: choices that the enabled choices offers, weights that suit most protocols, a ladder of lengths.
+//! A small random driver: choices that the enabled choices offers, weights that suit most protocols, a ladder
+//! of lengths.
 
 #![allow(dead_code, reason = "each test binary uses a part")]
 #![allow(clippy::unwrap_used, reason = "a module of tests")]

@@ -92,8 +92,8 @@ fn random_finds_planted_bugs_without_the_model() {
     }
 }
 
-/// Whatever happened before: once nodes run and links deliver, every transaction ends. Timers are set as long as
-/// one is open, so that nothing left to choose means that all have ended.
+/// Whatever happened before: once nodes run and links deliver, every transaction ends. Timers are set as long
+/// as one is open, so that nothing left to choose means that all have ended.
 #[test]
 #[ignore = "slow"]
 fn everything_ends() {

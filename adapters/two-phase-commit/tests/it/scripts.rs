@@ -137,8 +137,8 @@ fn a_transaction_ends_in_spite_of_faults() {
     }
 }
 
-/// The keys of a fixed schedule are the same on every machine and in every build: a change here makes archives
-/// of older builds useless.
+/// The keys of a fixed schedule are the same on every machine and in every build: a change here makes
+/// archives of older builds useless.
 #[test]
 fn keys_are_stable() {
     let expected: [(&str, u64); 13] = [

@@ -1,5 +1,5 @@
-//! The service of `adapters/tokio-kv` under turmoil: docs/evidence/benchmarks.md. It looks for one bug until it finds it. A step is a request that
-//! was answered.
+//! The service of `adapters/tokio-kv` under turmoil: docs/evidence/benchmarks.md. It looks for one bug until
+//! it finds it. A step is a request that was answered.
 //!
 //! ```sh
 //! cargo run --release --bin tokio-kv -- acknowledges-early 1   # the bug, and the seed

@@ -68,16 +68,16 @@ pub trait Replicated: System {
     /// Describes a message for the kit's lenses and checkers.
     fn facts(&self, message: &Self::Message) -> Facts;
 
-    /// The node's state machine. Nodes that have applied the same entries must show the same one, whether they
-    /// got there by the log, a snapshot or a restart. Return `None` while it is between two states.
+    /// The node's state machine. Nodes that have applied the same entries must show the same one, whether
+    /// they got there by the log, a snapshot or a restart. Return `None` while it is between two states.
     ///
     /// The kit calls this after each step of the node, so keep the result in the view if hashing is slow.
     fn applied_state(&self, _view: &Self::View) -> Option<Applied> {
         None
     }
 
-    /// The state in the node's latest snapshot, in the same form as [`applied_state`](Self::applied_state). With it, a wrong
-    /// snapshot fails when it is stored, and not only once a node loads it.
+    /// The state in the node's latest snapshot, in the same form as [`applied_state`](Self::applied_state).
+    /// With it, a wrong snapshot fails when it is stored, and not only once a node loads it.
     fn stored_snapshot(&self, _view: &Self::View) -> Option<Applied> {
         None
     }

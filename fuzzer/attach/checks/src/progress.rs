@@ -25,8 +25,8 @@ pub(crate) struct Progress {
     /// clients, it is one more than the length of the log that first committed something new, because only
     /// then is it known which log survives.
     wanted: Option<u64>,
-    /// The length of the longest log when the recovery began, and then when its first new call was made. That call
-    /// commits only after these, and retries of older calls may have added many.
+    /// The length of the longest log when the recovery began, and then when its first new call was made. That
+    /// call commits only after these, and retries of older calls may have added many.
     backlog: u64,
 }
 

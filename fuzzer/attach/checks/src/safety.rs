@@ -109,8 +109,8 @@ impl Safety {
         self.committed.len() as u64
     }
 
-    /// Index and hash of the last entry that no leader can take from the node: it is on the node's disk, and was
-    /// committed no later than in the term on that disk.
+    /// Index and hash of the last entry that no leader can take from the node: it is on the node's disk, and
+    /// was committed no later than in the term on that disk.
     pub(crate) fn last_final(&self, node: &Node) -> Option<(u64, u64)> {
         let disk = &node.replica.durable;
         (1..=disk.length.min(self.commit())).rev().find_map(|index| {

@@ -151,7 +151,8 @@ fn a_new_leader_has_what_is_committed() {
     assert_eq!(checked.shows(2, leader(&[1], 0, 3)), Some("leader-has-committed"));
 }
 
-/// Figure 8 of the paper: an entry of an old term is on a majority, and a node with a newer one can still win.
+/// Figure 8 of the paper: an entry of an old term is on a majority, and a node with a newer one can still
+/// win.
 #[test]
 fn nobody_can_win_an_election_who_lacks_what_is_committed() {
     let nodes = [follower(&[1, 2], 0), follower(&[1, 2], 0), follower(&[1, 3], 0)];

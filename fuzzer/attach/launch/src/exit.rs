@@ -5,7 +5,8 @@ use misrule_world::goals::Line;
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
-/// Runtimes print the reason either before the stack or after it, so a long log keeps this many lines of each end.
+/// Runtimes print the reason either before the stack or after it, so a long log keeps this many lines of each
+/// end.
 const END_LINES: usize = 15;
 const LINE_CHARS: usize = 300;
 /// Words that mark the line with the reason, the most reliable first.

@@ -13,7 +13,8 @@ pub struct Lines {
 }
 
 impl Lines {
-    /// Calls `each` for the lines that the new part of the log completes. A line without its `\n` was too long.
+    /// Calls `each` for the lines that the new part of the log completes. A line without its `\n` was too
+    /// long.
     pub fn read(&mut self, log: &[u8], mut each: impl FnMut(&[u8])) {
         for part in log.split_inclusive(|byte| *byte == b'\n') {
             self.open.extend(part.iter().take(LINE_MAX - self.open.len()));

@@ -16,7 +16,8 @@ const DEFAULT_ENV: [(&str, &str); 7] = [
     ("PYTHONHASHSEED", "0"),
     ("PERL_HASH_SEED", "0"),
     ("PERL_PERTURB_KEYS", "0"),
-    // A thread for each core makes steps slow. With one alone, Go's handlers wait for a timer while it reads its input.
+    // A thread for each core makes steps slow. With one alone, Go's handlers wait for a timer while it reads
+    // its input.
     ("GOMAXPROCS", "2"),
     ("TOKIO_WORKER_THREADS", "2"),
     // In real time, nothing shows what io_uring waits for.
@@ -67,7 +68,8 @@ impl Program {
         let shim = if is_shim(&place) { Some(1) } else { of_script.filter(is_shim).map(|_| 0) };
         let whole = |(at, word): (usize, String)| {
             let path = Path::new(&word);
-            // A folder that is named without a slash is no file that the program reads, but perhaps a subcommand.
+            // A folder that is named without a slash is no file that the program reads, but perhaps a
+            // subcommand.
             let is_path = word.contains('/') || at > 0 && (path.is_file() || word == ".");
             match std::path::absolute(path) {
                 Ok(path) if is_path && path.exists() && !is_own(&word) => path.to_string_lossy().into_owned(),

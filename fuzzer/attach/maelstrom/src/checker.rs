@@ -43,7 +43,8 @@ pub(crate) struct WorkloadChecker {
     driver: RefCell<Option<RecoveryDriver>>,
     /// Whether clients hold back beyond [`BACKLOG_MAX`].
     limits_backlog: bool,
-    /// Executions in which the workload's checker has given up, and those in which misrule has stopped watching a node.
+    /// Executions in which the workload's checker has given up, and those in which misrule has stopped
+    /// watching a node.
     undecided: ExecutionCounter,
     unwatched: ExecutionCounter,
 }

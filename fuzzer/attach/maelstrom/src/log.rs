@@ -40,8 +40,8 @@ impl Reader {
         result
     }
 
-    /// Reads the rest of the log of a killed node. If a timer of its own has done something since its last step, the node's
-    /// files may be ahead of the specification.
+    /// Reads the rest of the log of a killed node. If a timer of its own has done something since its last
+    /// step, the node's files may be ahead of the specification.
     pub(crate) fn end(&mut self, log: &[u8]) {
         let mut has_acted = false;
         self.lines.read(&[log, b"\n"].concat(), |line| has_acted |= json_of(line).is_some());

@@ -15,7 +15,8 @@ pub(crate) struct Observation {
 }
 
 impl Observation {
-    /// Reads a line of a log, with its `\n`. `None` for an ordinary line; an error says what is wrong with it.
+    /// Reads a line of a log, with its `\n`. `None` for an ordinary line; an error says what is wrong with
+    /// it.
     pub(crate) fn parse(line: &[u8]) -> Option<Result<Self, String>> {
         let json = json_of(line)?;
         if !json.ends_with(b"\n") {
@@ -58,7 +59,8 @@ pub(crate) fn datum(value: &Value) -> Datum {
     }
 }
 
-/// A message's body, with its `type` as `tag`. The world knows only a hash of the type, which two types may share.
+/// A message's body, with its `type` as `tag`. The world knows only a hash of the type, which two types may
+/// share.
 pub(crate) fn message(body: &Value) -> Datum {
     let Datum::Record(mut fields) = datum(body) else { return datum(body) };
     for (name, _) in fields.iter_mut().filter(|(name, _)| name == "tag") {

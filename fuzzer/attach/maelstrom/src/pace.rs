@@ -49,11 +49,12 @@ impl Pace {
         }
     }
 
-    /// Up to when the step `wait` may let time pass. `oldest` is when the oldest message in flight was sent, and `active` when a
-    /// timer last made a node write something.
+    /// Up to when the step `wait` may let time pass. `oldest` is when the oldest message in flight was sent,
+    /// and `active` when a timer last made a node write something.
     ///
-    /// Without a limit on delays, timers that make nodes write often may overtake a message any number of times. A silence that
-    /// is longer than `wait` may not, so a lone timeout does not fire merely because the schedule holds a message back.
+    /// Without a limit on delays, timers that make nodes write often may overtake a message any number of
+    /// times. A silence that is longer than `wait` may not, so a lone timeout does not fire merely because
+    /// the schedule holds a message back.
     pub(crate) fn horizon(&self, now: Duration, oldest: Option<Duration>, active: Duration) -> Duration {
         match (oldest, self.delay) {
             (None, _) => now + JUMP_MAX.max(self.wait),

@@ -1,5 +1,5 @@
-//! Other Unix systems have no `/proc` that shows when a process is idle. Guessing from a quiet pipe would blame slow nodes
-//! for missing replies, so targets refuse to open there.
+//! Other Unix systems have no `/proc` that shows when a process is idle. Guessing from a quiet pipe would
+//! blame slow nodes for missing replies, so targets refuse to open there.
 
 use misrule_world::SetupError;
 use rustix::process::Pid;

@@ -90,7 +90,8 @@ pub(crate) struct Execution {
     pub(crate) is_unwatched: bool,
     /// Whether a disk has outgrown the simulator. The world takes no choice after that.
     pub(crate) is_full: bool,
-    /// Whether a read has returned a well-formed value. After that, a malformed one is the server's fault, not the client's.
+    /// Whether a read has returned a well-formed value. After that, a malformed one is the server's fault,
+    /// not the client's.
     pub(crate) has_read: bool,
     pub(crate) has_had_fault: bool,
     pub(crate) inexact: Option<Inexact>,

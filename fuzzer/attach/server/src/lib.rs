@@ -1,7 +1,8 @@
 //! The target `server`: unmodified binaries, on the sockets and files of a simulated kernel.
 //!
-//! A node is a machine with the server's processes, a client, and now and then an operator's command. A timer's step lets time
-//! pass for all nodes, and the [`System`](misrule_world::System) delivers their packets meanwhile as inner choices.
+//! A node is a machine with the server's processes, a client, and now and then an operator's command. A
+//! timer's step lets time pass for all nodes, and the [`System`](misrule_world::System) delivers their
+//! packets meanwhile as inner choices.
 //!
 //! Internal to misrule; users reach it through `misrule-process`.
 

@@ -42,7 +42,8 @@ const FIXED_ENV: [(&str, &str); 6] = [
 const TAIL: (usize, Duration) = (2_000, Duration::from_millis(100));
 /// Roughly how much of a log an error quotes. Errors are cut at 2,000 characters.
 const END_BYTES: usize = 800;
-/// Each pause of a spinning thread costs as much CPU time as it simulates, so one endless loop would take minutes.
+/// Each pause of a spinning thread costs as much CPU time as it simulates, so one endless loop would take
+/// minutes.
 const SPINS_MAX: u32 = 500;
 
 pub(crate) struct Running {

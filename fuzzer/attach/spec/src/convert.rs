@@ -138,7 +138,8 @@ mod tests {
         Converter::new(Rc::new(Spec::load(&sources.unwrap()).unwrap()))
     }
 
-    /// Few different values, so that two in a row have much in common. Records repeat names, and have many shapes.
+    /// Few different values, so that two in a row have much in common. Records repeat names, and have many
+    /// shapes.
     fn draw(rng: &mut Rng, depth: u32) -> Datum {
         let parts = |rng: &mut Rng| (0..rng.below(5)).map(|_| draw(rng, depth - 1)).collect::<Vec<_>>();
         match rng.below(if depth == 0 { 2 } else { 8 }) {

@@ -1,8 +1,8 @@
 //! Checks any target against a TLA+ specification.
 //!
 //! [`attach()`] puts a follower into each world of a target. The world shows it the steps of nodes as
-//! [`Datum`](misrule_world::observe::Datum)s, which become the record `s` that the mapping's `Step` and `Agrees` read. A
-//! [`Probe`] only collects those records. A [`Trace`] reads them from JSON lines.
+//! [`Datum`](misrule_world::observe::Datum)s, which become the record `s` that the mapping's `Step` and
+//! `Agrees` read. A [`Probe`] only collects those records. A [`Trace`] reads them from JSON lines.
 
 mod attach;
 mod convert;

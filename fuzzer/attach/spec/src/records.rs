@@ -70,7 +70,8 @@ struct Parts {
 }
 
 impl Records {
-    /// Unless `every_field` is asked for, records lack the fields whose names are nowhere in the user's files.
+    /// Unless `every_field` is asked for, records lack the fields whose names are nowhere in the user's
+    /// files.
     pub(crate) fn new(spec: Rc<Spec>, every_field: bool) -> Self {
         let is_read = |(field, name): &(Field, &str)| match field {
             // The follower reads these itself.

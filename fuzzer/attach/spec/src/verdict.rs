@@ -7,7 +7,8 @@ use misrule_world::observe::{INVARIANT, REFUSAL, SPECIFICATION, Step, error};
 /// Characters of a step's record that an error shows.
 const SHOWN_MAX: usize = 600;
 
-/// The violation that a follower's stop stands for; `None` if it is inconclusive. Only names enter its fingerprint.
+/// The violation that a follower's stop stands for; `None` if it is inconclusive. Only names enter its
+/// fingerprint.
 pub fn violation(stop: &Stop) -> Option<Violation> {
     match stop {
         Stop::Refused(refusal) => {

@@ -151,7 +151,8 @@ pub trait Workload {
         None
     }
 
-    /// Faults have stopped: from now on nodes must come to agree, and [`Entry::converges`] asks for final reads.
+    /// Faults have stopped: from now on nodes must come to agree, and [`Entry::converges`] asks for final
+    /// reads.
     fn begin_recovery(&mut self) {}
 
     /// Describes the data that all nodes must have in the end, but that this node has not shown yet.

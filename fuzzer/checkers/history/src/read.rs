@@ -152,8 +152,8 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
 /// Reads a history. Skips blank lines, and lines that begin with `#` or `//`.
 ///
 /// # Errors
-/// The first error, with its position: invalid JSON, a field that is missing, unknown or of the wrong type, a response
-/// without an invocation or to another one, or an invocation by a client that is still waiting.
+/// The first error, with its position: invalid JSON, a field that is missing, unknown or of the wrong type, a
+/// response without an invocation or to another one, or an invocation by a client that is still waiting.
 pub fn read(text: &str) -> Result<History, ReadError> {
     if text.len() > BYTES_MAX {
         let text = format!("expected at most {BYTES_MAX} bytes, found {}", text.len());
@@ -221,8 +221,8 @@ fn event(history: &mut History, line: &Line<'_>) -> Result<(), ReadError> {
     history.complete(process, outcome).map(|_| ()).map_err(|error| at("process", error.to_string()))
 }
 
-/// The column of a field's value in a line of a text that [`read`] accepts; 1 where the field is missing. For errors
-/// that a specification finds later ([`Misfit`](crate::Misfit)).
+/// The column of a field's value in a line of a text that [`read`] accepts; 1 where the field is missing. For
+/// errors that a specification finds later ([`Misfit`](crate::Misfit)).
 pub fn column(text: &str, line: u64, field: &str) -> usize {
     let number = usize::try_from(line).unwrap_or(usize::MAX);
     let text = lines(text).nth(number.saturating_sub(1));

@@ -1,7 +1,8 @@
 //! One sort for all types of items.
 //!
 //! The standard library compiles a whole sort for each type of item and each closure. This crate and the
-//! engine sort in many places, and every user compiles both. So those places share the sort of `[(u64, u64)]`.
+//! engine sort in many places, and every user compiles both. So those places share the sort of
+//! `[(u64, u64)]`.
 
 /// Sorts by a number, smallest first. Items with equal numbers keep their order.
 pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> u64) {

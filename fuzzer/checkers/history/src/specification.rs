@@ -81,7 +81,8 @@ pub trait Specification {
         false
     }
 
-    /// The state after these calls, which are possible in this order. Override it if a step copies a large state.
+    /// The state after these calls, which are possible in this order. Override it if a step copies a large
+    /// state.
     fn after(&self, calls: &[&Self::Call]) -> Self::State {
         calls.iter().fold(self.init(), |state, call| self.step(&state, call).unwrap_or(state))
     }

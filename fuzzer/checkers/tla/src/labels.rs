@@ -51,9 +51,11 @@ pub(crate) struct Mentions {
     pub temporal: bool,
     /// Whether it asks `TLCGet`, or draws at random.
     pub beyond_state: bool,
-    /// Whether it uses `TLCGet` or `TLCSet`, or writes a file. It is then no constant, even without a variable.
+    /// Whether it uses `TLCGet` or `TLCSet`, or writes a file. It is then no constant, even without a
+    /// variable.
     pub registers: bool,
-    /// Whether it needs the states to be visited one by one, for a register, a count of the search, or an effect.
+    /// Whether it needs the states to be visited one by one, for a register, a count of the search, or an
+    /// effect.
     pub order: bool,
 }
 
@@ -120,8 +122,9 @@ impl Analysis {
     }
 }
 
-/// Finds actions: the definitions with primes that are alternatives of the next-state relation or of another action, and
-/// those that a mapping calls in other modules. One that only chooses among others is not an action itself.
+/// Finds actions: the definitions with primes that are alternatives of the next-state relation or of another
+/// action, and those that a mapping calls in other modules. One that only chooses among others is not an
+/// action itself.
 struct Finder<'a> {
     program: &'a Program,
     analysis: &'a Analysis,
@@ -238,8 +241,8 @@ fn behind_aliases<'a>(program: &'a Program, next: &'a Node) -> &'a Node {
     std::iter::successors(Some(next), inner).take(100).last().unwrap_or(next)
 }
 
-/// Labels the definitions that are actions, and then the deviations. `next` are the candidates for the next-state relation:
-/// the first that has actions counts.
+/// Labels the definitions that are actions, and then the deviations. `next` are the candidates for the
+/// next-state relation: the first that has actions counts.
 pub(crate) fn assign<'a>(
     program: &mut Program,
     analysis: &Analysis,

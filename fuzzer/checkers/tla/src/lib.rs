@@ -1,7 +1,8 @@
-//! TLA+ without Java: a front end, and an evaluator with TLC's semantics. Its only I/O is through [`Outside`].
+//! TLA+ without Java: a front end, and an evaluator with TLC's semantics. Its only I/O is through
+//! [`Outside`].
 //!
-//! [`Sources::gather`] collects the files, and [`Spec::load`] resolves their names. [`Spec::explore`] then visits all
-//! states, as TLC does. A [`Follower`] checks the steps of one execution.
+//! [`Sources::gather`] collects the files, and [`Spec::load`] resolves their names. [`Spec::explore`] then
+//! visits all states, as TLC does. A [`Follower`] checks the steps of one execution.
 
 #![expect(clippy::unnecessary_box_returns, reason = "problems are boxed so that results stay small")]
 

@@ -24,8 +24,9 @@ const LINE_EVERY: Duration = Duration::from_secs(5);
 
 /// Shows which storage guarantees a bug depends on
 ///
-/// Runs the same requests and crashes on several disk models, from the strongest guarantees to the weakest. For each failure
-/// and disk, it prints the share of executions that fail, with a 95 % Wilson interval. Exits with 1 if anything failed.
+/// Runs the same requests and crashes on several disk models, from the strongest guarantees to the weakest.
+/// For each failure and disk, it prints the share of executions that fail, with a 95 % Wilson interval. Exits
+/// with 1 if anything failed.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule audit kv --set bug=no-dir-sync\n  \
                   misrule audit kv --executions 20000 --steps 300 --faults heavy --json\n  \

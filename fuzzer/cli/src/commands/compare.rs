@@ -19,9 +19,9 @@ use std::path::{Path, PathBuf};
 
 /// Shows where two traces diverge
 ///
-/// Prints the first step that differs, field by field, then the rest of both traces side by side. `--set` and `--contract`
-/// apply to the second trace. To see what a fix changes, compare with the `trace.jsonl` that was saved with the failure. To
-/// find the disks on which a failure occurs, use `audit`.
+/// Prints the first step that differs, field by field, then the rest of both traces side by side. `--set` and
+/// `--contract` apply to the second trace. To see what a fix changes, compare with the `trace.jsonl` that was
+/// saved with the failure. To find the disks on which a failure occurs, use `audit`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule compare fails.schedule passes.schedule\n  \
                   misrule compare found.schedule --set bug=none\n  \

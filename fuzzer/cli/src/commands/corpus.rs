@@ -20,8 +20,9 @@ const LOSSES_SHOWN: usize = 10;
 
 /// Measures and minimizes a coverage corpus, which `fuzz --corpus` makes
 ///
-/// Both commands execute every schedule with the settings, contract and lenses that it was found with, and repair those that no
-/// longer fit. A file that cannot be used is named and left alone, and the exit code is 65 then.
+/// Both commands execute every schedule with the settings, contract and lenses that it was found with, and
+/// repair those that no longer fit. A file that cannot be used is named and left alone, and the exit code is
+/// 65 then.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule corpus coverage seeds/raft\n  misrule corpus minimize seeds/raft"
@@ -35,7 +36,8 @@ pub(super) struct Arguments {
 enum Command {
     /// Shows the coverage of the schedules, and the coverage that they have lost since they were written
     Coverage(Flags),
-    /// Keeps few and short schedules with the same coverage, rewrites them for this build, and removes the others
+    /// Keeps few and short schedules with the same coverage, rewrites them for this build, and removes the
+    /// others
     ///
     /// With --lens, it drops the coverage of other lenses. It leaves alone links, failing or unreadable
     /// files, and files with an `expect` line or your comments. Files with other settings or contracts are

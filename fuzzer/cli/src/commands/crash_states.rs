@@ -21,10 +21,12 @@ use std::time::Duration;
 /// The time between two progress lines.
 const LINE_EVERY: Duration = Duration::from_secs(5);
 
-/// Crashes a short workload at every disk operation, and restarts from every disk state that the crash can leave
+/// Crashes a short workload at every disk operation, and restarts from every disk state that the crash can
+/// leave
 ///
-/// The workload is a schedule that passes. After each restart the rest of it runs and the target's checkers look for
-/// failures. Exits with 0 if every state recovered, 1 if a checker failed, 2 if there were too many states to try all.
+/// The workload is a schedule that passes. After each restart the rest of it runs and the target's checkers
+/// look for failures. Exits with 0 if every state recovered, 1 if a checker failed, 2 if there were too many
+/// states to try all.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule crash-states kv --schedule put-put.schedule --contract posix-min\n  \

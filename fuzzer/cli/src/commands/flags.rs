@@ -18,7 +18,8 @@ pub(crate) const HEADINGS: [&str; 6] = [TARGET, BUDGET, SEARCH, SPECIFICATION, W
 /// The flags that name a TLA+ specification.
 #[derive(Debug, Args)]
 pub(crate) struct SpecFlags {
-    /// Check executions against this TLA+ module, which maps steps to your specification; overrides a schedule's own
+    /// Check executions against this TLA+ module, which maps steps to your specification; overrides a
+    /// schedule's own
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = SPECIFICATION)]
     spec: Option<String>,
     /// TLC configuration for --spec [default: the module with the ending `.cfg`]

@@ -24,9 +24,11 @@ use std::path::{Path, PathBuf};
                   misrule keep runs/omnipaxos/latest/failures/0001-* --name late-accept-sync"
 )]
 pub(super) struct Arguments {
-    /// The failure: the first digits of its fingerprint, looked up below runs/; or the path of its directory or schedule
+    /// The failure: the first digits of its fingerprint, looked up below runs/; or the path of its directory
+    /// or schedule
     failure: String,
-    /// Name of the new file, without its ending [default: the property and the first digits of the fingerprint]
+    /// Name of the new file, without its ending [default: the property and the first digits of the
+    /// fingerprint]
     #[arg(long)]
     name: Option<String>,
     /// What the schedule shows [default: the failure's message]

@@ -16,9 +16,9 @@ use std::path::{Path, PathBuf};
 
 /// Rewrites schedules of earlier releases in the newest format
 ///
-/// Every command also reads the earlier formats, so this is optional. It saves converting a schedule each time, and it records
-/// a trace hash that this release can compare. Comments stay, and replaced header lines become comments. A schedule that this
-/// build cannot convert completely is left as it is (exit 3).
+/// Every command also reads the earlier formats, so this is optional. It saves converting a schedule each
+/// time, and it records a trace hash that this release can compare. Comments stay, and replaced header lines
+/// become comments. A schedule that this build cannot convert completely is left as it is (exit 3).
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule migrate corpus\n  misrule migrate runs/omnipaxos/latest --dry-run"
@@ -129,7 +129,8 @@ fn migrate(session: &Session<'_>, path: &Path, dry_run: bool) -> Result<(Outcome
     Ok((Outcome::Migrated, loaded.origin.changes))
 }
 
-/// Gives a converted schedule a trace hash of today's definition, or says why the conversion must not be written.
+/// Gives a converted schedule a trace hash of today's definition, or says why the conversion must not be
+/// written.
 fn record(loaded: &mut Loaded<'_>) -> Result<(), String> {
     let is_converted = loaded.origin.dialect == Dialect::Positions;
     // Replay only if the conversion or the hash needs it: other schedules may start programs or end this

@@ -24,9 +24,9 @@ use std::time::Duration;
 
 /// Minimizes a failing schedule: fewer and simpler choices and smaller settings that fail in the same way
 ///
-/// Ctrl-C and `--time` end the search; the best schedule so far is kept. misrule then replays it a few times, and
-/// with `--time` explains it for at most 3 s. Exits with 0 if the file was written, or if the
-/// schedule does not fail and nothing was written.
+/// Ctrl-C and `--time` end the search; the best schedule so far is kept. misrule then replays it a few times,
+/// and with `--time` explains it for at most 3 s. Exits with 0 if the file was written, or if the schedule
+/// does not fail and nothing was written.
 ///
 /// A smaller quorum or timeout could fail for another reason, so a change of a setting must leave every step
 /// as it is. There are three exceptions: fewer nodes, a return to the defaults, and values that the target
@@ -40,7 +40,8 @@ use std::time::Duration;
 pub(super) struct Arguments {
     /// The schedule, or the first digits of a failure's fingerprint
     file: PathBuf,
-    /// New file for the result [default: FILE with the ending `.minimized.schedule`; for a failure of a run, its own file]
+    /// New file for the result [default: FILE with the ending `.minimized.schedule`; for a failure of a run,
+    /// its own file]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// Stop after TIME, e.g. 30s or 5m

@@ -11,7 +11,8 @@ use std::path::PathBuf;
 
 /// Writes a campaign's HTML report, DIR/report.html
 ///
-/// `fuzz` writes the report when it ends. Use this command for a campaign that is still running or was killed.
+/// `fuzz` writes the report when it ends. Use this command for a campaign that is still running or was
+/// killed.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  misrule plot runs/omnipaxos/latest")]
 pub(super) struct Arguments {

@@ -8,8 +8,8 @@ use std::path::PathBuf;
 
 /// Saves the failures of a campaign at a Redis server in a run directory here
 ///
-/// Needs the executable and the node programs that the campaign runs with. Exits with 2 if it finds no failure but a machine has
-/// not uploaded its last results.
+/// Needs the executable and the node programs that the campaign runs with. Exits with 2 if it finds no
+/// failure but a machine has not uploaded its last results.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  misrule pull redis://redis.example.com/nightly")]
 pub(super) struct Arguments {

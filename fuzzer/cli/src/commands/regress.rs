@@ -17,9 +17,10 @@ use std::time::Duration;
 
 /// Replays the corpus and shows each schedule that no longer behaves as its header records
 ///
-/// A schedule fails or passes as recorded, or: it passes now (a fixed bug), fails otherwise, or has drifted (its choices no
-/// longer fit the program). Exit codes are those of `replay`: 0 if all behave as recorded, 1 for a new failure, 3 if one
-/// passes now, has drifted or diverged, and 65 if a file cannot be read; the others are replayed all the same.
+/// A schedule fails or passes as recorded, or: it passes now (a fixed bug), fails otherwise, or has drifted
+/// (its choices no longer fit the program). Exit codes are those of `replay`: 0 if all behave as recorded, 1
+/// for a new failure, 3 if one passes now, has drifted or diverged, and 65 if a file cannot be read; the
+/// others are replayed all the same.
 ///
 /// If a directory has a file named OPTIONAL, its schedules are skipped by a build that lacks their target.
 #[derive(Debug, Args)]

@@ -1,7 +1,8 @@
-//! Named campaigns: each table of `misrule.toml` is one, with the flags of `fuzz` as keys. A run directory has such a file with
-//! its own campaign, to resume it.
+//! Named campaigns: each table of `misrule.toml` is one, with the flags of `fuzz` as keys. A run directory
+//! has such a file with its own campaign, to resume it.
 //!
-//! A table is turned into arguments, which clap parses like any others. So a new flag is a new key without a change here.
+//! A table is turned into arguments, which clap parses like any others. So a new flag is a new key without a
+//! change here.
 
 mod secret;
 mod settings;
@@ -38,8 +39,8 @@ const SET: &str = "set";
 /// Flags that belong to one run and not to a campaign.
 const NOT_KEYS: [&str; 4] = ["help", "version", "print-config", "resume"];
 
-/// Replaces the name of a campaign in `arguments` with the campaign's options. With `--print-config`, prints all options
-/// and returns true: nothing is left to run.
+/// Replaces the name of a campaign in `arguments` with the campaign's options. With `--print-config`, prints
+/// all options and returns true: nothing is left to run.
 pub(crate) fn expand(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<bool, Error> {
     expand_or_print(session, arguments).map_err(|error| match error {
         Error::Usage(text) => Error::Usage(secret::message(&text)),
@@ -255,7 +256,8 @@ impl<'a> Campaign<'a> {
         Some(place(self.source.text, name.span().start).0)
     }
 
-    /// Rebuilds `arguments` from the command line and, for all other flags, from the campaign. Returns them parsed.
+    /// Rebuilds `arguments` from the command line and, for all other flags, from the campaign. Returns them
+    /// parsed.
     fn apply(
         &self,
         session: &Session<'_>,

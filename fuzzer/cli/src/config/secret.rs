@@ -3,7 +3,8 @@
 /// What is printed in place of a secret.
 const HIDDEN: &str = "***";
 
-/// The URL without user, password and query. A malformed URL is hidden completely: the password could be anywhere in it.
+/// The URL without user, password and query. A malformed URL is hidden completely: the password could be
+/// anywhere in it.
 pub(super) fn url(url: &str) -> String {
     shown(url).unwrap_or_else(|| HIDDEN.to_owned())
 }

@@ -26,7 +26,8 @@ fn with(file: &str) -> Sandbox {
     sandbox
 }
 
-/// A text in each encoding, with each line ending, and as it is pasted from an issue. `é` may be its only non-ASCII letter.
+/// A text in each encoding, with each line ending, and as it is pasted from an issue. `é` may be its only
+/// non-ASCII letter.
 pub(super) fn saved_in_many_ways(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     vec![

@@ -252,8 +252,8 @@ fn published_histories_get_their_verdicts() {
         cases.extend(files.map(|file| (file.unwrap().path(), flags, code)));
     }
     for (file, flags, code) in [
-        // After its write of 2, a client reads 3, which nobody wrote, and then 2. Elle rejects that only if it is
-        // told that keys are linearizable.
+        // After its write of 2, a client reads 3, which nobody wrote, and then 2. Elle rejects that only if
+        // it is told that keys are linearizable.
         ("rw-register.edn", "rw-register", 1),
         ("rw-register.json", "rw-register", 1),
         ("rw-register.edn", "rw-register --consistency-models serializable", 0),

@@ -1,4 +1,5 @@
-//! `new`, from the clone that these tests are in. `.ci/install` tests programs that were installed without one.
+//! `new`, from the clone that these tests are in. `.ci/install` tests programs that were installed without
+//! one.
 
 use super::Sandbox;
 use std::collections::BTreeMap;
@@ -43,7 +44,8 @@ fn a_project_has_its_own_name_and_dependencies_that_resolve() {
         for (path, text) in texts(&folder, &folder).iter().filter(|(path, _)| *path != "Cargo.lock") {
             assert!(!old.iter().any(|old| path.contains(old) || text.contains(old)), "{path}: {text}");
         }
-        // Without the network: the build of these tests has downloaded all that a project needs on this platform.
+        // Without the network: the build of these tests has downloaded all that a project needs on this
+        // platform.
         let mut cargo = Command::new(env!("CARGO"));
         let output = cargo.args(["tree", "--offline"]).current_dir(&folder).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

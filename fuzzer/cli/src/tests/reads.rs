@@ -27,7 +27,8 @@ struct Node {
 }
 
 impl Node {
-    /// A transfer takes money from the first account when it begins, and gives it to the second when it is finished.
+    /// A transfer takes money from the first account when it begins, and gives it to the second when it is
+    /// finished.
     fn balances(&self) -> [i64; 2] {
         let sum = |amounts: &[u32]| i64::from(amounts.iter().sum::<u32>());
         [TOTAL - sum(&self.begun), sum(&self.finished)]

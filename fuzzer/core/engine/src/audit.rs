@@ -53,7 +53,8 @@ pub struct Audit {
 /// its choices again, without those that they exclude; a crash keeps whatever the contract makes it keep. If
 /// such an execution gets past the violation that ended the drawn one, the rest is drawn.
 ///
-/// `should_continue` is called after each schedule. If it returns false, the audit covers the schedules so far.
+/// `should_continue` is called after each schedule. If it returns false, the audit covers the schedules so
+/// far.
 pub fn audit(
     runs: &mut [Box<dyn Run>],
     options: AuditOptions,

@@ -81,7 +81,8 @@ impl Schedules {
         lines(run, self.seed, &self.schedule(execution))
     }
 
-    /// As [`check`]. `should_continue` sees each execution before it is repeated, and can end the check there.
+    /// As [`check`]. `should_continue` sees each execution before it is repeated, and can end the check
+    /// there.
     ///
     /// # Errors
     /// The first difference. The check stops there.

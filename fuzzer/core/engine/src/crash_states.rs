@@ -71,8 +71,8 @@ pub struct CrashReport {
 /// Recovers from every state that the contract permits at every disk operation of a workload. After the
 /// restart it executes the rest of the workload, and skips the choices that cannot apply.
 ///
-/// `should_continue` is called after each crash point. If it returns false, the report covers the points so far and is not
-/// complete.
+/// `should_continue` is called after each crash point. If it returns false, the report covers the points so
+/// far and is not complete.
 ///
 /// # Errors
 /// When the workload itself fails, without any crash added: its violation.

@@ -1,4 +1,5 @@
-//! Draws disk faults: crashes and the unsynced data that survives them, crash points, and outcomes of operations.
+//! Draws disk faults: crashes and the unsynced data that survives them, crash points, and outcomes of
+//! operations.
 //!
 //! A target without files has a log. A crash keeps a prefix of it, and nothing else is drawn.
 

@@ -60,8 +60,8 @@ pub enum RecoveryEnd {
     Stalled,
     /// Another checker failed during the recovery.
     Failed,
-    /// The core made no progress, and none was promised: the core is too small, or the target has no policy. A partition
-    /// that never heals proves nothing.
+    /// The core made no progress, and none was promised: the core is too small, or the target has no policy.
+    /// A partition that never heals proves nothing.
     Unknown,
     /// A limit ended the check, and the core may only need more time: neither a pass nor a failure.
     Inconclusive,

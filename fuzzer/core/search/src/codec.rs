@@ -1,6 +1,7 @@
 //! The binary form of worker frames, journals and checkpoints: bincode, which no other module names.
 //!
-//! Only the executable that wrote the bytes reads them, so the form may change with any build. Files that people keep are text.
+//! Only the executable that wrote the bytes reads them, so the form may change with any build. Files that
+//! people keep are text.
 
 use bincode::config::{self, Config};
 use serde::Serialize;

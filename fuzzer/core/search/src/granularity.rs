@@ -155,8 +155,8 @@ mod tests {
     use crate::archive::Archive;
     use misrule_world::Key;
 
-    /// The changes of a campaign with one lens and two refinements. `cells` says how many each facet has after so
-    /// many thousand steps.
+    /// The changes of a campaign with one lens and two refinements. `cells` says how many each facet has
+    /// after so many thousand steps.
     fn changes(cells: impl Fn(u64, (u8, u8)) -> u64) -> Granularity {
         let mut archive = Archive::new(1).with_room_for(2);
         let mut granularity = Granularity::default();

@@ -97,7 +97,8 @@ pub(crate) struct Recorder<'a> {
     keys: &'a mut Vec<Key>,
     steps: &'a mut Vec<KeyedStep>,
     listener: Option<Listener<'a>>,
-    /// A direct-mapped cache of the keys that it has recorded. Most steps repeat a key, and the archive counts only the first.
+    /// A direct-mapped cache of the keys that it has recorded. Most steps repeat a key, and the archive
+    /// counts only the first.
     recent: [Option<Key>; RECENT],
     pub(crate) trace: &'a mut TraceRecorder,
 }

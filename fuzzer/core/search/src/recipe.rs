@@ -1,9 +1,9 @@
 //! Recipes: schedules in the form in which the search keeps and mutates them.
 //!
-//! A recipe says where to leave an earlier schedule, what to do there, and with which seed the sampler goes on.
-//! It takes about 150 bytes however long the schedule is. Running it again also restores the sampler, whose
-//! state matters as much as the world's: the partition, the late messages, and the node that clients take for
-//! the leader.
+//! A recipe says where to leave an earlier schedule, what to do there, and with which seed the sampler goes
+//! on. It takes about 150 bytes however long the schedule is. Running it again also restores the sampler,
+//! whose state matters as much as the world's: the partition, the late messages, and the node that clients
+//! take for the leader.
 
 use crate::sampler::{DiskStats, Tuning};
 use crate::step::Event;

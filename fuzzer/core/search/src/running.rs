@@ -168,8 +168,8 @@ impl TaskRunner<'_> {
         Ok(result)
     }
 
-    /// Returns the result, and the worlds of the specification for the next task. `before` is the archive that
-    /// the task started from.
+    /// Returns the result, and the worlds of the specification for the next task. `before` is the archive
+    /// that the task started from.
     fn finish(self, before: &Archive) -> Result<(TaskResult, Option<SpecCache>), CampaignError> {
         let Self { fuzz, spec_sampler, mut result, .. } = self;
         fuzz.close(&mut result.summary);

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Whether guided search returns to a state by a snapshot. This changes a campaign's speed, but not its results.
+/// Whether guided search returns to a state by a snapshot. This changes a campaign's speed, but not its
+/// results.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SnapshotUse {
     /// Snapshots are used wherever they work. A sample of the branches is compared with replays.

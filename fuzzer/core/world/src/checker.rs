@@ -61,15 +61,16 @@ pub trait Checker<S: System>: 'static {
         None
     }
 
-    /// Whether a verdict depends on [`Seen::input`], [`Seen::sends`] or [`Seen::operations`]. If so, every step
-    /// has them, at the cost of a clone of each message. Return false for speed if the checker reads them only
-    /// for keys or for a model, or not at all. The world asks once.
+    /// Whether a verdict depends on [`Seen::input`], [`Seen::sends`] or [`Seen::operations`]. If so, every
+    /// step has them, at the cost of a clone of each message. Return false for speed if the checker reads
+    /// them only for keys or for a model, or not at all. The world asks once.
     fn reads_io(&self) -> bool {
         true
     }
 
-    /// Whether a checker that opts out of [`reads_io`](Self::reads_io) makes keys from [`Seen::input`]. If so,
-    /// the world clones each input in executions that make keys. In executions with the model, it always does.
+    /// Whether a checker that opts out of [`reads_io`](Self::reads_io) makes keys from [`Seen::input`]. If
+    /// so, the world clones each input in executions that make keys. In executions with the model, it always
+    /// does.
     fn reads_input(&self) -> bool {
         true
     }

@@ -77,7 +77,8 @@ impl<M> Context<M> {
         self.call_state.cut_off >> node & 1 == 1
     }
 
-    /// The seed of the execution. Like the next three, it is for misrule's other crates, and may change in any release.
+    /// The seed of the execution. Like the next three, it is for misrule's other crates, and may change in
+    /// any release.
     #[doc(hidden)]
     pub fn seed(&self) -> u64 {
         self.call_state.draws.seed

@@ -234,8 +234,8 @@ pub enum Duty {
     Usual,
     /// This node must answer.
     Answer,
-    /// Like [`Usual`](Self::Usual), but the node has ended its latest call with an error that leaves the outcome
-    /// unknown. The call is still open, and counts as refused.
+    /// Like [`Usual`](Self::Usual), but the node has ended its latest call with an error that leaves the
+    /// outcome unknown. The call is still open, and counts as refused.
     Erred,
 }
 

@@ -50,8 +50,9 @@ pub trait Run {
         None
     }
 
-    /// In the next execution the observer starts from a state that it had after step `number`, and sees only later steps.
-    /// Up to there, the seed and the choices must be those of the execution that it was saved in.
+    /// In the next execution the observer starts from a state that it had after step `number`, and sees only
+    /// later steps. Up to there, the seed and the choices must be those of the execution that it was saved
+    /// in.
     fn resume_observer(&mut self, _saved: Rc<dyn Any>, _number: u32) {}
 
     /// The disk states that the contract lets a crash of the node leave now. For a node that is down, the

@@ -48,7 +48,8 @@ impl Cluster {
     pub const SECOND: u8 = 4;
     /// The draw that stalls a node's syncs. Its value is the duration in milliseconds.
     pub const STALL: u8 = 0;
-    /// The draw that reorders a node's threads, splits its reads and loses its datagrams, until a timer's step ends.
+    /// The draw that reorders a node's threads, splits its reads and loses its datagrams, until a timer's
+    /// step ends.
     pub const DISORDER: u8 = 1;
 }
 

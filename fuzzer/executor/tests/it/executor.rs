@@ -145,8 +145,8 @@ fn a_timeout_ends_with_its_future_or_with_its_timer() {
     }
 }
 
-/// A `select!` without `biased` between a timer and a channel, with the message sent before the timer fires and not
-/// yet received: what the caller does is all that counts.
+/// A `select!` without `biased` between a timer and a channel, with the message sent before the timer fires
+/// and not yet received: what the caller does is all that counts.
 fn select_between_timer_and_channel() -> String {
     let diary = Diary::default();
     let (sender, mut receiver) = mpsc::unbounded_channel();

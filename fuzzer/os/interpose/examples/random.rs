@@ -1,5 +1,5 @@
-//! A target that is random by itself: a node that counts up by what it gets from one source. `tests/it/random.rs` says what
-//! `misrule check` has to say of each.
+//! A target that is random by itself: a node that counts up by what it gets from one source.
+//! `tests/it/random.rs` says what `misrule check` has to say of each.
 
 #![expect(
     clippy::disallowed_methods,

@@ -1,4 +1,5 @@
-//! Seeds the random generators that use more than the system's entropy: addresses, a process-wide counter or a thread ID. Their crates have an API for seeding them.
+//! Seeds the random generators that use more than the system's entropy: addresses, a process-wide counter or
+//! a thread ID. Their crates have an API for seeding them.
 
 use crate::here::{HERE, with_scratch_entropy};
 use ahash::random_state::{RandomSource, RandomState, set_random_source};
@@ -21,7 +22,8 @@ impl RandomSource for SerialSeeds {
         if HERE.with(|here| here.in_execution.get() || here.is_inside()) {
             return MAPS.replace(MAPS.get() + 1);
         }
-        // Other code in the process, such as a neighboring test, keeps getting an order that varies between runs.
+        // Other code in the process, such as a neighboring test, keeps getting an order that varies between
+        // runs.
         OTHERS.fetch_add(1, Ordering::Relaxed).wrapping_add((&raw const OTHERS).addr())
     }
 }

@@ -20,16 +20,19 @@ const CLOCK_READ_NANOS: u64 = 1_000;
 pub(crate) struct Here {
     /// One more than the number of the node whose code is running; 0 for misrule's own code.
     who: Cell<u8>,
-    /// Whether an execution is running. misrule's own code then gets deterministic entropy too, because it shares thread-locals with the nodes.
+    /// Whether an execution is running. misrule's own code then gets deterministic entropy too, because it
+    /// shares thread-locals with the nodes.
     pub(crate) in_execution: Cell<bool>,
     /// Whether thread-locals may have cached entropy or a time.
     pub(crate) is_used: Cell<bool>,
     pub(crate) answered: Cell<bool>,
     pub(crate) seed: Cell<u64>,
-    /// Nanoseconds since the start of the execution: `time` is set by the adapter, and `waited` is the time that nodes have waited on top of it.
+    /// Nanoseconds since the start of the execution: `time` is set by the adapter, and `waited` is the time
+    /// that nodes have waited on top of it.
     time: Cell<u64>,
     waited: Cell<u64>,
-    /// How many words of entropy each node has drawn. A node's entropy does not depend on what other nodes do.
+    /// How many words of entropy each node has drawn. A node's entropy does not depend on what other nodes
+    /// do.
     words: [Cell<u32>; CHECKER as usize + 2],
 }
 
@@ -60,7 +63,8 @@ pub fn outside<R>(run: impl FnOnce() -> R) -> R {
     run_as(0, run)
 }
 
-/// Runs code of a node whose random numbers do not matter, because the adapter overwrites them. The code gets real entropy, and does not force later executions onto fresh threads.
+/// Runs code of a node whose random numbers do not matter, because the adapter overwrites them. The code gets
+/// real entropy, and does not force later executions onto fresh threads.
 #[inline]
 pub fn with_any_entropy<R>(run: impl FnOnce() -> R) -> R {
     run_as(ANY_ENTROPY, run)
@@ -80,7 +84,8 @@ fn run_as<R>(who: u8, run: impl FnOnce() -> R) -> R {
     run()
 }
 
-/// Sets the time of the running node, as a duration since the start of the execution. All clocks that the node can read count from this time until the next call.
+/// Sets the time of the running node, as a duration since the start of the execution. All clocks that the
+/// node can read count from this time until the next call.
 pub fn set_time(since_start: Duration) {
     HERE.with(|here| here.time.set(nanoseconds(since_start)));
 }
@@ -153,7 +158,8 @@ impl Here {
         self.answered.set(true);
     }
 
-    /// Whether the running code gets deterministic entropy. If not, this notes that thread-locals may now hold real entropy.
+    /// Whether the running code gets deterministic entropy. If not, this notes that thread-locals may now
+    /// hold real entropy.
     pub(crate) fn fixes_entropy(&self) -> bool {
         if self.who.get() == ANY_ENTROPY {
             return false;

@@ -151,7 +151,8 @@ pub unsafe fn lend<R>(run: impl FnOnce() -> R) -> R {
 /// Runs `run` on a new thread, outside of any node, and waits for it. `None` if it panics or no thread can
 /// start.
 ///
-/// Use it for one-time initialization: `run` leaves the thread-locals of executions untouched, and is outside of any tokio runtime.
+/// Use it for one-time initialization: `run` leaves the thread-locals of executions untouched, and is outside
+/// of any tokio runtime.
 pub fn on_scratch_thread<R: Send + 'static>(run: fn() -> R) -> Option<R> {
     outside(|| Builder::new().spawn(run).ok()?.join().ok())
 }

@@ -1,6 +1,8 @@
-//! Runs an unmodified program deterministically. The tracer works at the system call interface, so it handles static programs and Go, which a preloaded library cannot.
+//! Runs an unmodified program deterministically. The tracer works at the system call interface, so it handles
+//! static programs and Go, which a preloaded library cannot.
 //!
-//! - One thread runs at a time. A seccomp filter stops each system call that may wait, and the tracer picks the next thread there.
+//! - One thread runs at a time. A seccomp filter stops each system call that may wait, and the tracer picks
+//!   the next thread there.
 //! - The tracer answers sleeps and futexes itself. It makes other calls with an interrupt pending, so that
 //!   they return instead of blocking, and retries them later. So it knows when the program is idle.
 //! - The clock functions, in the vDSO, read a page that the program shares with the [`Clock`].

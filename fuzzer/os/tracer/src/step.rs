@@ -17,7 +17,8 @@ pub struct Identity {
     pub number: u32,
     /// Whether its steps list their [calls](Stepped::calls). That is slow.
     pub lists_calls: bool,
-    /// Whether polling threads are woken every [`POLL_INTERVAL`], without backoff. Old schedules depend on that.
+    /// Whether polling threads are woken every [`POLL_INTERVAL`], without backoff. Old schedules depend on
+    /// that.
     pub polls_steadily: bool,
 }
 
@@ -46,15 +47,17 @@ pub struct Step {
     pub cause: Cause,
     /// The seed that picks the next thread at each call. Without it, a thread runs until it blocks.
     pub order: Option<u64>,
-    /// The thread that makes this call of the step, counted from 0, stops before it until a [`Cause::Release`]. A futex call
-    /// that wakes a thread counts twice, and the second stop is after it.
+    /// The thread that makes this call of the step, counted from 0, stops before it until a
+    /// [`Cause::Release`]. A futex call that wakes a thread counts twice, and the second stop is after it.
     pub hold: Option<u32>,
-    /// Whether threads that poll are woken again after [`POLL_INTERVAL`], however long the program has been silent.
+    /// Whether threads that poll are woken again after [`POLL_INTERVAL`], however long the program has been
+    /// silent.
     pub is_urgent: bool,
-    /// A thread that uses this much CPU time without a call is paused for [`POLL_INTERVAL`], or until the next input.
+    /// A thread that uses this much CPU time without a call is paused for [`POLL_INTERVAL`], or until the
+    /// next input.
     pub slice: Duration,
-    /// The step ends as [`End::Busy`] after this much CPU time in such threads, or this much simulated time in which threads poll
-    /// and none reads the input.
+    /// The step ends as [`End::Busy`] after this much CPU time in such threads, or this much simulated time
+    /// in which threads poll and none reads the input.
     pub busy_max: Duration,
 }
 
@@ -116,7 +119,8 @@ pub struct Stepped {
     pub output: Vec<u8>,
     /// The bytes written to standard error.
     pub log: Vec<u8>,
-    /// A line for each call that the kernel has answered, with its result, if that is [wanted](Identity::lists_calls).
+    /// A line for each call that the kernel has answered, with its result, if that is
+    /// [wanted](Identity::lists_calls).
     pub calls: Vec<String>,
     /// When the next timer expires. That may be in the past.
     pub due: Option<Duration>,
@@ -128,7 +132,8 @@ pub struct Stepped {
     pub is_held: bool,
     /// Whether a thread was paused in this step, because it computed for its whole [slice](Step::slice).
     pub has_spun: bool,
-    /// Whether the program has ever changed a file, or had another side effect that a copy would skip or lack.
+    /// Whether the program has ever changed a file, or had another side effect that a copy would skip or
+    /// lack.
     pub has_side_effects: bool,
     /// The most serious source of nondeterminism since the start.
     pub inexact: Option<Inexact>,

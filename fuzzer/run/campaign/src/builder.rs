@@ -20,14 +20,15 @@ const STACK: usize = 8 << 20;
 
 /// Searches schedules for one that breaks a target, from a `#[test]`.
 ///
-/// Each method means what the flag of `misrule fuzz` with that name means, and equal options give equal results. Without
-/// [`steps`](Self::steps), [`executions`](Self::executions) or [`time`](Self::time), the budget is a million steps.
+/// Each method means what the flag of `misrule fuzz` with that name means, and equal options give equal
+/// results. Without [`steps`](Self::steps), [`executions`](Self::executions) or [`time`](Self::time), the
+/// budget is a million steps.
 ///
-/// [`CampaignResult::assert_ok`] saves the schedule of a failure in `misrule-regressions/TARGET/`. Commit that file: a campaign
-/// with the same settings, contract and kinds of faults replays it before it searches.
+/// [`CampaignResult::assert_ok`] saves the schedule of a failure in `misrule-regressions/TARGET/`. Commit
+/// that file: a campaign with the same settings, contract and kinds of faults replays it before it searches.
 ///
-/// The target runs in this process. If it aborts, overflows its stack or never returns, so does the test; `misrule fuzz` runs
-/// it in worker processes and reports these as failures.
+/// The target runs in this process. If it aborts, overflows its stack or never returns, so does the test;
+/// `misrule fuzz` runs it in worker processes and reports these as failures.
 #[derive(Clone)]
 #[must_use = "a campaign does nothing until it runs"]
 pub struct Campaign {
@@ -51,15 +52,15 @@ impl Campaign {
         self
     }
 
-    /// Lets each execution draw settings and contracts: `"all"` that the target [survives](Target::survives), some of
-    /// them, as in `"nodes,contract"`, or your own values, as in `"nodes=3/5"`. Can be repeated.
+    /// Lets each execution draw settings and contracts: `"all"` that the target [survives](Target::survives),
+    /// some of them, as in `"nodes,contract"`, or your own values, as in `"nodes=3/5"`. Can be repeated.
     pub fn vary(mut self, what: &str) -> Self {
         self.options.vary.push(what.to_owned());
         self
     }
 
-    /// Overrides what the network, disks and clocks guarantee: `"fifo,no-crash"`. A second call overrides only the
-    /// parts that it names.
+    /// Overrides what the network, disks and clocks guarantee: `"fifo,no-crash"`. A second call overrides
+    /// only the parts that it names.
     pub fn contract(mut self, words: &str) -> Self {
         // If the words of an earlier call are invalid, keep them, so that `run` reports them.
         if let Ok(earlier) = self.target.contract.overridden(self.options.contract.as_deref().unwrap_or("")) {
@@ -69,8 +70,8 @@ impl Campaign {
         self
     }
 
-    /// Picks the faults to inject: `"none"`, `"heavy"`, `"swarm"`, weights such as `"drop=0,crash=80"`, or a file.
-    /// A second call replaces the first.
+    /// Picks the faults to inject: `"none"`, `"heavy"`, `"swarm"`, weights such as `"drop=0,crash=80"`, or a
+    /// file. A second call replaces the first.
     pub fn faults(mut self, profile: &str) -> Self {
         profile.clone_into(&mut self.options.faults);
         self
@@ -82,32 +83,36 @@ impl Campaign {
         self
     }
 
-    /// Picks what counts as new coverage: lenses and signals, joined by commas. Finer ones join only if `adaptive` is among them.
+    /// Picks what counts as new coverage: lenses and signals, joined by commas. Finer ones join only if
+    /// `adaptive` is among them.
     pub fn lens(mut self, names: &str) -> Self {
         self.options.lens = Some(names.to_owned());
         self
     }
 
-    /// Checks executions against a TLA+ module that maps steps to your specification. The path is relative to the package.
-    /// Needs the feature `tla`.
+    /// Checks executions against a TLA+ module that maps steps to your specification. The path is relative to
+    /// the package. Needs the feature `tla`.
     pub fn spec(mut self, module: impl AsRef<Path>) -> Self {
         self.options.spec.module = Some(module.as_ref().display().to_string());
         self
     }
 
-    /// Names the TLC configuration of the [specification](Self::spec). By default it is the module with the ending `.cfg`.
+    /// Names the TLC configuration of the [specification](Self::spec). By default it is the module with the
+    /// ending `.cfg`.
     pub fn spec_config(mut self, config: impl AsRef<Path>) -> Self {
         self.options.spec.config = Some(config.as_ref().display().to_string());
         self
     }
 
-    /// Checks only the [specification](Self::spec): turns off the target's own checkers, model and liveness phase.
+    /// Checks only the [specification](Self::spec): turns off the target's own checkers, model and liveness
+    /// phase.
     pub fn spec_only(mut self) -> Self {
         self.options.spec.only = true;
         self
     }
 
-    /// Lets the campaign pass though it cannot check the liveness in the [specification](Self::spec)'s properties.
+    /// Lets the campaign pass though it cannot check the liveness in the [specification](Self::spec)'s
+    /// properties.
     pub fn skip_liveness(mut self) -> Self {
         self.options.skip_liveness = true;
         self
@@ -161,8 +166,9 @@ impl Campaign {
         self
     }
 
-    /// Concentrates the search on a goal, and minimizes a [schedule](CampaignResult::goal_schedule) that reaches it. The
-    /// campaign is not ok unless it does. With [`until`](Self::until) and the same name, it stops there.
+    /// Concentrates the search on a goal, and minimizes a [schedule](CampaignResult::goal_schedule) that
+    /// reaches it. The campaign is not ok unless it does. With [`until`](Self::until) and the same name, it
+    /// stops there.
     pub fn goal(mut self, name: &str) -> Self {
         self.options.goal = Some(name.to_owned());
         self
@@ -232,8 +238,9 @@ impl Campaign {
     /// Like [`run`](Self::run), but returns an error instead of panicking.
     ///
     /// # Errors
-    /// An option that the target does not take, a schedule or a specification that cannot be read, an evaluation error in the
-    /// specification, a call of a node that is not simulated, or a file that cannot be written.
+    /// An option that the target does not take, a schedule or a specification that cannot be read, an
+    /// evaluation error in the specification, a call of a node that is not simulated, or a file that cannot
+    /// be written.
     pub fn try_run(self) -> Result<CampaignResult, Error> {
         // Executions seed the random generators of their thread. A separate thread keeps the test's own
         // generators random.

@@ -15,7 +15,8 @@ use misrule_world::{Expectation, Target};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-/// The files as they were when the campaign began. Workers get this copy, so the directory may change meanwhile.
+/// The files as they were when the campaign began. Workers get this copy, so the directory may change
+/// meanwhile.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Corpus {
     /// Path, content and the specification that the header names, in the order of names.

@@ -14,8 +14,8 @@ use misrule_world::{Choice, ScheduleFile, text};
 use std::cell::Cell;
 use std::path::Path;
 
-/// Minimizes while `in_time` says so, and writes each better schedule to `out`. Returns `None` if the schedule does not end its
-/// process as its header records.
+/// Minimizes while `in_time` says so, and writes each better schedule to `out`. Returns `None` if the
+/// schedule does not end its process as its header records.
 pub fn minimize(
     session: &Session<'_>,
     loaded: &mut Loaded<'_>,

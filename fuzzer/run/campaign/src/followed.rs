@@ -22,8 +22,8 @@ pub struct Followed {
 }
 
 impl Followed {
-    /// Takes the specification's counts out of a summary, which keeps those of the target and its model. None without a
-    /// specification.
+    /// Takes the specification's counts out of a summary, which keeps those of the target and its model. None
+    /// without a specification.
     pub(crate) fn take(summary: &mut Summary, plan: &Plan<'_>) -> Option<Self> {
         plan.spec()?;
         let counts = summary.tally.of_spec().unwrap_or_default();

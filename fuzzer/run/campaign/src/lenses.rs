@@ -10,7 +10,8 @@ use misrule_world::observe::{at_spec, spec_lens_name};
 use misrule_world::{Settings, Target};
 use serde_json::{Value, json};
 
-/// The names of `--lens` with those that `--view` stands for, and the operators of the specification among them.
+/// The names of `--lens` with those that `--view` stands for, and the operators of the specification among
+/// them.
 pub(crate) fn lens_and_views(
     asked: &Options,
     has_spec: bool,

@@ -16,7 +16,8 @@
 //! | what is to be done | `plan`, [`goals`], `options`, `verdict` |
 //! | tools | [`watch`], [`watchdog`], [`exchange`], [`http`] |
 //!
-//! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any release.
+//! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any
+//! release.
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
 mod builder;

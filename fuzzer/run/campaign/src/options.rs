@@ -9,7 +9,8 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// The options of a campaign. `None` stands for the default of the target or the strategy; [`Plan`](crate::Plan) fills those in.
+/// The options of a campaign. `None` stands for the default of the target or the strategy;
+/// [`Plan`](crate::Plan) fills those in.
 ///
 /// Workers and other machines get the options that are serialized. The others belong to one process.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -137,7 +137,8 @@ fn is_stuck(summary: &Summary) -> bool {
     summary.exhausted && summary.steps == 0
 }
 
-/// A cluster in which nobody ever sent or asked anything has tested little. Usually a node lacks its first timer.
+/// A cluster in which nobody ever sent or asked anything has tested little. Usually a node lacks its first
+/// timer.
 pub(crate) fn silence(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
     const ADVICE: &str = "does a node send or set a timer when it starts?";
     if is_stuck(summary) {
@@ -158,8 +159,8 @@ pub(crate) fn is_silence_inconclusive(summary: &Summary, target: &Target) -> boo
     is_stuck(summary) || target.must_talk
 }
 
-/// A target that has no property passes almost whatever its nodes do. It may check with `assert!` and `always!`, so this
-/// does not fail `--strict`.
+/// A target that has no property passes almost whatever its nodes do. It may check with `assert!` and
+/// `always!`, so this does not fail `--strict`.
 pub(crate) fn unchecked(target: &Target) -> Option<String> {
     let is_unchecked = target.has_no_checker && !target.has_model() && !target.has_observer();
     is_unchecked.then(|| {

@@ -1,4 +1,5 @@
-//! The schedules that failed in earlier runs of a test. Unlike those in `corpus/`, each must pass, whatever its header records.
+//! The schedules that failed in earlier runs of a test. Unlike those in `corpus/`, each must pass, whatever
+//! its header records.
 
 use crate::plan::Plan;
 use crate::result::{CampaignFailure, CampaignResult};
@@ -16,7 +17,8 @@ use misrule_world::text::SpecLines;
 use misrule_world::{Choice, Contract, Settings, Setup, TOKIO_RULES};
 use std::path::Path;
 
-/// Replays the schedules in `directory` that this campaign could have found, and adds those that fail to `result`.
+/// Replays the schedules in `directory` that this campaign could have found, and adds those that fail to
+/// `result`.
 pub(crate) fn replay(
     session: &Session<'_>,
     plan: &Plan<'_>,
@@ -91,8 +93,8 @@ fn nearest(plan: &Plan<'_>, settings: &Settings, contract: Contract) -> Option<S
     plan.setup_of(plan.search.varied.nearest(&plan.setup, settings, contract)).ok()
 }
 
-/// Whether two settings differ at most in the rules of the simulation, and in the `former` defaults that an older file
-/// implies. A schedule keeps guarding its test under its own rules.
+/// Whether two settings differ at most in the rules of the simulation, and in the `former` defaults that an
+/// older file implies. A schedule keeps guarding its test under its own rules.
 fn is_same_test(one: &Settings, other: &Settings, former: &[(String, String)]) -> bool {
     let is_excused = |name| name == TOKIO_RULES || former.iter().any(|(implied, _)| implied == name);
     one.iter().zip(other.iter()).all(|(one, other)| one == other || is_excused(one.0))

@@ -18,7 +18,8 @@ use tempfile::TempDir;
 pub struct CampaignResult {
     pub(crate) failures: Vec<CampaignFailure>,
     pub(crate) warnings: Vec<String>,
-    /// Saved schedules that were not replayed, and why. They may belong to another test, so this is no warning.
+    /// Saved schedules that were not replayed, and why. They may belong to another test, so this is no
+    /// warning.
     pub(crate) skipped: Vec<String>,
     /// Whether the campaign tested nothing, a strict one missed something, or the goal was not reached.
     is_inconclusive: bool,
@@ -191,7 +192,8 @@ impl CampaignResult {
         format!("{:016x}", self.corpus_digest)
     }
 
-    /// Prints the warnings if the campaign [is ok](Self::is_ok). Otherwise saves the schedule of each new failure, and panics.
+    /// Prints the warnings if the campaign [is ok](Self::is_ok). Otherwise saves the schedule of each new
+    /// failure, and panics.
     ///
     /// # Panics
     /// With the reports of all failures.
@@ -224,7 +226,8 @@ impl CampaignResult {
     }
 }
 
-/// Writes a schedule under a name that ends in a hash of its content, so that tests in parallel do not overwrite each other's.
+/// Writes a schedule under a name that ends in a hash of its content, so that tests in parallel do not
+/// overwrite each other's.
 fn save(failure: &CampaignFailure, directory: &Path) -> Result<PathBuf, Error> {
     let hash = misrule_models::stable_hash(&failure.schedule) >> 32;
     let property = safe(&failure.property);

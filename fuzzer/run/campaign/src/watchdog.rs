@@ -1,4 +1,5 @@
-//! Ends this process if it cannot end by itself. Nothing else gets it out of a step of the target that never returns.
+//! Ends this process if it cannot end by itself. Nothing else gets it out of a step of the target that never
+//! returns.
 
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::INTERRUPTED;

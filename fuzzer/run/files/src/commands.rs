@@ -1,4 +1,5 @@
-//! Commands that start nodes. A schedule of a target with processes holds one, so reading a stranger's file could run it.
+//! Commands that start nodes. A schedule of a target with processes holds one, so reading a stranger's file
+//! could run it.
 
 use crate::folder::Folder;
 use crate::schedules::Loaded;
@@ -38,7 +39,8 @@ fn is_own(session: &Session<'_>, file: &Path) -> bool {
     ["corpus", "runs"].iter().any(is_below) || file.ancestors().nth(3).is_some_and(Folder::is_made_here)
 }
 
-/// Refuses a foreign schedule that starts a command, unless the user trusts it. For commands that seem only to read.
+/// Refuses a foreign schedule that starts a command, unless the user trusts it. For commands that seem only
+/// to read.
 pub fn check_consent(session: &Session<'_>, loaded: &Loaded<'_>, trust: bool) -> Result<(), Error> {
     let command = foreign(session, loaded.target, &loaded.file.header.settings, Path::new(&loaded.path));
     let Some(command) = command.filter(|_| !trust) else { return Ok(()) };

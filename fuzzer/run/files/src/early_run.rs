@@ -1,4 +1,5 @@
-//! Run folders of the first release. They call failures findings, and have neither `status.json` nor `stats.jsonl`.
+//! Run folders of the first release. They call failures findings, and have neither `status.json` nor
+//! `stats.jsonl`.
 
 use crate::folder::Layout;
 use crate::status::{FailureStatus, Sample, Status};
@@ -6,8 +7,8 @@ use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The status and the samples of an early run, from its manifest, its findings and its `lenses.jsonl`. `None` if the folder
-/// is not of an early run.
+/// The status and the samples of an early run, from its manifest, its findings and its `lenses.jsonl`. `None`
+/// if the folder is not of an early run.
 pub(crate) fn progress(run: &Path) -> Option<(Status, Vec<Sample>)> {
     let manifest = json(&run.join("manifest.json")).filter(|_| Layout::of(run) == Layout::EARLY)?;
     let mut folders: Vec<PathBuf> =

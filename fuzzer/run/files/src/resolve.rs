@@ -40,7 +40,8 @@ pub fn settings(target: &Target, given: &[(String, String)]) -> Result<Settings,
     })
 }
 
-/// The settings that the header of a schedule states: those that differ from the defaults, and those whose default has changed.
+/// The settings that the header of a schedule states: those that differ from the defaults, and those whose
+/// default has changed.
 pub fn stated(target: &Target, settings: &Settings) -> Vec<(String, String)> {
     let default =
         |name: &str| target.settings.iter().find(|known| known.name == name).map(Setting::default_value);
@@ -163,8 +164,8 @@ pub fn usable(target: &Target, settings: &Settings) -> Vec<&'static str> {
     target.lenses.iter().copied().filter(|name| !unfollowed || model_lens_name(name).is_none()).collect()
 }
 
-/// Full names of lenses, signals last. A name without `@` is the model's lens if there is one that follows the target
-/// with these settings, else the implementation's, else a signal.
+/// Full names of lenses, signals last. A name without `@` is the model's lens if there is one that follows
+/// the target with these settings, else the implementation's, else a signal.
 ///
 /// A lens of the model runs the model in every guided execution, and a step that the model refuses ends the
 /// execution. So unless `may_model_refuse`, the default lenses read the implementation where they can.
@@ -228,7 +229,8 @@ fn has_facets(target: &Target, full: &str) -> bool {
     at("model", "pairs@model") || at("impl", "pairs@impl")
 }
 
-/// Whether the full name gives parameters to a lens `predicates` that the target has. The target checks them when it opens.
+/// Whether the full name gives parameters to a lens `predicates` that the target has. The target checks them
+/// when it opens.
 fn picks_predicates(target: &Target, full: &str) -> bool {
     let Some((name, view)) = full.split_once('@') else { return false };
     Granularity::is_named(name) && target.lenses.contains(&format!("{}@{view}", Granularity::LENS).as_str())

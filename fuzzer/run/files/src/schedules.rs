@@ -40,7 +40,8 @@ pub struct Loaded<'a> {
     implied: Vec<(String, String)>,
 }
 
-/// Reads a schedule, given by its path or the name of its failure. Its target must be `only` where that is given.
+/// Reads a schedule, given by its path or the name of its failure. Its target must be `only` where that is
+/// given.
 pub fn load<'a>(session: &Session<'a>, given: &Path, only: Option<&Target>) -> Result<Loaded<'a>, Error> {
     load_with(session, given, only, None)
 }
@@ -62,8 +63,8 @@ pub fn load_with<'a>(
     })
 }
 
-/// Like [`load`] for a file that another build has written. Settings that are gone are left out, and the choices may have
-/// names that only the returned vocabulary has.
+/// Like [`load`] for a file that another build has written. Settings that are gone are left out, and the
+/// choices may have names that only the returned vocabulary has.
 pub fn load_foreign<'a>(session: &Session<'a>, path: &Path) -> Result<(Loaded<'a>, Vocabulary), Error> {
     if let Ok(loaded) = load(session, path, None) {
         let vocabulary = loaded.run.vocabulary().clone();
@@ -186,7 +187,8 @@ pub struct Checked {
     pub replay: Replay,
     /// Sentences about how the replay differs from the header.
     pub notes: Vec<String>,
-    /// An evaluation error of the specification, or a call that is not simulated. The verdict means nothing then.
+    /// An evaluation error of the specification, or a call that is not simulated. The verdict means nothing
+    /// then.
     error: Option<Error>,
 }
 

@@ -27,7 +27,8 @@ impl Stopwatch {
     }
 }
 
-/// CPU time that all threads of this process have used since it started, with the process that holds its snapshots.
+/// CPU time that all threads of this process have used since it started, with the process that holds its
+/// snapshots.
 pub fn cpu_seconds() -> f64 {
     let own = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
     (own + snapshots::cpu_time()).as_secs_f64()
@@ -41,8 +42,9 @@ pub fn cpu_time_of(process: u32) -> Option<Duration> {
     Some(own + holders.map(|(_, time)| time).sum())
 }
 
-/// How long the threads of another process were ready to run and waited for a processor, as far as Linux tells.
-/// That includes the process that holds its snapshots, because a worker sleeps while that one runs a branch.
+/// How long the threads of another process were ready to run and waited for a processor, as far as Linux
+/// tells. That includes the process that holds its snapshots, because a worker sleeps while that one runs a
+/// branch.
 pub fn time_waited_by(process: u32) -> Duration {
     let processes = snapshot_holders(process).into_iter().chain([process]);
     let statistics = processes.flat_map(|process| read_of_each_thread(process, "schedstat"));

@@ -10,8 +10,8 @@ use std::path::Path;
 pub const OK: u8 = 0;
 /// At least one failure: a checker failed, a model's property does not hold, or a history is not allowed.
 pub const FOUND: u8 = 1;
-/// Inconclusive: `--strict` was not satisfied, a model or history was too large to decide, a liveness check was
-/// inconclusive, or campaigns of an experiment were lost.
+/// Inconclusive: `--strict` was not satisfied, a model or history was too large to decide, a liveness check
+/// was inconclusive, or campaigns of an experiment were lost.
 pub const UNKNOWN: u8 = 2;
 /// A replay diverged: the target is not deterministic, or this version of it behaves differently.
 pub const DIVERGED: u8 = 3;
@@ -67,8 +67,8 @@ impl Error {
         }
     }
 
-    /// This error, or a [`Write`](Self::Write) with its text if `cause` is a [shortage](is_shortage). Then nothing is
-    /// wrong with the command line, the input or misrule.
+    /// This error, or a [`Write`](Self::Write) with its text if `cause` is a [shortage](is_shortage). Then
+    /// nothing is wrong with the command line, the input or misrule.
     #[must_use]
     pub fn caused_by(self, cause: &io::Error) -> Self {
         let (Self::Usage(text) | Self::Input(text) | Self::Write(text) | Self::Internal(text)) = &self;

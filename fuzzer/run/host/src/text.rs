@@ -106,7 +106,8 @@ pub fn is_fence(line: &str) -> bool {
     ["```", "~~~"].iter().any(|fence| line.starts_with(fence))
 }
 
-/// Removes a Markdown code fence around the whole text. Its lines stay, empty, so that positions stay the same.
+/// Removes a Markdown code fence around the whole text. Its lines stay, empty, so that positions stay the
+/// same.
 pub fn unfenced(text: String) -> String {
     let inside = text.trim();
     if !is_fence(inside) {

@@ -1,4 +1,5 @@
-//! What all TOML files share: parsing, the spelling of keys, and errors of the form `FILE:LINE:COLUMN: PROBLEM`.
+//! What all TOML files share: parsing, the spelling of keys, and errors of the form
+//! `FILE:LINE:COLUMN: PROBLEM`.
 
 use crate::exit::Error;
 use crate::text::{is_fence, pasted, place};

@@ -160,8 +160,8 @@ fn hostile() -> Failure {
     }
 }
 
-/// A long trace of many nodes, in which each step takes a message and sends one to everybody. What explains it is far from
-/// its end.
+/// A long trace of many nodes, in which each step takes a message and sends one to everybody. What explains
+/// it is far from its end.
 fn busy(nodes: u8, steps: usize) -> Failure {
     let body = "Gossip { known: [1, 2, 3, 4, 5, 6, 7, 8], from: \"a node\", round: 12 }";
     let mut sent = 0;

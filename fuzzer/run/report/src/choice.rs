@@ -26,7 +26,8 @@ pub enum Choice {
     Abandon { client: u8 },
     /// A node crashes. `keep` says which unsynced writes survive, if any do.
     Crash { node: u8, keep: Option<String> },
-    /// A node will crash after `at` disk operations of its next call. If it `is_late`, it runs until the next one.
+    /// A node will crash after `at` disk operations of its next call. If it `is_late`, it runs until the next
+    /// one.
     CrashAt { node: u8, at: u16, is_late: bool },
     /// A node restarts.
     Restart { node: u8 },

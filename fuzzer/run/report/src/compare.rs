@@ -128,7 +128,8 @@ fn cut(text: &str, from: usize, width: usize) -> String {
     shown.into_iter().collect()
 }
 
-/// Puts steps with the same choice side by side, as many as possible in order (the longest common subsequence).
+/// Puts steps with the same choice side by side, as many as possible in order (the longest common
+/// subsequence).
 fn align<'a>(a: &'a [Step], b: &'a [Step]) -> Vec<(Option<&'a Step>, Option<&'a Step>)> {
     // A message's name has the number of the step that sent it, which differs between traces, so that part is
     // ignored. Choices are compared as text, because a `trace.jsonl` has nothing else.

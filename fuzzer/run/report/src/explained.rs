@@ -1,5 +1,5 @@
-//! A failure for terminals: what broke, the steps that matter, what should have happened, the cause, and what to do
-//! next. No line is longer than 79 characters, unless a word or a command is.
+//! A failure for terminals: what broke, the steps that matter, what should have happened, the cause, and what
+//! to do next. No line is longer than 79 characters, unless a word or a command is.
 
 use crate::choice::Choice;
 use crate::clauses;

@@ -1,5 +1,5 @@
-//! A failure as one self-contained HTML file. The data is JSON inside the page. The script inserts it as text, never as
-//! markup.
+//! A failure as one self-contained HTML file. The data is JSON inside the page. The script inserts it as
+//! text, never as markup.
 
 use crate::clauses;
 use crate::excerpt::{Entry, excerpt, relevant_steps};
@@ -95,8 +95,8 @@ pub fn html_page(failure: &Failure) -> String {
     page(failure, None)
 }
 
-/// The page of an unfinished execution. It offers `choices` for the next step, and posts the number of the chosen one to its
-/// own URL.
+/// The page of an unfinished execution. It offers `choices` for the next step, and posts the number of the
+/// chosen one to its own URL.
 pub fn live_page(failure: &Failure, choices: &[Step]) -> String {
     page(failure, Some(&next_steps(failure, choices)))
 }

@@ -1,8 +1,9 @@
 //! Reports of failures and traces: values in, one string out. The crate uses no files, clock or terminal and
 //! knows nothing of the simulator: the caller fills in the plain values defined here.
 //!
-//! [`failure`] and [`terminal`] write for terminals, [`html_page`] and [`campaign_page`] self-contained pages, [`chart`] charts
-//! for other pages, [`export`] files for other tools. [`compare`] shows two traces side by side.
+//! [`failure`] and [`terminal`] write for terminals, [`html_page`] and [`campaign_page`] self-contained
+//! pages, [`chart`] charts for other pages, [`export`] files for other tools. [`compare`] shows two traces
+//! side by side.
 //!
 //! ```
 //! use misrule_report::{Choice, Failure, Field, Link, Sent, Step, Style, failure};

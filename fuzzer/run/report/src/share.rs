@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 /// The 97.5 % quantile of the standard normal distribution.
 const Z: f64 = 1.959_963_984_540_054;
 
-/// The 95 % interval of the share `part` / `whole`: Wilson, "Probable inference", JASA 22 (1927), without correction for
-/// continuity. From 0 to 1 if `whole` is 0. `part` is at most `whole`.
+/// The 95 % interval of the share `part` / `whole`: Wilson, "Probable inference", JASA 22 (1927), without
+/// correction for continuity. From 0 to 1 if `whole` is 0. `part` is at most `whole`.
 #[expect(clippy::cast_precision_loss, reason = "a share needs no 53 bits")]
 pub fn wilson(part: u64, whole: u64) -> RangeInclusive<f64> {
     if whole == 0 {

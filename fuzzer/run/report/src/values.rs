@@ -193,7 +193,8 @@ impl Step {
         self
     }
 
-    /// The step as a line of `trace.jsonl` and in the output of `--json`. A node has the number of its name there.
+    /// The step as a line of `trace.jsonl` and in the output of `--json`. A node has the number of its name
+    /// there.
     pub fn json(&self) -> Value {
         let fields = |fields: &[Field]| -> Value {
             let one =

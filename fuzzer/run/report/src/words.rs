@@ -47,7 +47,8 @@ pub fn event(step: &Step) -> String {
     }
 }
 
-/// What happened in a step, as a sentence without its period: `n2 gets Vote@8 from n1`. Names are between backticks.
+/// What happened in a step, as a sentence without its period: `n2 gets Vote@8 from n1`. Names are between
+/// backticks.
 pub fn sentence(step: &Step) -> String {
     let Some(choice) = &step.typed else {
         return if step.is_start() { "All nodes start".to_owned() } else { step.choice.clone() };

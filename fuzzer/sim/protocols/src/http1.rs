@@ -117,7 +117,8 @@ impl Framing {
     /// connection after them.
     ///
     /// # Errors
-    /// The body is incomplete, or its chunks are malformed, or its trailer has more than `headers_max` headers.
+    /// The body is incomplete, or its chunks are malformed, or its trailer has more than `headers_max`
+    /// headers.
     pub fn body(self, mut bytes: &[u8], is_closed: bool, headers_max: usize) -> Result<Vec<u8>, ParseError> {
         match self {
             Self::Length(length) => take(&mut bytes, length).map(<[u8]>::to_vec),

@@ -92,7 +92,8 @@ impl SimulatedSyscalls {
         }
     }
 
-    /// The locks of `fcntl`. Locks of one process never conflict, and an open file description lock on a whole file acts like `flock`.
+    /// The locks of `fcntl`. Locks of one process never conflict, and an open file description lock on a
+    /// whole file acts like `flock`.
     pub(crate) fn lock_range(&mut self, call: &Call<'_>, fd: Fd) -> Result {
         let lock = call.words(call.arguments[2], 3)?;
         let operation = match c_int::from(lock[0] as u16) {

@@ -1,8 +1,9 @@
-//! Answers the system calls of a traced program from the simulated kernel of its node. Internal to misrule; it may change in any
-//! release.
+//! Answers the system calls of a traced program from the simulated kernel of its node. Internal to misrule;
+//! it may change in any release.
 //!
-//! A simulated socket or file has an eventfd as its stand-in, so Linux still picks the numbers of descriptors, and closes them at
-//! `execve`. Pipes and Unix sockets are real. So are the files outside [`DATA`] and `/tmp`, which can only be read.
+//! A simulated socket or file has an eventfd as its stand-in, so Linux still picks the numbers of
+//! descriptors, and closes them at `execve`. Pipes and Unix sockets are real. So are the files outside
+//! [`DATA`] and `/tmp`, which can only be read.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
 #![expect(

@@ -1,4 +1,5 @@
-//! Enough of rtnetlink(7) to list a node's two interfaces. A netlink socket is a simulated UDP socket that sends the answers to itself.
+//! Enough of rtnetlink(7) to list a node's two interfaces. A netlink socket is a simulated UDP socket that
+//! sends the answers to itself.
 
 use crate::call::{Call, DONE, Result, count, fail};
 use crate::layout::record;
@@ -69,7 +70,8 @@ impl SimulatedSyscalls {
         }
     }
 
-    /// Answers a request for the list of links or addresses. Any other list, such as that of routes, is empty.
+    /// Answers a request for the list of links or addresses. Any other list, such as that of routes, is
+    /// empty.
     pub(crate) fn answer_netlink(&self, call: &Call<'_>, fd: Fd, request: &[u8]) -> Result<usize> {
         let Some(&[_, _, _, _, kind, _, _, _, a, b, c, d, _, _, _, _, family]) = request.first_chunk() else {
             return fail(libc::EINVAL);

@@ -76,7 +76,8 @@ impl SimulatedSyscalls {
         self.at(path, OnPath::Status(&mut status)).map(|_| status)
     }
 
-    /// The path on the node's disk, or `None` for a real path. A project may lie in the real `/tmp`, so files that exist only there can be read.
+    /// The path on the node's disk, or `None` for a real path. A project may lie in the real `/tmp`, so files
+    /// that exist only there can be read.
     pub(crate) fn own(&self, path: &Path, only_reads: bool) -> Option<PathBuf> {
         if path.starts_with(DATA) {
             return Some(path.to_owned());
@@ -219,7 +220,8 @@ impl SimulatedSyscalls {
         }
     }
 
-    /// Opens a path such as `/dev/stdout` by duplicating its descriptor. Linux would reopen the file, which could give write access to a real one.
+    /// Opens a path such as `/dev/stdout` by duplicating its descriptor. Linux would reopen the file, which
+    /// could give write access to a real one.
     fn reopen(&mut self, call: &mut Call<'_>, number: c_int, flags: c_int) -> Result {
         let command = if flags & libc::O_CLOEXEC == 0 { libc::F_DUPFD } else { libc::F_DUPFD_CLOEXEC };
         let copy = call.real(S::fcntl, &[number as u64, command as u64, 0])?;

@@ -1,5 +1,6 @@
-//! `epoll`, `poll` and `select`, over simulated and real descriptors at once. Linux is asked without a timeout, and only if the
-//! tracer has seen a change since it last had nothing: most waits then cost one stop.
+//! `epoll`, `poll` and `select`, over simulated and real descriptors at once. Linux is asked without a
+//! timeout, and only if the tracer has seen a change since it last had nothing: most waits then cost one
+//! stop.
 
 use crate::call::{Call, Error, Result, count, fail};
 use crate::layout::record;
@@ -51,7 +52,8 @@ fn outcome(call: &Call<'_>, ready: usize) -> Result {
 }
 
 impl SimulatedSyscalls {
-    /// Whether a real descriptor may have become ready since the call last checked. Fails with `EINTR` if the call's own signal mask unblocks a pending signal.
+    /// Whether a real descriptor may have become ready since the call last checked. Fails with `EINTR` if the
+    /// call's own signal mask unblocks a pending signal.
     fn may_have_real_events(&mut self, call: &mut Call<'_>) -> Result<bool> {
         if self.polled_at.insert(call.thread, call.changes) == Some(call.changes) && call.since.is_some() {
             return Ok(false);

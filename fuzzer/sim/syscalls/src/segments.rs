@@ -1,4 +1,5 @@
-//! System V's shared memory. A real segment would outlast misrule, so these are files in memory that end with their program.
+//! System V's shared memory. A real segment would outlast misrule, so these are files in memory that end with
+//! their program.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::layout::{NOBODY, record};

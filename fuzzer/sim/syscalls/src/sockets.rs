@@ -12,8 +12,9 @@ use syscalls::Sysno as S;
 
 /// No address or option is longer.
 const VALUE_MAX: usize = 256;
-/// Servers ask for the destination of each datagram, to reply from that address. A node has only one, so they need no answer.
-/// The kernel refuses these options, since it has no control messages; but a server's user cannot take the call out.
+/// Servers ask for the destination of each datagram, to reply from that address. A node has only one, so they
+/// need no answer. The kernel refuses these options, since it has no control messages; but a server's user
+/// cannot take the call out.
 const DESTINATIONS: [(c_int, c_int); 2] =
     [(libc::IPPROTO_IP, libc::IP_PKTINFO), (libc::IPPROTO_IPV6, libc::IPV6_RECVPKTINFO)];
 
@@ -109,7 +110,8 @@ impl SimulatedSyscalls {
         }
     }
 
-    /// Blocks a call that cannot proceed. `None` if the socket is nonblocking, or the timeout in its option `name` has expired.
+    /// Blocks a call that cannot proceed. `None` if the socket is nonblocking, or the timeout in its option
+    /// `name` has expired.
     pub(crate) fn wait(&self, call: &Call<'_>, fd: Fd, name: c_int) -> Option<Outcome> {
         if !self.open[&fd].blocks {
             return None;

@@ -67,7 +67,8 @@ pub struct SimulatedSyscalls {
     pub(crate) segments: Vec<Segment>,
     /// Keeps its Unix sockets apart from all others on the machine.
     pub(crate) prefix: String,
-    /// Whether the program keeps running after a crash point. A client does: it stands for a program on another machine, which still receives the replies sent before the crash.
+    /// Whether the program keeps running after a crash point. A client does: it stands for a program on
+    /// another machine, which still receives the replies sent before the crash.
     pub outlives_disk: bool,
     /// No sync finishes before this time.
     pub stalled_until: Duration,
@@ -153,7 +154,8 @@ impl SimulatedSyscalls {
         Some((fd, self.open[&fd].kind))
     }
 
-    /// Gives the caller a stand-in for a new descriptor of the kernel. The flags of sockets and files have the same values.
+    /// Gives the caller a stand-in for a new descriptor of the kernel. The flags of sockets and files have
+    /// the same values.
     pub(crate) fn add(&mut self, call: &mut Call<'_>, fd: usize, kind: Kind, flags: c_int) -> Result<usize> {
         let fd = fd as Fd;
         let closes = (flags & libc::O_CLOEXEC) as u64;

@@ -1,4 +1,5 @@
-//! Synthetic information about the machine: names, limits, and the parts of `/proc` that would differ between runs.
+//! Synthetic information about the machine: names, limits, and the parts of `/proc` that would differ between
+//! runs.
 
 use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::state::SimulatedSyscalls;
@@ -52,7 +53,8 @@ fn of_process(path: &str) -> Option<&str> {
     rest.split('/').next().filter(|_| who.ends_with("self") || who.parse::<u32>().is_ok())
 }
 
-/// Servers size their tables by the limits on descriptors and processes, so those are the same on all machines.
+/// Servers size their tables by the limits on descriptors and processes, so those are the same on all
+/// machines.
 pub(crate) fn limit(call: &Call<'_>) -> Result {
     let (resource, old) = match (call.name, call.arguments) {
         (S::getrlimit, [resource, old, ..]) | (S::prlimit64, [_, resource, _, old, ..]) => (resource, old),

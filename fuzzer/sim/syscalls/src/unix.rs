@@ -47,7 +47,8 @@ impl SimulatedSyscalls {
         }
     }
 
-    /// Whether a control message passes a simulated descriptor. It is a `cmsghdr`, whose fourth `int` is its type.
+    /// Whether a control message passes a simulated descriptor. It is a `cmsghdr`, whose fourth `int` is its
+    /// type.
     fn passes_simulated(&self, call: &Call<'_>, control: &[u8]) -> bool {
         let mut ints = control.as_chunks().0.iter().copied().map(c_int::from_le_bytes);
         ints.nth(3) == Some(libc::SCM_RIGHTS) && ints.any(|number| self.find(call, number).is_some())

@@ -88,7 +88,8 @@ impl OpenOptions {
 
 /// An open file, or a directory to be synced.
 ///
-/// As in tokio, a write returns before it is done. The next write or flush reports its error; a sync does not.
+/// As in tokio, a write returns before it is done. The next write or flush reports its error; a sync does
+/// not.
 #[derive(Debug)]
 pub struct File {
     pub(super) id: FileId,

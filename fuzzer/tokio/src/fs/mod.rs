@@ -1,4 +1,5 @@
-//! A part of tokio's `fs`, on the simulated kernel of a node. On Linux with glibc, tokio's own and `std::fs` work there too.
+//! A part of tokio's `fs`, on the simulated kernel of a node. On Linux with glibc, tokio's own and `std::fs`
+//! work there too.
 //!
 //! Written data can be read at once, and survives a crash once it is synced. A sync takes a step of its own,
 //! so a node may crash, or do other things, while it waits.

@@ -1,4 +1,5 @@
-//! A part of tokio's `net`, on the simulated kernel of a node. On Linux with glibc, tokio's own types work there too.
+//! A part of tokio's `net`, on the simulated kernel of a node. On Linux with glibc, tokio's own types work
+//! there too.
 
 mod address;
 mod listener;

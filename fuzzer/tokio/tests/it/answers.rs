@@ -20,7 +20,8 @@ async fn call(node: &str, who: u8) -> io::Result<u8> {
     stream.read_u8().await
 }
 
-/// All that makes calls fail: only n1 serves clients, it needs every peer twice, and it waits only for a second.
+/// All that makes calls fail: only n1 serves clients, it needs every peer twice, and it waits only for a
+/// second.
 async fn answer(node: Node, mut stream: TcpStream) -> io::Result<()> {
     if stream.read_u8().await? == CLIENT {
         if node.number() > 0 {
@@ -59,7 +60,8 @@ fn nightly_at_least_half_of_all_calls_are_answered() {
 #[test]
 #[ignore = "slow"]
 fn nightly_an_error_finishes_its_own_request_and_no_other() {
-    // A `cas` errs everywhere but on n1, where it waits forever. So does a `get` on every node, if it `hangs`.
+    // A `cas` errs everywhere but on n1, where it waits forever. So does a `get` on every node, if it
+    // `hangs`.
     for (hangs, expected) in [(false, None), (true, Some("get"))] {
         let ask = move |request: misrule_tokio::Request| async move {
             match request.operation {

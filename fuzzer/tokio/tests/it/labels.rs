@@ -17,7 +17,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex, split};
 /// The packets of a connection, each with whether the client sent it.
 type Packets = Vec<(bool, Vec<u8>)>;
 
-/// Answers with the status in the path's last part, if that is one: in a trailer for gRPC. Other replies have no stated length.
+/// Answers with the status in the path's last part, if that is one: in a trailer for gRPC. Other replies have
+/// no stated length.
 async fn answer(request: Request<Incoming>) -> hyper::Result<Response<BoxBody<Bytes, Infallible>>> {
     let status = request.uri().path().rsplit('/').next().and_then(|last| last.parse::<u16>().ok());
     let is_grpc = request.headers().contains_key("content-type");
@@ -50,7 +51,8 @@ fn tapped(packets: &Arc<Mutex<Packets>>) -> [TokioIo<DuplexStream>; 2] {
     [client, server].map(TokioIo::new)
 }
 
-/// What hyper sends for batches of requests such as `PUT /a`, or `RPC /a` for gRPC. HTTP/2 sends a batch at once.
+/// What hyper sends for batches of requests such as `PUT /a`, or `RPC /a` for gRPC. HTTP/2 sends a batch at
+/// once.
 fn exchange(is_http2: bool, batches: &[&[&str]], body: &str) -> Packets {
     let request = |line: &&str| {
         let request = match line.split_once(' ').unwrap() {

@@ -39,8 +39,8 @@ fn one_change_at_a_time() {
     }
 }
 
-/// The fault of the thesis's single changes that its author found in 2015: changes of two terms, each by one node, of a
-/// configuration that is the same, whose majorities do not meet.
+/// The fault of the thesis's single changes that its author found in 2015: changes of two terms, each by one
+/// node, of a configuration that is the same, whose majorities do not meet.
 #[test]
 fn a_change_waits_for_an_entry_of_the_leaders_term() {
     for change_in_own_term in [true, false] {
@@ -89,8 +89,9 @@ fn both_majorities_of_a_joint_configuration_decide() {
     }
 }
 
-/// Entries with the whole configuration: through a joint one, out of it to other voters, and with learners at any time. A
-/// leader need not have committed an entry of its term, since one that lacks the change needs a majority that has it.
+/// Entries with the whole configuration: through a joint one, out of it to other voters, and with learners at
+/// any time. A leader need not have committed an entry of its term, since one that lacks the change needs a
+/// majority that has it.
 #[test]
 fn a_whole_configuration_follows_one_with_its_voters() {
     let rules = Rules { whole_configurations: true, membership: Membership::Joint, ..SINGLE };
@@ -133,8 +134,9 @@ fn a_log_that_is_cut_takes_its_changes_back() {
     assert!(script.broken().is_empty());
 }
 
-/// Where changes take effect when they are applied, who knows of one that is committed applies it before it asks for votes,
-/// and who is no voter then asks for none. A crash takes back what was applied since the last sync.
+/// Where changes take effect when they are applied, who knows of one that is committed applies it before it
+/// asks for votes, and who is no voter then asks for none. A crash takes back what was applied since the last
+/// sync.
 #[test]
 fn what_is_committed_is_applied_before_votes_are_asked_for() {
     let lagging = Rules { disk_lags: true, ..SINGLE };
@@ -170,7 +172,8 @@ fn what_is_committed_is_applied_before_votes_are_asked_for() {
     assert!(script.broken().is_empty());
 }
 
-/// Where nothing changes, lenses see what they see without the rule; a node that does not vote has another key.
+/// Where nothing changes, lenses see what they see without the rule; a node that does not vote has another
+/// key.
 #[test]
 fn lenses_see_who_does_not_vote() {
     let keys = |script: &Script| {

@@ -1,17 +1,19 @@
 //! Raft once more: a slow version for Stateright, written from Figure 2 of the paper with its names, without
-//! calling the model. Both must have the same number of reachable states, and of transitions, within the same bounds.
+//! calling the model. Both must have the same number of reachable states, and of transitions, within the same
+//! bounds.
 //!
-//! What the paper leaves open is taken as the model's documentation says: every message ever sent may arrive at any
-//! time and again; an `AppendEntries` carries one entry or none; a server's stable storage is written after each
-//! action, or, where it lags, by an action of its own, and what answers for it waits until then. History variables of
-//! the model are left out on its side, since the paper has none.
+//! What the paper leaves open is taken as the model's documentation says: every message ever sent may arrive
+//! at any time and again; an `AppendEntries` carries one entry or none; a server's stable storage is written
+//! after each action, or, where it lags, by an action of its own, and what answers for it waits until then.
+//! History variables of the model are left out on its side, since the paper has none.
 //!
-//! Reads are those of the thesis, section 6.4, steps 1 to 3; a round of heartbeats is for all reads that have come by then,
-//! and told by the newest of them.
+//! Reads are those of the thesis, section 6.4, steps 1 to 3; a round of heartbeats is for all reads that have
+//! come by then, and told by the newest of them.
 //!
-//! Changes of membership are those of the thesis, section 4.1, one server at a time, with what its author added in 2015: a
-//! leader changes the configuration once it has committed an entry of its term. A server uses the latest configuration in
-//! its log. A leader that is not in it may step down (section 4.2.2), and hears nobody who is not.
+//! Changes of membership are those of the thesis, section 4.1, one server at a time, with what its author
+//! added in 2015: a leader changes the configuration once it has committed an entry of its term. A server
+//! uses the latest configuration in its log. A leader that is not in it may step down (section 4.2.2), and
+//! hears nobody who is not.
 
 #![expect(clippy::print_stdout, reason = "a test")]
 

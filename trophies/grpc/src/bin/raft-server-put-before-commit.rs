@@ -1,4 +1,5 @@
-//! raft-server 0.1.2: `Put` returns before its entry is committed, and a linearizable `Get` that follows misses it.
+//! raft-server 0.1.2: `Put` returns before its entry is committed, and a linearizable `Get` that follows
+//! misses it.
 //!
 //! Three servers run on loopback, without any fault.
 
@@ -26,7 +27,8 @@ async fn main() -> Result<ExitCode, Box<dyn Error>> {
         tokio::spawn(async { server.run().await.expect("the server runs") });
     }
 
-    // Only the leader accepts a write. The read may wait long enough for the write by chance, so try several keys.
+    // Only the leader accepts a write. The read may wait long enough for the write by chance, so try several
+    // keys.
     let mut code = ExitCode::FAILURE;
     for (round, url) in (0..150).zip(cluster.values().cycle()) {
         tokio::time::sleep(Duration::from_millis(70)).await;

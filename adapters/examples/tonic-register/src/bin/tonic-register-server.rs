@@ -1,4 +1,5 @@
-//! Runs one node on real sockets and files: `tonic-register-server 127.0.0.1:7001 data http://127.0.0.1:7002 http://127.0.0.1:7003`.
+//! Runs one node on real sockets and files: `tonic-register-server 127.0.0.1:7001 data http://127.0.0.1:7002
+//! http://127.0.0.1:7003`.
 
 use tonic_register::{Error, serve};
 

@@ -1,14 +1,15 @@
-//! openraft 0.10 as a target. It shares the disk, the state machine, the clients and the checks with the adapter of 0.9.
+//! openraft 0.10 as a target. It shares the disk, the state machine, the clients and the checks with the
+//! adapter of 0.9.
 //!
 //! Each node has one timer, a tick of its clock, which fires all of the library's timers that are due. With
-//! `flush=late` a local step syncs the disk, and with `work=slow` one ends a read of the log or a call of the state
-//! machine.
+//! `flush=late` a local step syncs the disk, and with `work=slow` one ends a read of the log or a call of the
+//! state machine.
 //!
 //! # What is left out
 //!
 //! No model follows it. There are no lease reads, since clocks run independently, and no reads at followers.
-//! Some timer always runs, so only a recovery shows tasks that wait for each other. Of a membership with more than two
-//! sets of voters, the checks know the first and the last.
+//! Some timer always runs, so only a recovery shows tasks that wait for each other. Of a membership with more
+//! than two sets of voters, the checks know the first and the last.
 
 #[path = "../../../src/bugs.rs"]
 mod bugs;
@@ -58,10 +59,12 @@ use misrule_world::{Control, NodeId, Recovery, Setting, Target};
 use replica::Invariants;
 use system::Openraft;
 
-/// Rounds between two ticks in a recovery: a request is answered by then, with a flush and slow work on its way.
+/// Rounds between two ticks in a recovery: a request is answered by then, with a flush and slow work on its
+/// way.
 const TICK_ROUNDS: u32 = 6;
 
-/// How many of the first bugs in `bugs::BUGS` this release has. The others are planted in files that it does not share.
+/// How many of the first bugs in `bugs::BUGS` this release has. The others are planted in files that it does
+/// not share.
 const SHARED_BUGS: usize = 6;
 
 /// The target `openraft`.

@@ -1,4 +1,5 @@
-//! The runtime: tasks, timers and random numbers are those of the node's executor. tokio's channels and locks need none.
+//! The runtime: tasks, timers and random numbers are those of the node's executor. tokio's channels and locks
+//! need none.
 
 use crate::moment::Moment;
 use misrule_executor::{Elapsed, Instant, JoinError, JoinHandle, Sleep, Timeout};
@@ -8,8 +9,8 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 thread_local! {
-    /// How often the running node has read its clock. Each reading is a nanosecond later than the last: the library
-    /// confirms a read only by a heartbeat that it sent later.
+    /// How often the running node has read its clock. Each reading is a nanosecond later than the last: the
+    /// library confirms a read only by a heartbeat that it sent later.
     pub(crate) static READINGS: Cell<u64> = const { Cell::new(0) };
 }
 

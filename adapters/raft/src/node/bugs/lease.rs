@@ -1,7 +1,7 @@
 //! Reads under a lease, which only the bugs `lease-*` use.
 //!
-//! A lease begins when the crate confirms a read that was asked since the leader's last tick, and ends with the next
-//! tick. With `check-quorum`, the followers that confirmed it refuse votes for longer than that.
+//! A lease begins when the crate confirms a read that was asked since the leader's last tick, and ends with
+//! the next tick. With `check-quorum`, the followers that confirmed it refuse votes for longer than that.
 
 use crate::bugs::Bug;
 use crate::node::Node;

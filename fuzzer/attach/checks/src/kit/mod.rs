@@ -51,7 +51,8 @@ impl<S: Replicated> Replication<S> {
         self
     }
 
-    /// Like [`recovers`](Self::recovers), for a protocol that may leave a minority behind although all nodes are back.
+    /// Like [`recovers`](Self::recovers), for a protocol that may leave a minority behind although all nodes
+    /// are back.
     #[must_use]
     pub fn majority_recovers(mut self, policy: Recovery) -> Self {
         self.state.progress.insert(Progress::new(policy)).lets_minority_lag = true;

@@ -32,7 +32,8 @@ pub(crate) fn step_facts<S: Replicated>(
     Some(step)
 }
 
-/// A follower inside the kit. Its lens `predicates` reads the kit's replicas, which know more than the model's.
+/// A follower inside the kit. Its lens `predicates` reads the kit's replicas, which know more than the
+/// model's.
 pub(crate) trait Following<S: System>: Checker<S> {
     fn names(&self) -> Vec<PredicateName>;
     fn start(&mut self, cluster: &Cluster);

@@ -74,7 +74,8 @@ impl Replicated for Registers {
     }
 }
 
-/// Counts the writes of each node. It refuses any count but the next, so a wrongly restored model or mapping fails.
+/// Counts the writes of each node. It refuses any count but the next, so a wrongly restored model or mapping
+/// fails.
 #[derive(Clone)]
 struct Counting;
 
@@ -196,7 +197,8 @@ fn started(target: &Target, watch: Watch) -> Box<dyn Run> {
     run
 }
 
-/// Keys and violation of each step, up to `steps` or the first violation. Reads go to n1 only, and most writes too.
+/// Keys and violation of each step, up to `steps` or the first violation. Reads go to n1 only, and most
+/// writes too.
 fn walk(run: &mut dyn Run, seed: u64, steps: usize) -> Vec<(Vec<Key>, Option<Violation>)> {
     let (mut rng, mut report, mut shown) = (Rng::new(seed), Report::default(), Vec::new());
     while shown.len() < steps && report.violation.is_none() {

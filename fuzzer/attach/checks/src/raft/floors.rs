@@ -4,8 +4,8 @@ use misrule_models::raft::State;
 use misrule_world::{Answer, ClientEvent, NodeId};
 use std::cell::{Cell, RefCell};
 
-/// For a [`Mapping`](misrule_world::Mapping) to the Raft model: a node that answers a read must have applied all
-/// entries that were committed when the client first asked (Ongaro's thesis, section 6.4).
+/// For a [`Mapping`](misrule_world::Mapping) to the Raft model: a node that answers a read must have applied
+/// all entries that were committed when the client first asked (Ongaro's thesis, section 6.4).
 ///
 /// This finds more than a history does, which shows a stale read only if a client has written that same key
 /// and got its answer in time.

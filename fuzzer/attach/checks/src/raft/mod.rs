@@ -1,8 +1,8 @@
 //! Checks any Raft with fixed members against the [Raft model](misrule_models::raft).
 //!
 //! The kit knows each node's term, vote, log and commit index already. Translate your messages with [`Raft`],
-//! and call [`Replication::follows_raft`]. The model then refuses the first step that Raft forbids, which comes
-//! long before a client could see any harm.
+//! and call [`Replication::follows_raft`]. The model then refuses the first step that Raft forbids, which
+//! comes long before a client could see any harm.
 //!
 //! The model's disks are always synced here, since the kit's properties check durability. For membership
 //! changes, write a [`Mapping`](misrule_world::Mapping).
@@ -31,32 +31,33 @@ pub trait Raft: Replicated {
         0
     }
 
-    /// The value of the entry that must be committed before this call gets a result. Use it if all requests go
-    /// through the log.
+    /// The value of the entry that must be committed before this call gets a result. Use it if all requests
+    /// go through the log.
     fn value_of_call(&self, _call: Call) -> Option<u32> {
         None
     }
 
-    /// How many entries the node has applied, if it answers this operation from its own state. It must then have applied
-    /// all that was committed when the client first asked. Use it for reads that bypass the log.
+    /// How many entries the node has applied, if it answers this operation from its own state. It must then
+    /// have applied all that was committed when the client first asked. Use it for reads that bypass the log.
     fn applied(&self, _view: &Self::View, _operation: u8) -> Option<u64> {
         None
     }
 
-    /// Whether a follower that rejects an append may remove the entry that conflicts with its `previous`, and all after
-    /// it. By default it truncates only when it takes entries.
+    /// Whether a follower that rejects an append may remove the entry that conflicts with its `previous`, and
+    /// all after it. By default it truncates only when it takes entries.
     fn truncates_on_rejection(&self) -> bool {
         false
     }
 
-    /// Whether a follower never rejects an append of its leader if it has the `previous` entry, in its log or in its
-    /// snapshot. By default it may: that is safe, but can keep it from catching up.
+    /// Whether a follower never rejects an append of its leader if it has the `previous` entry, in its log or
+    /// in its snapshot. By default it may: that is safe, but can keep it from catching up.
     fn rejects_only_mismatches(&self) -> bool {
         false
     }
 
-    /// Whether an append raises a follower's commit index at most to the append's last entry, as in figure 2 of the
-    /// paper. By default a follower may commit any entry that is committed, even if it cannot know that.
+    /// Whether an append raises a follower's commit index at most to the append's last entry, as in figure 2
+    /// of the paper. By default a follower may commit any entry that is committed, even if it cannot know
+    /// that.
     fn commits_only_matches(&self) -> bool {
         false
     }

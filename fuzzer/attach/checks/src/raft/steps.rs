@@ -317,7 +317,8 @@ impl<S: Raft> Mapping<S> for Steps {
             if only.is_some() && !now.up {
                 continue;
             }
-            // A snapshot stands for committed entries. The node may have committed them in a step that was cut short.
+            // A snapshot stands for committed entries. The node may have committed them in a step that was
+            // cut short.
             let at = |index: u64| {
                 let known = [state.committed(), &state.node(node).log];
                 let known = known.iter().find_map(|log| log.entries().get(index as usize - 1).copied());

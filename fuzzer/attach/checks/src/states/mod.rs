@@ -14,10 +14,10 @@ use misrule_models::NodeId;
 use misrule_world::Violation;
 use std::num::NonZeroU64;
 
-/// The properties that the kit checks of a system that shows its [state machine](crate::Replicated::applied_state),
-/// its [snapshot](crate::Replicated::stored_snapshot) or its [sessions](crate::Replicated::has_applied).
-/// `restart-keeps-committed` needs none of these, and `voters-campaign` needs a
-/// [bound](crate::Replication::campaigns_within).
+/// The properties that the kit checks of a system that shows its [state
+/// machine](crate::Replicated::applied_state), its [snapshot](crate::Replicated::stored_snapshot) or its
+/// [sessions](crate::Replicated::has_applied). `restart-keeps-committed` needs none of these, and
+/// `voters-campaign` needs a [bound](crate::Replication::campaigns_within).
 ///
 /// Like a model, these properties fail long before clients notice anything, and so hide the failure that
 /// clients would see. They therefore run in the same executions as a model: all by default, and half with
@@ -116,8 +116,8 @@ impl States {
             self.lost.start(node, known);
         }
         let must_keep = self.must_keep[usize::from(node)].take();
-        // A node that lags may drop its whole log to make room for a snapshot. A majority has committed later entries
-        // without it, and so has this one too.
+        // A node that lags may drop its whole log to make room for a snapshot. A majority has committed later
+        // entries without it, and so has this one too.
         let (index, _) =
             must_keep.filter(|(index, hash)| *index >= committed && !known.agrees(*index, *hash))?;
         self.violation(Property::RestartKeepsCommitted, || {

@@ -12,7 +12,8 @@ fn microseconds(time: Duration) -> u64 {
     time.as_micros().try_into().unwrap_or(u64::MAX)
 }
 
-/// How the schedule lets the node's threads race in this step. A specification must not see half of a step, so with one they do not.
+/// How the schedule lets the node's threads race in this step. A specification must not see half of a step,
+/// so with one they do not.
 pub(super) fn race(cx: &mut Context<Message>) -> Race {
     if is_followed() {
         return Race::default();

@@ -48,7 +48,8 @@ impl NodeError {
         Self::new("node-settles", format!("wrote more than {} bytes in one step", misrule_tracer::BYTES_MAX))
     }
 
-    /// Gives up watching a node. If the machine has run short of something, the next execution would too, so the command ends.
+    /// Gives up watching a node. If the machine has run short of something, the next execution would too, so
+    /// the command ends.
     pub(super) fn unwatched(error: &std::io::Error) -> Self {
         if misrule_tracer::is_shortage(error) {
             misrule_world::machine::fails(format_args!("a node cannot be watched: {error}"));

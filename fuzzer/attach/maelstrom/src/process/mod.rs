@@ -181,7 +181,8 @@ impl Process {
         String::from_utf8_lossy(&lines).lines().map(str::to_owned).collect()
     }
 
-    /// The part of its log that is new since the last call. For a specification, it ends where the node last settled.
+    /// The part of its log that is new since the last call. For a specification, it ends where the node last
+    /// settled.
     pub(crate) fn take_log(&mut self, has_settled: bool) -> Vec<u8> {
         if !is_followed() || !has_settled {
             self.flush_log();

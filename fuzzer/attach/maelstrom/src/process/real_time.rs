@@ -1,5 +1,5 @@
-//! A node in real time. Only `/proc` tells when its step is over. Every limit counts the node's CPU time or its sleep, never the
-//! time that a busy machine makes it wait.
+//! A node in real time. Only `/proc` tells when its step is over. Every limit counts the node's CPU time or
+//! its sleep, never the time that a busy machine makes it wait.
 
 use super::error::{NodeError, UNRESPONSIVE_MAX, busy_max};
 use super::step::{TimeSlice, Written};
@@ -104,10 +104,11 @@ impl RealTime {
         self.settle(written)
     }
 
-    /// Waits until all threads of the node sleep and it has read its input, or until it has used up its slice.
+    /// Waits until all threads of the node sleep and it has read its input, or until it has used up its
+    /// slice.
     ///
-    /// A timer may wake the node right afterward. A specification must not see half of what it does then, so its output and its log
-    /// are both read up to the same moment at which it slept.
+    /// A timer may wake the node right afterward. A specification must not see half of what it does then, so
+    /// its output and its log are both read up to the same moment at which it slept.
     fn settle(&mut self, written: &mut Written) -> Result<(), NodeError> {
         let mut used = Used::default();
         let mut pause = PAUSE.0;

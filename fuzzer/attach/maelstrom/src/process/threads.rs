@@ -168,8 +168,8 @@ impl Thread {
     }
 
     fn state(&self, buffer: &mut [u8]) -> ThreadState {
-        // `17 (name) S …`: the state is the third field, the page faults of the children that it has waited for the
-        // eleventh, and the number of threads the twentieth.
+        // `17 (name) S …`: the state is the third field, the page faults of the children that it has waited
+        // for the eleventh, and the number of threads the twentieth.
         let Some(stat) = read(&self.stat, buffer) else { return ThreadState::Changed };
         let mut fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields).split_ascii_whitespace();
         let state = fields.next();
@@ -187,7 +187,8 @@ impl Thread {
     /// Whether it sleeps, and has not run since [`used`](Self::used) was read.
     fn inspect(&self, number: u32, buffer: &mut [u8]) -> ThreadState {
         match self.state(buffer) {
-            // Linux shows a thread as asleep while `wait` cleans up an ended child. Its system call tells the truth.
+            // Linux shows a thread as asleep while `wait` cleans up an ended child. Its system call tells the
+            // truth.
             ThreadState::Asleep
                 if self.is_parent.get() && self.call(number, buffer).is_some_and(is_running) =>
             {

@@ -21,7 +21,8 @@ impl Process {
         }
     }
 
-    /// Fires the node's timers in their order, until it writes something or the next one is later than `until`.
+    /// Fires the node's timers in their order, until it writes something or the next one is later than
+    /// `until`.
     pub(crate) fn pass(&mut self, until: Duration) -> Result<(), NodeError> {
         while self.pending_since().is_none() {
             let Some(due) = self.due().filter(|due| *due <= until) else { break };

@@ -14,7 +14,8 @@ use std::collections::BTreeMap;
 /// The services by the names that nodes send to.
 pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
-/// How many states `seq-kv` remembers. A draw below this number picks one, or what the replicas of `lww-kv` do.
+/// How many states `seq-kv` remembers. A draw below this number picks one, or what the replicas of `lww-kv`
+/// do.
 pub(crate) const STATES: u32 = 32;
 /// With `rules=1`: how many states `seq-kv` remembers, and how many replicas `lww-kv` has.
 const V1_STATES: usize = 4;
@@ -52,8 +53,8 @@ impl Services {
         }
     }
 
-    /// Answers a request of a node. `draw` is a number below [`STATES`] that says which state answers, where the service leaves
-    /// that open.
+    /// Answers a request of a node. `draw` is a number below [`STATES`] that says which state answers, where
+    /// the service leaves that open.
     pub(crate) fn answer(&mut self, service: usize, node: u8, request: &Value, draw: u32) -> Value {
         self.requests += 1;
         let draw = if self.is_recovering { 0 } else { draw as usize };

@@ -1,5 +1,5 @@
-//! `seq-kv`. All nodes see one order of states, each at its own pace. A request that changes nothing in a past state may
-//! be answered there, even a write; any other acts on the newest.
+//! `seq-kv`. All nodes see one order of states, each at its own pace. A request that changes nothing in a
+//! past state may be answered there, even a write; any other acts on the newest.
 
 use super::{Request, STATES, V1_STATES};
 use serde_json::Value;

@@ -5,8 +5,9 @@ use misrule_tla::config::{Constant, Literal, Meaning};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-/// A constant that only mentions words. TLC sorts strings by first appearance, and it reads the configuration first. Without
-/// this, the fields of the written states would come first, and `CHOOSE` could pick other elements.
+/// A constant that only mentions words. TLC sorts strings by first appearance, and it reads the configuration
+/// first. Without this, the fields of the written states would come first, and `CHOOSE` could pick other
+/// elements.
 pub(super) const ORDER: &str = "MisruleOrder";
 
 /// The model values that `text` names and the specification does not declare.

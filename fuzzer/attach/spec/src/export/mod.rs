@@ -1,7 +1,9 @@
-//! Writes a followed execution as a TLA+ module and a configuration, so that TLC can confirm misrule's result.
+//! Writes a followed execution as a TLA+ module and a configuration, so that TLC can confirm misrule's
+//! result.
 //!
-//! The module steps through the recorded states by itself. Each claim is an invariant, so TLC names the one that is false.
-//! A step is checked with `ENABLED`, which lets the action assign the `Frozen` variables freely.
+//! The module steps through the recorded states by itself. Each claim is an invariant, so TLC names the one
+//! that is false. A step is checked with `ENABLED`, which lets the action assign the `Frozen` variables
+//! freely.
 
 mod constants;
 

@@ -246,8 +246,8 @@ fn nearby_item<'a>(
     pick(&items[..items.len().min(NEAREST)], rng).map(|(_, item)| *item)
 }
 
-/// A value next to the true one, among those of other steps. A record or sequence is replaced only by one with another
-/// tag or length: other mutations change its parts.
+/// A value next to the true one, among those of other steps. A record or sequence is replaced only by one
+/// with another tag or length: other mutations change its parts.
 fn neighbor(value: &Value, others: &BTreeSet<Value>, rng: &mut Rng) -> Option<Value> {
     let shape = |value: &Value| value.pairs().map(|pairs| (pairs.count(), value.field("tag").cloned()));
     let own = shape(value);

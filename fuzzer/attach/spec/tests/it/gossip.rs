@@ -198,8 +198,8 @@ pub(crate) fn replayed(target: &Target, bug: &str, choices: &str) -> (Replay, Sp
     (replay, run.about().tally.of_spec().unwrap())
 }
 
-/// A campaign whose jobs go to `workers` in turn, the last one given out first. With no worker, each job starts without a
-/// snapshot or a loaded specification.
+/// A campaign whose jobs go to `workers` in turn, the last one given out first. With no worker, each job
+/// starts without a snapshot or a loaded specification.
 pub(crate) fn campaign(
     target: &Target,
     setup: &Setup,

@@ -1,5 +1,5 @@
-//! Stable latencies of broadcasts, as Jepsen's checker `set-full` defines them: the time from when a value is first known, by
-//! its acknowledgment or a read, to the start of the last read that lacks it.
+//! Stable latencies of broadcasts, as Jepsen's checker `set-full` defines them: the time from when a value is
+//! first known, by its acknowledgment or a read, to the start of the last read that lacks it.
 
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,7 +36,8 @@ impl StableLatencies {
         }
     }
 
-    /// Milliseconds, each with the number of values that took that long. Values that the last read lacks are left out.
+    /// Milliseconds, each with the number of values that took that long. Values that the last read lacks are
+    /// left out.
     pub(super) fn latencies(&self) -> Vec<(u64, u64)> {
         let mut counts = BTreeMap::new();
         for seen in self.0.values().filter(|seen| seen.present > seen.absent) {

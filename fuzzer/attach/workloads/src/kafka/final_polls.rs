@@ -1,5 +1,5 @@
-//! The polls after faults have stopped. Each node is polled through every log from the beginning. As in Maelstrom,
-//! some poll of some node must return each message that was acknowledged.
+//! The polls after faults have stopped. Each node is polled through every log from the beginning. As in
+//! Maelstrom, some poll of some node must return each message that was acknowledged.
 
 use super::Offsets;
 use misrule_world::NodeId;

@@ -1,5 +1,5 @@
-//! `txn-rw-register` and `txn-list-append`: transactions on registers or lists. `misrule-history` checks their history
-//! by cycles in its dependency graph.
+//! `txn-rw-register` and `txn-list-append`: transactions on registers or lists. `misrule-history` checks
+//! their history by cycles in its dependency graph.
 
 mod requests;
 mod v1;
@@ -17,7 +17,8 @@ const MODELS: &str = "consistency-models";
 const LENGTH: &str = "max-txn-length";
 const ISOLATION: &str = "isolation";
 
-/// Up to this many transactions, each reply is checked. Beyond, the history is checked when it has grown by an eighth.
+/// Up to this many transactions, each reply is checked. Beyond, the history is checked when it has grown by
+/// an eighth.
 const EACH_REPLY_MAX: usize = 128;
 /// How many steps a check may take for each transaction.
 const STEPS_MAX: u64 = 100_000;

@@ -101,7 +101,8 @@ impl<'a> Builder<'a> {
         Ok(())
     }
 
-    /// The order of the file is the order of time. A file that was sorted another way would get a wrong verdict.
+    /// The order of the file is the order of time. A file that was sorted another way would get a wrong
+    /// verdict.
     fn check_index(&mut self, event: &Event<'a>) -> Result<(), Problem<'a>> {
         let Value::Integer(index @ 0..) = self.value(event, Field::Index)? else { return Ok(()) };
         let Some(last) = self.index.replace(index).filter(|last| *last > index) else { return Ok(()) };
@@ -177,8 +178,8 @@ impl<'a> Builder<'a> {
         Ok(())
     }
 
-    /// Why an operation failed. In Jepsen's formats there is always a reason, if only an empty one: `fail` says nothing of
-    /// the value that a `cas` found.
+    /// Why an operation failed. In Jepsen's formats there is always a reason, if only an empty one: `fail`
+    /// says nothing of the value that a `cas` found.
     fn error(&self, event: &Event<'a>) -> Result<Option<String>, Problem<'a>> {
         let error = event.get(Field::Error).filter(|error| !["nil", "null"].contains(error)).map(short);
         Ok(match self.format {

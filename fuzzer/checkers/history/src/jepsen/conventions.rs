@@ -7,11 +7,12 @@ fn pair(value: &Value) -> Option<&[Value; 2]> {
     if let Value::List(values) = value { values.as_slice().try_into().ok() } else { None }
 }
 
-/// Reads every value as `[KEY VALUE]`, as `jepsen.independent` writes it. A read that is invoked with nil has the key
-/// of its result.
+/// Reads every value as `[KEY VALUE]`, as `jepsen.independent` writes it. A read that is invoked with nil has
+/// the key of its result.
 ///
 /// # Errors
-/// A value is no such pair, or a result has another key than its invocation. The history is then partly changed.
+/// A value is no such pair, or a result has another key than its invocation. The history is then partly
+/// changed.
 pub fn split_pairs(history: &mut History) -> Result<(), Misfit> {
     for operation in history.operations_mut() {
         if operation.argument == Value::Nil && ["read", "get"].contains(&&*operation.function) {

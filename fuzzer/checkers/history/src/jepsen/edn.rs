@@ -1,8 +1,8 @@
 //! Parses EDN and the other forms that Clojure prints: `#object[…]`, `#error {…}`, `#"regex"`, `#'var`,
 //! `##Inf`, `#<…>`.
 //!
-//! Much of that is not EDN, and Jepsen puts it into errors and nemesis events. So forms are only matched by their brackets,
-//! and become values only in the fields that matter.
+//! Much of that is not EDN, and Jepsen puts it into errors and nemesis events. So forms are only matched by
+//! their brackets, and become values only in the fields that matter.
 
 use super::event::Event;
 use super::{Collections, Problem, offset};

@@ -57,8 +57,8 @@ pub(super) fn has_object(line: &str) -> bool {
     fields.iter().any(|(name, value)| name == "value" && value.get().contains('{'))
 }
 
-/// Whether a line that misrule's own format refuses comes from another tool. A misspelled field must stay an error: without
-/// its `value` or `key`, the event would mean something else.
+/// Whether a line that misrule's own format refuses comes from another tool. A misspelled field must stay an
+/// error: without its `value` or `key`, the event would mean something else.
 pub(super) fn is_foreign(line: &str) -> bool {
     let line = line.trim_start_matches('\u{feff}').trim();
     let Ok(Fields(fields)) = serde_json::from_str(line.trim_end_matches(',')) else { return line == "{" };

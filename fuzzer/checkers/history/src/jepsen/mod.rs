@@ -70,8 +70,8 @@ pub struct Recorded<'a> {
 }
 
 impl<'a> Recorded<'a> {
-    /// Reads a history; detects the format if none is given. JSON lines are misrule's, unless they have further fields or
-    /// events of a nemesis.
+    /// Reads a history; detects the format if none is given. JSON lines are misrule's, unless they have
+    /// further fields or events of a nemesis.
     ///
     /// # Errors
     /// Returns the first error, with its position. An unknown field is an error if it looks like a misspelled
@@ -80,8 +80,9 @@ impl<'a> Recorded<'a> {
         Self::read_with(text, given, Collections::Texts)
     }
 
-    /// Like [`read`](Self::read), for checkers that look into maps and sets, as [`workloads`](crate::workloads) do. A set
-    /// becomes a sorted list, and a map a sorted list of pairs. `read` makes each a text, which equals no list.
+    /// Like [`read`](Self::read), for checkers that look into maps and sets, as
+    /// [`workloads`](crate::workloads) do. A set becomes a sorted list, and a map a sorted list of pairs.
+    /// `read` makes each a text, which equals no list.
     ///
     /// # Errors
     /// As for `read`.

@@ -17,7 +17,8 @@ const FIELDS_MAX: usize = 10;
 pub struct Skipped {
     /// The first few names of skipped fields, except Jepsen's usual ones.
     pub fields: BTreeSet<String>,
-    /// The first line whose `time` is less than the one before. An event with an `index` is in order, whatever its time.
+    /// The first line whose `time` is less than the one before. An event with an `index` is in order,
+    /// whatever its time.
     pub backward: Option<u64>,
     /// The `time` of each event, by event number.
     times: FxHashMap<u64, f64>,
@@ -52,8 +53,8 @@ impl Recorded<'_> {
 }
 
 impl Skipped {
-    /// The history with its events in the order of their times. None if one has no time, or if the times contradict what a
-    /// client did.
+    /// The history with its events in the order of their times. None if one has no time, or if the times
+    /// contradict what a client did.
     pub fn sort_by_time(&self, history: &History) -> Option<History> {
         let mut events = Vec::new();
         for operation in history.operations() {

@@ -1,4 +1,5 @@
-//! Jepsen's `history.txt`: process, type, function, value and perhaps an error on one line, separated by tabs.
+//! Jepsen's `history.txt`: process, type, function, value and perhaps an error on one line, separated by
+//! tabs.
 
 use super::event::Event;
 use super::{Problem, Visit, edn, is_comment};

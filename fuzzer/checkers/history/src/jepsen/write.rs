@@ -26,8 +26,10 @@ const UNSET: &str = ":unset";
 /// Writes a history in the form that Jepsen's checkers expect.
 ///
 /// - Several keys become `[KEY VALUE]` pairs; a single one is left out.
-/// - A key-value store without texts becomes a `cas-register`, and a register that is seen unset is first set to `:unset`.
-/// - A client goes on as a new process after an operation of unknown outcome, which completes as `:info` at the end.
+/// - A key-value store without texts becomes a `cas-register`, and a register that is seen unset is first set
+///   to `:unset`.
+/// - A client goes on as a new process after an operation of unknown outcome, which completes as `:info` at
+///   the end.
 /// - The micro-operations of a `txn` start with a keyword.
 pub fn to_edn(history: &History, specification: Option<Named>) -> Exported {
     let operations = history.operations();

@@ -121,7 +121,8 @@ impl<S: Specification> Online<S> {
         OnlineState { objects, keyed: now.keyed.clone(), operations: now.operations.clone(), ..*now }
     }
 
-    /// Continues the history of a [`fork`](Self::fork), made here or by a checker with the same specification and limit.
+    /// Continues the history of a [`fork`](Self::fork), made here or by a checker with the same specification
+    /// and limit.
     pub fn resume(&mut self, from: &OnlineState<S>) {
         self.reset();
         let now = &mut self.now;

@@ -112,7 +112,8 @@ impl<S: Specification> Clone for Witness<S> {
     }
 }
 
-/// Makes `to` hold what `from` holds, at a cost that depends on the elements and not on the capacity of `from`.
+/// Makes `to` hold what `from` holds, at a cost that depends on the elements and not on the capacity of
+/// `from`.
 fn refill<T: Copy + Eq + std::hash::Hash>(to: &mut FxHashSet<T>, from: &FxHashSet<T>) {
     if from.capacity() > 4 * from.len() {
         *to = from.iter().copied().collect();
@@ -331,8 +332,8 @@ impl<S: Specification> Witness<S> {
         })
     }
 
-    /// Places an operation that changes the state and was not tried here: an answered one first, then an open one that
-    /// may give the state that an answer needs.
+    /// Places an operation that changes the state and was not tried here: an answered one first, then an open
+    /// one that may give the state that an answer needs.
     fn descend(&mut self, specification: &S) -> bool {
         let deadline = self.deadline();
         let is_open = self.is_open_last();
@@ -484,7 +485,8 @@ fn zobrist(what: u64, operation: usize, state: u32) -> u128 {
     u128::from(mix(seed)) << 64 | u128::from(mix(!seed))
 }
 
-/// The last part of `SplitMix64` (Steele, Lea and Flood, "Fast splittable pseudorandom number generators", 2014).
+/// The last part of `SplitMix64` (Steele, Lea and Flood, "Fast splittable pseudorandom number generators",
+/// 2014).
 fn mix(seed: u64) -> u64 {
     let mut mixed = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
     mixed = (mixed ^ mixed >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -24,7 +24,8 @@ pub(crate) trait Machine {
         true
     }
 
-    /// The needed states that the call may lead to, if they can be listed. Otherwise the search asks `may_give` of each.
+    /// The needed states that the call may lead to, if they can be listed. Otherwise the search asks
+    /// `may_give` of each.
     fn gives(&self, _call: &Self::Call) -> Option<Vec<Self::State>> {
         None
     }

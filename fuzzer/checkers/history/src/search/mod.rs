@@ -57,7 +57,8 @@ const WAITING_MAX: usize = 8;
 /// How many later operations must have begun before the search drops an unanswered one.
 const AGE_MAX: usize = 1_000;
 
-/// Looks for an order in real time, along the plan if there is one. `items` are in the order in which they began.
+/// Looks for an order in real time, along the plan if there is one. `items` are in the order in which they
+/// began.
 pub(crate) fn in_real_time<M: Machine>(
     machine: &M,
     items: &[Item<M::Call>],

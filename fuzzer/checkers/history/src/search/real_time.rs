@@ -9,8 +9,8 @@ use crate::sort::sort_by_number;
 /// An unanswered operation is compared with at most this many different earlier ones.
 const DUPLICATES_MAX: usize = 256;
 
-/// An operation is ready if it began before the first answer of those still to be placed, and all its predecessors are
-/// placed. Lifting one costs time only for the operations that become ready.
+/// An operation is ready if it began before the first answer of those still to be placed, and all its
+/// predecessors are placed. Lifting one costs time only for the operations that become ready.
 pub(crate) struct RealTime {
     /// The positions of the ready operations, sorted.
     ready: Vec<u32>,
@@ -35,8 +35,8 @@ pub(crate) struct RealTime {
 }
 
 impl RealTime {
-    /// Operations are tried in the order in which they began, which is that of `items`. The pairs in `before` must not
-    /// contradict real time.
+    /// Operations are tried in the order in which they began, which is that of `items`. The pairs in `before`
+    /// must not contradict real time.
     pub(crate) fn new<M: Machine>(machine: &M, items: &[Item<M::Call>], before: &[(usize, usize)]) -> Self {
         let mut edges = before.to_vec();
         edges.extend(duplicates(machine, items));
@@ -70,8 +70,8 @@ impl RealTime {
         frontier
     }
 
-    /// Tries the most urgent operation first: the one that must be placed before the earliest answer. So nothing is placed
-    /// long before it is needed. None if no order fits both real time and the pairs.
+    /// Tries the most urgent operation first: the one that must be placed before the earliest answer. So
+    /// nothing is placed long before it is needed. None if no order fits both real time and the pairs.
     pub(crate) fn by_urgency(mut self) -> Option<Self> {
         // Kahn, "Topological sorting of large networks", 1962.
         let mut order = Vec::with_capacity(self.items.len());
@@ -179,7 +179,8 @@ impl Frontier for RealTime {
         self.unblock(item);
     }
 
-    /// Every operation still to be placed is ready or comes after a ready one, so the ready ones tell which are placed.
+    /// Every operation still to be placed is ready or comes after a ready one, so the ready ones tell which
+    /// are placed.
     fn key(&self) -> Box<[u32]> {
         self.ready.as_slice().into()
     }
@@ -197,7 +198,8 @@ fn is_idle<M: Machine>(machine: &M, item: &Item<M::Call>) -> bool {
     item.returned.is_none() && machine.only_looks(&item.call)
 }
 
-/// Pairs of equal unanswered operations, the earlier one first. It can always take the place of the later one.
+/// Pairs of equal unanswered operations, the earlier one first. It can always take the place of the later
+/// one.
 fn duplicates<M: Machine>(machine: &M, items: &[Item<M::Call>]) -> Vec<(usize, usize)> {
     let mut duplicates = Vec::new();
     // The last operation of each kind, the most recent at the end.

@@ -64,8 +64,8 @@ impl Named {
     }
 }
 
-/// Gives each type [`check`] as a method. A generic function is compiled into the crate that calls it, which may not be
-/// optimized; these are compiled here.
+/// Gives each type [`check`] as a method. A generic function is compiled into the crate that calls it, which
+/// may not be optimized; these are compiled here.
 macro_rules! with_check {
     ($($specification:ty),+) => {
         $(impl $specification {

@@ -6,8 +6,8 @@ use std::borrow::Cow;
 
 const EXPECTED: &str = "a list of [\"read\", KEY, VALUE] and [\"write\", KEY, VALUE]";
 
-/// `txn` takes a list of `["read", KEY, null]` and `["write", KEY, VALUE]`, or `r` and `w` for short, and answers the list
-/// with the values that it read. Every step copies all registers, so this suits few keys.
+/// `txn` takes a list of `["read", KEY, null]` and `["write", KEY, VALUE]`, or `r` and `w` for short, and
+/// answers the list with the values that it read. Every step copies all registers, so this suits few keys.
 #[derive(Clone, Debug, Default)]
 pub struct MultiRegister {
     init: Value,

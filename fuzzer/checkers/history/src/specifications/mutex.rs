@@ -3,8 +3,8 @@
 use crate::specification::unknown_function;
 use crate::{Misfit, Operation, Outcome, Specification, Value};
 
-/// `acquire` succeeds only while the lock is free, `release` only while it is held, by whichever client. Free at first. An
-/// operation that fails or answers `false` had no effect.
+/// `acquire` succeeds only while the lock is free, `release` only while it is held, by whichever client. Free
+/// at first. An operation that fails or answers `false` had no effect.
 #[derive(Clone, Copy, Debug)]
 pub struct Mutex;
 

@@ -26,9 +26,9 @@ pub struct Edge {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Anomaly {
-    /// Elle's name. A cycle is `G0`, `G1c`, `G-single`, `G-nonadjacent` or `G2-item`, with `-process` or `-realtime`
-    /// where it rests on that order. The others are `garbage-read`, `duplicate-elements`, `G1a`, `G1b`,
-    /// `future-read`, `internal`, `incompatible-order` and `lost-update`. `fractured-read` is our own.
+    /// Elle's name. A cycle is `G0`, `G1c`, `G-single`, `G-nonadjacent` or `G2-item`, with `-process` or
+    /// `-realtime` where it rests on that order. The others are `garbage-read`, `duplicate-elements`, `G1a`,
+    /// `G1b`, `future-read`, `internal`, `incompatible-order` and `lost-update`. `fractured-read` is our own.
     pub name: String,
     /// A one-line description.
     pub summary: String,

@@ -1,7 +1,7 @@
 //! Fractured reads: a transaction sees one write of another, and misses a second one.
 //!
-//! Models from `read-atomic` up forbid them. Cycles do not show them where the model allows `G-single`, or where both
-//! writers of a register are blind.
+//! Models from `read-atomic` up forbid them. Cycles do not show them where the model allows `G-single`, or
+//! where both writers of a register are blind.
 
 use super::flaw::{Example, Flaw};
 use super::ops::{MicroOp, MicroOpId, MicroOps};

@@ -1,8 +1,8 @@
 //! Checks histories of transactions by cycles in their dependency graph.
 //!
-//! After Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", 2020, with the
-//! anomalies of Adya, "Weak Consistency", 1999. An operation's argument and result are lists of micro-operations
-//! `[f, key, value]`. No value is written twice to one key, so a read names its writer.
+//! After Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", 2020,
+//! with the anomalies of Adya, "Weak Consistency", 1999. An operation's argument and result are lists of
+//! micro-operations `[f, key, value]`. No value is written twice to one key, so a read names its writer.
 //!
 //! Every reported anomaly is real. A pass means only that none was found: the order of unread writes is
 //! unknown, and the order of a register's values is known only in part. As in Maelstrom, a transaction that
@@ -56,8 +56,8 @@ type Txn = u32;
 pub enum Kind {
     /// Lists: `["append", key, element]` and `["r", key, list]`. A list that is null is empty.
     ListAppend,
-    /// Registers: `["w", key, value]` and `["r", key, value]`. At first a register holds null, or a value that no
-    /// transaction writes.
+    /// Registers: `["w", key, value]` and `["r", key, value]`. At first a register holds null, or a value
+    /// that no transaction writes.
     RwRegister,
 }
 
@@ -70,9 +70,9 @@ pub struct Checked {
     /// The forbidden anomalies: one example of each kind that needs no cycle, then a cycle of the most severe
     /// kind.
     pub anomalies: Vec<Anomaly>,
-    /// A `garbage-read` of a register: no transaction of the history wrote the value. As in Elle it does not fail the
-    /// history, since the value may have been there before. Such a read can still be part of a cycle. In a list, it is
-    /// among the anomalies.
+    /// A `garbage-read` of a register: no transaction of the history wrote the value. As in Elle it does not
+    /// fail the history, since the value may have been there before. Such a read can still be part of a
+    /// cycle. In a list, it is among the anomalies.
     pub unexplained: Option<Anomaly>,
     /// How many steps were taken.
     pub steps: u64,

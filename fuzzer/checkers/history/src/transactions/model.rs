@@ -35,7 +35,8 @@ pub struct Model {
     name: &'static str,
     pub(super) level: Level,
     pub(super) precedence: Precedence,
-    /// A transaction's reads of a key agree with its own reads and writes, and it sees all writes of another or none.
+    /// A transaction's reads of a key agree with its own reads and writes, and it sees all writes of another
+    /// or none.
     is_internal: bool,
     keeps_updates: bool,
 }

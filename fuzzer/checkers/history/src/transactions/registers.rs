@@ -151,8 +151,8 @@ impl<'a> Register<'a> {
     }
 }
 
-/// A version precedes another if a transaction that read or wrote it ended before one began that read or wrote the
-/// other.
+/// A version precedes another if a transaction that read or wrote it ended before one began that read or
+/// wrote the other.
 fn order_by_time(ops: &MicroOps<'_>, versions: &[Version], graph: &mut Graph) {
     let users = |version: &Version| {
         let ends = version.readers.iter().chain(&version.write);

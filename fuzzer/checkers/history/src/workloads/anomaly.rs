@@ -6,13 +6,13 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Anomaly {
-    /// For a bank `unexpected-key`, `nil-balance`, `wrong-total` or `negative-value`. For a counter `out-of-bounds`. For a
-    /// set `lost`, `unexpected`, `stale`, `duplicated`, `failed-add` or `future-read`.
+    /// For a bank `unexpected-key`, `nil-balance`, `wrong-total` or `negative-value`. For a counter
+    /// `out-of-bounds`. For a set `lost`, `unexpected`, `stale`, `duplicated`, `failed-add` or `future-read`.
     pub name: &'static str,
     /// A one-line description of the example.
     pub summary: String,
-    /// The example's operations, as positions in [`History::operations`](crate::History::operations). The wrong read is
-    /// the last.
+    /// The example's operations, as positions in [`History::operations`](crate::History::operations). The
+    /// wrong read is the last.
     pub operations: Vec<usize>,
     /// How many reads have this anomaly; for a set, how many elements.
     pub count: u64,

@@ -65,8 +65,8 @@ impl<'a> Elements<'a> {
         })
     }
 
-    /// Visits each element of a read once, with its position in `all`. Notes those that are repeated, and those whose
-    /// adds cannot be the cause.
+    /// Visits each element of a read once, with its position in `all`. Notes those that are repeated, and
+    /// those whose adds cannot be the cause.
     pub(super) fn visit(
         &mut self,
         read: &Read<'a>,

@@ -41,10 +41,11 @@ use object::{Object, Support};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Workload {
-    /// `transfer` moves money between accounts. Each read has the balances, and they add up to the same total.
+    /// `transfer` moves money between accounts. Each read has the balances, and they add up to the same
+    /// total.
     Bank(Bank),
-    /// `add` changes a number that starts at 0. A read counts all adds that were acknowledged before it began, and none that
-    /// failed or began after it ended. Unlike in Jepsen, an add may be negative.
+    /// `add` changes a number that starts at 0. A read counts all adds that were acknowledged before it
+    /// began, and none that failed or began after it ended. Unlike in Jepsen, an add may be negative.
     Counter,
     /// `add` inserts an element. The last read must contain every acknowledged element, and only elements
     /// that a client tried to add.

@@ -1,8 +1,8 @@
 //! Checks that a set's final read contains every acknowledged element, and only elements that a client tried
 //! to add.
 //!
-//! Jepsen takes the last read for the final one, and calls an element lost even if its add ended after that read began.
-//! Here such a history has no final read.
+//! Jepsen takes the last read for the final one, and calls an element lost even if its add ended after that
+//! read began. Here such a history has no final read.
 
 use super::anomaly::Anomalies;
 use super::elements::{Elements, contents};

@@ -1,4 +1,5 @@
-//! The cost of easy histories grows linearly: steps, and bytes allocated, which show every copy of a long state or set.
+//! The cost of easy histories grows linearly: steps, and bytes allocated, which show every copy of a long
+//! state or set.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
@@ -36,7 +37,8 @@ fn named(named: Named) -> impl Fn(&History, Limits<'_>) -> Result<Checked, Misfi
 }
 
 fn concurrent(named: Named, values: Option<u64>, size: i64) -> History {
-    // An append that never happened costs a step at every operation, until a few of them wait; that takes longer histories.
+    // An append that never happened costs a step at every operation, until a few of them wait; that takes
+    // longer histories.
     let abandoned = if named == Named::KeyValue { 0 } else { 50 };
     let shape = Shape { clients: 4, operations: size.unsigned_abs(), keys: 1, values, abandoned };
     execution(&mut Draw::new(1), named, &shape)
@@ -112,7 +114,8 @@ fn long_states() {
     grows_linearly("kv", Verdict::Pass, text, named(Named::KeyValue));
 }
 
-/// Each `cas` of unknown outcome waits for a value that never comes. The first operation took effect only at the end.
+/// Each `cas` of unknown outcome waits for a value that never comes. The first operation took effect only at
+/// the end.
 #[test]
 #[ignore = "slow"]
 fn unknown_outcomes_that_never_fit() {

@@ -8,13 +8,15 @@ use crate::value::{State, Value};
 use std::rc::Rc;
 
 impl Context<'_> {
-    /// Whether the node is a plain formula here. Any formula of an initial predicate may give a variable its value.
+    /// Whether the node is a plain formula here. Any formula of an initial predicate may give a variable its
+    /// value.
     #[inline]
     fn is_guard(&self, node: &Node) -> bool {
         !node.acts && (!self.primed || matches!(node.op, Op::Not | Op::Native(_) | Op::Const(_)))
     }
 
-    /// Whether every variable has its next value. From then on conjuncts are plain formulas, as in TLC, so `\/` stops early.
+    /// Whether every variable has its next value. From then on conjuncts are plain formulas, as in TLC, so
+    /// `\/` stops early.
     #[inline]
     fn is_complete(&self) -> bool {
         (self.changed | self.kept) == self.machine.program.all_variables()

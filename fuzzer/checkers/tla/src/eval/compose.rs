@@ -41,7 +41,8 @@ impl Table {
     }
 }
 
-/// The properties `[][A]_v`. A step of an execution may be several actions, and each of them must satisfy these.
+/// The properties `[][A]_v`. A step of an execution may be several actions, and each of them must satisfy
+/// these.
 #[derive(Clone, Copy)]
 pub(crate) struct StepRules<'a> {
     pub steps: &'a [Route],

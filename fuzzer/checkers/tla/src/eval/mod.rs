@@ -38,7 +38,8 @@ use std::cell::{Cell, RefCell};
 
 /// How deep calls of operators may nest.
 const MAX_CALLS: u32 = 10_000;
-/// The stack is extended by a segment when less than the reserve is left. The reserve is for comparing and dropping values.
+/// The stack is extended by a segment when less than the reserve is left. The reserve is for comparing and
+/// dropping values.
 const RESERVE: usize = 256 << 10;
 const SEGMENT: usize = 8 << 20;
 const MAX_SEGMENTS: u32 = 64;
@@ -273,7 +274,8 @@ pub(crate) struct Context<'a> {
     any_order: bool,
     /// Below `ENABLED`, the instance whose variables are free in the next state.
     free: Option<Refinement>,
-    /// Contexts with the same `state_stamp` give variables the same values; with the same `stamp`, primed ones too.
+    /// Contexts with the same `state_stamp` give variables the same values; with the same `stamp`, primed
+    /// ones too.
     state_stamp: u64,
     stamp: u64,
     trail: Option<&'a ActionFrame<'a>>,

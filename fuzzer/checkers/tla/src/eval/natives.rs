@@ -309,7 +309,8 @@ impl Context<'_> {
                 |body: &Node, env: Env<'_>| self.machine.spend(1, span).and_then(|()| self.truth(body, env));
             for item in items.iter() {
                 if native == Native::SortSeq {
-                    // TLC's insertion sort: the result depends on the algorithm if the operator is no total order.
+                    // TLC's insertion sort: the result depends on the algorithm if the operator is no total
+                    // order.
                     let mut place = result.len();
                     while place > 0 && with_applied(&children[1], env, [item, result[place - 1]], holds)? {
                         place -= 1;

@@ -14,7 +14,8 @@ use std::rc::Rc;
 pub(super) struct Prefix([Rc<[Value]>; 2], usize);
 
 impl<'a> Machine<'a> {
-    /// The value of a call such as `Server`, if it is a constant that is known. Using it must cost the fuel of a call.
+    /// The value of a call such as `Server`, if it is a constant that is known. Using it must cost the fuel
+    /// of a call.
     #[inline]
     pub(super) fn named_constant(&self, call: &Node) -> Option<&'a Value> {
         let Op::Call(index) = call.op else { return None };

@@ -1,6 +1,8 @@
-//! `\E` and `\A`. A body that fails without reading the bound name fails for every element, so the others are not tried.
+//! `\E` and `\A`. A body that fails without reading the bound name fails for every element, so the others are
+//! not tried.
 //!
-//! `\E i, j \in Server, n \in 1..Len(log[i]) : state[i] = Leader /\ ...` then costs one test for each follower.
+//! `\E i, j \in Server, n \in 1..Len(log[i]) : state[i] = Leader /\ ...` then costs one test for each
+//! follower.
 
 use super::scope::{Env, with_watched};
 use super::{Context, Machine, READS_BOUND};

@@ -1,4 +1,5 @@
-//! Random choices. They depend only on the seed and on what is being evaluated, so a step can be computed again.
+//! Random choices. They depend only on the seed and on what is being evaluated, so a step can be computed
+//! again.
 
 use super::scope::Env;
 use super::{Context, Machine, READS_STATE, expected};

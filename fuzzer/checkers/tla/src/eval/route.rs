@@ -108,7 +108,8 @@ impl Machine<'_> {
     }
 
     fn level_of(&self, root: &Node, env: Env<'_>) -> Level {
-        // Each node comes with the scopes that are open, their number, and the highest level that counts there.
+        // Each node comes with the scopes that are open, their number, and the highest level that counts
+        // there.
         let mut open = vec![(root, env, root.depth, Level::Behavior)];
         let mut seen = BTreeSet::new();
         let mut level = Level::Constant;

@@ -1,4 +1,5 @@
-//! The bytes and the digest of each variable. A successor shares most variables with its parent, and only the others are encoded.
+//! The bytes and the digest of each variable. A successor shares most variables with its parent, and only the
+//! others are encoded.
 
 use crate::error::{ErrorKind, Fallible, Problem};
 use crate::spec::Spec;
@@ -59,7 +60,8 @@ impl<'a> Encodings<'a> {
     }
 
     pub(super) fn digest(&mut self, state: &State) -> Fallible<u128> {
-        // The digests of the variables are uniform already, so an odd factor and a rotation mix them well enough.
+        // The digests of the variables are uniform already, so an odd factor and a rotation mix them well
+        // enough.
         state.iter().enumerate().try_fold(0_u128, |sum, (index, value)| {
             Ok(sum.wrapping_mul(0x2360_ed05_1fc6_5da4_4385_df64_9fcc_f645).rotate_left(61)
                 ^ self.of(index, value)?.digest)
@@ -87,7 +89,8 @@ impl<'a> Encodings<'a> {
         Ok(())
     }
 
-    /// Makes a packed state the parent. Neighbors in the queue share many variables, which are not decoded again.
+    /// Makes a packed state the parent. Neighbors in the queue share many variables, which are not decoded
+    /// again.
     pub(super) fn unpack(&mut self, mut rest: &[u8]) -> State {
         let variable = |known: &mut Encoded| {
             // The encoding is prefix-free.

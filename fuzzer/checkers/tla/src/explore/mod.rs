@@ -24,8 +24,8 @@ use crate::eval::Cover;
 use crate::spec::Spec;
 
 impl Spec {
-    /// Visits all states that satisfy the constraints, or simulates if the [`Setup`](crate::Setup) says so, and checks all
-    /// that the configuration names. States are told apart by 128-bit digests.
+    /// Visits all states that satisfy the constraints, or simulates if the [`Setup`](crate::Setup) says so,
+    /// and checks all that the configuration names. States are told apart by 128-bit digests.
     ///
     /// # Errors
     /// An expression has no value in a reachable state, or the configuration has no specification.

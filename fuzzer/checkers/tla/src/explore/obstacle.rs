@@ -59,7 +59,8 @@ impl Spec {
         result.err().filter(|again| **again == *problem).and_then(|_| self.most_read(&probe))
     }
 
-    /// Why a constraint forbids a step, if one does. Some trace specifications compare the step with its line there.
+    /// Why a constraint forbids a step, if one does. Some trace specifications compare the step with its line
+    /// there.
     fn false_constraint(
         &self,
         machine: &Machine<'_>,

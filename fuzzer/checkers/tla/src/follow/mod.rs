@@ -21,12 +21,14 @@ const MAX_CANDIDATES: usize = 256;
 const MAX_INITIAL: usize = 4096;
 /// How many parts a state may have. Shared ones count each time.
 const MAX_PARTS: usize = 1 << 24;
-/// The work for one step, and for one evaluation of the invariants or of a view. A unit is one call or one element.
+/// The work for one step, and for one evaluation of the invariants or of a view. A unit is one call or one
+/// element.
 const STEP_FUEL: i64 = 2_000_000;
 const CHECK_FUEL: i64 = 50_000_000;
 /// The work that is charged for a step in addition to its evaluation.
 const STEP_OVERHEAD: i64 = 10;
-/// Invariants are evaluated after each of the first steps. Later they get a share of the work, since their cost grows with the state.
+/// Invariants are evaluated after each of the first steps. Later they get a share of the work, since their
+/// cost grows with the state.
 const STEPS_ALWAYS_CHECKED: u64 = 100;
 const WORK_PER_CHECK: i64 = 9;
 
@@ -185,12 +187,14 @@ impl Follower {
         due.iter().try_for_each(|key| self.check(key.as_ref()))
     }
 
-    /// The units of work since the start, for steps that were allowed and for invariants. It depends only on the steps.
+    /// The units of work since the start, for steps that were allowed and for invariants. It depends only on
+    /// the steps.
     pub fn work(&self) -> u64 {
         self.work
     }
 
-    /// Indexes of [`Spec::labels`]: the actions on any path that survived the last step, and the deviations on the path with the fewest.
+    /// Indexes of [`Spec::labels`]: the actions on any path that survived the last step, and the deviations
+    /// on the path with the fewest.
     pub fn taken(&self) -> &[usize] {
         &self.taken
     }
@@ -222,7 +226,8 @@ impl Follower {
         Ok(digests.iter().fold(0, |key: u64, digest| key.wrapping_add(*digest as u64)))
     }
 
-    /// With [`Following::record`], a behavior from an initial state: to the state of the refusal, or else to a candidate.
+    /// With [`Following::record`], a behavior from an initial state: to the state of the refusal, or else to
+    /// a candidate.
     pub fn behavior(&self) -> Vec<Stage> {
         let candidate = || {
             self.copies.values().map(|copy| &copy.candidates).chain(&self.mapping.initial).next()?[0]

@@ -1,7 +1,8 @@
-//! The identifiers in TLC's own modules. TLC sorts a string such as `"b"` by where it first saw that word, also as a
-//! parameter in `Naturals`, so these decide what `CHOOSE` picks.
+//! The identifiers in TLC's own modules. TLC sorts a string such as `"b"` by where it first saw that word,
+//! also as a parameter in `Naturals`, so these decide what `CHOOSE` picks.
 
-/// The identifiers of TLC's module `name` in order of first appearance, for the modules that specifications use most.
+/// The identifiers of TLC's module `name` in order of first appearance, for the modules that specifications
+/// use most.
 pub(crate) fn identifiers(name: &str) -> Option<impl Iterator<Item = &'static str>> {
     let words = match name {
         "Naturals" => "Naturals Nat a b n TRUE",

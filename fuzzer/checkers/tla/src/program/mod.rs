@@ -33,7 +33,8 @@ pub(crate) struct Node {
     pub symbolic: bool,
     /// Whether it only picks a part of a variable, a constant or a bound name, such as `log[i][k].term`.
     pub picks: bool,
-    /// Whether it is known to mention a variable. False proves nothing: a parameter or a recursive call may stand for one.
+    /// Whether it is known to mention a variable. False proves nothing: a parameter or a recursive call may
+    /// stand for one.
     pub varies: bool,
     /// Whether it is a recursive call or an argument of one, whose value may grow without bound.
     pub grows: bool,
@@ -174,7 +175,8 @@ pub(crate) struct ConstantCache {
     pub too_large: Cell<bool>,
     /// Whether the expression is a set that is cheaper to build than to test symbolically.
     pub is_plain: OnceCell<bool>,
-    /// Whether it is the body of a definition that draws at random or runs a command. As in TLC, a constant does so once.
+    /// Whether it is the body of a definition that draws at random or runs a command. As in TLC, a constant
+    /// does so once.
     pub draws_once: bool,
 }
 
@@ -193,7 +195,8 @@ pub(crate) struct Definition {
     /// How many scopes are open around it. Its parameters, if any, open one more.
     pub depth: u16,
     pub body: Node,
-    /// Whether the body is final. It is not while it is being resolved, nor if the configuration may replace it.
+    /// Whether the body is final. It is not while it is being resolved, nor if the configuration may replace
+    /// it.
     pub settled: bool,
     /// Whether it stands in one of misrule's own modules.
     pub built_in: bool,

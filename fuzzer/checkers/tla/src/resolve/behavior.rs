@@ -155,8 +155,8 @@ impl Splitter<'_> {
         Ok(())
     }
 
-    /// Splits a `LET`, and the formula that it names if that is a conjunct of its body. The body may read the variables of
-    /// that formula, so it comes last.
+    /// Splits a `LET`, and the formula that it names if that is a conjunct of its body. The body may read the
+    /// variables of that formula, so it comes last.
     fn split_naming(&mut self, node: &Node, parts: &mut Parts) -> Fallible<()> {
         self.named.push(Named { scope: node.depth + 1, is_conjunct: false });
         let mut of_body = Parts::default();

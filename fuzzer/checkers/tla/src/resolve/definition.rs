@@ -111,7 +111,8 @@ impl<'a> Resolver<'a> {
             return Err(ErrorKind::Name
                 .at(name.span, format!("{} has other parameters than RECURSIVE says", name.text)));
         }
-        // A call finds the scopes of a recursive operator from its declaration, so they must be those of its body.
+        // A call finds the scopes of a recursive operator from its declaration, so they must be those of its
+        // body.
         if declared.depth != self.depth {
             return Err(ErrorKind::Unsupported
                 .at(name.span, "misrule needs RECURSIVE and its definition in the same LET"));

@@ -96,7 +96,8 @@ impl<'a> Resolver<'a> {
         }
     }
 
-    /// Whether the node is `f[a]` or `f[a][b]` inside the definition of `f`. There `f[a]` may depend on `f[a][b]`.
+    /// Whether the node is `f[a]` or `f[a][b]` inside the definition of `f`. There `f[a]` may depend on
+    /// `f[a][b]`.
     fn recurses(&self, node: &Node) -> bool {
         let Node { op: Op::Pointwise, children, .. } = node.bare() else { return false };
         matches!(children[0].op, Op::Call(index) if !self.program.definitions[index].settled)

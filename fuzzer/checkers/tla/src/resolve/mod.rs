@@ -1,6 +1,7 @@
 //! From trees to a [`Program`]: `EXTENDS`, `INSTANCE`, and the replacements of the configuration.
 //!
-//! A module with constants or variables is resolved again for each instance, with its parameters standing for the substitutions.
+//! A module with constants or variables is resolved again for each instance, with its parameters standing for
+//! the substitutions.
 
 mod apply;
 mod behavior;
@@ -92,7 +93,8 @@ pub(crate) struct Resolved {
     pub constants: Vec<usize>,
     /// The files of the root module and of the modules that it extends.
     pub extended: Vec<u32>,
-    /// Each `LET`, and each definition of an unnamed instance. Their parts use names that the root module may lack.
+    /// Each `LET`, and each definition of an unnamed instance. Their parts use names that the root module may
+    /// lack.
     pub enclosures: Vec<Span>,
 }
 
@@ -189,7 +191,8 @@ impl<'a> Resolver<'a> {
         found.ok_or_else(|| ErrorKind::Name.at(name.span, format!("there is no module {}", name.text)))
     }
 
-    /// The constants and variables of a module and of those that it extends, each with whether it is a variable.
+    /// The constants and variables of a module and of those that it extends, each with whether it is a
+    /// variable.
     fn parameters(&self, name: &Name) -> Fallible<Vec<(Declared, bool)>> {
         let mut open = vec![name];
         let mut seen = Vec::new();

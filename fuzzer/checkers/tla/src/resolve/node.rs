@@ -87,7 +87,8 @@ impl Resolver<'_> {
         self.once(node, ConstantCache::default())
     }
 
-    /// Notes whether a definition draws at random, or runs a command. If it may be a constant, it does so once.
+    /// Notes whether a definition draws at random, or runs a command. If it may be a constant, it does so
+    /// once.
     pub(super) fn drawn_once(&mut self, index: usize, body: Node) -> Node {
         let mut draws = false;
         body.walk(|node| match node.op {

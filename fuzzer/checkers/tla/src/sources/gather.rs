@@ -14,15 +14,16 @@ const MAX_BYTES: usize = 4 << 20;
 type Further = BTreeMap<String, Fallible<Parsed>>;
 
 impl Sources {
-    /// Reads a module and a configuration, each given by the name of its file and its bytes, and all modules that the
-    /// module needs. `read("M.tla")` returns the bytes of that file beside the root module, or `None` if there is none.
+    /// Reads a module and a configuration, each given by the name of its file and its bytes, and all modules
+    /// that the module needs. `read("M.tla")` returns the bytes of that file beside the root module, or
+    /// `None` if there is none.
     ///
-    /// A file wins over a built-in module of its name, except for `Naturals`, `Integers`, `Sequences`, `FiniteSets`,
-    /// `Bags`, `TLC` and `Misrule`.
+    /// A file wins over a built-in module of its name, except for `Naturals`, `Integers`, `Sequences`,
+    /// `FiniteSets`, `Bags`, `TLC` and `Misrule`.
     ///
     /// # Errors
-    /// A file does not parse or cannot be read; a module is missing, needs itself, or is not named like its file; or
-    /// there are more than 256 modules or 4 MiB.
+    /// A file does not parse or cannot be read; a module is missing, needs itself, or is not named like its
+    /// file; or there are more than 256 modules or 4 MiB.
     pub fn gather(
         root: (&str, &[u8]),
         config: (&str, &[u8]),
@@ -38,8 +39,8 @@ impl Sources {
         }
     }
 
-    /// The tree of each file, with an empty one at [`Self::CONFIG`], and the configuration. No two outermost modules have
-    /// the same name: a further module of a file is left out unless it is needed.
+    /// The tree of each file, with an empty one at [`Self::CONFIG`], and the configuration. No two outermost
+    /// modules have the same name: a further module of a file is left out unless it is needed.
     ///
     /// # Errors
     /// A syntax error, which sources from [`Self::gather`] do not have.

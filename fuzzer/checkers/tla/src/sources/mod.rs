@@ -36,7 +36,8 @@ impl Sources {
         &self.files
     }
 
-    /// A hash of the user's texts. Encoding, line ends, blank lines at the end and the configuration's name do not count.
+    /// A hash of the user's texts. Encoding, line ends, blank lines at the end and the configuration's name
+    /// do not count.
     pub fn digest(&self) -> u64 {
         let mut hash = Xxh3::new();
         for text in self.files.iter().filter(|file| !file.built_in).map(|file| file.text.trim_end()) {

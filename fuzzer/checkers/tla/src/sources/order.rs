@@ -5,7 +5,8 @@ use crate::library;
 use crate::syntax::{Parsed, distinct};
 
 impl Sources {
-    /// The words of the `trees` from [`Self::parse`], in TLC's order. The configuration's values come before all of them.
+    /// The words of the `trees` from [`Self::parse`], in TLC's order. The configuration's values come before
+    /// all of them.
     ///
     /// SANY sees the identifiers of all modules while it parses them. It sees the strings later, during name
     /// resolution, which processes each module after its dependencies.

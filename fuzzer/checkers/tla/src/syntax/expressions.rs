@@ -115,7 +115,8 @@ impl Parser<'_> {
         self.ahead(1) == Tok::Paren && self.has_own(self.at + 1, Tok::Comma)
     }
 
-    /// Whether the bracket at `opener` holds a `wanted` comma or colon that is no part of a quantifier or a `LET`.
+    /// Whether the bracket at `opener` holds a `wanted` comma or colon that is no part of a quantifier or a
+    /// `LET`.
     pub(super) fn has_own(&self, opener: usize, wanted: Tok) -> bool {
         let mut open = 0_u32;
         self.inside(opener).any(|index| {

@@ -29,7 +29,8 @@ pub(crate) const MAX_MODULES: usize = 256;
 
 /// The modules of a file whose lines end in `\n`.
 ///
-/// Text before the first header and after a module's last line is a comment. So is a further module that does not parse.
+/// Text before the first header and after a module's last line is a comment. So is a further module that does
+/// not parse.
 ///
 /// # Errors
 /// The first syntax error of the first module.

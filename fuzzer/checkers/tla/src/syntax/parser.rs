@@ -207,7 +207,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// The indices of the tokens directly inside the bracket at `opener`. Of an inner bracket only its opener counts.
+    /// The indices of the tokens directly inside the bracket at `opener`. Of an inner bracket only its opener
+    /// counts.
     pub(super) fn inside(&self, opener: usize) -> impl Iterator<Item = usize> {
         let end = self.token(opener).closer.map_or(self.tokens.len(), |closer| closer as usize);
         std::iter::successors(Some(opener + 1), |&index| self.after(index))

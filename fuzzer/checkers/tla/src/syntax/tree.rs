@@ -158,9 +158,10 @@ pub enum Kind {
     Number(i64),
     /// A string, unquoted and unescaped.
     String(String),
-    /// `x`, `F(a)`, `I(a)!F(b)`, `@`, `TRUE`, `FALSE`, `BOOLEAN`, `STRING`, and every prefix, infix and postfix operator
-    /// that has no form below. Of several spellings the canonical one is `~`, `-.` (negation), `[]`, `<>`, `=>`, `<=>`, `/=`,
-    /// `<=`, `>=`, `\cup`, `\cap`, `\`, `\o`, `(+)`, `(-)`, `(.)`, `(/)`, `(\X)`, `%`, `..`, `'`; Unicode becomes ASCII.
+    /// `x`, `F(a)`, `I(a)!F(b)`, `@`, `TRUE`, `FALSE`, `BOOLEAN`, `STRING`, and every prefix, infix and
+    /// postfix operator that has no form below. Of several spellings the canonical one is `~`, `-.`
+    /// (negation), `[]`, `<>`, `=>`, `<=>`, `/=`, `<=`, `>=`, `\cup`, `\cap`, `\`, `\o`, `(+)`, `(-)`, `(.)`,
+    /// `(/)`, `(\X)`, `%`, `..`, `'`; Unicode becomes ASCII.
     Apply(Vec<Segment>),
     /// A list of `/\`, or a chain of the infix operator. A list may have one item.
     And(Vec<Expr>),

@@ -48,7 +48,8 @@ impl Formula {
         self.truth().map_or_else(|| Self::Not(Box::new(self)), |truth| Self::constant(!truth))
     }
 
-    /// A conjunction if `all`, or else a disjunction. It stops at a constant that decides, since that may guard the rest.
+    /// A conjunction if `all`, or else a disjunction. It stops at a constant that decides, since that may
+    /// guard the rest.
     fn joined(all: bool, parts: impl IntoIterator<Item = Fallible<Self>>) -> Fallible<Self> {
         let mut open = Vec::new();
         for part in parts {
@@ -221,7 +222,8 @@ impl Unfolder<'_> {
         }
     }
 
-    /// `IF` the child at `place` `THEN first ELSE second`. It unfolds the child twice, so that both copies count as parts.
+    /// `IF` the child at `place` `THEN first ELSE second`. It unfolds the child twice, so that both copies
+    /// count as parts.
     fn choice(&mut self, route: &Route, place: usize, first: Formula, second: Formula) -> Fallible<Formula> {
         let then = Formula::joined(true, [self.child(route, place), Ok(first)]);
         let otherwise = Formula::joined(true, [self.child(route, place).map(Formula::not), Ok(second)]);

@@ -12,7 +12,8 @@ pub(crate) struct Edge {
     pub(super) letter: u32,
 }
 
-/// States are numbered as they were found. One whose successors were not computed has no edge, and so lies on no cycle.
+/// States are numbered as they were found. One whose successors were not computed has no edge, and so lies on
+/// no cycle.
 #[derive(Default)]
 pub(crate) struct Graph {
     /// For each state, where its edges end.

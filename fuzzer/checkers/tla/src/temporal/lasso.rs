@@ -1,4 +1,5 @@
-//! Finds a behavior that satisfies a case: a path to a cycle, in the product of the state graph and the case's automaton.
+//! Finds a behavior that satisfies a case: a path to a cycle, in the product of the state graph and the
+//! case's automaton.
 
 use super::automaton::{Automaton, Eventualities};
 use super::graph::Edge;
@@ -58,7 +59,8 @@ impl Liveness {
         !self.fair.is_empty() && self.fair.iter().all(is_empty)
     }
 
-    /// A fair behavior that breaks a property, with its name. A case that is given up is added to `unchecked`.
+    /// A fair behavior that breaks a property, with its name. A case that is given up is added to
+    /// `unchecked`.
     pub(crate) fn violation(
         &mut self,
         graph: &Graph,

@@ -1,7 +1,7 @@
 //! `PROPERTY` and fairness.
 //!
-//! The conjuncts of a property that speak of initial states, of each state or of each step are checked during the search.
-//! For the rest, the state graph is searched for a fair cycle that satisfies their negation.
+//! The conjuncts of a property that speak of initial states, of each state or of each step are checked during
+//! the search. For the rest, the state graph is searched for a fair cycle that satisfies their negation.
 
 mod automaton;
 mod formula;

@@ -11,8 +11,8 @@ const FOREIGN: u32 = u32::MAX;
 
 /// A string or the name of a model value.
 ///
-/// TLC sorts strings by their first appearance, and `CHOOSE` shows it. Strings that the specification does not contain
-/// come last, sorted by text, so that their order does not depend on earlier executions.
+/// TLC sorts strings by their first appearance, and `CHOOSE` shows it. Strings that the specification does
+/// not contain come last, sorted by text, so that their order does not depend on earlier executions.
 #[derive(Clone, Debug)]
 pub struct Text {
     rank: u32,

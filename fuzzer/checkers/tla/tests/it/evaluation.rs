@@ -15,7 +15,8 @@ fn states(modules: &[(&str, &str)], config: &str) -> u64 {
     explored.states
 }
 
-/// Each row is the rest of a module on one line, the text at which the error starts, and a part of its message.
+/// Each row is the rest of a module on one line, the text at which the error starts, and a part of its
+/// message.
 #[track_caller]
 fn check_errors(kind: ErrorKind, config: &str, rows: &[(&str, &str, &str)]) {
     for (body, at, message) in rows {

@@ -128,7 +128,8 @@ fn graph(spec: &Spec, path: &Path) -> Graph {
     graph
 }
 
-/// TLC draws no step that breaks a constraint. So the two models with constraints get them as part of their next-state relation.
+/// TLC draws no step that breaks a constraint. So the two models with constraints get them as part of their
+/// next-state relation.
 fn bounded(name: &str, spec: Spec) -> Spec {
     let (init, next) = match name {
         "MCAlternatingBit" => ("ABInit", r"ABNext /\ SeqConstraint'"),

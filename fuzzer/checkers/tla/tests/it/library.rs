@@ -1,5 +1,5 @@
-//! The built-in modules. TLC accepts the assumptions in `tests/library` too, with the community modules; `OfApalache` follows
-//! the documentation of its modules.
+//! The built-in modules. TLC accepts the assumptions in `tests/library` too, with the community modules;
+//! `OfApalache` follows the documentation of its modules.
 
 use crate::support::{files, gather};
 use misrule_tla::{Error, ErrorKind, Sources, Spec};

@@ -101,7 +101,8 @@ pub(crate) fn explore(modules: &[(&str, &str)], config: &str) -> Result<Explored
         .explore(&Limits { deadlock: false, ..Limits::default() })
 }
 
-/// The name of what is broken and the first variable in each state, as in `Small: 0 1 2`; or the number of states.
+/// The name of what is broken and the first variable in each state, as in `Small: 0 1 2`; or the number of
+/// states.
 pub(crate) fn told(found: &Explored) -> String {
     let Some(found) = &found.counterexample else {
         return found

@@ -1,4 +1,5 @@
-//! The text of the initial predicate and the next-state relation, which an export quotes in a module of its own.
+//! The text of the initial predicate and the next-state relation, which an export quotes in a module of its
+//! own.
 
 use crate::support::gather;
 use misrule_tla::Spec;

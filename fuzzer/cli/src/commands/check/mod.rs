@@ -23,12 +23,13 @@ use std::time::Duration;
 
 /// Checks that a target is deterministic, and names the cause if it is not
 ///
-/// Runs random schedules twice in this process and once in a new one, and compares the traces. If they differ, it prints the
-/// first difference and its likely cause, and exits with 3. If a step hangs, it names the step, and exits with 1.
+/// Runs random schedules twice in this process and once in a new one, and compares the traces. If they
+/// differ, it prints the first difference and its likely cause, and exits with 3. If a step hangs, it names
+/// the step, and exits with 1.
 ///
-/// It also lists the target's calls to the operating system: random numbers, the time, files, threads and so on. misrule makes
-/// random numbers and the time deterministic. For the other calls, it says what to change. If nodes are processes, it names
-/// the system calls whose results differed.
+/// It also lists the target's calls to the operating system: random numbers, the time, files, threads and so
+/// on. misrule makes random numbers and the time deterministic. For the other calls, it says what to change.
+/// If nodes are processes, it names the system calls whose results differed.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule check omnipaxos\n  misrule check mine --executions 1000 --steps 3000"

@@ -1,4 +1,5 @@
-//! Lists what can happen next, for people: each message, timer and fault, and requests with the arguments that make sense.
+//! Lists what can happen next, for people: each message, timer and fault, and requests with the arguments
+//! that make sense.
 
 use misrule_world::{
     Argument, Choice, ChoiceKind, DiskOutcome, Enabled, Keep, Keyed, KeyedValues, MessageId, NodeId, bits,

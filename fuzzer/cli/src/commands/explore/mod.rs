@@ -25,14 +25,16 @@ use std::sync::mpsc;
 
 /// Steps through a target or a model in the browser
 ///
-/// The page lists the enabled choices: messages, timers, requests and faults. Click one to execute it. You can go back to any
-/// step and save the steps as a schedule. The page opens only on this machine, with the printed URL. Press Ctrl-C to stop.
+/// The page lists the enabled choices: messages, timers, requests and faults. Click one to execute it. You
+/// can go back to any step and save the steps as a schedule. The page opens only on this machine, with the
+/// printed URL. Press Ctrl-C to stop.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule explore omnipaxos\n  misrule explore 63b7d7bb\n  \
                   misrule explore small-raft --set nodes=5 --port 8080\n  \
                   misrule explore --model raft --size 3")]
 pub(super) struct Arguments {
-    /// A target, or a schedule or fingerprint prefix to continue from; with --model, a model [default: the only target]
+    /// A target, or a schedule or fingerprint prefix to continue from; with --model, a model [default: the
+    /// only target]
     #[arg(value_name = "TARGET|FAILURE")]
     start: Option<String>,
     #[command(flatten)]
@@ -150,8 +152,8 @@ struct AccessCheck {
 }
 
 impl AccessCheck {
-    /// The response that refuses a request, if any. The token stops cross-site requests, and the host check stops DNS
-    /// rebinding.
+    /// The response that refuses a request, if any. The token stops cross-site requests, and the host check
+    /// stops DNS rebinding.
     fn refusal(&self, request: &Request) -> Option<Response> {
         let port = self.host.rsplit(':').next().unwrap_or_default();
         let is_here = |host: &str| host == self.host || host.strip_prefix("localhost:") == Some(port);

@@ -47,7 +47,8 @@ pub(super) struct Arguments {
     /// New file for the result; for `--as tla`, a new directory [default: standard output]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// For `--as test`: the function that returns your target, e.g. `my_crate::target` [default: `target` in crate TARGET]
+    /// For `--as test`: the function that returns your target, e.g. `my_crate::target` [default: `target` in
+    /// crate TARGET]
     #[arg(long, value_name = "PATH")]
     function: Option<String>,
     #[command(flatten)]

@@ -57,7 +57,8 @@ pub(super) struct Arguments {
     /// Setting of the target, e.g. `nodes=5`; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = TARGET)]
     set: Vec<(String, String)>,
-    /// Let each execution draw settings: `all`, names like `nodes,contract`, or values like `nodes=3/5`; can be repeated
+    /// Let each execution draw settings: `all`, names like `nodes,contract`, or values like `nodes=3/5`; can
+    /// be repeated
     #[arg(long, value_name = "WHAT", help_heading = TARGET)]
     vary: Vec<String>,
     /// Random seed: a number or a commit hash [default: random, printed]
@@ -87,7 +88,8 @@ pub(super) struct Arguments {
     goal: Option<String>,
     #[command(flatten)]
     spec: SpecFlags,
-    /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW, and `action` a step's action; can be repeated
+    /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW,
+    /// and `action` a step's action; can be repeated
     #[arg(long, value_name = "NAME", help_heading = SPECIFICATION)]
     view: Vec<String>,
     /// Pass even if a PROPERTY of --spec has a liveness part, which misrule cannot check in an execution
@@ -99,7 +101,8 @@ pub(super) struct Arguments {
     /// Do not minimize failures, and write no report or page for them
     #[arg(long, help_heading = SEARCH)]
     no_explain: bool,
-    /// When to compare the implementation with the model and with --spec [default: always; sampled with --spec, --until or --goal]
+    /// When to compare the implementation with the model and with --spec [default: always; sampled with
+    /// --spec, --until or --goal]
     #[arg(long, value_name = "WHEN", value_parser = one_of(&Conformance::ALL), ignore_case = true)]
     #[arg(help_heading = SPECIFICATION)]
     conformance: Option<Conformance>,
@@ -108,7 +111,8 @@ pub(super) struct Arguments {
     #[arg(value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
     #[arg(help_heading = SEARCH)]
     recovery: RecoveryWhen,
-    /// Whether the search returns to a state by a snapshot or by a replay; `compare` does both. Results stay the same
+    /// Whether the search returns to a state by a snapshot or by a replay; `compare` does both. Results stay
+    /// the same
     #[arg(long, value_name = "USE", default_value = "on")]
     #[arg(value_parser = one_of(&SnapshotUse::ALL), ignore_case = true)]
     #[arg(help_heading = WORKERS)]
@@ -124,7 +128,8 @@ pub(super) struct Arguments {
     #[arg(value_parser = clap::value_parser!(u32).range(1..=4096))]
     #[arg(help_heading = WORKERS)]
     shards: u32,
-    /// Coverage corpus: start from the schedules in DIR, and add those that reach new coverage. Any build may have written them
+    /// Coverage corpus: start from the schedules in DIR, and add those that reach new coverage. Any build may
+    /// have written them
     #[arg(long, value_name = "DIR", help_heading = SEARCH)]
     corpus: Option<PathBuf>,
     /// New directory for the results [default: runs/TARGET/UTC-ID]
@@ -155,22 +160,22 @@ pub(super) struct Arguments {
     /// that gave up, and in how many executions. `recovery` counts liveness phases by outcome; their `steps`
     /// are outside the budget.
     ///
-    /// `granularity` has the lenses that are `guiding` at the end, and the `changes`: after how many `steps` a
-    /// `lens` has `joined`, or a `facet` of it has `flooded`.
+    /// `granularity` has the lenses that are `guiding` at the end, and the `changes`: after how many `steps`
+    /// a `lens` has `joined`, or a `facet` of it has `flooded`.
     ///
     /// `calls` counts client operations: `answered` includes `failed`, and `ignored` responses came too late.
     /// For processes, `requests` says how many of each kind were `asked` and `succeeded`, and `real_time`
     /// whether nodes fell back to real time. `simulated` has their time in `ms`, `ms_after_fault` and
-    /// `succeeded_after_fault`. `inexact` has the `name` of each reason why replays may differ, and its `executions`;
-    /// one that meets a worse reason counts again.
+    /// `succeeded_after_fault`. `inexact` has the `name` of each reason why replays may differ, and its
+    /// `executions`; one that meets a worse reason counts again.
     ///
     /// With --corpus, `corpus` says how many `seeds` were read, `replayed` and `repaired`, how many files
     /// were `added`, and why others are `unused`. With --spec, `spec` has the `executions` and `steps`
     /// followed, `inconclusive` executions by reason, and `notes` on skipped parts. Both are null otherwise.
     ///
-    /// With --vary, `varied` has the `executions` and `steps` of each of its `values`, and how many `pairs` of
-    /// values ran, out of `pairs_all`. A failure has its unusual values in `settings_drawn`, and those that it
-    /// needs in `settings_needed`, which is null if the minimizer has not tried them all.
+    /// With --vary, `varied` has the `executions` and `steps` of each of its `values`, and how many `pairs`
+    /// of values ran, out of `pairs_all`. A failure has its unusual values in `settings_drawn`, and those
+    /// that it needs in `settings_needed`, which is null if the minimizer has not tried them all.
     ///
     /// In a failure, `execution_found` and `steps_found` say when the campaign found it. `replays` counts its
     /// replays, and `replayed` those that failed alike. `class`, `explanation` and `shrunk` are the cause and

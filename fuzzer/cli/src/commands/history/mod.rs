@@ -23,9 +23,9 @@ use warnings::Reading;
 
 /// Checks that a history of client operations is linearizable, or that its transactions are isolated
 ///
-/// Also checks the reads of Jepsen's bank, counter and sets. Exits with 0 on a pass, 1 on a failure, and 2 if steps or time
-/// ran out first, or there is nothing to check. A failure names the operation that does not fit and the responses
-/// that would, or the cycle of transactions.
+/// Also checks the reads of Jepsen's bank, counter and sets. Exits with 0 on a pass, 1 on a failure, and 2 if
+/// steps or time ran out first, or there is nothing to check. A failure names the operation that does not fit
+/// and the responses that would, or the cycle of transactions.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule history run.jsonl --spec cas-register\n  \
                   misrule history history.edn --spec cas-register --independent --initial 0\n  \
@@ -36,8 +36,8 @@ use warnings::Reading;
 pub(super) struct Arguments {
     /// The history: JSON lines, or Jepsen's EDN, JSON or history.txt (see docs/reference/histories.md)
     file: PathBuf,
-    /// The data type: register, cas-register, kv, queue, log, mutex, multi-register, list-append, rw-register, bank, counter,
-    /// set or set-full
+    /// The data type: register, cas-register, kv, queue, log, mutex, multi-register, list-append,
+    /// rw-register, bank, counter, set or set-full
     #[arg(long, value_name = "NAME")]
     spec: String,
     /// The file's format [default: detected]
@@ -80,8 +80,8 @@ pub(super) struct Arguments {
     ///
     /// `explanation` has the `misplaced` operation, the responses `allowed` there, and the `order` up to it.
     /// For transactions, each of the `anomalies` has the `edges` of its cycle, which name operations by
-    /// `invoked`. Only --strict fails on the `excused` ones. For a bank, counter or set, each has a `count`, and
-    /// `unchecked` says why there was nothing to check.
+    /// `invoked`. Only --strict fails on the `excused` ones. For a bank, counter or set, each has a `count`,
+    /// and `unchecked` says why there was nothing to check.
     #[arg(long)]
     json: bool,
 }
@@ -169,7 +169,8 @@ fn unfit(shown: &str, recorded: &Recorded<'_>, misfit: &Misfit) -> Error {
     input(shown, recorded.position(misfit.event, misfit.field), &misfit.text)
 }
 
-/// The history in a text, as the flags say to read it. A file without operations is an error: it would pass every check.
+/// The history in a text, as the flags say to read it. A file without operations is an error: it would pass
+/// every check.
 fn parse<'a>(arguments: &Arguments, spec: &Spec, shown: &str, text: &'a str) -> Result<Recorded<'a>, Error> {
     let format = arguments.format.map(|name| match name {
         FormatName::Misrule => Format::Misrule,

@@ -9,8 +9,9 @@ use std::path::PathBuf;
 
 /// Tests a node program: first at Maelstrom's pace, then by a search over schedules
 ///
-/// One execution without faults, at --rate, gives messages per operation and latencies. It gets half of --time-limit on the
-/// wall clock. Then `fuzz` searches for --time-limit. Jepsen's flags for SSH and its log are accepted and ignored.
+/// One execution without faults, at --rate, gives messages per operation and latencies. It gets half of
+/// --time-limit on the wall clock. Then `fuzz` searches for --time-limit. Jepsen's flags for SSH and its log
+/// are accepted and ignored.
 #[derive(Debug, Args)]
 #[command(args_override_self = true)]
 #[command(after_help = "Examples:\n  misrule maelstrom test -w echo --bin ./node --node-count 1 \

@@ -17,9 +17,9 @@ use template::Template;
 
 /// Makes a project with a target to start from: code with a planted bug, a test, a corpus, a CI file
 ///
-/// The project depends on misrule the way this program was installed: on the same commit of the git URL, on the same version of the
-/// packages, or on the path of the clone. In the last case it builds in the clone's `target/`, unless you delete its
-/// `.cargo/config.toml`.
+/// The project depends on misrule the way this program was installed: on the same commit of the git URL, on
+/// the same version of the packages, or on the path of the clone. In the last case it builds in the clone's
+/// `target/`, unless you delete its `.cargo/config.toml`.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule new ../my-protocol\n  misrule new ../my-log --kind replicated-log\n  \
@@ -33,7 +33,8 @@ pub(super) struct Arguments {
     /// What to start from
     #[arg(long, value_enum, default_value = "library")]
     kind: Kind,
-    /// Depend on this clone of misrule, or on this program's commit at this git URL [default: where this program came from]
+    /// Depend on this clone of misrule, or on this program's commit at this git URL [default: where this
+    /// program came from]
     #[arg(long, value_name = "PATH|URL")]
     misrule: Option<PathBuf>,
     /// Print one JSON object
@@ -54,7 +55,8 @@ enum Kind {
     Tonic,
     /// A lock service with a model and a mapping: only the model notices its bug
     Model,
-    /// A program in any language that speaks JSON lines, as Maelstrom's nodes do: here in Python, without Rust
+    /// A program in any language that speaks JSON lines, as Maelstrom's nodes do: here in Python, without
+    /// Rust
     Process,
     /// An unmodified server with a built-in client: here etcd, without Rust
     Server,

@@ -1,4 +1,5 @@
-//! Projects for nodes in any language, and for servers: the installed `misrule` runs them, so there is nothing to compile.
+//! Projects for nodes in any language, and for servers: the installed `misrule` runs them, so there is
+//! nothing to compile.
 
 use super::source::{Source, install_step};
 use super::write;

@@ -69,7 +69,8 @@ impl Source {
         }
     }
 
-    /// For the manifest of the project in `folder`: a dependency on the crate at `path` in misrule's repository.
+    /// For the manifest of the project in `folder`: a dependency on the crate at `path` in misrule's
+    /// repository.
     pub(super) fn dependency(&self, folder: &Path, path: &str) -> String {
         match self {
             Self::Package => format!("{{ version = \"={VERSION}\" }}"),
@@ -137,7 +138,8 @@ fn remote(clone: Option<&PathBuf>) -> (String, String) {
     )
 }
 
-/// The URL that `cargo install` has recorded beside this program. Unlike the one from the build, it has the user name of `ssh://`.
+/// The URL that `cargo install` has recorded beside this program. Unlike the one from the build, it has the
+/// user name of `ssh://`.
 fn installed_from(session: &Session<'_>) -> Option<String> {
     let installed =
         fs::read_to_string(session.program.as_ref()?.ancestors().nth(2)?.join(".crates.toml")).ok()?;

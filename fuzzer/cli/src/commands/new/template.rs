@@ -1,5 +1,5 @@
-//! The projects in Rust. Each is a package in `adapters/examples/` that the tests build and run; `templates/` links to its files,
-//! so that they are part of this crate's package.
+//! The projects in Rust. Each is a package in `adapters/examples/` that the tests build and run; `templates/`
+//! links to its files, so that they are part of this crate's package.
 
 use super::source::Source;
 use super::write;
@@ -105,7 +105,8 @@ impl Template {
         files.iter().try_for_each(|(path, text)| write(&folder.join(path), text))
     }
 
-    /// The project's manifest: the dependencies of the example in the versions of misrule's workspace, and a release profile.
+    /// The project's manifest: the dependencies of the example in the versions of misrule's workspace, and a
+    /// release profile.
     fn manifest(&self, name: &str, source: &Source, folder: &Path) -> Result<String, Error> {
         let mut lines = vec![format!(
             "[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = {}",

@@ -14,7 +14,8 @@ const OPERATIONS_MAX: usize = 40;
 const RACES_MAX: usize = 8;
 
 /// Step `at` and its direct causes: the step that sent its message, the last steps that wrote the fields that
-/// it changed, and the node's last change before it. A restart also depends on the node's last write to its disk.
+/// it changed, and the node's last change before it. A restart also depends on the node's last write to its
+/// disk.
 pub fn causes(trace: &Trace, at: usize) -> Vec<usize> {
     let at = at.min(trace.steps.len().saturating_sub(1));
     let Some(step) = trace.steps.get(at) else { return Vec::new() };
@@ -138,7 +139,8 @@ fn previous(trace: &Trace, at: usize, node: NodeId) -> impl Iterator<Item = usiz
     (1..at).rev().filter(changed)
 }
 
-/// If step `at` is a restart: the steps since the node's previous start in which it wrote to its disk, the latest first.
+/// If step `at` is a restart: the steps since the node's previous start in which it wrote to its disk, the
+/// latest first.
 fn writes_before_restart(trace: &Trace, at: usize) -> impl Iterator<Item = usize> {
     let restart = trace.steps[at].choice.filter(|choice| matches!(choice, Choice::Restart { .. }));
     let life =

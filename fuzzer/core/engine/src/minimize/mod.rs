@@ -248,8 +248,8 @@ impl<'a> Search<'a> {
         self.delete_singly()
     }
 
-    /// Runs a second search on another run. Its executions count against this search's budget, and `should_continue`
-    /// keeps seeing this search's best schedule.
+    /// Runs a second search on another run. Its executions count against this search's budget, and
+    /// `should_continue` keeps seeing this search's best schedule.
     fn nested<R>(&mut self, run: &mut dyn Run, wanted: Wanted, work: impl FnOnce(&mut Search<'_>) -> R) -> R {
         let mut should_continue = |attempts: &Attempts<'_>| {
             let executions = self.executions + attempts.executions;

@@ -44,7 +44,8 @@ impl Search<'_> {
         }
     }
 
-    /// Deletes chunks that halve, down to pairs. After a large gain it starts over, since large chunks cost little.
+    /// Deletes chunks that halve, down to pairs. After a large gain it starts over, since large chunks cost
+    /// little.
     fn halve(&mut self) {
         let mut length = self.current.len();
         let mut chunk = length / 2;

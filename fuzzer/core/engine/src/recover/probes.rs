@@ -7,7 +7,8 @@ use super::requests::argument;
 use super::{Driver, PROGRESS, Stop};
 use misrule_world::{Argument, Choice, Core, Duty, Enabled, NO_CLIENT, NodeId, Violation, bits};
 
-/// Rounds that a short attempt waits: enough to pass a request to a leader, replicate it, and return the result.
+/// Rounds that a short attempt waits: enough to pass a request to a leader, replicate it, and return the
+/// result.
 const SHORT_WAIT_ROUNDS: u32 = 8;
 /// At most this many arguments of an operator's operation are considered.
 const ARGUMENTS_MAX: u32 = 64;

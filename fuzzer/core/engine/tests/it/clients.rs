@@ -16,8 +16,8 @@ use std::fmt::Display;
 const GET: u8 = 0;
 const PUT: u8 = 1;
 
-/// A store on one node, which does each call once; the other passes calls on to it. With the bug, a comparison that held is answered with true
-/// and then forgotten, unless nothing was there.
+/// A store on one node, which does each call once; the other passes calls on to it. With the bug, a
+/// comparison that held is answered with true and then forgotten, unless nothing was there.
 struct Store {
     vocabulary: Vocabulary,
     forgets: bool,

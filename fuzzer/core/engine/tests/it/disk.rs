@@ -1,5 +1,5 @@
-//! Executions of a target that keeps a file: crash points, sets of blocks and disk outcomes are drawn where the
-//! contract has them, find what it permits, and are minimized and replayed.
+//! Executions of a target that keeps a file: crash points, sets of blocks and disk outcomes are drawn where
+//! the contract has them, find what it permits, and are minimized and replayed.
 
 use crate::common::{MODE, found, setup};
 use misrule_engine::{
@@ -112,7 +112,8 @@ fn torn_records_are_found_where_blocks_survive_in_any_order() {
     }
 }
 
-/// A crash point may name many more units than the call writes. Each goes, and they are not tried one a round.
+/// A crash point may name many more units than the call writes. Each goes, and they are not tried one a
+/// round.
 #[test]
 fn a_set_of_many_units_becomes_the_one_that_matters() {
     let target = store("posix-min,block=8");
@@ -167,9 +168,9 @@ fn explore(contract: &str, puts: u32, crashes: u32) -> CrashReport {
 
 #[test]
 fn every_state_of_a_workload_is_recovered_from() {
-    // A put writes three blocks and syncs. Crash points: after the write, where any of 2^3 sets survives; after
-    // the sync and after the call, where everything is durable. A record is torn where its last block survives
-    // and another one does not: 3 of the 8. The put's lost write leaves the image of the put before.
+    // A put writes three blocks and syncs. Crash points: after the write, where any of 2^3 sets survives;
+    // after the sync and after the call, where everything is durable. A record is torn where its last block
+    // survives and another one does not: 3 of the 8. The put's lost write leaves the image of the put before.
     for puts in 1..=3 {
         let report = explore("posix-min,block=8", puts, 1);
         let puts = u64::from(puts);

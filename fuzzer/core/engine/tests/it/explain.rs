@@ -1,4 +1,5 @@
-//! A failure explains itself. Here omnipaxos loses a decided entry, because of an `AcceptSync` that comes late.
+//! A failure explains itself. Here omnipaxos loses a decided entry, because of an `AcceptSync` that comes
+//! late.
 
 use crate::common::setup;
 use misrule_engine::explain::{Change, explain};

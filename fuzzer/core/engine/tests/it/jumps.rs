@@ -10,8 +10,8 @@ use misrule_world::{
 };
 use std::fmt::Display;
 
-/// A server lends a lease to two clients in turn, 100 ticks each. Clients give it up after 90: in time, as long as no
-/// clock jumps.
+/// A server lends a lease to two clients in turn, 100 ticks each. Clients give it up after 90: in time, as
+/// long as no clock jumps.
 struct Leases(Vocabulary);
 
 #[derive(Clone, Default)]

@@ -1,4 +1,5 @@
-//! Faults of links and time as they are drawn: swarms, own profiles, slow links, bounded distances, and a clock.
+//! Faults of links and time as they are drawn: swarms, own profiles, slow links, bounded distances, and a
+//! clock.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 

@@ -1,5 +1,5 @@
-//! Executions on threads of their own: values of the target never outlive the thread-locals that they point into, and
-//! worlds in parallel threads do not affect each other.
+//! Executions on threads of their own: values of the target never outlive the thread-locals that they point
+//! into, and worlds in parallel threads do not affect each other.
 
 #![cfg(all(
     target_os = "linux",

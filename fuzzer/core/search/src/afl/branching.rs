@@ -1,5 +1,5 @@
-//! The mutators of guided search. `rewind` picks a point near the step that reached a cell, and the others stack
-//! on it.
+//! The mutators of guided search. `rewind` picks a point near the step that reached a cell, and the others
+//! stack on it.
 
 use super::context::{Branching, Context};
 use super::input::{Candidate, Place};
@@ -12,8 +12,8 @@ use misrule_world::{Rng, mix};
 pub(super) const BRANCHING: [(&str, Branching); 5] =
     [("rewind", rewind), ("extend", extend), ("retune", retune), ("interrupt", interrupt), ("act", act)];
 
-/// How many steps a branch runs past the cell's step. Short branches of one snapshot share all state that changes
-/// slowly, such as the logs, this many of them test little more than one does.
+/// How many steps a branch runs past the cell's step. Short branches of one snapshot share all state that
+/// changes slowly, such as the logs, this many of them test little more than one does.
 const LENGTHS: [u32; 8] = [64, 128, 128, 256, 256, 512, 512, 1_024];
 /// The same for a branch that may interrupt a write. A bad recovery mostly shows at the restart.
 const LENGTHS_AT_WRITES: [u32; 8] = [8, 8, 8, 8, 32, 128, 256, 512];
@@ -22,8 +22,8 @@ const LENGTHS_OF_REPLAYS: [u32; 8] = [32, 32, 64, 64, 128, 256, 256, 512];
 /// The length in `frontier-without-suffixes`.
 const ONLY_LENGTH: u32 = 128;
 
-/// Makes the input a branch from just after the cell's step, from just before it if it writes, or from 2 to 129 steps
-/// earlier.
+/// Makes the input a branch from just after the cell's step, from just before it if it writes, or from 2 to
+/// 129 steps earlier.
 fn rewind(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let (place, back) = draw_place(cx);
     let origin = Origin::Branch(cx.archive.rewound(cx.turn.exemplar.point, back));
@@ -58,8 +58,8 @@ fn draw_place(cx: &Context<'_>) -> (Place, u32) {
     }
 }
 
-/// Without snapshots, makes a branch half as long as the path to it, so that at most two thirds of all steps are
-/// replays. With snapshots, longer branches find bugs no sooner, not even those that need long logs.
+/// Without snapshots, makes a branch half as long as the path to it, so that at most two thirds of all steps
+/// are replays. With snapshots, longer branches find bugs no sooner, not even those that need long logs.
 fn extend(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let longer = input.recipe.depth() / 2;
     let extends = !cx.settings.has_snapshots && longer > input.steps && !cx.lacks(Part::Extension);

@@ -59,7 +59,8 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         let mut keys = observed.keys.iter();
         for step in &observed.steps {
             let depth = step.number;
-            // Copying a state takes longer the deeper it is; without snapshots each of about four branches replays all steps.
+            // Copying a state takes longer the deeper it is; without snapshots each of about four branches
+            // replays all steps.
             let price = if observed.has_snapshots { depth / 4 } else { depth.saturating_mul(4) };
             for key in keys.by_ref().take(step.keys as usize) {
                 if self.saturated.contains(&(key.lens, key.facet)) {

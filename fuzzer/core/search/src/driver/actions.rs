@@ -1,7 +1,8 @@
 //! The actions that a branch applies to a node in a rare state.
 //!
-//! The kinds of actions come from the enabled choices, so none knows a protocol or a bug. Each kind counts once,
-//! however rarely the sampler draws it: a snapshot that waits among forty heartbeats is one of two kinds.
+//! The kinds of actions come from the enabled choices, so none knows a protocol or a bug. Each kind counts
+//! once, however rarely the sampler draws it: a snapshot that waits among forty heartbeats is one of two
+//! kinds.
 
 use super::Driver;
 use crate::recipe::Trigger;
@@ -75,7 +76,8 @@ impl Driver {
         sampler.steer(node, steer, &self.generator, enabled, &mut self.rng);
     }
 
-    /// One action of each kind that is possible at the node. In one state, the kinds always have the same order.
+    /// One action of each kind that is possible at the node. In one state, the kinds always have the same
+    /// order.
     fn actions(&mut self, node: NodeId, enabled: &Enabled) -> Vec<Action> {
         let mut actions = vec![Action::Steer(Steer::EndRound)];
         if enabled.nodes > 1 {

@@ -32,8 +32,8 @@ pub const WORK_PER_STEP: u64 = 3;
 /// An execution with new coverage is followed for this many steps after its last new point.
 const STEPS_AFTER_NEW: usize = 256;
 
-/// Following an execution of the sample stops after this much work, or after a quarter of all that the campaign has earned
-/// if that is more. Without a bound, the supervisor would assume that the worker hangs.
+/// Following an execution of the sample stops after this much work, or after a quarter of all that the
+/// campaign has earned if that is more. Without a bound, the supervisor would assume that the worker hangs.
 const WORK_ALWAYS_ALLOWED: u64 = 100_000;
 
 /// Separates this RNG from others with the same seed.

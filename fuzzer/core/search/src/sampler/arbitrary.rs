@@ -6,8 +6,9 @@ use super::workload::request;
 use misrule_engine::{ChoiceGenerator, draw_keep, draw_outcome, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
 
-/// A choice of this kind, or `None` if the drawn one is not enabled. Each enabled choice has a chance, whatever
-/// earlier executions have shown of the target. The caller checks that the fault profile has the kind.
+/// A choice of this kind, or `None` if the drawn one is not enabled. Each enabled choice has a chance,
+/// whatever earlier executions have shown of the target. The caller checks that the fault profile has the
+/// kind.
 pub fn arbitrary(
     kind: ChoiceKind,
     generator: &mut ChoiceGenerator,
@@ -16,8 +17,8 @@ pub fn arbitrary(
 ) -> Option<Choice> {
     let node = rng.below(enabled.nodes.into()) as NodeId;
     match kind {
-        // The choice generator puts faults inside a call only at nodes with files. It cannot change, because the `tail` of
-        // a stored schedule must keep drawing the same choices.
+        // The choice generator puts faults inside a call only at nodes with files. It cannot change, because
+        // the `tail` of a stored schedule must keep drawing the same choices.
         ChoiceKind::Crash if rng.chance(1, 2) => {
             let at = position(rng);
             let units = u32::from(enabled.unsynced[usize::from(node)].saturating_add(position(rng)));

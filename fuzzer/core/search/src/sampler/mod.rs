@@ -26,7 +26,8 @@ use misrule_world::{Choice, Enabled, MessageId, NodeId, Rng};
 use phases::Phases;
 use rounds::Rounds;
 
-/// Draws one execution. The caller keeps the [`ChoiceGenerator`], which holds the weights of the fault profile.
+/// Draws one execution. The caller keeps the [`ChoiceGenerator`], which holds the weights of the fault
+/// profile.
 pub(crate) trait Sampler {
     /// The next choice, or `None` at the end of the execution.
     fn next(&mut self, generator: &mut ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Choice>;

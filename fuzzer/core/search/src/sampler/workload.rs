@@ -4,8 +4,8 @@ use super::Tuning;
 use misrule_engine::draw_argument;
 use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, Rng};
 
-/// A request to the node. `factor` scales the weight of each operation. The result is `None` if no operation has
-/// any weight, or if the drawn one needs a client and all clients wait.
+/// A request to the node. `factor` scales the weight of each operation. The result is `None` if no operation
+/// has any weight, or if the drawn one needs a client and all clients wait.
 pub(super) fn request(
     node: NodeId,
     factor: impl Fn(u8) -> u32,

@@ -1,4 +1,5 @@
-//! Snapshots that the target makes itself, with `System::fork`. They are the cheapest, and work on any platform.
+//! Snapshots that the target makes itself, with `System::fork`. They are the cheapest, and work on any
+//! platform.
 
 use super::branch::{Start, replay_route, run_from_origin};
 use super::cache::{Backend, Cache, Miss, Saved};

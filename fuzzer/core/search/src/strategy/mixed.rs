@@ -1,8 +1,9 @@
 //! `mixed` and `frontier`: divide the cost between guided and unguided search.
 //!
-//! Guided search returns to rare states and branches there, after Go-Explore (Ecoffet et al. 2021, "First return,
-//! then explore"). Its scheduler and mutators are in `afl`. No search is best for every bug, so the shares never
-//! depend on what was found: a member with half of the cost needs at most about twice as long as it would alone.
+//! Guided search returns to rare states and branches there, after Go-Explore (Ecoffet et al. 2021, "First
+//! return, then explore"). Its scheduler and mutators are in `afl`. No search is best for every bug, so the
+//! shares never depend on what was found: a member with half of the cost needs at most about twice as long as
+//! it would alone.
 
 use super::pct::Pct;
 use super::random::Random;
@@ -63,8 +64,8 @@ pub(super) struct Mixed {
 }
 
 impl Mixed {
-    /// The default strategy. Trying each rare state once takes a few hundred thousand steps, and `rounds` finds most
-    /// bugs sooner than that. So the share of guidance grows with the campaign.
+    /// The default strategy. Trying each rare state once takes a few hundred thousand steps, and `rounds`
+    /// finds most bugs sooner than that. So the share of guidance grows with the campaign.
     pub(super) fn new(cx: Context) -> Self {
         let mut shares = match cx.generation {
             0 | 1 => Shares { roots: 8, mutants: 0, rounds: 52, walks: 2 },

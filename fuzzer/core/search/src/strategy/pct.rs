@@ -3,8 +3,8 @@
 //! After Burckhardt, Kothari, Musuvathi, Nagarakatte 2010, "A Randomized Scheduler with Probabilistic
 //! Guarantees of Finding Bugs", section 3: each thread has a random priority, the highest that is enabled
 //! runs, and at `d - 1` random steps the one that runs falls below all others. Here links and timers are the
-//! threads; the choice generator picks between the kinds, and `d` is drawn for each execution, since nobody knows a
-//! bug's depth.
+//! threads; the choice generator picks between the kinds, and `d` is drawn for each execution, since nobody
+//! knows a bug's depth.
 
 use super::priority::Priorities;
 use super::random::Random;

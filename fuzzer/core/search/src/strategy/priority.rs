@@ -1,5 +1,5 @@
-//! Priorities of links and timers, for `pct` and `pos`. The choice generator picks the kind of choice by weight, and
-//! the priorities pick one of that kind. So faults and requests cannot starve.
+//! Priorities of links and timers, for `pct` and `pos`. The choice generator picks the kind of choice by
+//! weight, and the priorities pick one of that kind. So faults and requests cannot starve.
 
 use misrule_world::{Choice, Enabled, MessageId, NodeId, Rng, TIMERS_MAX, bits};
 

@@ -1,7 +1,8 @@
 //! Which failing executions are minimized, and which are reported as failures.
 //!
 //! Two bugs may fail with one fingerprint. So a fingerprint is minimized again now and then, and counts as
-//! another failure if its minimal schedule needs other faults. This also applies to fingerprints that the regression corpus records.
+//! another failure if its minimal schedule needs other faults. This also applies to fingerprints that the
+//! regression corpus records.
 
 use super::Tasks;
 use super::merged::Merged;

@@ -262,8 +262,8 @@ impl<'a> Tasks<'a> {
         (summary.executions, summary.steps, archive.cells().len())
     }
 
-    /// The executions and steps of the [outcome](Self::outcome) so far. Unlike [`progress`](Self::progress), it
-    /// includes tasks that were stopped, or that ended before an earlier one.
+    /// The executions and steps of the [outcome](Self::outcome) so far. Unlike [`progress`](Self::progress),
+    /// it includes tasks that were stopped, or that ended before an earlier one.
     pub fn totals(&self) -> (u64, u64) {
         let (mut executions, mut steps, _) = self.progress();
         for result in self.unmerged().values() {

@@ -105,8 +105,8 @@ impl Tasks<'_> {
 
     fn task(&self, place: Place) -> Task {
         let Place { generation, shard } = place;
-        // Do not start from `self.merged`, whose progress depends on the workers. Generations 1 and 2 both start
-        // from generation 0.
+        // Do not start from `self.merged`, whose progress depends on the workers. Generations 1 and 2 both
+        // start from generation 0.
         let merged =
             if generation > 0 { self.merged_by_generation.get(&generation.saturating_sub(2)) } else { None };
         let previous = if generation > 1 {

@@ -1,5 +1,5 @@
-//! Steps allocate nothing once buffers have grown: the loop, the guidance that chooses, the archive that enters
-//! keys, and all that the world does below them.
+//! Steps allocate nothing once buffers have grown: the loop, the guidance that chooses, the archive that
+//! enters keys, and all that the world does below them.
 
 use crate::common::{setup, two_phase_commit};
 use allocation_counter::measure;
@@ -141,7 +141,8 @@ fn nightly_two_phase_commit_with_model_and_default_lenses() {
 fn two_phase_commit_with_every_lens() {
     let target = two_phase_commit();
     let lenses = target.lenses.clone();
-    // Lenses of whole states meet new cells forever: the archive stops keeping them, and still allocates nothing.
+    // Lenses of whole states meet new cells forever: the archive stops keeping them, and still allocates
+    // nothing.
     counted(&target, &setup(&target, &[], &lenses), true, "rounds");
 }
 

@@ -71,8 +71,8 @@ fn options(faults: FaultProfile, stop_after_failures: usize) -> Options {
 
 #[test]
 fn as_many_schedules_as_counted_by_hand_and_then_the_end() {
-    // Of the six orders of three timers only 2 0 1 - two delays - has none left for a third one, which would make 2 1 0:
-    // 012, 021, 120, 102, 201, where the round goes on after the node that ran.
+    // Of the six orders of three timers only 2 0 1 - two delays - has none left for a third one, which would
+    // make 2 1 0: 012, 021, 120, 102, 201, where the round goes on after the node that ran.
     let target = three();
     let setup = setup(&target, &[], &[]);
     let options = options(FaultProfile::None, 0);

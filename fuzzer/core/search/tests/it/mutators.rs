@@ -74,8 +74,8 @@ fn every_mutator_changes_most_executions() {
     }
 }
 
-/// Of a schedule without faults, mutants have only those faults that the profile draws and the contract allows; and each of
-/// those that mutators know, where the profile draws nothing else.
+/// Of a schedule without faults, mutants have only those faults that the profile draws and the contract
+/// allows; and each of those that mutators know, where the profile draws nothing else.
 #[test]
 #[ignore = "slow"]
 fn nightly_mutators_insert_only_faults_that_are_drawn_and_allowed() {

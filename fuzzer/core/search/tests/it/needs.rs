@@ -1,4 +1,5 @@
-//! Two bugs that fail with one fingerprint are two failures where they need different faults; duplicates are one.
+//! Two bugs that fail with one fingerprint are two failures where they need different faults; duplicates are
+//! one.
 
 use crate::common::{run, setup};
 use misrule_search::{Campaign, Entry, Options};

@@ -9,9 +9,9 @@ use misrule_world::{
 };
 use std::fmt::Display;
 
-/// A server lends a lease to its clients in turn. It takes the lease back before it lends it again and repeats itself
-/// until it is answered, so losses do no harm. The bug: terms are counted modulo the number of clients, so an answer
-/// of the last round is taken for one of this round, if it was held that long.
+/// A server lends a lease to its clients in turn. It takes the lease back before it lends it again and
+/// repeats itself until it is answered, so losses do no harm. The bug: terms are counted modulo the number of
+/// clients, so an answer of the last round is taken for one of this round, if it was held that long.
 struct Leases {
     vocabulary: Vocabulary,
     clients: u8,

@@ -112,7 +112,8 @@ fn busy(has_files: bool, seen: Arc<Mutex<BTreeSet<Choice>>>) -> Target {
     })
 }
 
-/// Short schedules that end in a choice of this kind. Their arguments are made of `node`, `a` and `b`, each 0 or 1.
+/// Short schedules that end in a choice of this kind. Their arguments are made of `node`, `a` and `b`, each 0
+/// or 1.
 fn schedules(kind: ChoiceKind, node: u8, a: u8, b: u8) -> Vec<Vec<Choice>> {
     let from = node;
     let to = 1 - node;

@@ -11,7 +11,8 @@ use misrule_world::{
 };
 use std::fmt::Display;
 
-/// Runs a strategy for this many steps, and returns its plans with their choices. Every choice must be possible.
+/// Runs a strategy for this many steps, and returns its plans with their choices. Every choice must be
+/// possible.
 fn sample(name: &str, run: &mut dyn Run, steps: usize) -> Vec<(Plan, Vec<Choice>)> {
     let mut strategy = StrategyEntry::named(name).unwrap().make(FaultProfile::Default, 30_000, 2, false);
     let archive = Archive::new(1);
@@ -49,7 +50,8 @@ fn rounds(target: &Target, contract: &str) -> Vec<Vec<Choice>> {
     sample("rounds", &mut *open(target, contract), 50_000).into_iter().map(|(_, choices)| choices).collect()
 }
 
-/// Five nodes, of which only [`SERVER`] acts on requests. It sends a message for each, and writes a file for [`SAVE`].
+/// Five nodes, of which only [`SERVER`] acts on requests. It sends a message for each, and writes a file for
+/// [`SAVE`].
 struct OneServer(Vocabulary);
 
 const SERVER: u8 = 3;
@@ -157,7 +159,8 @@ fn rounds_keep_to_the_contract_and_use_what_it_allows() {
     ] {
         let choices = rounds(&small_raft(), contract).concat();
         let count = |kind: ChoiceKind| choices.iter().filter(|choice| choice.kind() == kind).count();
-        // Unless delays are bounded, a partition holds messages back without clogs, and only stray ones are drawn.
+        // Unless delays are bounded, a partition holds messages back without clogs, and only stray ones are
+        // drawn.
         let least = |kind| if kind == Clog { choices.len() / 200 } else { 0 };
         let drawn: Vec<_> =
             [Clog, Drop, Jump].into_iter().filter(|kind| count(*kind) > least(*kind)).collect();

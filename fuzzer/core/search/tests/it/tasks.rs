@@ -1,5 +1,5 @@
-//! Tasks: the result of a campaign depends neither on who runs them nor on when, and a campaign goes on from what is left
-//! of it.
+//! Tasks: the result of a campaign depends neither on who runs them nor on when, and a campaign goes on from
+//! what is left of it.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -28,7 +28,8 @@ fn done(campaign: &Campaign<'_>, tasks: &mut Tasks<'_>, work: Work, snapshots: &
     postcard::to_allocvec(&job.run(campaign, snapshots, &mut ()).unwrap()).unwrap()
 }
 
-/// Runs a campaign with this many workers that finish in random order, and now and then loses all but what was stored.
+/// Runs a campaign with this many workers that finish in random order, and now and then loses all but what
+/// was stored.
 fn with_workers(campaign: &Campaign<'_>, workers: usize, seed: u64, kills: bool) -> Told {
     let mut rng = Rng::new(seed);
     let mut stored: BTreeMap<Work, Vec<u8>> = BTreeMap::new();

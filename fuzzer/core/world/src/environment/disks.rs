@@ -94,9 +94,9 @@ impl Environment {
         }
     }
 
-    /// Whether a call ended in a panic or a [`BootError`] after the node's disk had reported an error. Stopping is
-    /// a correct answer to that, so it counts as a crash. But code with files handles its own I/O, and that
-    /// handling is under test, so it must return the error and may not panic.
+    /// Whether a call ended in a panic or a [`BootError`] after the node's disk had reported an error.
+    /// Stopping is a correct answer to that, so it counts as a crash. But code with files handles its own
+    /// I/O, and that handling is under test, so it must return the error and may not panic.
     #[cold]
     pub(super) fn gives_up(&mut self, node: NodeId, unwound: &Unwound) -> bool {
         let Some(disk) = self.disk_mut(node) else { return false };

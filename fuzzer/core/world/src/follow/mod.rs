@@ -35,9 +35,9 @@ pub trait Mapping<S: System>: 'static {
     /// can stay.
     fn project(&self, seen: &Seen<'_, S>, state: &mut <Self::Model as Model>::State, only: Option<NodeId>);
 
-    /// Whether the last [projection](Self::project) could read all that the model needs. A node may start from a snapshot
-    /// of entries that no step has shown, for example. If not, the model follows no more of this execution, and the
-    /// campaign counts a deviation.
+    /// Whether the last [projection](Self::project) could read all that the model needs. A node may start
+    /// from a snapshot of entries that no step has shown, for example. If not, the model follows no more of
+    /// this execution, and the campaign counts a deviation.
     fn has_projected(&self) -> bool {
         true
     }

@@ -10,15 +10,16 @@ use misrule_history::workloads::{Workload, check};
 use misrule_history::{History, Limits, Outcome, Value};
 use std::any::Any;
 
-/// Checks the reads of a bank, a counter or a set. The vocabulary's operations are `read`, and `transfer` or `add`.
+/// Checks the reads of a bank, a counter or a set. The vocabulary's operations are `read`, and `transfer` or
+/// `add`.
 ///
 /// Any read may be the last of its execution, so each read must include all updates that were acknowledged
 /// before it began. The step of the first wrong read fails, even if Jepsen would
 /// [excuse](misrule_history::workloads::Checked::excused) the anomaly. For a set that only converges, use
 /// [`Writes`](super::Writes). A retried call must take effect at most once.
 ///
-/// An [`Answer`] holds one number, which stands for a read's result as follows. [`Answer::Nothing`] counts as 0. For
-/// anything more, use [`after_with`](Self::after_with).
+/// An [`Answer`] holds one number, which stands for a read's result as follows. [`Answer::Nothing`] counts
+/// as 0. For anything more, use [`after_with`](Self::after_with).
 ///
 /// | workload | the number |
 /// | --- | --- |
@@ -72,8 +73,8 @@ impl Reads {
         self.processes.reset();
     }
 
-    /// Checks the client events of a step, and puts a violation into the report unless it has one. An operation that the
-    /// workload lacks is a violation too.
+    /// Checks the client events of a step, and puts a violation into the report unless it has one. An
+    /// operation that the workload lacks is a violation too.
     pub fn after(&mut self, clients: &[ClientEvent], report: &mut Report) {
         let decode = match self.workload {
             Workload::Bank(_) => |sum: u32| Value::List(vec![Value::Integer(sum.into())]),

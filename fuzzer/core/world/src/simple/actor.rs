@@ -16,8 +16,8 @@ use std::ops::Deref;
 
 /// One node of a protocol: it reacts to messages and timers. [`cluster`] makes a target of it.
 ///
-/// misrule clones the node after each of its steps, for invariants and reports. Implement [`System`] instead if the node cannot
-/// be cloned, or if you need clients, settings, random draws, local steps or a model.
+/// misrule clones the node after each of its steps, for invariants and reports. Implement [`System`] instead
+/// if the node cannot be cloned, or if you need clients, settings, random draws, local steps or a model.
 pub trait Actor: Clone + Debug + 'static {
     /// What nodes send: an enum from [`names!`](crate::names!).
     type Message: Kinds + Clone + Debug;
@@ -39,14 +39,16 @@ pub trait Actor: Clone + Debug + 'static {
         panic!("`{}` sets a timer, but does not implement `timeout`", type_name::<Self>());
     }
 
-    /// The state as reports show it. By default, these are the fields of its `Debug` text, nested ones too. To show
-    /// fewer, call `field("term", &self.term)` for each, or `field("vote", &format_args!("{:?}", self.vote))`.
+    /// The state as reports show it. By default, these are the fields of its `Debug` text, nested ones too.
+    /// To show fewer, call `field("term", &self.term)` for each, or
+    /// `field("vote", &format_args!("{:?}", self.vote))`.
     fn show(&self, field: &mut dyn FnMut(&str, &dyn Display)) {
         debug_fields::visit(&format!("{self:?}"), type_name::<Self>(), field);
     }
 }
 
-/// Starts a target of `nodes` nodes of the type `A`. Add invariants, then call [`target`](TargetBuilder::target).
+/// Starts a target of `nodes` nodes of the type `A`. Add invariants, then call
+/// [`target`](TargetBuilder::target).
 ///
 /// Nodes have the numbers `0..nodes` in code; reports call them `n1`, `n2` and so on. They may crash and
 /// restart. The network delays messages, and loses those sent across a partition or onto a full link.

@@ -18,7 +18,8 @@ use std::sync::Arc;
 
 type Holds<S> = dyn Fn(&[<S as System>::View]) -> bool + Send + Sync;
 
-/// Starts a target from a function that makes its [`System`]. It needs no checker: a panic of a node is a failure by itself.
+/// Starts a target from a function that makes its [`System`]. It needs no checker: a panic of a node is a
+/// failure by itself.
 ///
 /// ```
 /// # use misrule_world::{BootError, Context, Input, Kinds, Setup, System, Vocabulary, names, system};
@@ -112,8 +113,8 @@ impl<S: System> TargetBuilder<S> {
 }
 
 impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
-    /// Adds a property that must hold after every step. `holds` gets the state of each node, by the node's number. A node that
-    /// has crashed keeps its last state until it restarts.
+    /// Adds a property that must hold after every step. `holds` gets the state of each node, by the node's
+    /// number. A node that has crashed keeps its last state until it restarts.
     ///
     /// # Panics
     /// Unless `name` is one word of letters, digits, `-` and `_`, and new.
@@ -130,8 +131,8 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self
     }
 
-    /// Lets the search return to a state by cloning the nodes, which is faster than a replay. A clone must share nothing that
-    /// changes with its original, so no `Rc<RefCell<_>>`.
+    /// Lets the search return to a state by cloning the nodes, which is faster than a replay. A clone must
+    /// share nothing that changes with its original, so no `Rc<RefCell<_>>`.
     pub fn snapshots(mut self) -> Self
     where
         S::Node: Clone,
@@ -179,8 +180,8 @@ impl<S: System, C> Checks<S, C> {
     }
 }
 
-/// A report shows the steps that wrote the fields which the message names. A closure cannot say which ones are to
-/// blame, so this names all.
+/// A report shows the steps that wrote the fields which the message names. A closure cannot say which ones
+/// are to blame, so this names all.
 fn message(views: &[&dyn Fields]) -> String {
     /// Longer states would bury the steps. The failure's page has them.
     const BYTES_MAX: usize = 240;

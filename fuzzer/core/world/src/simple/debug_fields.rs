@@ -4,8 +4,8 @@ use crate::observe::split_struct;
 use misrule_models::Fields;
 use std::fmt::Display;
 
-/// Visits `a` and `b.c` of `Name { a: 1, b: Inner { c: 2 } }`, which a value of the type `type_name` has printed. Any
-/// other text is one field, `state`.
+/// Visits `a` and `b.c` of `Name { a: 1, b: Inner { c: 2 } }`, which a value of the type `type_name` has
+/// printed. Any other text is one field, `state`.
 pub(super) fn visit(text: &str, type_name: &str, field: &mut dyn FnMut(&str, &dyn Display)) {
     let Some((name, fields)) = split_struct(text) else { return field("state", &text) };
     // An enum prints the name of its variant.

@@ -38,7 +38,8 @@ pub trait Kinds {
     fn number(&self) -> u8;
 }
 
-/// The timers of a node: an enum from [`names!`](crate::names!) whose variants have no fields, or `()` for none.
+/// The timers of a node: an enum from [`names!`](crate::names!) whose variants have no fields, or `()` for
+/// none.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a set of timers",
     note = "declare timers inside `names! {{ enum Timer {{ Resend }} }}`, and give the variants no fields"
@@ -73,8 +74,8 @@ impl Timers for () {
 /// assert_eq!(Vocabulary::of::<Message, Timer>(2).timers, ["Resend"]);
 /// ```
 ///
-/// It derives `Clone` and `Debug`. If no variant has fields, it also derives `Copy`, `PartialEq` and `Eq`, and the enum can be a
-/// [set of timers](Timers).
+/// It derives `Clone` and `Debug`. If no variant has fields, it also derives `Copy`, `PartialEq` and `Eq`,
+/// and the enum can be a [set of timers](Timers).
 #[macro_export]
 macro_rules! names {
     ($($(#[$attribute:meta])* $visibility:vis enum $name:ident { $($body:tt)* })+) => {

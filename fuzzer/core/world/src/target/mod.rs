@@ -358,24 +358,26 @@ impl Target {
         self
     }
 
-    /// Says that the checker has cheap checks that run only with [`Watch::model`](crate::Watch::model). By default,
-    /// campaigns then turn that on in every execution. A target with a model does not need this.
+    /// Says that the checker has cheap checks that run only with [`Watch::model`](crate::Watch::model). By
+    /// default, campaigns then turn that on in every execution. A target with a model does not need this.
     #[must_use]
     pub fn cheap_model(mut self) -> Self {
         self.has_cheap_model = true;
         self
     }
 
-    /// Says that a step takes ten microseconds or more, as in async code or a database. Coverage then adds little to
-    /// its cost, so the default strategy skips its unguided start. Processes and tokio services need not say so.
+    /// Says that a step takes ten microseconds or more, as in async code or a database. Coverage then adds
+    /// little to its cost, so the default strategy skips its unguided start. Processes and tokio services
+    /// need not say so.
     #[must_use]
     pub fn costly_steps(mut self) -> Self {
         self.has_costly_steps = true;
         self
     }
 
-    /// Lets campaigns crash a node only between its calls, and inject no disk faults, as long as no node has files. Use it
-    /// for a checker that cannot handle [`Seen::died`](crate::Seen::died). It hides bugs in the order of writes.
+    /// Lets campaigns crash a node only between its calls, and inject no disk faults, as long as no node has
+    /// files. Use it for a checker that cannot handle [`Seen::died`](crate::Seen::died). It hides bugs in the
+    /// order of writes.
     #[must_use]
     pub fn atomic_steps(mut self) -> Self {
         self.has_atomic_steps = true;

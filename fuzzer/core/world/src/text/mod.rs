@@ -38,8 +38,8 @@ pub const FORMAT: u64 = 2;
 /// The format of a schedule that names a specification: [`FORMAT`] with [`SpecLines`].
 pub const FORMAT_WITH_SPEC: u64 = 3;
 
-/// The format of a schedule that has a crash with [`Keep::SENT`](crate::Keep::SENT). It may have [`SpecLines`],
-/// and is the newest that this build reads.
+/// The format of a schedule that has a crash with [`Keep::SENT`](crate::Keep::SENT). It may have
+/// [`SpecLines`], and is the newest that this build reads.
 pub const FORMAT_WITH_SENT: u64 = 4;
 
 /// The longest text that is read, in bytes: 64 MiB.

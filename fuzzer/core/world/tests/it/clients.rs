@@ -7,8 +7,8 @@ use misrule_world::{
 };
 use std::fmt::Display;
 
-/// Two nodes without a replica: node 1 passes each call on to node 2, which answers it from what it holds. Node 2
-/// writes to its log before and after it answers a put.
+/// Two nodes without a replica: node 1 passes each call on to node 2, which answers it from what it holds.
+/// Node 2 writes to its log before and after it answers a put.
 struct Relay(Vocabulary);
 
 const GET: u8 = 0;
@@ -323,7 +323,8 @@ fn without_clients_nobody_waits() {
     assert_eq!(fixture.skipped(ask(0, PUT, 0, 9, 0)), "no such client");
     assert_eq!(fixture.step(deliver(1)), (Vec::new(), Vec::new()));
     assert_eq!((fixture.calls(), fixture.waiting()), (CallCounts::default(), (0, 0)));
-    // A vocabulary with clients takes such requests too: schedules from before it had any still mean the same.
+    // A vocabulary with clients takes such requests too: schedules from before it had any still mean the
+    // same.
     let mut fixture = Fixture::new(2);
     assert_eq!(fixture.step(ask(1, PUT, 0, 9, NO_CLIENT)), (Vec::new(), Vec::new()));
 }

@@ -38,7 +38,8 @@ pub trait Kernel: Send + Sync {
     /// Runs a new thread of the node, from its start to its end.
     fn on_thread(self: Arc<Self>, run: &mut dyn FnMut());
 
-    /// Exchanges the step's thread-locals with a set that the kernel holds. At a thread switch, the thread that stops calls this first, and then the thread that continues.
+    /// Exchanges the step's thread-locals with a set that the kernel holds. At a thread switch, the thread
+    /// that stops calls this first, and then the thread that continues.
     fn swap_locals(&self);
 }
 
@@ -74,7 +75,8 @@ pub fn memory_file() -> std::io::Result<std::fs::File> {
     Err(std::io::ErrorKind::Unsupported.into())
 }
 
-/// The inode numbers of the [`memory_file`]s that have a shared mapping at any of these addresses. This reads `maps`, a `/proc/PID/maps` file, since `munmap` and `mremap` do not pass through a node's kernel.
+/// The inode numbers of the [`memory_file`]s that have a shared mapping at any of these addresses. This reads
+/// `maps`, a `/proc/PID/maps` file, since `munmap` and `mremap` do not pass through a node's kernel.
 ///
 /// # Errors
 /// If `/proc` cannot be read.

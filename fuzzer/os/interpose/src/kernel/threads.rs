@@ -1,4 +1,5 @@
-//! The threads of a node. Each has its own stack and thread-locals, but only one runs at a time. They are real threads, except in the snapshot process, where they are fibers.
+//! The threads of a node. Each has its own stack and thread-locals, but only one runs at a time. They are
+//! real threads, except in the snapshot process, where they are fibers.
 
 use super::Kernel;
 use crate::here::{HERE, Here, outside};
@@ -129,7 +130,8 @@ impl Thread {
     }
 }
 
-/// Makes [`Thread::resume`] return, and blocks until this thread is resumed again. It does nothing on a thread that no node has started.
+/// Makes [`Thread::resume`] return, and blocks until this thread is resumed again. It does nothing on a
+/// thread that no node has started.
 pub fn suspend(kernel: &dyn Kernel) {
     if let Some(turn) = OWN.with_borrow(|own| own.as_ref().map(|own| Arc::clone(&own.turn))) {
         turn.give(Phase::Stopped, MovedLocals::take(kernel));

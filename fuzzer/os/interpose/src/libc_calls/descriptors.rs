@@ -201,7 +201,7 @@ fn is_output(fd: c_int) -> bool {
     fd == libc::STDOUT_FILENO && kernel::is_present()
 }
 
-fn offset(number: off_t) -> Result<u64, Error> {
+pub(super) fn offset(number: off_t) -> Result<u64, Error> {
     number.try_into().map_err(|_| Error::Code(libc::EINVAL))
 }
 

@@ -103,7 +103,8 @@ divert! {
     arc4random_uniform => "{random_below}";
     arc4random_buf => "{random_bytes}";
 
-    // These tune or watch the process, which is misrule's. No signal reaches a node, and nobody reads its system log.
+    // These tune or watch the process, which is misrule's. No signal reaches a node, and nobody reads its
+    // system log.
     signal bsd_signal ssignal sysv_signal __sysv_signal sigset sigignore siginterrupt alarm ualarm setitimer
     setrlimit setrlimit64 ulimit vlimit umask nice setpriority readahead sched_setaffinity sched_setparam
     sched_setscheduler __sched_setscheduler pthread_setaffinity_np pthread_setschedparam pthread_setschedprio
@@ -161,8 +162,8 @@ unsafe extern "C" {
     static misrule_diverted_end: [u64; 0];
 }
 
-/// Looks up all of libc's functions. A signal handler or the child of `vfork` may be the first to call one, and
-/// `dlsym` is not safe there.
+/// Looks up all of libc's functions. A signal handler or the child of `vfork` may be the first to call one,
+/// and `dlsym` is not safe there.
 pub(super) fn install() {
     let start = (&raw const misrule_diverted_start).addr();
     let end = (&raw const misrule_diverted_end).addr();
@@ -188,7 +189,8 @@ impl Entry {
     }
 }
 
-/// Libc's current version of a function. Before glibc 2.36, `dlsym` finds the oldest, which may take other arguments.
+/// Libc's current version of a function. Before glibc 2.36, `dlsym` finds the oldest, which may take other
+/// arguments.
 fn look_up(name: &CStr) -> *mut c_void {
     let version = match name.to_bytes() {
         b"sched_setaffinity" | b"pthread_setaffinity_np" => Some(c"GLIBC_2.3.4"),
@@ -206,7 +208,8 @@ fn look_up(name: &CStr) -> *mut c_void {
         .unwrap_or_else(|| unsafe { libc::dlsym(libc::RTLD_NEXT, name.as_ptr()) })
 }
 
-/// The function that the trampoline jumps to. If that refuses the call, it gets the call's name as its first argument.
+/// The function that the trampoline jumps to. If that refuses the call, it gets the call's name as its first
+/// argument.
 extern "C" fn target(entry: &Entry, first_argument: &mut *const c_char) -> *const c_void {
     if !kernel::has_whole_libc() {
         return entry.real();

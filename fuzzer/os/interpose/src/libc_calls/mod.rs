@@ -198,7 +198,8 @@ fn answer<R: Returned>(
     Ok(R::FAILED)
 }
 
-/// Records that a node calls the libc function `function`. `call` is the name that Rust programmers know it by.
+/// Records that a node calls the libc function `function`. `call` is the name that Rust programmers know it
+/// by.
 #[inline]
 fn note(kind: Kind, function: &'static str, call: &'static str) {
     // With a kernel, clocks follow the schedule and real files are those that the adapter has named.

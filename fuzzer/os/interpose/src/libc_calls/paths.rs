@@ -97,8 +97,9 @@ simulate! {
     }
     truncate | truncate64: (path: *const c_char, len: off_t) -> c_int, {
         if kernel::is_present() => {
+            let len = super::descriptors::offset(len)?;
             let fd = c_int::of(at(AT_FDCWD, path, OnPath::Open(libc::O_WRONLY))?);
-            on(fd, OnDescriptor::SetLen(len.unsigned_abs())).and(on(fd, OnDescriptor::Close))
+            on(fd, OnDescriptor::SetLen(len)).and(on(fd, OnDescriptor::Close))
         }
     }
 

@@ -15,7 +15,8 @@ replace! {
     };
 }
 
-/// Calls the libc function for a system call, with the arguments at the listed positions. A position after `;` is passed as a variadic argument.
+/// Calls the libc function for a system call, with the arguments at the listed positions. A position after
+/// `;` is passed as a variadic argument.
 macro_rules! forward {
     (
         $number:ident, $arguments:ident;

@@ -1,5 +1,5 @@
-//! Functions that would reach the real system, and that no kernel simulates. Each has at most five arguments, all integers
-//! or pointers.
+//! Functions that would reach the real system, and that no kernel simulates. Each has at most five arguments,
+//! all integers or pointers.
 
 use crate::kernel;
 use libc::{c_int, c_void, size_t};

@@ -161,7 +161,8 @@ fn has_kernel(function: &'static str, call: &'static str) -> Result<(), Error> {
     Err(Error::Code(libc::EPERM))
 }
 
-/// Whether calls on this descriptor must not reach Linux: it is simulated, or a real IP socket in a node's hands.
+/// Whether calls on this descriptor must not reach Linux: it is simulated, or a real IP socket in a node's
+/// hands.
 pub(super) fn is_intercepted(fd: c_int) -> bool {
     let is_internet = || {
         let mut domain = 0;

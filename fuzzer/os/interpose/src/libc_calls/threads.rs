@@ -138,7 +138,8 @@ fn refused(function: &'static str, call: &'static str, what: &str) -> c_int {
     libc::EPERM
 }
 
-/// Whether Rust's standard library starts this thread. Threads of C code block inside libc, where we could not switch to another thread.
+/// Whether Rust's standard library starts this thread. Threads of C code block inside libc, where we could
+/// not switch to another thread.
 fn is_rust_thread(start: Start) -> bool {
     static RUST: OnceLock<usize> = OnceLock::new();
     let find = || {
@@ -194,7 +195,8 @@ unsafe fn spawn(
     0
 }
 
-/// Lets the kernel block this thread for at most `timeout`. Returns `None` if no kernel handles the call; the timeout then elapses at once.
+/// Lets the kernel block this thread for at most `timeout`. Returns `None` if no kernel handles the call; the
+/// timeout then elapses at once.
 pub(super) fn wait(here: &Here, function: &str, timeout: Option<Duration>, call: Call<'_>) -> Option<c_int> {
     let before = here.elapsed();
     let result = kernel::is_present().then(|| answer::<c_int>(function, || ask(call)).ok()).flatten();
@@ -257,7 +259,9 @@ pub(super) unsafe fn futex(
     })
 }
 
-/// Whether a futex word no longer has its value. A lock in a `static`, such as that of standard output, may be held by a thread outside the node, whose wake the simulated kernel would not see. So with `may_wait`, this waits briefly in real time for such a word.
+/// Whether a futex word no longer has its value. A lock in a `static`, such as that of standard output, may
+/// be held by a thread outside the node, whose wake the simulated kernel would not see. So with `may_wait`,
+/// this waits briefly in real time for such a word.
 ///
 /// # Safety
 /// The word must be valid.

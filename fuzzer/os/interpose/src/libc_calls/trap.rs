@@ -1,6 +1,7 @@
 //! Catches system calls that bypass libc, such as those of `rustix`, and makes them through libc's `syscall`.
 //!
-//! With syscall user dispatch (Linux 5.11), such a call raises `SIGSYS` while the thread's selector byte is set. Without that feature of Linux, nothing is caught.
+//! With syscall user dispatch (Linux 5.11), such a call raises `SIGSYS` while the thread's selector byte is
+//! set. Without that feature of Linux, nothing is caught.
 
 use crate::here::outside;
 use libc::{c_int, c_void};

@@ -105,7 +105,8 @@ pub(crate) struct Recording {
 }
 
 thread_local! {
-    /// Separate from `RECORDING`, whose first use allocates: an allocator may itself call a replaced function.
+    /// Separate from `RECORDING`, whose first use allocates: an allocator may itself call a replaced
+    /// function.
     static IS_ON: Cell<bool> = const { Cell::new(false) };
     static RECORDING: RefCell<Option<Recording>> = const { RefCell::new(None) };
 }

@@ -1,4 +1,5 @@
-//! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong address cannot crash the process.
+//! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong address cannot
+//! crash the process.
 
 use super::{Closure, Runtime, Task, pick_task};
 use crate::{IS_ACTIVE, on_scratch_thread, outside};

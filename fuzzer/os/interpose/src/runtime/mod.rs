@@ -1,6 +1,9 @@
 //! A tokio runtime whose random generator can be seeded, and whose queues can be reordered.
 //!
-//! Tokio takes a seed only with `tokio_unstable`, and cannot reorder tasks, so this module writes to its memory. It assumes no layout: `layout` locates the seed and the two queues by experiment, once per process, and tests the result. If that fails, for example because tokio has changed, the runtime is an ordinary one.
+//! Tokio takes a seed only with `tokio_unstable`, and cannot reorder tasks, so this module writes to its
+//! memory. It assumes no layout: `layout` locates the seed and the two queues by experiment, once per
+//! process, and tests the result. If that fails, for example because tokio has changed, the runtime is an
+//! ordinary one.
 
 mod futures;
 mod layout;

@@ -1,4 +1,5 @@
-//! Snapshots of any code: a copy of this process, the *snapshot process*, runs it, and can return to earlier images of its memory.
+//! Snapshots of any code: a copy of this process, the *snapshot process*, runs it, and can return to earlier
+//! images of its memory.
 //!
 //! [`Process::start`] forks. The child keeps one thread, and answers requests. Each request runs in an
 //! [`Image`], and may leave a new one. An image has all that the server can have written:
@@ -9,13 +10,14 @@
 //! - the stacks of nodes' threads, which are fibers there.
 //!
 //! # Why this is sound
-//! The parent only copies the top of a new thread's stack, forks, and exchanges bytes with the child. Its allocator stays as it was, and the child
-//! reaches none of its memory but shared mappings. So tests on other threads notice nothing. All else that is
-//! `unsafe` runs in the child. An image is put back between two requests, when no frame of the server is
-//! alive but those of suspended fibers. It is a state that the server was once in, whole and at the same addresses.
+//! The parent only copies the top of a new thread's stack, forks, and exchanges bytes with the child. Its
+//! allocator stays as it was, and the child reaches none of its memory but shared mappings. So tests on other
+//! threads notice nothing. All else that is `unsafe` runs in the child. An image is put back between two
+//! requests, when no frame of the server is alive but those of suspended fibers. It is a state that the
+//! server was once in, whole and at the same addresses.
 //!
-//! An image lacks other threads, descriptors, and memory that the server maps itself. A lock that another thread
-//! held at the fork stays held. So the child may crash, stall, or answer wrongly. The first two are a
+//! An image lacks other threads, descriptors, and memory that the server maps itself. A lock that another
+//! thread held at the fork stays held. So the child may crash, stall, or answer wrongly. The first two are a
 //! [`ProcessError`]. Against the third, a caller must check each answer that matters without snapshots.
 
 #[cfg_attr(

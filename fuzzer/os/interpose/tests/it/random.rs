@@ -1,4 +1,5 @@
-//! What `misrule check` says of a target that is random by itself: the example `random` has a source of each kind.
+//! What `misrule check` says of a target that is random by itself: the example `random` has a source of each
+//! kind.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 

@@ -1,4 +1,5 @@
-//! Shifts the memory layout of each process by its ID. Programs derive seeds and IDs from addresses, so two processes must get different addresses, as they do without the tracer.
+//! Shifts the memory layout of each process by its ID. Programs derive seeds and IDs from addresses, so two
+//! processes must get different addresses, as they do without the tracer.
 
 use super::sys::{Registers, Tid, succeeded};
 use super::thread::Id;
@@ -23,7 +24,8 @@ pub(super) fn range_of(line: &str) -> Option<Range<u64>> {
     Some(u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?)
 }
 
-/// The address range and the alignment of a program with this entry point. `None` unless it is position-independent.
+/// The address range and the alignment of a program with this entry point. `None` unless it is
+/// position-independent.
 fn extent<'a>(file: impl ReadRef<'a>, entry: u64) -> Option<(Range<u64>, u64)> {
     let header = elf::FileHeader64::<LittleEndian>::parse(file).ok()?;
     let base = entry.checked_sub(header.e_entry(LittleEndian)).filter(|base| *base != 0)?;
@@ -51,7 +53,8 @@ impl Tracer {
         self.inject(id, libc::SYS_mmap, &[0, place * stride, libc::PROT_NONE as u64, UNUSED, u64::MAX])?;
         let heap = succeeded(self.inject(id, libc::SYS_brk, &[])?)?;
         self.inject(id, libc::SYS_brk, &[heap + place * PAGE])?;
-        // The stack has a count, the arguments and the variables, each list with a zero at its end, and the auxiliary vector.
+        // The stack has a count, the arguments and the variables, each list with a zero at its end, and the
+        // auxiliary vector.
         let entry = tid.registers()?;
         let word = |at: u64| tid.read(entry.rsp + 8 * at).map(u64::from_le_bytes);
         let mut last = word(0)? + 2;
@@ -92,7 +95,8 @@ impl Tracer {
                 &[start, length, length, moves, start - distance],
             )?)?;
         }
-        // Reserve the vacated range, or the first mappings of a static program would land there in every process.
+        // Reserve the vacated range, or the first mappings of a static program would land there in every
+        // process.
         let between = all().filter(|other| (old.end - distance..old.start).contains(&other.start));
         let edges = between.flat_map(|other| [other.start, other.end]);
         let edges: Vec<u64> = [old.end - distance].into_iter().chain(edges).chain([old.end]).collect();

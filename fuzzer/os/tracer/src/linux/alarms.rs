@@ -1,4 +1,6 @@
-//! Timers that run while no thread waits for them: `alarm`, `setitimer`, POSIX timers and timerfds. The tracer keeps them all, and Linux never sees them. A timerfd is really an eventfd, to which the tracer writes.
+//! Timers that run while no thread waits for them: `alarm`, `setitimer`, POSIX timers and timerfds. The
+//! tracer keeps them all, and Linux never sees them. A timerfd is really an eventfd, to which the tracer
+//! writes.
 
 use super::clock::SCRATCH;
 use super::sys::{Registers, SignalInfo, number, with_arguments};
@@ -9,7 +11,8 @@ use libc::{EINVAL, c_int};
 use std::io;
 use std::time::Duration;
 
-/// The shortest timer. Without this bound, time would hardly pass for a program that keeps setting short timers.
+/// The shortest timer. Without this bound, time would hardly pass for a program that keeps setting short
+/// timers.
 const SHORTEST: Duration = Duration::from_millis(1);
 
 /// The arguments of a call that sets or reads a timer.
@@ -138,7 +141,8 @@ impl Tracer {
         Ok(if is_written { 0 } else { -i64::from(libc::EFAULT) })
     }
 
-    /// A setting is a deadline, unless the timer is off, and a period. Returns the time that was left, and the old period.
+    /// A setting is a deadline, unless the timer is off, and a period. Returns the time that was left, and
+    /// the old period.
     fn replace_timer(
         &mut self,
         id: Id,

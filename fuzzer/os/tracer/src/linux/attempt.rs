@@ -1,7 +1,7 @@
 //! Calls that may block on a condition that only Linux knows.
 //!
-//! With an interrupt pending, Linux completes a call that need not wait, and returns from any other as if a signal had come. So no
-//! thread ever sleeps in the kernel, and the tracer needs no copy of its files.
+//! With an interrupt pending, Linux completes a call that need not wait, and returns from any other as if a
+//! signal had come. So no thread ever sleeps in the kernel, and the tracer needs no copy of its files.
 
 use super::sys::{Registers, is_interruption, number};
 use super::thread::{Awaited, Id, State, Thread, Wait};
@@ -14,7 +14,8 @@ use std::io;
 pub(super) const POLL: u32 = 20;
 /// A thread that is this idle is busy-waiting, so the tracer pauses it.
 const IDLENESS_MAX: u32 = 20 * POLL;
-/// A thread that is paused `BUSY.0` times in a row never blocks by itself. Without new input, it then gets only `BUSY.1` polls before the next pause.
+/// A thread that is paused `BUSY.0` times in a row never blocks by itself. Without new input, it then gets
+/// only `BUSY.1` polls before the next pause.
 const BUSY: (u32, u32) = (20, 3);
 
 impl Tracer {
@@ -53,7 +54,8 @@ impl Tracer {
         if let Some(earlier) = earlier {
             *wait = Wait { awaited: wait.awaited, poll: None, ..earlier };
         }
-        // Another node may hold the lock, or a process outside, such as the build of another worker. That needs real time.
+        // Another node may hold the lock, or a process outside, such as the build of another worker. That
+        // needs real time.
         if matches!(number(call), libc::SYS_flock | libc::SYS_fcntl) {
             if earlier.and_then(|wait| wait.poll).is_some_and(|poll| poll <= self.clock.now()) {
                 _ = rustix::event::poll(&mut [], POLL_INTERVAL.try_into().ok().as_ref());

@@ -12,7 +12,8 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-/// The address of the pages. It is below 2 GiB, so that it fits in an instruction, and in a range that sanitizers leave to the program.
+/// The address of the pages. It is below 2 GiB, so that it fits in an instruction, and in a range that
+/// sanitizers leave to the program.
 pub(super) const START: u64 = 0x6fff_0000;
 const LENGTH: u64 = 0x2000;
 
@@ -31,9 +32,11 @@ const ORIGINS: u64 = TICKS + 8;
 /// Room for the arguments of one call. Only one thread runs at a time.
 pub(super) const SCRATCH: u64 = PASSED + 0x100;
 
-/// The nanoseconds that each reading adds, about its real cost. So no two readings are equal, and a busy wait for a deadline ends.
+/// The nanoseconds that each reading adds, about its real cost. So no two readings are equal, and a busy wait
+/// for a deadline ends.
 const TICK: u8 = 32;
-/// One reading in this many stops for the tracer, so a loop that watches the clock is paused at the same place every time.
+/// One reading in this many stops for the tracer, so a loop that watches the clock is paused at the same
+/// place every time.
 const READINGS: u64 = 256;
 /// The value of monotonic clocks at the start. It is not 0, because programs subtract from it.
 const UPTIME: Duration = Duration::from_hours(24);
@@ -130,7 +133,8 @@ impl Clock {
         self.origin(id) + now
     }
 
-    /// The time since the start at which a program's clock shows `shown`. A large value is taken for wall-clock time, and a small one for monotonic time.
+    /// The time since the start at which a program's clock shows `shown`. A large value is taken for
+    /// wall-clock time, and a small one for monotonic time.
     pub(super) fn when(&self, shown: Duration) -> Duration {
         shown.saturating_sub(if shown > self.date() / 2 { self.date() } else { UPTIME })
     }
@@ -141,7 +145,8 @@ impl Clock {
     }
 }
 
-/// Maps the pages in a tracee. `call` makes a system call there, and `path` is the address of their [path](Clock::path) in its memory.
+/// Maps the pages in a tracee. `call` makes a system call there, and `path` is the address of their
+/// [path](Clock::path) in its memory.
 pub(super) fn map(
     path: u64,
     placement: libc::c_int,

@@ -1,5 +1,5 @@
-//! Opening a named pipe waits until its other end is being opened too. But only one thread is in the kernel at a time, so the
-//! tracer stands in for the other.
+//! Opening a named pipe waits until its other end is being opened too. But only one thread is in the kernel
+//! at a time, so the tracer stands in for the other.
 
 use super::sys::{Registers, Tid, number};
 use super::thread::{Fifo, Id};
@@ -24,7 +24,8 @@ fn opened(tid: Tid, call: &Registers) -> Option<(PathBuf, bool)> {
 }
 
 impl Tracer {
-    /// The thread has blocked in this call, and will retry it. If it opens a named pipe whose other end is awaited too, the tracer opens both ends, so that both retries succeed.
+    /// The thread has blocked in this call, and will retry it. If it opens a named pipe whose other end is
+    /// awaited too, the tracer opens both ends, so that both retries succeed.
     pub(super) fn wait_for_fifo(&mut self, id: Id, call: &Registers) {
         let Some((path, writes)) = opened(self.thread(id).tid, call) else { return };
         let Some(file) = fs::metadata(&path).ok().filter(|file| file.file_type().is_fifo()) else { return };

@@ -149,7 +149,8 @@ impl Tracer {
         Some(sum)
     }
 
-    /// Repeats a transfer until it is complete. The tracer's interrupt makes it return a partial count, where it would otherwise block for the rest.
+    /// Repeats a transfer until it is complete. The tracer's interrupt makes it return a partial count, where
+    /// it would otherwise block for the rest.
     pub(super) fn transfer_all(&mut self, id: Id) -> io::Result<()> {
         let thread = self.thread(id);
         let call = thread.call;

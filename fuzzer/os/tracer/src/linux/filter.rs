@@ -31,7 +31,8 @@ const STOPPED: &[c_long] = &[
     libc::SYS_socketpair,
 ];
 
-/// These calls stop too, and rule out an image: they change state outside the process, or state that an image does not keep.
+/// These calls stop too, and rule out an image: they change state outside the process, or state that an image
+/// does not keep.
 #[rustfmt::skip]
 pub(super) const PREVENTS_SNAPSHOT: &[c_long] = &[
     libc::SYS_creat, libc::SYS_openat2, libc::SYS_truncate, libc::SYS_unlink, libc::SYS_unlinkat,
@@ -43,7 +44,8 @@ pub(super) const PREVENTS_SNAPSHOT: &[c_long] = &[
     libc::SYS_fchownat, libc::SYS_utimensat, libc::SYS_setxattr, libc::SYS_fsetxattr,
 ];
 
-/// A handler never sees these calls, unless the first filter stops them: they concern only the process itself.
+/// A handler never sees these calls, unless the first filter stops them: they concern only the process
+/// itself.
 #[rustfmt::skip]
 const PROCESS_LOCAL: &[c_long] = &[
     libc::SYS_brk, libc::SYS_munmap, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_madvise,
@@ -57,7 +59,8 @@ const PROCESS_LOCAL: &[c_long] = &[
     libc::SYS_sched_get_priority_max, libc::SYS_sched_get_priority_min, libc::SYS_ioprio_get,
 ];
 
-/// Advice for `madvise` that would keep memory out of an image, and the error that it gets. V8 gives the first only for speed.
+/// Advice for `madvise` that would keep memory out of an image, and the error that it gets. V8 gives the
+/// first only for speed.
 const ADVICE: [(c_int, c_int); 2] = [(libc::MADV_DONTFORK, 0), (libc::MADV_WIPEONFORK, libc::EINVAL)];
 
 /// These stop if the argument at this position has one of these values.
@@ -89,7 +92,8 @@ fn instruction(code: u32, value: u32, yes: u8, no: u8) -> [u8; 8] {
     (u64::from(code) | u64::from(yes) << 16 | u64::from(no) << 24 | u64::from(value) << 32).to_le_bytes()
 }
 
-/// Offsets are those of `seccomp_data`: the call's number, the architecture, the instruction pointer, the arguments.
+/// Offsets are those of `seccomp_data`: the call's number, the architecture, the instruction pointer, the
+/// arguments.
 fn load(offset: u32) -> [u8; 8] {
     instruction(BPF_LD | BPF_W | BPF_ABS, offset, 0, 0)
 }

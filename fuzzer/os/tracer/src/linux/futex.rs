@@ -56,7 +56,8 @@ impl Tracer {
         c_int::try_from(woken.len()).unwrap_or(c_int::MAX)
     }
 
-    /// Wakes the waiters of other processes at the same offset in a page, since those may map the page at any address.
+    /// Wakes the waiters of other processes at the same offset in a page, since those may map the page at any
+    /// address.
     fn wake_in_others(&mut self, process: Id, at: u64) {
         self.wake_where(|thread| {
             thread.process != process

@@ -1,4 +1,5 @@
-//! Lets the tracer's user handle system calls in place of Linux, such as those on a server's sockets and files.
+//! Lets the tracer's user handle system calls in place of Linux, such as those on a server's sockets and
+//! files.
 
 use super::sys::Tid;
 use libc::{c_int, c_long};
@@ -7,9 +8,11 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// Sees each call before the tracer handles it, except calls on memory and signals. All IDs are the virtual ones that the program sees.
+/// Sees each call before the tracer handles it, except calls on memory and signals. All IDs are the virtual
+/// ones that the program sees.
 pub trait SyscallHandler: Debug + Send {
-    /// The tracer's thread calls this before and after each step, so that thread-locals can move there and back.
+    /// The tracer's thread calls this before and after each step, so that thread-locals can move there and
+    /// back.
     fn swap_locals(&mut self);
 
     /// Decides on a call.
@@ -42,7 +45,8 @@ pub(super) fn lock(handler: &Shared) -> MutexGuard<'_, dyn SyscallHandler + 'sta
 pub enum Outcome {
     /// The call returns this value.
     Return(i64),
-    /// The call returns this value, and had no effect. A thread that keeps making such calls is paused, and retries later.
+    /// The call returns this value, and had no effect. A thread that keeps making such calls is paused, and
+    /// retries later.
     NoProgress(i64),
     /// The call blocks. The handler sees it again after any change, and at the given time.
     Wait(Option<Duration>, OnSignal),
@@ -86,7 +90,8 @@ pub trait StoppedThread {
     /// The call that the thread is about to make.
     fn syscall(&self) -> Syscall;
 
-    /// Makes a real call in the thread. It must not block. Afterward the handler must answer the thread's own call itself.
+    /// Makes a real call in the thread. It must not block. Afterward the handler must answer the thread's own
+    /// call itself.
     ///
     /// # Errors
     /// The thread is gone.

@@ -123,7 +123,8 @@ impl Tracer {
         Ok(())
     }
 
-    /// Sends a signal. `SIGKILL` ends even a stopped thread, so this then waits until the killed processes are gone.
+    /// Sends a signal. `SIGKILL` ends even a stopped thread, so this then waits until the killed processes
+    /// are gone.
     fn send(&mut self, id: Id, call: &Registers) -> io::Result<()> {
         let has_two_ids = matches!(number(call), libc::SYS_tgkill | libc::SYS_rt_tgsigqueueinfo);
         let kills = if has_two_ids { call.rdx } else { call.rsi } as c_int == libc::SIGKILL;
@@ -140,7 +141,8 @@ impl Tracer {
         Ok(())
     }
 
-    /// Handles a call whose argument at `place` is a path. Virtual IDs in a path below `/proc` are translated.
+    /// Handles a call whose argument at `place` is a path. Virtual IDs in a path below `/proc` are
+    /// translated.
     fn open(&mut self, id: Id, place: usize) -> io::Result<()> {
         let thread = self.thread(id);
         let tid = thread.tid;

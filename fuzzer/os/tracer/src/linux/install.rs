@@ -17,7 +17,8 @@ use std::sync::OnceLock;
 const LONG_MODE: u64 = 0x33;
 
 impl Tracer {
-    /// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The thread stays stopped.
+    /// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The
+    /// thread stays stopped.
     pub(super) fn install(&mut self, id: Id) -> io::Result<()> {
         // Leave `execve` first, since its return would overwrite the registers.
         self.finish_call(id)?;
@@ -76,7 +77,8 @@ impl Tracer {
     }
 }
 
-/// Overwrites the first bytes of the vDSO's functions. Without a vDSO, a program makes calls that the filter stops.
+/// Overwrites the first bytes of the vDSO's functions. Without a vDSO, a program makes calls that the filter
+/// stops.
 fn redirect(tid: Tid, start: u64) -> io::Result<()> {
     static PATCHES: OnceLock<Option<Vec<Patch>>> = OnceLock::new();
     let patches = if let Some(patches) = PATCHES.get() {

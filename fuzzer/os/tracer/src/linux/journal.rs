@@ -25,7 +25,8 @@ enum Fills {
     Part(usize, u64, u64),
 }
 
-/// The calls whose results most often depend on the machine. Of a file's status, only the modification time is hashed: inodes differ in every run, and few programs use them.
+/// The calls whose results most often depend on the machine. Of a file's status, only the modification time
+/// is hashed: inodes differ in every run, and few programs use them.
 const KNOWN: [(c_long, &str, About, Fills); 18] = [
     (libc::SYS_read, "read", About::Descriptor, Fills::Bytes(1)),
     (libc::SYS_pread64, "pread64", About::Descriptor, Fills::Bytes(1)),
@@ -47,7 +48,8 @@ const KNOWN: [(c_long, &str, About, Fills); 18] = [
     (libc::SYS_brk, "brk", About::Nothing, Fills::Nothing),
 ];
 
-/// The last component of the file's path, since a node's directory differs between runs. `None` for a pipe or a socket.
+/// The last component of the file's path, since a node's directory differs between runs. `None` for a pipe or
+/// a socket.
 fn name_of(tid: Tid, about: About, call: &Registers) -> Option<String> {
     let of_descriptor = || Some(fs::read_link(tid.path_of(call.rdi)).ok()?.to_str()?.to_owned());
     let path = match about {

@@ -8,7 +8,8 @@ use libc::c_int;
 use std::io;
 
 impl Tracer {
-    /// Registers the thread or process that this thread has started, and replaces the real IDs that Linux has written.
+    /// Registers the thread or process that this thread has started, and replaces the real IDs that Linux has
+    /// written.
     pub(super) fn cloned(&mut self, id: Id) -> io::Result<()> {
         let parent = self.thread(id);
         let call = parent.tid.registers()?;

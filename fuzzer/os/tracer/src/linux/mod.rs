@@ -60,7 +60,8 @@ enum Progress {
     Later,
 }
 
-/// A program on a simulated clock, with all processes that it starts. They run only in a step, and are killed when this is dropped.
+/// A program on a simulated clock, with all processes that it starts. They run only in a step, and are killed
+/// when this is dropped.
 #[derive(Debug)]
 pub struct Traced {
     id: u32,
@@ -71,7 +72,8 @@ pub struct Traced {
 }
 
 impl Traced {
-    /// Starts a [`command`](crate::command), with pipes as its three streams. Its program begins in the first step.
+    /// Starts a [`command`](crate::command), with pipes as its three streams. Its program begins in the first
+    /// step.
     ///
     /// # Errors
     /// It cannot be started or traced.
@@ -79,7 +81,8 @@ impl Traced {
         Self::start_with(command, clock, identity, None)
     }
 
-    /// Like [`start`](Self::start), with a handler that may answer system calls. Such a program may close its output, and has no image.
+    /// Like [`start`](Self::start), with a handler that may answer system calls. Such a program may close its
+    /// output, and has no image.
     ///
     /// # Errors
     /// As for [`start`](Self::start).
@@ -105,7 +108,8 @@ impl Traced {
     /// Runs the program until all its threads are blocked. During a long step, this polls `is_canceled`.
     ///
     /// # Errors
-    /// The tracer has lost track of the program, for example because the machine ran out of a resource. No step can follow.
+    /// The tracer has lost track of the program, for example because the machine ran out of a resource. No
+    /// step can follow.
     ///
     /// # Panics
     /// If this is the first step of a [copy](Image::start), and differs from the original's first step.
@@ -139,7 +143,9 @@ impl Traced {
 
     /// Keeps the program as it is after its first step, which must be an input without a race.
     ///
-    /// `None` at any other time, for a copy, and if a copy might differ: the program has had [side effects](Stepped::has_side_effects), or has a child process, shared memory, or an open file that cannot be recreated.
+    /// `None` at any other time, for a copy, and if a copy might differ: the program has had [side
+    /// effects](Stepped::has_side_effects), or has a child process, shared memory, or an open file that
+    /// cannot be recreated.
     pub fn image(&mut self) -> Option<Image> {
         let Progress::AfterFirstStep(first) = &self.progress else { return None };
         let is_frozen = first.stepped.end.is_none() && self.tracer_thread.request(Request::Freeze).is_ok();
@@ -168,7 +174,8 @@ pub struct Image {
 impl Image {
     /// Does what [`Traced::start`] would, for a program whose first step will be this input.
     ///
-    /// `None` if the original started differently, if it or another copy still runs, or if the machine is out of a resource.
+    /// `None` if the original started differently, if it or another copy still runs, or if the machine is out
+    /// of a resource.
     pub fn start(&self, clock: &Clock, identity: Identity, input: &[u8]) -> Option<Traced> {
         if identity != self.identity || clock.reading() != self.first.before || input != self.first.input {
             return None;

@@ -18,8 +18,8 @@ const RANDOM_MAX: u64 = (32 << 20) - 1;
 const PROCESSORS: u64 = 0b11;
 const MEMORY: u64 = 16 << 30;
 
-/// Makes `cpuid` trap on the tracer's thread too. Linux writes a register at each switch between threads that differ in this, and
-/// under a hypervisor that takes four times as long as the rest of a stop.
+/// Makes `cpuid` trap on the tracer's thread too. Linux writes a register at each switch between threads that
+/// differ in this, and under a hypervisor that takes four times as long as the rest of a stop.
 pub(super) fn trap_cpuid() {
     // The standard library caches the result of `cpuid`. Fill that cache while the instruction still works.
     std::hint::black_box(is_x86_feature_detected!("tbm"));
@@ -95,7 +95,8 @@ impl Tracer {
         true
     }
 
-    /// Emulates `rdtsc`, `rdtscp` and `cpuid`, which raise `SIGSEGV`. Returns false if the signal has another cause.
+    /// Emulates `rdtsc`, `rdtscp` and `cpuid`, which raise `SIGSEGV`. Returns false if the signal has another
+    /// cause.
     pub(super) fn answer_instruction(&mut self, id: Id) -> io::Result<bool> {
         let tid = self.thread(id).tid;
         if tid.signal_info()?.code != libc::SI_KERNEL {

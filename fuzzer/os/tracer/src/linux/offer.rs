@@ -44,7 +44,8 @@ impl StoppedThread for Offer<'_> {
 impl Tracer {
     /// Returns false if the call is left to the tracer.
     pub(super) fn offer(&mut self, id: Id) -> io::Result<bool> {
-        // Taken out, because a process may end during the handler's call, and reporting that would lock the handler again.
+        // Taken out, because a process may end during the handler's call, and reporting that would lock the
+        // handler again.
         let Some(handler) = self.handler.take() else { return Ok(false) };
         let thread = &self.threads[&id];
         let Registers { rdi, rsi, rdx, r10, r8, r9, rsp, .. } = thread.call;

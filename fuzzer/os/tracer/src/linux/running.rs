@@ -39,7 +39,8 @@ impl Tracer {
             Next::Interrupt(error) => {
                 self.leave_call(id)?;
                 tid.set_registers(&Registers { rax: error as u64, ..call })?;
-                // If another thread has taken the signal, the kernel must still see this error, and restart the call.
+                // If another thread has taken the signal, the kernel must still see this error, and restart
+                // the call.
                 tid.interrupt()?;
             }
         }
@@ -99,7 +100,8 @@ impl Tracer {
         Ok(())
     }
 
-    /// Waits for the running thread to stop. If its whole process exits, this waits until the process is gone.
+    /// Waits for the running thread to stop. If its whole process exits, this waits until the process is
+    /// gone.
     pub(super) fn stop_of(&mut self, id: Id) -> io::Result<Stop> {
         let thread = self.thread(id);
         let tid = thread.tid;
@@ -127,7 +129,8 @@ impl Tracer {
         Ok(())
     }
 
-    /// Handles stops until `is_last` accepts one. Only one thread runs, so any other thread that stops is new or has exited.
+    /// Handles stops until `is_last` accepts one. Only one thread runs, so any other thread that stops is new
+    /// or has exited.
     pub(super) fn take_stops(&mut self, is_last: impl Fn(&Self, Tid, Stop) -> bool) -> io::Result<Stop> {
         loop {
             let (tid, stop) = next_stop()?;
@@ -159,7 +162,8 @@ impl Tracer {
         }
     }
 
-    /// After the first step, takes all waiting threads out of their calls. The threads of a copy start in that state, and the original must be scheduled in the same way.
+    /// After the first step, takes all waiting threads out of their calls. The threads of a copy start in
+    /// that state, and the original must be scheduled in the same way.
     pub(super) fn leave_first_calls(&mut self) -> io::Result<()> {
         if std::mem::replace(&mut self.has_stepped, true) {
             return Ok(());

@@ -20,7 +20,8 @@ const NAPS_IN_ALL: u32 = 128;
 const SLEEP_MAX: Duration = Duration::from_hours(1);
 /// After this many calls, a thread yields to the others.
 const TURN: u32 = 64;
-/// A thread that makes `CALLS_MAX.0` calls in one step is paused. If it polls, each consecutive pause halves that limit, up to `CALLS_MAX.1` times.
+/// A thread that makes `CALLS_MAX.0` calls in one step is paused. If it polls, each consecutive pause halves
+/// that limit, up to `CALLS_MAX.1` times.
 const CALLS_MAX: (u32, u32) = (20_000, 6);
 
 /// Picks threads at random.
@@ -139,7 +140,8 @@ impl Tracer {
         self.streams.has_input() && self.threads.values().all(|thread| !thread.is_held)
     }
 
-    /// Picks the next thread. Without a random order, it prefers the same thread, then woken threads, and then threads whose calls are worth retrying.
+    /// Picks the next thread. Without a random order, it prefers the same thread, then woken threads, and
+    /// then threads whose calls are worth retrying.
     fn pick(&self, last: Option<Id>, order: &mut Option<RandomOrder>) -> Option<Id> {
         let mut all = self.threads.iter().filter(|(_, thread)| can_run(thread));
         let Some(RandomOrder { random, switch_every }) = order else {
@@ -275,7 +277,8 @@ impl Tracer {
         Ok(())
     }
 
-    /// Ends the earliest of the naps that threads have begun in this step, and advances the clock to its end. While input is unread, the naps of pollers count too. Returns whether there was such a nap.
+    /// Ends the earliest of the naps that threads have begun in this step, and advances the clock to its end.
+    /// While input is unread, the naps of pollers count too. Returns whether there was such a nap.
     fn end_naps(&mut self) -> bool {
         let mut first = None;
         for (id, thread) in &mut self.threads {

@@ -47,7 +47,8 @@ impl Masks {
 }
 
 impl Tracer {
-    /// Finds and wakes a thread whose wait a signal interrupts. It must run next, before another thread takes the signal.
+    /// Finds and wakes a thread whose wait a signal interrupts. It must run next, before another thread takes
+    /// the signal.
     pub(super) fn interrupted(&mut self) -> io::Result<Option<Id>> {
         if self.signals != Signals::Unknown {
             return Ok(None);
@@ -90,7 +91,8 @@ impl Tracer {
         Ok(Some(id))
     }
 
-    /// Gives a signal's sender its virtual ID. Some signal handlers check it, such as that of `pthread_cancel`.
+    /// Gives a signal's sender its virtual ID. Some signal handlers check it, such as that of
+    /// `pthread_cancel`.
     pub(super) fn translate_sender(&mut self, id: Id) -> io::Result<()> {
         let tid = self.thread(id).tid;
         let mut info = tid.signal_info()?;
@@ -102,7 +104,8 @@ impl Tracer {
         Ok(())
     }
 
-    /// Remembers the handler of `SIGSEGV`, which Linux drops if an instruction traps while the signal is blocked.
+    /// Remembers the handler of `SIGSEGV`, which Linux drops if an instruction traps while the signal is
+    /// blocked.
     pub(super) fn note_fault_handler(&mut self, id: Id) {
         let thread = self.thread(id);
         if let Ok(action) = thread.tid.read::<32>(thread.call.rsi) {

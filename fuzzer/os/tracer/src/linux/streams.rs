@@ -92,7 +92,8 @@ impl Streams {
         })
     }
 
-    /// Discards the bytes that a program has left in the pipes. The next copy must set the flags of its input again.
+    /// Discards the bytes that a program has left in the pipes. The next copy must set the flags of its input
+    /// again.
     pub(super) fn empty(&self) -> io::Result<()> {
         fcntl_setfl(&self.its_input, OFlags::NONBLOCK)?;
         for pipe in [&self.its_input, &self.output, &self.log] {

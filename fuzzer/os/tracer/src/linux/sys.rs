@@ -115,7 +115,8 @@ pub(super) fn fix_addresses() -> io::Result<()> {
     checked(unsafe { libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong) }.into())
 }
 
-/// Programs that this process starts from now on get only their standard streams. Linux before 5.11 refuses that.
+/// Programs that this process starts from now on get only their standard streams. Linux before 5.11 refuses
+/// that.
 pub(super) fn withhold_descriptors() {
     // SAFETY: it takes three numbers, and closes nothing in this process.
     unsafe { libc::syscall(libc::SYS_close_range, 3, u32::MAX, libc::CLOSE_RANGE_CLOEXEC) };
@@ -189,7 +190,8 @@ impl Tid {
         })
     }
 
-    /// Traces the thread, with all threads and processes that it starts. They are killed if the calling thread ends.
+    /// Traces the thread, with all threads and processes that it starts. They are killed if the calling
+    /// thread ends.
     pub(super) fn seize(self) -> io::Result<()> {
         let options = libc::PTRACE_O_TRACESYSGOOD
             | libc::PTRACE_O_TRACESECCOMP

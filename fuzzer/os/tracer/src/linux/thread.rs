@@ -7,7 +7,8 @@ use std::fs::File;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// A sleep of at most this length is a *nap*: it counts as part of the thread's current work, not as a timer. Go takes seven naps while it panics.
+/// A sleep of at most this length is a *nap*: it counts as part of the thread's current work, not as a timer.
+/// Go takes seven naps while it panics.
 const NAP_MAX: Duration = Duration::from_millis(2);
 
 /// The ID of a thread or a process, as the program knows it.
@@ -38,7 +39,8 @@ pub(super) enum Awaited {
     },
     /// Something to read on standard input.
     Input,
-    /// A condition that only Linux knows. The call was interrupted with `error`, and is retried once `is_stale` is set.
+    /// A condition that only Linux knows. The call was interrupted with `error`, and is retried once
+    /// `is_stale` is set.
     Kernel {
         error: i64,
         is_stale: bool,
@@ -94,7 +96,8 @@ pub(super) struct Thread {
     pub(super) call: Registers,
     /// Whether it is still stopped at the start of that call. Otherwise it must be rewound to make the call.
     pub(super) is_at_call: bool,
-    /// The wait of a call that it retries, and that call's stack pointer. The pointer identifies the call, since a signal handler may run first.
+    /// The wait of a call that it retries, and that call's stack pointer. The pointer identifies the call,
+    /// since a signal handler may run first.
     pub(super) earlier: Option<(Wait, u64)>,
     /// The bytes that a blocked write has written so far, and that call's stack pointer.
     pub(super) written: Option<(u64, u64)>,
@@ -116,7 +119,8 @@ pub(super) struct Activity {
     pub(super) idleness: u32,
     /// Whether it has yielded or polled since it last waited or was paused.
     pub(super) has_polled: bool,
-    /// How often in a row it was paused after polling. It stays 0 for a thread that only computes, which must not be slowed down.
+    /// How often in a row it was paused after polling. It stays 0 for a thread that only computes, which must
+    /// not be slowed down.
     pub(super) pauses: u32,
     pub(super) naps: u8,
     /// Whether it has ever used up the naps of a step, as a thread does that sleeps in a loop.
@@ -163,7 +167,8 @@ impl Thread {
         wait.timeout.map(|timeout| timeout.deadline).filter(|deadline| *deadline <= wait.begun + NAP_MAX)
     }
 
-    /// When it wakes. Oversleeping is always allowed, and waking a poller every few microseconds would be slow.
+    /// When it wakes. Oversleeping is always allowed, and waking a poller every few microseconds would be
+    /// slow.
     pub(super) fn due(&self) -> Option<Duration> {
         let wait = self.wait()?;
         let earliest = if self.activity.is_poller { wait.begun + wait.backoff } else { Duration::ZERO };

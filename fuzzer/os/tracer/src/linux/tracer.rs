@@ -19,7 +19,8 @@ use std::time::Duration;
 
 /// Virtual IDs are above all real ones, so that an untranslated ID cannot reach another process.
 const FIRST_ID: Id = 4_200_000;
-/// The virtual IDs of the first process's parent, and of any group or session that the program has not created.
+/// The virtual IDs of the first process's parent, and of any group or session that the program has not
+/// created.
 pub(super) const CALLER: Id = FIRST_ID - 1;
 pub(super) const OUTER_GROUP: Id = FIRST_ID - 2;
 /// The distance between the first IDs of two starts. It is odd, so that their low digits differ too.
@@ -27,7 +28,8 @@ const IDS_APART: Id = 10_007;
 /// How many starts get distinct IDs. The ID of a thread's CPU clock has only 28 bits for the thread's ID.
 const NUMBERS: Id = 25_000;
 
-/// A poller sleeps for the time since its program's last input or output divided by `BACKOFF.0`, and at most for `BACKOFF.1`.
+/// A poller sleeps for the time since its program's last input or output divided by `BACKOFF.0`, and at most
+/// for `BACKOFF.1`.
 const BACKOFF: (u32, Duration) = (16, Duration::from_millis(50));
 
 /// A timer of a process that runs while no thread waits for it.
@@ -101,13 +103,15 @@ pub(super) struct Tracer {
     pub(super) watch: Arc<Watch>,
     pub(super) streams: Streams,
     pub(super) handler: Option<Shared>,
-    /// The number of changes in Linux's state, and the handler's count of changes when the tracer last checked it.
+    /// The number of changes in Linux's state, and the handler's count of changes when the tracer last
+    /// checked it.
     pub(super) changes: u64,
     pub(super) handler_changes: u64,
     pub(super) threads: BTreeMap<Id, Thread>,
     /// The processes that have not ended.
     pub(super) processes: BTreeMap<Id, Process>,
-    /// The virtual IDs of live threads, and of all processes, since a parent may wait for a child that has ended.
+    /// The virtual IDs of live threads, and of all processes, since a parent may wait for a child that has
+    /// ended.
     pub(super) ids: BTreeMap<Tid, Id>,
     pub(super) next_id: Id,
     /// A cache of the kind of each descriptor, by thread. Any call that may close a descriptor clears it.
@@ -190,7 +194,8 @@ impl Tracer {
 
     /// Lets the shell of [`command`](crate::command) load the program.
     fn release_shell(&mut self, id: Id) -> io::Result<()> {
-        // A child is seized while it runs, so it may not have loaded the shell yet. Once it has stopped, it has.
+        // A child is seized while it runs, so it may not have loaded the shell yet. Once it has stopped, it
+        // has.
         self.root.interrupt()?;
         while !matches!(next_stop()?.1, Stop::Other | Stop::Ended(_)) {
             self.root.interrupt()?;

@@ -1,4 +1,5 @@
-//! The thread that calls `ptrace`. Only the thread that has seized a process may trace it and its forks, so a program and its image share one.
+//! The thread that calls `ptrace`. Only the thread that has seized a process may trace it and its forks, so a
+//! program and its image share one.
 
 use super::clock::Clock;
 use super::handler::{Shared, SyscallHandler};
@@ -37,7 +38,8 @@ struct Caller {
     processor: Option<usize>,
 }
 
-/// The sender unparks this thread, and `wait` parks it. A channel's own wait spins and yields first, which is wasted on one processor.
+/// The sender unparks this thread, and `wait` parks it. A channel's own wait spins and yields first, which is
+/// wasted on one processor.
 fn receive<T>(channel: &Receiver<T>, mut wait: impl FnMut()) -> Option<T> {
     loop {
         match channel.try_recv() {
@@ -57,7 +59,8 @@ struct Programs {
 }
 
 impl Programs {
-    /// Moves to the caller's processor. Only one thread runs at a time, and waking another processor takes longer than most stops.
+    /// Moves to the caller's processor. Only one thread runs at a time, and waking another processor takes
+    /// longer than most stops.
     fn follow(&mut self, processor: Option<usize>) {
         if std::mem::replace(&mut self.processor, processor) != processor {
             let threads = self.running.iter().flat_map(|tracer| tracer.threads.values());
@@ -117,7 +120,8 @@ thread_local! {
     static IS_IN_SERIES: Cell<bool> = const { Cell::new(false) };
 }
 
-/// A guard for a series of steps. While it lives, short steps take a fifth less time. But `cpuid` traps on the calling thread, as on the tracer's, so that thread must run no user code.
+/// A guard for a series of steps. While it lives, short steps take a fifth less time. But `cpuid` traps on
+/// the calling thread, as on the tracer's, so that thread must run no user code.
 #[derive(Debug)]
 pub struct Series {
     _pin: Pin,
@@ -166,7 +170,8 @@ impl TracerThread {
         Ok(Self { watch, requests: Some(requests), answers, thread: Some(thread) })
     }
 
-    /// Sends a request, and stays on this processor while it waits. Between requests, Linux may move the caller to an idle processor.
+    /// Sends a request, and stays on this processor while it waits. Between requests, Linux may move the
+    /// caller to an idle processor.
     fn ask(&self, request: Request, wait: impl FnMut()) -> Answer {
         let _pin = (!IS_IN_SERIES.get()).then(Pin::new);
         let processor = processor();

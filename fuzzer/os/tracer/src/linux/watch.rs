@@ -1,5 +1,5 @@
-//! Interrupts a thread that does not come to its next stop. Limits count its CPU time, never the time that a busy machine makes
-//! it wait.
+//! Interrupts a thread that does not come to its next stop. Limits count its CPU time, never the time that a
+//! busy machine makes it wait.
 
 use super::sys::Tid;
 use crate::step::{End, Step};

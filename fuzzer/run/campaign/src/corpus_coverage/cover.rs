@@ -42,7 +42,8 @@ fn count<'a>(schedules: impl Iterator<Item = &'a Reached>, points: usize) -> Vec
     counts
 }
 
-/// Takes the schedules that have a point to themselves, then always the one with the most new points for its cost.
+/// Takes the schedules that have a point to themselves, then always the one with the most new points for its
+/// cost.
 fn greedy(schedules: &[&Reached], points: usize) -> Vec<usize> {
     let counts = count(schedules.iter().copied(), points);
     let is_needed = |at: usize| schedules[at].iter().any(|(_, point)| counts[*point as usize] == 1);

@@ -1,7 +1,7 @@
 //! Shrinks a coverage corpus to few and short files with the same coverage.
 //!
-//! It first removes the files that add nothing, and then replaces the others one by one. The directory has all its coverage at
-//! every moment.
+//! It first removes the files that add nothing, and then replaces the others one by one. The directory has
+//! all its coverage at every moment.
 
 use super::cover::cover;
 use super::{CorpusCoverage, FileCoverage, GroupCoverage};

@@ -72,7 +72,8 @@ pub struct CorpusCoverage {
 }
 
 impl CorpusCoverage {
-    /// Executes all files below `directory`. `lens` replaces the lenses that they name. Ctrl-C leaves it incomplete.
+    /// Executes all files below `directory`. `lens` replaces the lenses that they name. Ctrl-C leaves it
+    /// incomplete.
     pub fn of(
         session: &mut Session<'_>,
         directory: &Path,

@@ -1,4 +1,5 @@
-//! One file of a coverage corpus: a schedule whose comments name its lenses, and the points that it was kept for.
+//! One file of a coverage corpus: a schedule whose comments name its lenses, and the points that it was kept
+//! for.
 
 use misrule_files::listing::any_below;
 use misrule_files::spec::Spec;
@@ -115,8 +116,8 @@ pub(super) fn points(file: &ScheduleFile, lenses: &[String]) -> Vec<(u32, Point)
     points
 }
 
-/// The schedules in a directory, at any depth, in the order of names; none if it does not exist. A directory inside that cannot be
-/// read is listed like a file, so that reading it names the problem.
+/// The schedules in a directory, at any depth, in the order of names; none if it does not exist. A directory
+/// inside that cannot be read is listed like a file, so that reading it names the problem.
 pub(crate) fn list(session: &Session<'_>, directory: &Path) -> Result<Vec<PathBuf>, Error> {
     match std::fs::read_dir(session.at(directory)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),

@@ -1,7 +1,9 @@
-//! The coverage corpus: a directory of passing schedules that campaigns start from and add to, whatever build wrote them.
+//! The coverage corpus: a directory of passing schedules that campaigns start from and add to, whatever build
+//! wrote them.
 //!
-//! Each file stands alone and is named by its content. So directories merge by copying, and a kill loses at most the file that
-//! was being written. Each file records its own points, so no index must survive a merge or a kill.
+//! Each file stands alone and is named by its content. So directories merge by copying, and a kill loses at
+//! most the file that was being written. Each file records its own points, so no index must survive a merge
+//! or a kill.
 //!
 //! Files hold choices, not recipes: a recipe means nothing to another build's sampler.
 //!

@@ -114,8 +114,8 @@ fn with_client(mut choice: Choice, own: &Vocabulary) -> Choice {
     choice
 }
 
-/// Whether clients of this build could make the choice. Checkers rely on that: an operation that is turned off is never asked
-/// for, and a fresh value is not among the `used` ones.
+/// Whether clients of this build could make the choice. Checkers rely on that: an operation that is turned
+/// off is never asked for, and a fresh value is not among the `used` ones.
 pub(crate) fn is_valid_request(choice: Choice, own: &Vocabulary, used: &mut BTreeSet<u32>) -> bool {
     let Choice::Request { operation, argument, .. } = choice else { return true };
     let Some(operation) = own.operations.get(usize::from(operation)).filter(|it| it.weight > 0) else {

@@ -155,8 +155,8 @@ fn conclude(
     }
 }
 
-/// Why a schedule is skipped: its target is not in this build, and a file `OPTIONAL` beside it allows that. Any other unknown
-/// target is an error, or a renamed target would silently lose its tests.
+/// Why a schedule is skipped: its target is not in this build, and a file `OPTIONAL` beside it allows that.
+/// Any other unknown target is an error, or a renamed target would silently lose its tests.
 fn left_out(session: &Session<'_>, path: &Path) -> Option<String> {
     let target = schedules::header_of(&read(session, path).ok()?)?.target;
     let is_in_its_directory = session.at(path).parent()?.ends_with(&target);

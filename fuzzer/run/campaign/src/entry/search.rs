@@ -145,7 +145,8 @@ impl Search<'_, '_> {
         if is_short { repair } else { self.minimized(repair) }
     }
 
-    /// Choices that pass, and reach the recorded states. Without a record, each choice of the schedule must have a counterpart.
+    /// Choices that pass, and reach the recorded states. Without a record, each choice of the schedule must
+    /// have a counterpart.
     ///
     /// # Errors
     /// What the best candidate lacks.

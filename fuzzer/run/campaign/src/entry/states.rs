@@ -1,4 +1,5 @@
-//! The states that a guard passes through. Its last comments record them, so that a repair has something to reach.
+//! The states that a guard passes through. Its last comments record them, so that a repair has something to
+//! reach.
 
 use misrule_engine::{Execution, IfDisabled, Mode, Watcher, execute};
 use misrule_files::resolve;

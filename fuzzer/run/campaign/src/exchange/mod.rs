@@ -17,7 +17,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A write-once store of named values in groups. A lost value can be computed again, so no method waits long:
 /// it fails, and the supervisor retries later.
 ///
-/// Groups and values are named with up to 100 letters, digits, `-` and `_`. Other names are refused, and left out of lists.
+/// Groups and values are named with up to 100 letters, digits, `-` and `_`. Other names are refused, and left
+/// out of lists.
 pub trait Exchange {
     /// Stores a value, unless the name has one.
     ///
@@ -34,7 +35,8 @@ pub trait Exchange {
     /// A value, or `None` if the name has none.
     ///
     /// # Errors
-    /// The value could not be read, or it is damaged. A damaged value is moved away, so that it can be put again.
+    /// The value could not be read, or it is damaged. A damaged value is moved away, so that it can be put
+    /// again.
     fn get(&mut self, group: &str, name: &str) -> Result<Option<Vec<u8>>, ExchangeError>;
 
     /// Removes a group that nobody needs any more.
@@ -117,7 +119,8 @@ impl Put {
     }
 }
 
-/// Whether a group or value can have this name. It becomes part of paths and keys, and may come from another exchange.
+/// Whether a group or value can have this name. It becomes part of paths and keys, and may come from another
+/// exchange.
 fn is_name(text: &str) -> bool {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_';
     (1..=100).contains(&text.len()) && text.bytes().all(fits)

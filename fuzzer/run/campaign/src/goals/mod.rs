@@ -13,7 +13,8 @@ use misrule_search::GOALS;
 use misrule_world::goals::{ALWAYS, Kind, Line, catalog, property};
 use misrule_world::{Run, Schedule, Settings, Setup, Tally, Target, Watch};
 
-/// Each goal of the target, and how many executions reached it. Those of the model and the checker come first.
+/// Each goal of the target, and how many executions reached it. Those of the model and the checker come
+/// first.
 pub fn counted(target: &Target, tally: &Tally) -> Vec<(&'static str, u64)> {
     let in_code = catalog(target, Kind::Sometimes);
     let count =

@@ -13,7 +13,8 @@ use std::path::Path;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) enum FileJob {
-    /// Replay a file and compare it with its header; with `update`, record that it passes now. `spec` replaces its own.
+    /// Replay a file and compare it with its header; with `update`, record that it passes now. `spec`
+    /// replaces its own.
     Replay { file: OsString, update: bool, spec: Option<Spec> },
     /// Repair a file whose replay gave `tested`.
     Repair { file: OsString, tested: Tested, how: Repairing },

@@ -53,7 +53,8 @@ pub(super) struct Pipes {
 }
 
 impl Pipes {
-    /// Takes over standard input and output. Standard output becomes standard error, since the code under test may print.
+    /// Takes over standard input and output. Standard output becomes standard error, since the code under
+    /// test may print.
     pub(super) fn open() -> io::Result<Self> {
         die_with_parent()?;
         let input = File::from(rustix::io::dup(rustix::stdio::stdin())?);
@@ -64,8 +65,8 @@ impl Pipes {
         Ok(Self { input, output })
     }
 
-    /// Waits for the next order; `None` if the supervisor has no more. A stop that comes too late for the last one
-    /// is dropped.
+    /// Waits for the next order; `None` if the supervisor has no more. A stop that comes too late for the
+    /// last one is dropped.
     pub(super) fn order(&mut self) -> Option<Vec<u8>> {
         loop {
             if let (Kind::Order, bytes) = read_frame(&mut self.input).ok()? {

@@ -283,7 +283,8 @@ impl Processes {
     }
 }
 
-/// The executable of this process. A build may have replaced the file at `program` since; Linux keeps the running one.
+/// The executable of this process. A build may have replaced the file at `program` since; Linux keeps the
+/// running one.
 pub(crate) fn running(program: &Path) -> &Path {
     let own = Path::new("/proc/self/exe");
     let is_linux = cfg!(all(target_os = "linux", not(misrule_portable)));

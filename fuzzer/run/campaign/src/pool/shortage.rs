@@ -50,8 +50,8 @@ impl Shortages {
     }
 }
 
-/// The lowest limit on memory that workers inherit, in MiB, with its flag of `ulimit`. A worker raises its own soft limit
-/// on addresses.
+/// The lowest limit on memory that workers inherit, in MiB, with its flag of `ulimit`. A worker raises its
+/// own soft limit on addresses.
 fn lowest_limit() -> Option<(&'static str, u64)> {
     let limits = [("-v", getrlimit(Resource::As).maximum), ("-d", getrlimit(Resource::Data).current)];
     limits.into_iter().filter_map(|(flag, bytes)| Some((flag, bytes? >> 20))).min_by_key(|(_, limit)| *limit)

@@ -327,7 +327,8 @@ impl Process<'_, '_> {
         }
     }
 
-    /// Limits memory before code under test runs here. Nodes that are processes would inherit the limit, so they get none.
+    /// Limits memory before code under test runs here. Nodes that are processes would inherit the limit, so
+    /// they get none.
     fn apply_memory_limit(&mut self, starts_programs: bool) -> Result<(), Error> {
         let limited = self.memory.take_if(|_| !starts_programs).map_or(Ok(()), limit_memory);
         limited.map_err(|error| Error::Internal(format!("the memory of a worker cannot be limited: {error}")))

@@ -17,8 +17,8 @@ use misrule_host::session::Session;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Replays all files and returns what they showed, in their order; fewer after Ctrl-C. With `update`, a schedule that passes now
-/// records that. `spec` replaces the specification of each.
+/// Replays all files and returns what they showed, in their order; fewer after Ctrl-C. With `update`, a
+/// schedule that passes now records that. `spec` replaces the specification of each.
 pub fn replay_all(
     session: &Session<'_>,
     files: &[PathBuf],

@@ -19,7 +19,8 @@ use misrule_report::terminal::clean;
 use misrule_world::{Choice, ClientEvent, Numbering, Report, Run, Setup, Traffic, Watch, mix, whole_core};
 use std::time::Duration;
 
-/// When the wall time is over, the nodes get this long for one more reply or step. If none comes, a node may hang.
+/// When the wall time is over, the nodes get this long for one more reply or step. If none comes, a node may
+/// hang.
 const LAST_REPLY: Duration = Duration::from_secs(2);
 
 /// The options of the steady execution.
@@ -218,7 +219,8 @@ impl SteadyExecution {
     }
 }
 
-/// Stops the execution between two steps, once its wall time is over and the nodes have shown that they still reply.
+/// Stops the execution between two steps, once its wall time is over and the nodes have shown that they still
+/// reply.
 struct Timer<'a> {
     deadline: &'a Deadline,
     started: Stopwatch,

@@ -101,7 +101,8 @@ fn work(group: &str, name: &str) -> Option<Work> {
 }
 
 impl Store {
-    /// Opens the run directory and the server, and reads the seeds if asked. Refuses either if it holds another campaign.
+    /// Opens the run directory and the server, and reads the seeds if asked. Refuses either if it holds
+    /// another campaign.
     pub(crate) fn open(
         session: &Session<'_>,
         plan: &Plan<'_>,

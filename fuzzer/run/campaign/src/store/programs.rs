@@ -1,7 +1,8 @@
 //! Finds the files of a node program, to notice when it changes.
 //!
-//! These are the code and configuration files that its command names, the code in directories that it names, and the code that a
-//! script mentions, as it does in an import or an `exec`. An interpreter on `PATH` is none of them: it may differ between machines.
+//! These are the code and configuration files that its command names, the code in directories that it names,
+//! and the code that a script mentions, as it does in an import or an `exec`. An interpreter on `PATH` is
+//! none of them: it may differ between machines.
 
 use misrule_host::session::Session;
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,7 +69,8 @@ fn named(session: &Session<'_>, command: &str) -> Vec<PathBuf> {
     // A directory that is named without a slash may be a subcommand.
     let is_path = |word: &&str| {
         let path = session.at(Path::new(word));
-        // Any other file may be a log, which changes by itself. The first argument is a script, whatever its name.
+        // Any other file may be a log, which changes by itself. The first argument is a script, whatever its
+        // name.
         let is_input = is_code(&path)
             || has_ending(&path, &CONFIGURATION)
             || arguments.first().is_some_and(|first| first == word);
@@ -144,7 +146,8 @@ fn mentioned(session: &Session<'_>, script: &Path) -> Vec<PathBuf> {
     let words: BTreeSet<&str> = text.split(|c: char| !c.is_alphanumeric() && c != '_' && c != '-').collect();
     let mut beside = code_in(session, directory);
     beside.retain(|path| stem(path).is_some_and(|stem| words.contains(stem)));
-    // A path may begin with a variable, so each of its tails is tried: from the script's directory, and from ours.
+    // A path may begin with a variable, so each of its tails is tried: from the script's directory, and from
+    // ours.
     let paths =
         text.split(|c: char| !c.is_alphanumeric() && !"/._-+".contains(c)).filter(|word| word.contains('/'));
     for word in paths.collect::<BTreeSet<_>>() {

@@ -9,7 +9,8 @@ use misrule_host::files::quoted;
 use misrule_host::session::Session;
 use serde_json::Value;
 
-/// The command that starts a campaign with the same options from the schedules of this one, if it has kept any.
+/// The command that starts a campaign with the same options from the schedules of this one, if it has kept
+/// any.
 pub(super) fn restart_command(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder) -> Option<String> {
     let corpus = plan.options.corpus.clone().unwrap_or_else(|| folder.shown.join(OWN));
     session.at(&corpus).is_dir().then_some(())?;

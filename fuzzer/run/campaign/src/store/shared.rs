@@ -39,7 +39,8 @@ const ELAPSED_MAX: usize = 100;
 const JOINED: &str = "joined";
 const LEFT: &str = "left";
 
-/// The name of this supervisor. A restarted container has the same host and process, so the time is in it too.
+/// The name of this supervisor. A restarted container has the same host and process, so the time is in it
+/// too.
 pub(super) fn own_name() -> String {
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let host: String = host.chars().filter(char::is_ascii_alphanumeric).take(40).collect();
@@ -129,8 +130,8 @@ impl Store {
         });
     }
 
-    /// Notes that this supervisor takes part. From then on `pull` waits for its results, so its run directory must
-    /// be ready for `--resume`.
+    /// Notes that this supervisor takes part. From then on `pull` waits for its results, so its run directory
+    /// must be ready for `--resume`.
     pub(crate) fn join(&mut self) {
         let name = self.name.clone();
         // The run directory records the name too, so that a resumed campaign can upload on this supervisor's
@@ -141,8 +142,8 @@ impl Store {
         self.on_server(|server| server.put(JOINED, &name, &[]));
     }
 
-    /// The supervisors whose results are all uploaded once this one's are: itself, and those that were killed in its run
-    /// directory. The killed ones do not count while a failure that they found is still unsaved.
+    /// The supervisors whose results are all uploaded once this one's are: itself, and those that were killed
+    /// in its run directory. The killed ones do not count while a failure that they found is still unsaved.
     fn leaving(&mut self, saver: &Saver<'_>) -> BTreeSet<String> {
         let is_pending = |name: &String| Name::parse(name).is_some_and(|name| name.is_pending());
         let has_pending = saver.folder.failures().iter().any(is_pending);

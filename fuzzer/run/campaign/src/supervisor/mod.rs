@@ -1,4 +1,5 @@
-//! The campaign loop: hands out the jobs of [`Tasks`], to workers or to this process, and keeps their results.
+//! The campaign loop: hands out the jobs of [`Tasks`], to workers or to this process, and keeps their
+//! results.
 
 mod ending;
 mod orders;

@@ -27,8 +27,8 @@ impl Assignment {
     }
 }
 
-/// A task whose worker died runs again: first with a journal, which shows the execution that ended the process, then up to that
-/// execution.
+/// A task whose worker died runs again: first with a journal, which shows the execution that ended the
+/// process, then up to that execution.
 pub(super) enum Attempt {
     First,
     Journal(Violation),

@@ -148,8 +148,8 @@ impl<'a> FailureRegistry<'a> {
         }
     }
 
-    /// The directory that the failure had before the campaign was resumed. An interrupted campaign may have saved another
-    /// execution as the first with its fingerprint.
+    /// The directory that the failure had before the campaign was resumed. An interrupted campaign may have
+    /// saved another execution as the first with its fingerprint.
     fn take_earlier(&mut self, failure: &Failure, is_first: bool) -> Option<(Name, Option<Record>)> {
         let same =
             self.earlier.iter().position(|(_, record)| record.as_ref().is_some_and(|one| one.is_of(failure)));
@@ -235,8 +235,8 @@ impl<'a> FailureRegistry<'a> {
         all
     }
 
-    /// The saved failures, in the order of their numbers. One from before a resume counts even if a smaller budget ends the
-    /// campaign before it.
+    /// The saved failures, in the order of their numbers. One from before a resume counts even if a smaller
+    /// budget ends the campaign before it.
     pub(super) fn into_saved(self) -> Vec<Saved> {
         let earlier = self
             .earlier

@@ -10,8 +10,9 @@ const POINTS_MIN: usize = 3;
 /// Speed is noisy from second to second, so its chart averages over fewer points.
 const RATES_MAX: f64 = 40.0;
 
-/// States and speed over time. `samples` are ordered by time; `found` are the moments of failures in seconds, with labels.
-/// A chart is left out if it would show nothing: the campaign was too short, or the figure stayed 0.
+/// States and speed over time. `samples` are ordered by time; `found` are the moments of failures in seconds,
+/// with labels. A chart is left out if it would show nothing: the campaign was too short, or the figure
+/// stayed 0.
 pub(super) fn charts(samples: &[Sample], found: &[(f64, String)]) -> Vec<Chart> {
     let end = samples.last().map_or(0.0, |last| last.seconds);
     let units = [("days", 86_400.0), ("hours", 3_600.0), ("minutes", 60.0)];

@@ -3,7 +3,8 @@
 use misrule_files::status::Status;
 use std::fmt::{Display, Write};
 
-/// Failures beyond this number have no metric of their own: each label value is a time series that Prometheus stores.
+/// Failures beyond this number have no metric of their own: each label value is a time series that Prometheus
+/// stores.
 const FAILURES_MAX: usize = 100;
 
 /// The metrics of a status. Each has the label `target`.
@@ -58,7 +59,8 @@ impl Page {
     }
 }
 
-/// `name="value"`, escaped as the format demands. Other control characters are replaced, since people read this page too.
+/// `name="value"`, escaped as the format demands. Other control characters are replaced, since people read
+/// this page too.
 fn label(name: &str, value: &str) -> String {
     let mut out = format!("{name}=\"");
     for letter in value.chars() {

@@ -45,8 +45,8 @@ impl Pages {
         Self { folder: folder.path.clone(), shown, program: session.name.clone() }
     }
 
-    /// The page of the campaign, made from the files in the directory. It says which of them it cannot read. A `live` page
-    /// follows the campaign.
+    /// The page of the campaign, made from the files in the directory. It says which of them it cannot read.
+    /// A `live` page follows the campaign.
     ///
     /// # Errors
     /// This is no run directory: it has no directory for failures.
@@ -147,7 +147,8 @@ impl Pages {
                 .split_once('-')
                 .and_then(|(number, rest)| Some((number.parse().ok()?, rest.rsplit_once('-')?)));
             let Some((number, (property, id))) = parts else { continue };
-            // Two failures that differ only in the faults that they need share an id. The status counts the first.
+            // Two failures that differ only in the faults that they need share an id. The status counts the
+            // first.
             let reported = reported.iter().position(|failure| failure.id == id).map(|at| reported.remove(at));
             let reported = reported
                 .unwrap_or_else(|| FailureStatus { property: property.to_owned(), ..Default::default() });

@@ -27,8 +27,8 @@ impl Size {
 
 /// The status block on a terminal. The methods return what to write there, escape sequences included.
 ///
-/// The cursor waits at the start of the block. A terminal that changes its size may rewrap lines, but the whole block stays
-/// behind the cursor, and that is what is cleared.
+/// The cursor waits at the start of the block. A terminal that changes its size may rewrap lines, but the
+/// whole block stays behind the cursor, and that is what is cleared.
 #[derive(Debug, Default)]
 pub struct Redraw {
     drawn: bool,
@@ -52,8 +52,8 @@ impl Redraw {
 
     /// Removes the block, so that other text can be written in its place.
     pub fn wipe(&mut self) -> &'static str {
-        // The blank matters: tmux takes erasing from the first column of the first line for `clear`, and saves the screen in its
-        // history each time.
+        // The blank matters: tmux takes erasing from the first column of the first line for `clear`, and
+        // saves the screen in its history each time.
         if std::mem::take(&mut self.drawn) { "\r \u{1b}[J\r" } else { "" }
     }
 }

@@ -39,7 +39,8 @@ struct Shared {
 }
 
 impl Server {
-    /// Starts a thread that serves at `address`, such as `127.0.0.1:9184`. If it `is_public`, other machines may ask.
+    /// Starts a thread that serves at `address`, such as `127.0.0.1:9184`. If it `is_public`, other machines
+    /// may ask.
     ///
     /// # Errors
     /// The address is wrong, taken, or other machines could reach it and may not.

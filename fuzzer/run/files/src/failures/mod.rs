@@ -1,7 +1,7 @@
 //! Saves failures: each gets a directory with its schedules, trace, log and page.
 //!
-//! The files of a numbered directory are made together, from one [`Failure`], so they agree. Until a failure has its number, its
-//! schedules are kept in a pending directory, in case the process is killed.
+//! The files of a numbered directory are made together, from one [`Failure`], so they agree. Until a failure
+//! has its number, its schedules are kept in a pending directory, in case the process is killed.
 
 mod files;
 mod origin;
@@ -145,7 +145,8 @@ impl Saver<'_> {
         varied.setup(self.target, base, combination).map_err(|error| Error::Internal(error.to_string()))
     }
 
-    /// Writes one schedule of a pending failure. Returns its path as it is shown. Refuses a violation that is an error.
+    /// Writes one schedule of a pending failure. Returns its path as it is shown. Refuses a violation that is
+    /// an error.
     pub fn keep(&self, violation: &Violation, choices: &[Choice], file: &str) -> Result<PathBuf, Error> {
         evaluated(self.spec, violation)?;
         let origin = self.origin(violation)?;
@@ -154,7 +155,8 @@ impl Saver<'_> {
         Ok(self.shown(&name, file))
     }
 
-    /// Writes the schedule of a failure that has just been found, and the nodes' log if its execution was captured.
+    /// Writes the schedule of a failure that has just been found, and the nodes' log if its execution was
+    /// captured.
     pub fn keep_found(&self, found: &Found) -> Result<PathBuf, Error> {
         self.of(found.seed, found.combination).keep_captured(
             &found.violation,
@@ -189,7 +191,8 @@ impl Saver<'_> {
         Slot { number: own.number, is_first }
     }
 
-    /// Saves a failure without running the target: no report is wanted, there is no time, or a replay would end this process.
+    /// Saves a failure without running the target: no report is wanted, there is no time, or a replay would
+    /// end this process.
     pub fn save_at_once(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
         let saver = self.of(failure.seed, failure.combination);
         match failure.capture() {

@@ -1,5 +1,5 @@
-//! Run directories: every file is written under a temporary name and renamed, so that a run that is killed at any
-//! moment leaves whole files.
+//! Run directories: every file is written under a temporary name and renamed, so that a run that is killed at
+//! any moment leaves whole files.
 
 mod layout;
 mod name;

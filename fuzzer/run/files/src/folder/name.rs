@@ -4,7 +4,8 @@ use misrule_engine::Fingerprint;
 use misrule_world::Violation;
 use std::fmt;
 
-/// `NUMBER-PROPERTY-ID`. The number is the failure's place in its campaign, from 1. A pending failure has none yet and shows 0.
+/// `NUMBER-PROPERTY-ID`. The number is the failure's place in its campaign, from 1. A pending failure has
+/// none yet and shows 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Name {
     /// Its place in the campaign.

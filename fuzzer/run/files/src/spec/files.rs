@@ -26,8 +26,8 @@ pub struct Paths {
     pub config: PathBuf,
 }
 
-/// Reads a specification. The default configuration is the module's path with the ending `.cfg`, and counts as empty if it is
-/// missing.
+/// Reads a specification. The default configuration is the module's path with the ending `.cfg`, and counts
+/// as empty if it is missing.
 pub fn read(session: &Session<'_>, module: &Path, config: Option<&Path>) -> Result<Read, Error> {
     let beside = || module.with_extension("cfg");
     let paths = Paths { module: module.to_owned(), config: config.map_or_else(beside, Path::to_owned) };

@@ -1,4 +1,5 @@
-//! The TLA+ specification that a campaign or a schedule follows: how it is named, read, found again and copied.
+//! The TLA+ specification that a campaign or a schedule follows: how it is named, read, found again and
+//! copied.
 
 #[cfg(feature = "tla")]
 mod files;
@@ -42,7 +43,8 @@ impl Given {
         self.names(session)?.map(|names| Spec::read(session, names, self.only)).transpose()
     }
 
-    /// Like [`read`](Self::read), for the campaign in `folder`, which may have begun in another working directory.
+    /// Like [`read`](Self::read), for the campaign in `folder`, which may have begun in another working
+    /// directory.
     pub fn find(&self, session: &Session<'_>, folder: &Path) -> Result<Option<Spec>, Error> {
         self.names(session)?.map(|names| find::find(session, &names, self.only, None, folder)).transpose()
     }
@@ -193,8 +195,8 @@ impl Spec {
         self.text.skipped()
     }
 
-    /// An error that begins with `FILE:LINE:COLUMN`, with the user's path in place of the file's name. It is text, since it
-    /// may come from a worker as the message of a violation.
+    /// An error that begins with `FILE:LINE:COLUMN`, with the user's path in place of the file's name. It is
+    /// text, since it may come from a worker as the message of a violation.
     pub(crate) fn located(&self, text: &str) -> Error {
         let Names { module, config } = self.found();
         let module = Path::new(module);

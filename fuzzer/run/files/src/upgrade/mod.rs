@@ -1,7 +1,7 @@
 //! Converts the early schedules of format 1, which name messages by their position on a link.
 //!
-//! A position means something only during an execution, so the conversion executes the schedule. So does the search for
-//! a failure whose name has changed. Later schedules are not executed here.
+//! A position means something only during an execution, so the conversion executes the schedule. So does the
+//! search for a failure whose name has changed. Later schedules are not executed here.
 
 mod names;
 
@@ -19,10 +19,12 @@ const KIT: &str = "replication";
 /// The setting of the replica kit that switches properties off.
 const WITHOUT: &str = "without";
 
-/// The first version of the targets whose nodes are processes, and the settings with which later ones behave like it.
+/// The first version of the targets whose nodes are processes, and the settings with which later ones behave
+/// like it.
 const FIRST_OF_PROCESSES: (&str, [(&str, &str); 2]) = ("0.1.0", [("rules", "1"), ("time", "real")]);
 
-/// The settings with which the target behaves like the earlier version that a header names. `None` if it has none.
+/// The settings with which the target behaves like the earlier version that a header names. `None` if it has
+/// none.
 pub fn former_settings(target: &Target, header: &Header) -> Option<[(&'static str, &'static str); 2]> {
     let (version, settings) = FIRST_OF_PROCESSES;
     let is_known = |(name, _): &(&str, &str)| target.settings.iter().any(|known| known.name == *name);
@@ -153,7 +155,8 @@ impl Upgraded {
             Ok(same) => return self.expect(recorded, &same),
             Err(first) => first,
         };
-        // The kit's properties are stricter than those they replace. One of them may fail first and hide the recorded one.
+        // The kit's properties are stricter than those they replace. One of them may fail first and hide the
+        // recorded one.
         let mut hiding = first.clone();
         let mut off = Vec::new();
         while let Some(Violation { property, .. }) =
@@ -249,8 +252,9 @@ struct Recorded<'a> {
 }
 
 impl Recorded<'_> {
-    /// Whether a violation is this failure. Fingerprints change with the name of a checker and with a detail, such as the
-    /// line of a panic. A detail also tells bugs apart, so then the violation must come where the schedule ends.
+    /// Whether a violation is this failure. Fingerprints change with the name of a checker and with a detail,
+    /// such as the line of a panic. A detail also tells bugs apart, so then the violation must come where the
+    /// schedule ends.
     fn is(&self, violation: &Violation, is_at_end: bool) -> bool {
         Fingerprint::of(violation).to_string() == self.fingerprint
             || violation.property == self.successor && (violation.detail.is_empty() || is_at_end)

@@ -12,7 +12,8 @@ pub(super) struct Named {
     pub(super) schedule: Schedule,
     pub(super) lines: Vec<usize>,
     pub(super) comments: Vec<Comment>,
-    /// The lines for which there was no message. Their choices stay, cannot apply, and have the position in a comment.
+    /// The lines for which there was no message. Their choices stay, cannot apply, and have the position in a
+    /// comment.
     pub(super) unnamed: Vec<usize>,
 }
 

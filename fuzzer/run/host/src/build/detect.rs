@@ -45,8 +45,8 @@ fn packaged(package: &Path) -> Option<String> {
     Some(if info.contains("\"dirty\":true") { format!("{commit}-dirty") } else { commit.to_owned() })
 }
 
-/// Cargo fetches into `git/db/NAME` and checks out into `git/checkouts/NAME/COMMIT`. Only `FETCH_HEAD` has the URL, as the last word
-/// of each line.
+/// Cargo fetches into `git/db/NAME` and checks out into `git/checkouts/NAME/COMMIT`. Only `FETCH_HEAD` has
+/// the URL, as the last word of each line.
 fn fetched_from(checkout: &Path) -> Option<String> {
     let name = checkout.parent()?.file_name()?;
     let fetched =

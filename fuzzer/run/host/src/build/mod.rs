@@ -37,7 +37,8 @@ pub fn origin() -> Origin {
 /// The commit of a clone, which only the final binary knows.
 static STAMPED: OnceLock<&'static str> = OnceLock::new();
 
-/// Names the commit of the clone that this binary was built from, with `-dirty` if it had changes. Call it first in `main`.
+/// Names the commit of the clone that this binary was built from, with `-dirty` if it had changes. Call it
+/// first in `main`.
 pub fn stamp(commit: &'static str) {
     let _ = STAMPED.set(commit);
 }

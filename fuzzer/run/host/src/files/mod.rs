@@ -52,7 +52,8 @@ fn decoded(session: &Session<'_>, shown: &Path, bytes_max: usize) -> Result<Stri
     decode(bytes).map_err(|error| Error::Input(format!("{}:{error}", shown.display())))
 }
 
-/// Replaces `path` with `text`, atomically and durably: after a power failure the file has the old text or the new one.
+/// Replaces `path` with `text`, atomically and durably: after a power failure the file has the old text or
+/// the new one.
 ///
 /// # Errors
 /// Writing failed. The file is never left half written.
@@ -60,7 +61,8 @@ pub fn write(path: &Path, text: &str) -> Result<(), Error> {
     replace(path, text, &mut File::sync_all).map_err(|error| unwritten(path, &error))
 }
 
-/// Like [`write()`], for a file that the user has already: a link stays a link, and the file keeps its permissions.
+/// Like [`write()`], for a file that the user has already: a link stays a link, and the file keeps its
+/// permissions.
 ///
 /// # Errors
 /// The file is gone, or writing failed.
@@ -72,7 +74,8 @@ pub fn rewrite(path: &Path, text: &str) -> Result<(), Error> {
     fs::set_permissions(&real, permissions).map_err(problem)
 }
 
-/// Like [`write()`] without the syncs, for files that are rewritten every second. A power failure may leave the file empty.
+/// Like [`write()`] without the syncs, for files that are rewritten every second. A power failure may leave
+/// the file empty.
 ///
 /// # Errors
 /// Writing failed; the old text stays.
@@ -106,7 +109,8 @@ fn replace(path: &Path, text: &str, sync: &mut dyn FnMut(&File) -> io::Result<()
     }
 }
 
-/// Creates a temporary file beside `path`. Processes in two containers may have the same id, so the name may be taken.
+/// Creates a temporary file beside `path`. Processes in two containers may have the same id, so the name may
+/// be taken.
 fn create_part(path: &Path) -> io::Result<(PathBuf, File)> {
     loop {
         let part = part(path);
@@ -125,8 +129,8 @@ pub fn part(path: &Path) -> PathBuf {
     path.with_file_name(name)
 }
 
-/// Checks that a result can be written to a file that does not exist yet. Commands call this before they work, so that no
-/// work is lost.
+/// Checks that a result can be written to a file that does not exist yet. Commands call this before they
+/// work, so that no work is lost.
 ///
 /// # Errors
 /// It exists, or its directory is missing or not writable.

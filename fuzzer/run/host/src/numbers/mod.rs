@@ -1,13 +1,15 @@
-//! Counts, seeds, durations and sizes as people type them, or copy them from a report. Errors are messages for users.
+//! Counts, seeds, durations and sizes as people type them, or copy them from a report. Errors are messages
+//! for users.
 
 use misrule_world::STEPS_MAX;
 use std::time::Duration;
 
-/// `humantime` and `parse-size` can panic on values near `u64::MAX`. No duration or size needs more digits than this.
+/// `humantime` and `parse-size` can panic on values near `u64::MAX`. No duration or size needs more digits
+/// than this.
 const DIGITS_MAX: usize = 18;
 
-/// Removes surrounding space, a leading `+`, underscores, and thousands separators (`1,000`, `1 000`, `1'000`).
-/// Returns `None` for any other separator between digits: `1,5` is not 15.
+/// Removes surrounding space, a leading `+`, underscores, and thousands separators (`1,000`, `1 000`,
+/// `1'000`). Returns `None` for any other separator between digits: `1,5` is not 15.
 fn ungrouped(text: &str) -> Option<String> {
     let text = text.trim();
     let chars = text.strip_prefix('+').unwrap_or(text).chars().filter(|c| *c != '_');
@@ -125,7 +127,8 @@ pub fn seed(text: &str) -> Result<u64, String> {
         .map_err(|_| format!("`{text}` is not a seed; write a number or the 40 hex digits of a commit"))
 }
 
-/// A duration in whole milliseconds: `500ms`, `30 s`, `1.5h`, `1h30m`, `4 min 5 s`, `7d`. A bare number is seconds.
+/// A duration in whole milliseconds: `500ms`, `30 s`, `1.5h`, `1h30m`, `4 min 5 s`, `7d`. A bare number is
+/// seconds.
 ///
 /// # Errors
 /// The text is not a duration, or is ambiguous.
@@ -172,7 +175,8 @@ pub fn patience(text: &str) -> Result<Duration, String> {
     })
 }
 
-/// A memory limit in MiB, rounded down: `4G`, `1.5 GB`, `512MiB`. A bare number is MiB. All units are powers of 1024.
+/// A memory limit in MiB, rounded down: `4G`, `1.5 GB`, `512MiB`. A bare number is MiB. All units are powers
+/// of 1024.
 ///
 /// # Errors
 /// The text is not a size, or is not between 64 MiB and 16 TiB.

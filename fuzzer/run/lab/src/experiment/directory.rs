@@ -46,7 +46,8 @@ impl ExperimentDirectory {
         Ok(self.read(ENVIRONMENT)?.into_iter().map(|(_, record)| record).collect())
     }
 
-    /// Makes the directory and keeps other experiments out of it until the returned file is dropped or the process ends.
+    /// Makes the directory and keeps other experiments out of it until the returned file is dropped or the
+    /// process ends.
     pub(crate) fn take(&self) -> Result<File, Error> {
         let problem =
             |text: String| Error::Usage(format!("output directory {}: {text}", self.shown.display()));

@@ -65,7 +65,8 @@ pub(crate) struct Bug {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Arm {
     pub(crate) name: String,
-    /// Another program to run, such as an older build, relative to the experiment's file. It replaces the bug's.
+    /// Another program to run, such as an older build, relative to the experiment's file. It replaces the
+    /// bug's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) program: Option<String>,
     pub(crate) guidance: String,

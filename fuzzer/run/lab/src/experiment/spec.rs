@@ -1,4 +1,5 @@
-//! The TLA+ specifications of an experiment. They are read once: the registration covers their content, and campaigns get a copy.
+//! The TLA+ specifications of an experiment. They are read once: the registration covers their content, and
+//! campaigns get a copy.
 
 use super::table::Table;
 use super::{Cell, Experiment};

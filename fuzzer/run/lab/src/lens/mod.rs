@@ -28,8 +28,9 @@ median, max   executions that reached a point
 
 /// Shows whether the lenses of a run were too coarse or too fine, and what the run never reached
 ///
-/// A lens (a coverage signal) is too fine if it has more than 5,000 coverage points, or if coverage still grows almost linearly
-/// after a million steps. It is too coarse if half of its points were each reached by half of the measured executions.
+/// A lens (a coverage signal) is too fine if it has more than 5,000 coverage points, or if coverage still
+/// grows almost linearly after a million steps. It is too coarse if half of its points were each reached by
+/// half of the measured executions.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule lens runs/omnipaxos/latest\n  \
                   misrule lens --json runs/first runs/second")]

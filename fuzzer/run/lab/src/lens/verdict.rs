@@ -148,7 +148,8 @@ mod tests {
     use super::{Verdict, lens};
     use misrule_files::lenses::{Facet, Record, Run, Sample};
 
-    /// A run of which each sample has these steps and cells, and whose median key was seen by this many of 100 executions.
+    /// A run of which each sample has these steps and cells, and whose median key was seen by this many of
+    /// 100 executions.
     fn run(over_time: &[(u64, u32)], median: u64) -> Record {
         let sample = |(steps, cells): &(u64, u32)| Sample {
             steps: *steps,

@@ -114,8 +114,9 @@ fn field(value: &Value) -> String {
     }
 }
 
-/// A text that no spreadsheet evaluates: an apostrophe precedes whatever could start a formula. Spreadsheets in some locales
-/// split lines at semicolons or tabs, and then ignore the quotes, so a cell can also start after one of those.
+/// A text that no spreadsheet evaluates: an apostrophe precedes whatever could start a formula. Spreadsheets
+/// in some locales split lines at semicolons or tabs, and then ignore the quotes, so a cell can also start
+/// after one of those.
 pub(super) fn without_formulas(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for cell in text.split_inclusive([';', '\t', '\r', '\n']) {

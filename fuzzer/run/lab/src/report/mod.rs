@@ -26,14 +26,16 @@ use std::path::{Path, PathBuf};
 
 /// Compares the arms of an experiment, and writes report.html and CSV files
 ///
-/// An arm's rate is its finds per CPU second, or per step, as a multiple of the baseline's, with a 95 % interval over bugs.
-/// There is one for all bugs, for the hard ones, for the easy ones, and for each target. A bug is hard if all arms together
-/// spend more than a tenth of its budget per find. A campaign that overran or was lost is a miss that cost its budget.
+/// An arm's rate is its finds per CPU second, or per step, as a multiple of the baseline's, with a 95 %
+/// interval over bugs. There is one for all bugs, for the hard ones, for the easy ones, and for each target.
+/// A bug is hard if all arms together spend more than a tenth of its budget per find. A campaign that overran
+/// or was lost is a miss that cost its budget.
 ///
 /// For each bug and arm there is a verdict, or the number of campaigns that a verdict would need.
 ///
-/// report.html is self-contained. rates.csv, cells.csv and comparisons.csv have its figures. rows.csv has one line per
-/// campaign: commit a copy of it, and report on that later. For the report of a single campaign, see `plot`.
+/// report.html is self-contained. rates.csv, cells.csv and comparisons.csv have its figures. rows.csv has one
+/// line per campaign: commit a copy of it, and report on that later. For the report of a single campaign, see
+/// `plot`.
 #[derive(Debug, Default, Args)]
 #[command(after_help = "Examples:\n  misrule report runs/experiment/strategies\n  \
                   misrule report runs/experiment/strategies --against rounds\n  \

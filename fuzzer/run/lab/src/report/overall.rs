@@ -23,7 +23,8 @@ pub(crate) struct Overall<'a> {
     censored: (usize, usize),
 }
 
-/// One for each arm that was compared on enough bugs. A bug that neither arm found says nothing about their ratio.
+/// One for each arm that was compared on enough bugs. A bug that neither arm found says nothing about their
+/// ratio.
 pub(crate) fn overall<'a>(experiment: &'a Experiment, comparisons: &[Comparison<'_>]) -> Vec<Overall<'a>> {
     let of_arm = |arm: &'a str| {
         let own = comparisons.iter().filter(|it| {

@@ -121,7 +121,8 @@ impl Results<'_> {
         notices
     }
 
-    /// Whether a bug has rows of several builds of one program. Arms with different programs are meant to differ.
+    /// Whether a bug has rows of several builds of one program. Arms with different programs are meant to
+    /// differ.
     fn mixes_builds(&self) -> bool {
         let mut builds = BTreeMap::new();
         self.cells.iter().any(|cell| {

@@ -88,7 +88,8 @@ impl Comparison<'_> {
         format!("median {} {unit} against {} {unit}", median(self.first), median(self.second))
     }
 
-    /// ` (5.1 times shorter)`: the ratio of the medians. The tables use "times sooner" for the ratio of the means.
+    /// ` (5.1 times shorter)`: the ratio of the medians. The tables use "times sooner" for the ratio of the
+    /// means.
     fn times(&self) -> String {
         let horizon = self.first.cell.bug.budget.horizon();
         let one = self.first.median();

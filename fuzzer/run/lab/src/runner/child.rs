@@ -158,8 +158,8 @@ impl<'a> Running<'a> {
         }
     }
 
-    /// Whether a signal would end it with a summary. That needs a run directory, and no failure that is still being
-    /// classified: replaying a stall can take longer than a signal allows, and the find would be lost.
+    /// Whether a signal would end it with a summary. That needs a run directory, and no failure that is still
+    /// being classified: replaying a stall can take longer than a signal allows, and the find would be lost.
     fn can_be_interrupted(&self) -> bool {
         let run = self.folder.join("run");
         let failures = fs::read_dir(run.join(FAILURES)).into_iter().flatten().flatten();
@@ -307,7 +307,8 @@ fn command(planned: &Planned<'_>) -> String {
     line.join(" ")
 }
 
-/// The row as a miss. The last execution may end beyond the budget, but all misses are censored at the same time.
+/// The row as a miss. The last execution may end beyond the budget, but all misses are censored at the same
+/// time.
 fn censored(budget: Budget, row: Row) -> Row {
     let row = Row { end: End::Censored, ..row };
     match budget {

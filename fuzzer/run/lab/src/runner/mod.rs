@@ -34,29 +34,30 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 
 /// Runs the campaigns of an experiment file, and appends one row per campaign to DIR/results.jsonl
 ///
-/// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. The pairs of bug and arm take turns. Finished campaigns are not run again, so the same command resumes after Ctrl-C. You can add campaigns,
-/// bugs and arms to the file; any other change needs a new directory. At the end it writes the files of `report`.
-/// Exits with 2 if campaigns were lost.
+/// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. The
+/// pairs of bug and arm take turns. Finished campaigns are not run again, so the same command resumes after
+/// Ctrl-C. You can add campaigns, bugs and arms to the file; any other change needs a new directory. At the
+/// end it writes the files of `report`. Exits with 2 if campaigns were lost.
 ///
-/// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `recovery`, `vary`, `snapshots`, `spec`,
-/// `spec-config` and `spec-only` as in `fuzz`; the arm wins. `program` names another binary, and is skipped if missing.
-/// Paths are relative to the file. A bug takes `until` (the failures that count; by default any), its own
-/// `budget` or `executions`, the target's `version`, a `tier`, and `env`, a table of environment variables.
-/// An arm takes `lens` and `view`. Lists of
-/// `guidance`, `lens`, `view` or `contract` make one arm per combination.
+/// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `recovery`, `vary`, `snapshots`,
+/// `spec`, `spec-config` and `spec-only` as in `fuzz`; the arm wins. `program` names another binary, and is
+/// skipped if missing. Paths are relative to the file. A bug takes `until` (the failures that count; by
+/// default any), its own `budget` or `executions`, the target's `version`, a `tier`, and `env`, a table of
+/// environment variables. An arm takes `lens` and `view`. Lists of `guidance`, `lens`, `view` or `contract`
+/// make one arm per combination.
 ///
-/// `cpu-budget` in place of `budget` counts the CPU time of each campaign's process, so the machine may be busy.
-/// `seconds` are then CPU seconds. It does not count nodes that are processes.
+/// `cpu-budget` in place of `budget` counts the CPU time of each campaign's process, so the machine may be
+/// busy. `seconds` are then CPU seconds. It does not count nodes that are processes.
 ///
 /// In a row, `registration` is the hash of the plan, which covers specifications but only the names of
 /// programs and fault files. `end` is `found`, `censored` (out of budget) or `lost` (died; delete the
-/// row to retry). A censored campaign `overran` if it did not stop in time, or found the bug too late. `reason` says
-/// why. Reports count all but `found` as misses that cost the budget.
-/// `seconds`, `cpu_seconds`, `executions` and `steps` count until the
-/// bug or the end; only `cpu_seconds` includes startup. `steps_execution` is the failure's length, and
-/// `others` counts other failures. `cells` and `coverage` are the coverage at the end and over time, and
-/// `steps_returning` the steps spent returning to states. `core`, `load`, `start` and `command` say where and
-/// when it ran, and how to repeat it. DIR/environment.jsonl records the machine and the plan's git state.
+/// row to retry). A censored campaign `overran` if it did not stop in time, or found the bug too late.
+/// `reason` says why. Reports count all but `found` as misses that cost the budget. `seconds`, `cpu_seconds`,
+/// `executions` and `steps` count until the bug or the end; only `cpu_seconds` includes startup.
+/// `steps_execution` is the failure's length, and `others` counts other failures. `cells` and `coverage` are
+/// the coverage at the end and over time, and `steps_returning` the steps spent returning to states. `core`,
+/// `load`, `start` and `command` say where and when it ran, and how to repeat it. DIR/environment.jsonl
+/// records the machine and the plan's git state.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule experiment benches/experiments/strategies.toml --dry-run\n  \
                   misrule experiment benches/experiments/strategies.toml --out runs/strategies\n  \

@@ -16,8 +16,8 @@ const POLL_EVERY: Duration = Duration::from_millis(5);
 /// have not started.
 type OnProgress<'e> = dyn FnMut(Option<&Row>, &[Planned<'_>]) -> Result<(), Error> + 'e;
 
-/// All campaigns that have no row yet, in the order in which they run: the first one of every cell, then the second one,
-/// so that the machine's noise falls on all cells alike. Each round begins with another cell.
+/// All campaigns that have no row yet, in the order in which they run: the first one of every cell, then the
+/// second one, so that the machine's noise falls on all cells alike. Each round begins with another cell.
 pub(crate) fn plan<'a>(
     cells: &'a [super::probe::Resolved<'a>],
     seed: u64,

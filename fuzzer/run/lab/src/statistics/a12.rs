@@ -17,12 +17,13 @@ pub struct Effect {
 /// Journal of Educational and Behavioral Statistics 25 (2000). Here it is above one half if the *first* group
 /// has the smaller times. If a group is empty, the value is NaN and the interval is from 0 to 1.
 ///
-/// A censored time is above each time at which something was found, and two censored ones tie. That is exact where all
-/// were censored at one budget, which is how campaigns are compared here. With several budgets it would not be.
+/// A censored time is above each time at which something was found, and two censored ones tie. That is exact
+/// where all were censored at one budget, which is how campaigns are compared here. With several budgets it
+/// would not be.
 ///
-/// The interval is Newcombe's fifth: "Confidence intervals for an effect size measure based on the Mann-Whitney statistic",
-/// Statistics in Medicine 25 (2006), part 2. It solves for the values whose own standard error just reaches what was
-/// seen, as Wilson's does, so that it is sensible at 0 and 1 too.
+/// The interval is Newcombe's fifth: "Confidence intervals for an effect size measure based on the
+/// Mann-Whitney statistic", Statistics in Medicine 25 (2006), part 2. It solves for the values whose own
+/// standard error just reaches what was seen, as Wilson's does, so that it is sensible at 0 and 1 too.
 pub fn a12(first: &[Time], second: &[Time]) -> Effect {
     let pairs = first.len() * second.len();
     if pairs == 0 {

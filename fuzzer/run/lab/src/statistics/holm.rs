@@ -2,9 +2,9 @@
 
 use super::time::real;
 
-/// The values adjusted so that, at any level, the chance of one false alarm among all is at most that level: Holm, "A
-/// simple sequentially rejective multiple test procedure", Scandinavian Journal of Statistics 6 (1979). In the order
-/// given.
+/// The values adjusted so that, at any level, the chance of one false alarm among all is at most that level:
+/// Holm, "A simple sequentially rejective multiple test procedure", Scandinavian Journal of Statistics 6
+/// (1979). In the order given.
 pub fn holm(values: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..values.len()).collect();
     order.sort_by(|a, b| values[*a].total_cmp(&values[*b]));

@@ -16,8 +16,8 @@ pub struct Point {
     pub at_risk: usize,
 }
 
-/// The survival curve: Kaplan and Meier, "Nonparametric estimation from incomplete observations", JASA 53 (1958). One
-/// point for each time at which something was found; before the first one it is 1.
+/// The survival curve: Kaplan and Meier, "Nonparametric estimation from incomplete observations", JASA 53
+/// (1958). One point for each time at which something was found; before the first one it is 1.
 ///
 /// The band is pointwise, on the log(-log) scale: Greenwood's variance, transformed as in Kalbfleisch and
 /// Prentice, "The statistical analysis of failure time data" (1980), section 1.4. lifelines calls it
@@ -53,8 +53,9 @@ pub fn median(times: &[Time]) -> Option<f64> {
     first_below_half(&survival(times), |point| point.survival)
 }
 
-/// The 95 % interval of the median: Brookmeyer and Crowley, "A confidence interval for the median survival time",
-/// Biometrics 38 (1982), by the band of [`survival`]. An end is infinite where the band stays above one half.
+/// The 95 % interval of the median: Brookmeyer and Crowley, "A confidence interval for the median survival
+/// time", Biometrics 38 (1982), by the band of [`survival`]. An end is infinite where the band stays above
+/// one half.
 pub fn median_interval(times: &[Time]) -> Interval {
     let curve = survival(times);
     let end = |of: fn(&Point) -> f64| first_below_half(&curve, of).unwrap_or(f64::INFINITY);

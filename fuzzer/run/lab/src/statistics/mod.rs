@@ -1,8 +1,8 @@
-//! Statistics of times until something is found. A campaign that found nothing is *censored* at its budget: it says
-//! that the time is longer, and not how long. Nothing here reads a file or a clock.
+//! Statistics of times until something is found. A campaign that found nothing is *censored* at its budget:
+//! it says that the time is longer, and not how long. Nothing here reads a file or a clock.
 //!
-//! All intervals are for 95 %. Values other than bootstraps and rates are compared with scipy, statsmodels and lifelines by
-//! `tests/golden/make.py`.
+//! All intervals are for 95 %. Values other than bootstraps and rates are compared with scipy, statsmodels
+//! and lifelines by `tests/golden/make.py`.
 //!
 //! ```
 //! use misrule_lab::statistics::{Time, a12, log_rank, median};

@@ -6,8 +6,8 @@ pub(crate) const Z: f64 = 1.959_963_984_540_054;
 /// Below this the series of the error function is used, above it the continued fraction.
 const SERIES_BELOW: f64 = 2.0;
 
-/// The complementary error function, for `x` of 0 or more. Abramowitz and Stegun, 7.1.6 (a series whose terms are all
-/// positive) and 7.1.14 (a continued fraction, here evaluated from its end).
+/// The complementary error function, for `x` of 0 or more. Abramowitz and Stegun, 7.1.6 (a series whose terms
+/// are all positive) and 7.1.14 (a continued fraction, here evaluated from its end).
 pub(crate) fn erfc(x: f64) -> f64 {
     let scale = (-x * x).exp() / std::f64::consts::PI.sqrt();
     if x < SERIES_BELOW {

@@ -19,7 +19,8 @@ pub struct Stratum<'a> {
 pub struct RateRatio {
     /// The estimate. It is 0 if only the second arm has finds, and infinite if only the first one has.
     pub value: f64,
-    /// The interval over bugs, whose upper end may be infinite. There is none for one bug, or if an arm has no find.
+    /// The interval over bugs, whose upper end may be infinite. There is none for one bug, or if an arm has
+    /// no find.
     pub interval: Option<Interval>,
     /// How many bugs it rests on: both arms ran on them, and at least one found them.
     pub bugs: usize,
@@ -30,7 +31,8 @@ pub struct RateRatio {
 /// A bug with `a` finds at cost `s` against `b` finds at cost `t` adds `a t / (s + t)` to the numerator and
 /// `b s / (s + t)` to the denominator. So its weight depends on its finds, and not on how long they took.
 ///
-/// The interval is a percentile bootstrap that draws bugs, and then each arm's campaigns within them. Its seed is fixed.
+/// The interval is a percentile bootstrap that draws bugs, and then each arm's campaigns within them. Its
+/// seed is fixed.
 pub fn rate_ratio(strata: &[Stratum<'_>]) -> Option<RateRatio> {
     let strata: Vec<Stratum<'_>> = strata.iter().copied().filter(Stratum::is_informative).collect();
     let value = ratio(&strata, total);

@@ -51,7 +51,8 @@ fn bugs_that_disagree_widen_the_interval_though_their_campaigns_agree() {
     assert_eq!(rate(&bugs).unwrap().interval, Some(Interval { low: 3.0, high: 7.0 }));
 }
 
-/// A bug that takes the baseline 0.1 to 26 s of 10 s, and on which the first arm is half to eight times as fast.
+/// A bug that takes the baseline 0.1 to 26 s of 10 s, and on which the first arm is half to eight times as
+/// fast.
 fn random_bug(rng: &mut Rng) -> Bug {
     let mean = 0.1 * f64::from(1 << rng.below(9));
     let gain = 0.5 * f64::from(1 << rng.below(5));

@@ -1,5 +1,6 @@
 //! The Informal Trace Format of Apalache and Quint
-//! ([ADR 015](https://apalache-mc.org/docs/adr/015adr-trace.html)), which the ITF Trace Viewer shows as a table.
+//! ([ADR 015](https://apalache-mc.org/docs/adr/015adr-trace.html)), which the ITF Trace Viewer shows as a
+//! table.
 
 use super::{Trace, array};
 use crate::terminal::clean;
@@ -9,8 +10,9 @@ use std::collections::BTreeMap;
 /// The fields of a node, or of the model, with their values.
 type Fields = BTreeMap<String, String>;
 
-/// One state a step. Its variables are the choice, the model and the nodes. Nodes and model are maps from fields to
-/// values: names of fields need not be identifiers there. All values are strings, as in other reports.
+/// One state a step. Its variables are the choice, the model and the nodes. Nodes and model are maps from
+/// fields to values: names of fields need not be identifiers there. All values are strings, as in other
+/// reports.
 pub fn itf(trace: &Trace<'_>) -> String {
     let nodes = (0..trace.nodes).map(|node| trace.place(Some(node)));
     let has_model = trace.steps.iter().any(|step| !step.model.is_empty());

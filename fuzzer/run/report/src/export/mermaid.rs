@@ -11,8 +11,8 @@ const BYTES_MAX: usize = 45_000;
 /// Longer texts are cut.
 const TEXT_MAX: usize = 100;
 
-/// A fenced block to paste: an arrow for each message that was delivered or lost, and notes for everything else. The
-/// violation is at the end, so a long trace loses its first steps, with a notice.
+/// A fenced block to paste: an arrow for each message that was delivered or lost, and notes for everything
+/// else. The violation is at the end, so a long trace loses its first steps, with a notice.
 pub fn mermaid(trace: &Trace<'_>) -> String {
     let last = trace.steps.len().saturating_sub(1);
     let mut shown = Vec::new();
@@ -71,7 +71,8 @@ fn over(step: &Step, nodes: u8) -> String {
     }
 }
 
-/// Text in which Mermaid finds nothing to interpret: no end of a statement, comment, directive, entity, tag or formula.
+/// Text in which Mermaid finds nothing to interpret: no end of a statement, comment, directive, entity, tag
+/// or formula.
 fn text(text: &str) -> String {
     let mut out = String::new();
     for (at, c) in text.chars().enumerate() {

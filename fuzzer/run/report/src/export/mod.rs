@@ -61,8 +61,8 @@ mod tests {
     use crate::values::{Field, Message, Step};
     use crate::{Fate, export};
 
-    /// What any text of a target may hold: ends of lines and blocks, HTML, quotes, escapes, and letters that run
-    /// backwards.
+    /// What any text of a target may hold: ends of lines and blocks, HTML, quotes, escapes, and letters that
+    /// run backwards.
     pub(super) const HOSTILE: &str =
         "\"#;%%{init}%%</script><b>$$x$$\n```\n\\u{1b}\u{1b}[2J\r\u{9b}\u{202e}'&end";
 

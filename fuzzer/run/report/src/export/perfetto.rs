@@ -1,5 +1,5 @@
-//! Chrome trace events, which [Perfetto](https://ui.perfetto.dev) opens: a process for each node, a slice for each step
-//! and an arrow for each message.
+//! Chrome trace events, which [Perfetto](https://ui.perfetto.dev) opens: a process for each node, a slice for
+//! each step and an arrow for each message.
 
 use super::{Trace, array};
 use crate::terminal::clean;

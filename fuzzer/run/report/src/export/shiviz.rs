@@ -16,7 +16,8 @@ type Clock = Vec<u32>;
 
 /// Two lines for each event: what happened, then where and when, as a vector clock.
 ///
-/// A message that is lost or copied leads from its sender to the world, and the copy from there to its receiver.
+/// A message that is lost or copied leads from its sender to the world, and the copy from there to its
+/// receiver.
 pub fn shiviz(trace: &Trace<'_>) -> String {
     let mut log = Log {
         out: format!("{EXPRESSION}\n\n"),

@@ -3,8 +3,8 @@
 use super::Trace;
 use std::fmt::Write;
 
-/// A test that replays `schedule`. It calls `function`, a path such as `my_crate::target`, for the target, and fails as long
-/// as a property does. Its name is that of the property, or `replays`.
+/// A test that replays `schedule`. It calls `function`, a path such as `my_crate::target`, for the target,
+/// and fails as long as a property does. Its name is that of the property, or `replays`.
 pub fn test(trace: &Trace<'_>, function: &str, schedule: &str) -> String {
     let (name, about) = match trace.violation {
         Some(violation) => (violation.split(':').next().unwrap_or_default(), literal(violation)),

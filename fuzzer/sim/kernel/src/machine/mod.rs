@@ -17,7 +17,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 use std::task::Waker;
 use std::time::Duration;
 
-/// How many turns the threads of a dead node get to exit. Their first `LAST_SLEEPS` sleeps succeed, since a thread may be about to see a stop flag.
+/// How many turns the threads of a dead node get to exit. Their first `LAST_SLEEPS` sleeps succeed, since a
+/// thread may be about to see a stop flag.
 const LAST_TURNS: usize = 500;
 const LAST_SLEEPS: u32 = 50;
 
@@ -141,7 +142,8 @@ impl Machine {
         self.with(|state| state.threads.running.is_none())
     }
 
-    /// Whether this thread holds a mutex of C code. Another thread would block on it inside libc, and the holder would never run again. That thread may even belong to another node, since nodes share statics.
+    /// Whether this thread holds a mutex of C code. Another thread would block on it inside libc, and the
+    /// holder would never run again. That thread may even belong to another node, since nodes share statics.
     fn must_keep_turn(&self) -> bool {
         kernel::holds_c_mutex() && self.with(|state| state.rules >= Rules::V3)
     }
@@ -212,7 +214,8 @@ impl Machine {
                 return Err(Error::Code(if ends { libc::EINVAL } else { libc::ETIMEDOUT }));
             }
             OnThread::Join(id) => (Until::Ended(id), None),
-            // `parking_lot` makes no system call for a zero timeout. Returning at once here too keeps traces independent of tokio's features.
+            // `parking_lot` makes no system call for a zero timeout. Returning at once here too keeps traces
+            // independent of tokio's features.
             OnThread::Wait { timeout: Some(Duration::ZERO), .. } => return Err(Error::Code(libc::ETIMEDOUT)),
             OnThread::Wait { word, timeout } => (Until::Futex(word), timeout),
         };
@@ -241,7 +244,8 @@ fn with_leaked<R>(act: impl FnOnce(&mut Vec<Option<usize>>) -> R) -> R {
 }
 
 impl State {
-    /// Releases delayed work, or else finishes one sync; either normally takes a step of its own. Returns whether there was anything to do.
+    /// Releases delayed work, or else finishes one sync; either normally takes a step of its own. Returns
+    /// whether there was anything to do.
     fn finish_pending(&mut self) -> bool {
         let has_late = self.has_late();
         self.catch_up();

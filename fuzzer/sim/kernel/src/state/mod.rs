@@ -49,7 +49,8 @@ pub enum Rules {
     /// tasks.
     V1,
     /// As `V3`, but a partition never breaks a connection, `fdatasync` makes no name durable, all nodes have
-    /// one device number, threads switch while they hold a mutex of C code, and libc's rarer functions are real.
+    /// one device number, threads switch while they hold a mutex of C code, and libc's rarer functions are
+    /// real.
     V2,
     /// The behavior of Linux.
     V3,
@@ -199,7 +200,8 @@ impl State {
         self.refused.as_deref()
     }
 
-    /// Takes the description of a resource that the real machine could not give the node, such as a thread. Its consequences are not failures of the service.
+    /// Takes the description of a resource that the real machine could not give the node, such as a thread.
+    /// Its consequences are not failures of the service.
     pub fn take_shortage(&mut self) -> Option<String> {
         self.shortage.take()
     }

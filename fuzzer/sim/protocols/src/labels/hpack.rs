@@ -1,5 +1,5 @@
-//! The fields in a header block (RFC 7541, section 6). Tables and Huffman codes are `httlib`'s. Its decoder is not used: it
-//! panics on a block that is cut short.
+//! The fields in a header block (RFC 7541, section 6). Tables and Huffman codes are `httlib`'s. Its decoder
+//! is not used: it panics on a block that is cut short.
 
 use super::BUFFERED_MAX;
 use httlib_hpack::table::Table;

@@ -75,7 +75,8 @@ impl Reader {
         }
     }
 
-    /// The frame that these bytes begin with. `open` has the names of the requests whose response has not ended.
+    /// The frame that these bytes begin with. `open` has the names of the requests whose response has not
+    /// ended.
     pub(super) fn next(
         &mut self,
         bytes: &[u8],

@@ -217,7 +217,8 @@ fn request(method: &[u8], target: &[u8]) -> String {
     name(&[method, b" ", path].concat())
 }
 
-/// Bytes of a peer as short, printable text. It has no quote: that is how reports tell a label from raw bytes.
+/// Bytes of a peer as short, printable text. It has no quote: that is how reports tell a label from raw
+/// bytes.
 fn name(bytes: &[u8]) -> String {
     let printable =
         |byte: &u8| if matches!(byte, b' ' | b'!' | b'#'..=b'~') { char::from(*byte) } else { '?' };

@@ -1,5 +1,5 @@
-// A task that could run is aborted before it does, as when a JoinSet is dropped once a quorum has answered. Everything else
-// goes on.
+// A task that could run is aborted before it does, as when a JoinSet is dropped once a quorum has answered.
+// Everything else goes on.
 pub(super) const RIGHT: &str = "went on";
 pub(super) async fn client(_: Env) -> io::Result<String> {
     let mut tasks = rt::task::JoinSet::new();

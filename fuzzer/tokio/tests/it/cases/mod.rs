@@ -1,5 +1,6 @@
-//! Behavior that simulators get wrong. Each case is a file with a `server`, a `client`, and what is `RIGHT` on Linux. It runs on
-//! the real kernel, and in two nodes: with tokio's own types and with those of this crate.
+//! Behavior that simulators get wrong. Each case is a file with a `server`, a `client`, and what is `RIGHT`
+//! on Linux. It runs on the real kernel, and in two nodes: with tokio's own types and with those of this
+//! crate.
 
 #![allow(clippy::unused_async, clippy::wildcard_imports, reason = "all cases have one form")]
 

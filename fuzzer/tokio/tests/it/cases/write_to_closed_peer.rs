@@ -1,4 +1,5 @@
-// The peer has closed in order. One write succeeds, the next has a broken pipe, and a read still sees the end.
+// The peer has closed in order. One write succeeds, the next has a broken pipe, and a read still sees the
+// end.
 pub(super) const RIGHT: &str = "first Ok(1), later Err(BrokenPipe), read Ok(0)";
 pub(super) async fn server(mut env: Env) -> io::Result<()> {
     drop(env.listen().await?.accept().await?);

@@ -149,7 +149,8 @@ impl Sockets {
     fn on(&mut self, mut socket: &Socket) -> String {
         let mut bytes = vec![self.rng.below(9) as u8 + 1; self.rng.below(6) as usize + 1];
         let (target, is_udp) = (self.target(local(socket).is_ipv6()), self.kind == Type::DGRAM);
-        // Linux lets a UDP socket with an IPv6 address turn to IPv4, with a stale source. That is not simulated.
+        // Linux lets a UDP socket with an IPv6 address turn to IPv4, with a stale source. That is not
+        // simulated.
         let family = |address: SocketAddr| address.ip().to_canonical().is_ipv4();
         let fits = |to: &SockAddr| {
             local(socket).ip().is_unspecified() || to.as_socket().map(family) == Some(family(local(socket)))

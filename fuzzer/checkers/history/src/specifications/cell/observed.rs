@@ -1,7 +1,8 @@
 //! The search for a cell, with states of a fixed size.
 //!
-//! Only the values that some operation reads or compares with can be told apart. So a state is one of those values, a
-//! prefix of one of those texts, or [`UNSEEN`]. Appending copies nothing, and all wrong orders of appends end in one state.
+//! Only the values that some operation reads or compares with can be told apart. So a state is one of those
+//! values, a prefix of one of those texts, or [`UNSEEN`]. Appending copies nothing, and all wrong orders of
+//! appends end in one state.
 
 use super::CellCall;
 use crate::limits::Budget;
@@ -9,8 +10,8 @@ use crate::search::{self, Found, Machine};
 use crate::{Item, Value};
 use rustc_hash::FxHashMap;
 
-/// The observed values `first..end` are the texts that begin with the cell's text of `length` bytes. For any other kind of
-/// value, they are that value alone.
+/// The observed values `first..end` are the texts that begin with the cell's text of `length` bytes. For any
+/// other kind of value, they are that value alone.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct State {
     first: u32,

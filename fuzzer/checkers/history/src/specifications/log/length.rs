@@ -1,7 +1,7 @@
 //! The search for a log, with its length as the only state.
 //!
-//! An entry never leaves its position, so an append is wrong at once if an answer names another entry there. After that
-//! test, reads depend only on the length.
+//! An entry never leaves its position, so an append is wrong at once if an answer names another entry there.
+//! After that test, reads depend only on the length.
 
 use super::LogCall;
 use super::plan::Facts;

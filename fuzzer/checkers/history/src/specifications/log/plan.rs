@@ -52,8 +52,8 @@ impl<'a> Facts<'a> {
         Plan { impossible: !self.agree, before, turn: Box::new(turn), guess: None }
     }
 
-    /// An append that nobody saw and nobody answered may as well never happen, unless an answer counts entries beyond the
-    /// longest list.
+    /// An append that nobody saw and nobody answered may as well never happen, unless an answer counts
+    /// entries beyond the longest list.
     pub(super) fn is_needless(&self, item: &Item<LogCall>) -> bool {
         let LogCall::Append(entry, _) = &item.call else { return false };
         item.returned.is_none()

@@ -1,7 +1,8 @@
 //! The search for a queue, with states that share their values.
 //!
-//! All enqueued values form a tree, in which a state is the last values on the path to a node. An enqueue adds one node. A
-//! dequeue finds the next value in logarithmic time (Myers, "An applicative random-access stack", 1983).
+//! All enqueued values form a tree, in which a state is the last values on the path to a node. An enqueue
+//! adds one node. A dequeue finds the next value in logarithmic time (Myers, "An applicative random-access
+//! stack", 1983).
 
 use super::{QueueCall, plan};
 use crate::limits::Budget;

@@ -25,8 +25,8 @@ fn part(kind: Kind, word: &str) -> Value {
     Value::List(vec![function.into(), word[1..2].into(), value])
 }
 
-/// Transactions one after another, each of a process of its own. One that begins with `=` is of the process before,
-/// one with `!` fails, and one with `?` gets no answer.
+/// Transactions one after another, each of a process of its own. One that begins with `=` is of the process
+/// before, one with `!` fails, and one with `?` gets no answer.
 fn history(kind: Kind, text: &str) -> History {
     let (mut history, mut process) = (History::new(), 0);
     for txn in text.split(", ") {

@@ -201,8 +201,8 @@ fn a_verdict_does_not_depend_on_what_registers_hold_at_first() {
     assert!(failures > 30, "{failures}");
 }
 
-/// Without the transactions of some clients, a key has values that nobody wrote. Unless the key has just one candidate for
-/// its initial value, that must not look like an anomaly.
+/// Without the transactions of some clients, a key has values that nobody wrote. Unless the key has just one
+/// candidate for its initial value, that must not look like an anomaly.
 #[test]
 fn writers_outside_the_history_cause_no_failure() {
     let mut unexplained = 0;

@@ -12,7 +12,8 @@ fn checked(history: &History, workload: &Workload) -> Result<Checked, Misfit> {
     check(history, workload, Limits { stop_after_steps: u64::MAX, expired: &mut || false })
 }
 
-/// Operations one after another, such as `add 1; read #{1}`. One that begins with `!` fails, and one with `?` gets no answer.
+/// Operations one after another, such as `add 1; read #{1}`. One that begins with `!` fails, and one with `?`
+/// gets no answer.
 fn history(text: &str) -> History {
     let events = |operation: &str| {
         let (function, value) = operation.trim_start_matches(['!', '?']).split_once(' ').unwrap();

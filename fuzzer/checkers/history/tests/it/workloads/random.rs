@@ -5,8 +5,8 @@ use crate::common::Draw;
 use misrule_history::workloads::Workload;
 use misrule_history::{History, Operation, Outcome, Value, Verdict};
 
-/// Three clients add and read, and then one reads alone. A faulty object sometimes forgets an add, hides one from a read,
-/// or makes one that it refused.
+/// Three clients add and read, and then one reads alone. A faulty object sometimes forgets an add, hides one
+/// from a read, or makes one that it refused.
 fn generate(draw: &mut Draw, workload: &Workload, is_faulty: bool) -> History {
     let is_counter = *workload == Workload::Counter;
     let result = |held: &[i64]| match workload {

@@ -61,8 +61,8 @@ impl Shrinker<'_, '_> {
     }
 }
 
-/// A setting may add operations, timers and local steps anywhere in their lists. This finds each by its name, and
-/// drops the items whose name is gone.
+/// A setting may add operations, timers and local steps anywhere in their lists. This finds each by its name,
+/// and drops the items whose name is gone.
 pub(super) fn rename(items: &mut Vec<Item>, from: &Vocabulary, to: &Vocabulary) {
     let find = |from: &[&str], to: &[&str], at: u8| {
         to.iter().position(|name| Some(name) == from.get(usize::from(at)))

@@ -18,7 +18,8 @@ fn open(settings: &[(&str, &str)]) -> Box<dyn Run> {
     relay().open(&setup(&relay(), settings, &[])).unwrap()
 }
 
-/// The first failure of a drawn execution, minimized. Checks that it replays under the settings that it names.
+/// The first failure of a drawn execution, minimized. Checks that it replays under the settings that it
+/// names.
 fn minimized(
     settings: &[(&str, &str)],
     faults: FaultProfile,

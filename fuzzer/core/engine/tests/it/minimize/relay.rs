@@ -1,5 +1,5 @@
-//! A target with one setting of each sort. Nodes collect sizes, and pass each full batch to the next node. That one panics at
-//! its next tick if the batch has two large sizes.
+//! A target with one setting of each sort. Nodes collect sizes, and pass each full batch to the next node.
+//! That one panics at its next tick if the batch has two large sizes.
 
 use misrule_world::{
     Argument, BootError, Checker, Context, DrawName, Fields, Input, Operation, Report, Seen, Setting,

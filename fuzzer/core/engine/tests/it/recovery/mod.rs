@@ -213,8 +213,8 @@ fn other_checkers_fail_in_recoveries_too() {
     assert_eq!(failure.minimized, choices[1..], "clients ask in a recovery too");
 }
 
-/// Server 3 promises the ballot of server 5, which stays away. The others elect a leader with a lower ballot and decide
-/// what clients ask for; server 3 refuses that leader, and learns nothing as long as it stays.
+/// Server 3 promises the ballot of server 5, which stays away. The others elect a leader with a lower ballot
+/// and decide what clients ask for; server 3 refuses that leader, and learns nothing as long as it stays.
 #[test]
 fn omnipaxos_leaves_out_a_server_that_promised_a_leader_who_went_away() {
     let target = misrule_omnipaxos::omnipaxos();

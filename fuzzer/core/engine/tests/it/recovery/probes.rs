@@ -11,7 +11,8 @@ use misrule_world::{
 const GET: u8 = 1;
 const MOVE: u8 = 2;
 
-/// For `put`, `get` and `move`, a letter for each node: it serves at once, `s`lowly, `l`ate, `r`efuses, `e`rrs, or ignores (`-`).
+/// For `put`, `get` and `move`, a letter for each node: it serves at once, `s`lowly, `l`ate, `r`efuses,
+/// `e`rrs, or ignores (`-`).
 type Table = [&'static str; 3];
 
 struct Service(Vocabulary, Table);

@@ -1,5 +1,5 @@
-//! A toy for recoveries: three nodes elect a leader, which tells the others the last value that a client gave it. It
-//! keeps nothing on disk but what `grows` writes, and has no checker but its promises.
+//! A toy for recoveries: three nodes elect a leader, which tells the others the last value that a client gave
+//! it. It keeps nothing on disk but what `grows` writes, and has no checker but its promises.
 
 use misrule_world::{
     Argument, BootError, Checker, Context, Fields, Input, NodeId, Operation, Recovering, Recovers, Recovery,

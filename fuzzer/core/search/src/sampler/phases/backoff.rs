@@ -1,6 +1,7 @@
 //! When the clients of processes ask, and when they give up. Times are in microseconds.
 //!
-//! A request costs a step whether or not it can succeed. So clients back off while requests fail, and adapt their timeout to the observed latency.
+//! A request costs a step whether or not it can succeed. So clients back off while requests fail, and adapt
+//! their timeout to the observed latency.
 
 use misrule_world::{CLIENTS_MAX, Choice, Enabled, NodeId, Timing, bits};
 

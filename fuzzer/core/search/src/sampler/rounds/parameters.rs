@@ -59,9 +59,11 @@ pub(super) struct Parameters {
     pub(super) other_timer: Chance,
     /// An [arbitrary](crate::sampler::arbitrary()) choice comes before the next one of the round.
     pub(super) arbitrary: Chance,
-    /// A round begins a [stable](super::Stable) period, in which the actor's side of a partition gets far ahead.
+    /// A round begins a [stable](super::Stable) period, in which the actor's side of a partition gets far
+    /// ahead.
     pub(super) stable: Chance,
-    /// A waiting client neither retries nor gives up for many rounds, so its call outlasts elections and restarts.
+    /// A waiting client neither retries nor gives up for many rounds, so its call outlasts elections and
+    /// restarts.
     pub(super) slow_client: Chance,
     /// A request uses the first key, so that reads meet recent writes.
     pub(super) hot_key: Chance,
@@ -80,7 +82,8 @@ impl Parameters {
         Self {
             rounds: read(&[16, 16, 16, 40, 40, 40, 40, 100], &[250]),
             same_actor: Chance(read(&[0, 0, 16, 40], &[58])),
-            // With a clock, timers fire in order: a partition must last many rounds before anything times out.
+            // With a clock, timers fire in order: a partition must last many rounds before anything times
+            // out.
             same_links: Chance(if has_clock {
                 read(&[24, 56, 60, 62], &[63])
             } else {

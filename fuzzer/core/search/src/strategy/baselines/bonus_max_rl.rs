@@ -3,8 +3,8 @@
 //! After Borgarelli, Enea, Majumdar, Nagendra 2024, "Reward Augmentation in Reinforcement Learning for
 //! Testing Distributed Systems", section 4 (BonusMaxRL): `Q(s,a) <- (1 - alpha) Q(s,a) + alpha max(1 /
 //! visits(s'), gamma max Q(s',.))`, from an optimistic 1. The state is the last keys of a lens; actions are
-//! the deliveries, timers and local steps that are enabled. The choice generator picks faults and requests, and the
-//! table does not learn from them.
+//! the deliveries, timers and local steps that are enabled. The choice generator picks faults and requests,
+//! and the table does not learn from them.
 
 use crate::archive::Archive;
 use crate::strategy::random::Random;

@@ -2,8 +2,8 @@
 //!
 //! After Yuan, Yang, Gu 2018, "Partial Order Aware Concurrency Sampling", section 4 (POS): each pending event
 //! has a random priority, the highest runs, and those in a race with it draw anew. Here events are the first
-//! messages of links and the timers that are set, and two race when they are of the same node; the choice generator
-//! picks between the kinds.
+//! messages of links and the timers that are set, and two race when they are of the same node; the choice
+//! generator picks between the kinds.
 
 use crate::archive::Archive;
 use crate::strategy::priority::Priorities;

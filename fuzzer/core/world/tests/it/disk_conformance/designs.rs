@@ -1,5 +1,5 @@
-//! Small storage designs, right and wrong ones, as systems of one node: each stores the values it is asked to and
-//! acknowledges them.
+//! Small storage designs, right and wrong ones, as systems of one node: each stores the values it is asked to
+//! and acknowledges them.
 
 use misrule_world::{
     Argument, BootError, Context, DiskError, DiskFile, DiskHandle, Fields, Input, Operation, System,

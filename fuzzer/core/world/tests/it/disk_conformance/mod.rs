@@ -1,12 +1,14 @@
-//! Is the simulated disk a disk? Small designs, right and wrong ones, crash at random under every preset. Right ones
-//! are clean under every honest preset; each wrong one fails under exactly the presets that permit its violation.
+//! Is the simulated disk a disk? Small designs, right and wrong ones, crash at random under every preset.
+//! Right ones are clean under every honest preset; each wrong one fails under exactly the presets that permit
+//! its violation.
 //!
 //! The matrix is that of a prototype, with these differences:
-//! - `data + index` is clean under `torn-prefix`: ours is a prefix over all operations, of which only the last is
-//!   torn, while the prototype's `turmoil-compat` tore each write on its own, so that the index may overtake the data.
-//!   It fails there once the order is given up (`torn-prefix,write-order=any`).
-//! - `no-powersafe-overwrite` spoils bytes outside the write, as the name says; the note's left them alone. So the
-//!   checked log is clean only where records have blocks of their own, and one more design shares blocks.
+//! - `data + index` is clean under `torn-prefix`: ours is a prefix over all operations, of which only the
+//!   last is torn, while the prototype's `turmoil-compat` tore each write on its own, so that the index may
+//!   overtake the data. It fails there once the order is given up (`torn-prefix,write-order=any`).
+//! - `no-powersafe-overwrite` spoils bytes outside the write, as the name says; the note's left them alone.
+//!   So the checked log is clean only where records have blocks of their own, and one more design shares
+//!   blocks.
 
 mod designs;
 

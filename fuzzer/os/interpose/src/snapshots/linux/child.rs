@@ -130,11 +130,13 @@ pub(super) fn fork<'a>(
     }
 }
 
-/// Points all descriptors but the socket to `/dev/null`. A copy of a pipe would keep its reader waiting, even in another test.
+/// Points all descriptors but the socket to `/dev/null`. A copy of a pipe would keep its reader waiting, even
+/// in another test.
 ///
 /// This uses only glibc's allocator. The program's own may have been locked at the fork.
 fn redirect_descriptors(socket: &UnixStream) -> Option<()> {
-    // SAFETY: the calls get valid pointers, and an entry is read before the next one. Each descriptor stays open.
+    // SAFETY: the calls get valid pointers, and an entry is read before the next one. Each descriptor stays
+    // open.
     unsafe {
         let null = libc::open(c"/dev/null".as_ptr(), libc::O_RDWR);
         let directory = NonNull::new(libc::opendir(c"/proc/self/fd".as_ptr()))?.as_ptr();
@@ -150,7 +152,8 @@ fn redirect_descriptors(socket: &UnixStream) -> Option<()> {
     Some(())
 }
 
-/// Makes the child die with its parent, and detaches it from the descriptors and signals that they would share.
+/// Makes the child die with its parent, and detaches it from the descriptors and signals that they would
+/// share.
 fn detach(socket: &UnixStream, parent: u32) -> Option<()> {
     redirect_descriptors(socket)?;
     let mut signals = MaybeUninit::uninit();

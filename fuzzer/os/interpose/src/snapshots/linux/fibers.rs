@@ -1,10 +1,11 @@
 //! The threads of nodes, in the child. An image cannot hold a real thread, so each is a *fiber*: a stack and
 //! thread-locals, to which the child's only thread switches.
 //!
-//! Nodes' threads take turns anyway, and all are suspended between two requests. An image then holds the part of each
-//! stack that is in use. Above that part lie the fiber's thread-locals and libc's record of it, as in a real thread. They
-//! begin as a copy of those of a real one that has just started. So `pthread_getattr_np` fails in a fiber, and mutexes
-//! of C code take all fibers for one owner. Destructors of `pthread_key_create` do not run.
+//! Nodes' threads take turns anyway, and all are suspended between two requests. An image then holds the part
+//! of each stack that is in use. Above that part lie the fiber's thread-locals and libc's record of it, as in
+//! a real thread. They begin as a copy of those of a real one that has just started. So `pthread_getattr_np`
+//! fails in a fiber, and mutexes of C code take all fibers for one owner. Destructors of `pthread_key_create`
+//! do not run.
 
 use super::heap::{self, REGION};
 use super::pages::map;
@@ -19,7 +20,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 pub(crate) type Start = extern "C" fn(*mut c_void) -> *mut c_void;
 
 const FIBERS_MAX: usize = 256;
-/// The stack size that the standard library asks for. With another size, a thread would overflow at a different point than in a replay.
+/// The stack size that the standard library asks for. With another size, a thread would overflow at a
+/// different point than in a replay.
 const STACK: usize = 2 << 20;
 /// Each fiber has this many addresses. Those below its stack are not mapped, so an overflow ends the child.
 const SLOT: usize = 2 * STACK;
@@ -53,10 +55,12 @@ pub(super) struct ThreadTemplate {
 }
 
 impl ThreadTemplate {
-    /// Call this before the fork, on a thread with this stack and these blocks of thread-locals. No block may be aligned to more than a page. Returns `None` if this system cannot run fibers.
+    /// Call this before the fork, on a thread with this stack and these blocks of thread-locals. No block may
+    /// be aligned to more than a page. Returns `None` if this system cannot run fibers.
     pub(super) fn find(stack: &Range<usize>, locals: &[Range<usize>]) -> Option<Self> {
         extern "C" fn copy(template: *mut c_void) -> *mut c_void {
-            // SAFETY: `find` waits for this thread. With that alignment each stack ends alike, so the range is this one's top.
+            // SAFETY: `find` waits for this thread. With that alignment each stack ends alike, so the range
+            // is this one's top.
             unsafe {
                 let template = &mut *template.cast::<ThreadTemplate>();
                 let end = libc::pthread_self() as usize + template.above;
@@ -132,11 +136,12 @@ pub(crate) unsafe fn spawn(attributes: *const pthread_attr_t, start: Start, argu
     // Libc's record points to itself, and so may thread-locals.
     let moved =
         |word: &usize| if template.range.contains(word) { top - (template.range.end - word) } else { *word };
-    // The frame that `switch` pops: the thread pointer, six registers and the return address. `enter` reads two of the registers.
+    // The frame that `switch` pops: the thread pointer, six registers and the return address. `enter` reads
+    // two of the registers.
     let frame = [id, 0, 0, 0, start as usize, argument.expose_provenance(), 0, (enter as *const ()).addr()];
     let stack = top - template.range.len() - size_of_val(&frame);
-    // SAFETY: the slot is mapped, and no fiber uses it. The second word of libc's record points to the table of
-    // thread-locals of libraries. The copied thread's is gone, so all fibers share this thread's.
+    // SAFETY: the slot is mapped, and no fiber uses it. The second word of libc's record points to the table
+    // of thread-locals of libraries. The copied thread's is gone, so all fibers share this thread's.
     unsafe {
         for (at, word) in frame.into_iter().chain(template.words.iter().map(moved)).enumerate() {
             ptr::with_exposed_provenance_mut::<usize>(stack).add(at).write(word);
@@ -172,7 +177,8 @@ pub(crate) unsafe fn pause() {
     unsafe { switch(FIBERS[RUNNING.load(Relaxed)].stack.as_ptr(), OWN_STACK.load(Relaxed)) };
 }
 
-/// Lets the fiber's slot be reused once it has ended. A joined fiber must have ended already, since nothing could run during the wait.
+/// Lets the fiber's slot be reused once it has ended. A joined fiber must have ended already, since nothing
+/// could run during the wait.
 pub(crate) fn release(fiber: usize, is_joined: bool) {
     if is_joined && FIBERS[fiber].stack.load(Relaxed) != 0 {
         ExitReason::Thread.exit();
@@ -183,7 +189,8 @@ pub(crate) fn release(fiber: usize, is_joined: bool) {
 /// The body of a fiber.
 extern "C" fn fiber_main(start: Start, argument: *mut c_void) -> ! {
     start(argument);
-    // SAFETY: a real thread calls it at its end too. `run` has left a frame, and this stack is never used again.
+    // SAFETY: a real thread calls it at its end too. `run` has left a frame, and this stack is never used
+    // again.
     unsafe {
         (TEMPLATE.get().expect("there is a fiber").drop_locals)();
         FIBERS[RUNNING.load(Relaxed)].stack.store(0, Relaxed);
@@ -204,7 +211,8 @@ unsafe extern "C" fn enter() {
     )
 }
 
-/// Pushes the callee-saved registers and the thread pointer, saves the stack pointer, and pops the same values from another stack.
+/// Pushes the callee-saved registers and the thread pointer, saves the stack pointer, and pops the same
+/// values from another stack.
 #[cfg(target_arch = "x86_64")]
 #[unsafe(naked)]
 unsafe extern "C" fn switch(saved: *mut usize, stack: usize) {

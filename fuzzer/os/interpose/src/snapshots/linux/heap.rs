@@ -1,8 +1,8 @@
-//! The child's `malloc`. It has two heaps, at fixed addresses: the server's, which images hold, and one for the
-//! images themselves.
+//! The child's `malloc`. It has two heaps, at fixed addresses: the server's, which images hold, and one for
+//! the images themselves.
 //!
-//! A heap is a list of free blocks for each size. Its state lies at its start, so a copy of its bytes is a copy
-//! of the heap. It needs no lock, since the child has one thread.
+//! A heap is a list of free blocks for each size. Its state lies at its start, so a copy of its bytes is a
+//! copy of the heap. It needs no lock, since the child has one thread.
 
 use super::pages::{PAGE, map, protect};
 use super::wire::ExitReason;
@@ -122,15 +122,16 @@ impl Heap {
         Some(())
     }
 
-    /// A block with an alignment that is a power of two. Without room, the child ends: the server must not see a
-    /// failure that only the images have caused.
+    /// A block with an alignment that is a power of two. Without room, the child ends: the server must not
+    /// see a failure that only the images have caused.
     fn allocate(self, installed: Installed, size: usize, alignment: usize) -> *mut c_void {
         if size.max(alignment) >= REGION / 4 {
             ExitReason::Memory.exit();
         }
         let (list, size) = list_of(size_of::<Header>() + alignment.saturating_sub(ALIGNMENT) + size.max(1));
         // SAFETY: `install` has mapped the state, and nothing here allocates. A free block is mapped, and so
-        // is a new one after `map_up_to`. It has room for the head, since its start is a head short of `ALIGNMENT`.
+        // is a new one after `map_up_to`. It has room for the head, since its start is a head short of
+        // `ALIGNMENT`.
         unsafe {
             let state = &mut *self.state();
             let mut start = state.free[list];

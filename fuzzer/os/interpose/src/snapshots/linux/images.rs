@@ -20,7 +20,8 @@ type Page = [Byte; PAGE];
 #[derive(Default)]
 struct Memory {
     heap: Vec<Rc<Page>>,
-    /// Copies of a prefix of [`Written::pages`]. The later pages had not been written when the image was taken.
+    /// Copies of a prefix of [`Written::pages`]. The later pages had not been written when the image was
+    /// taken.
     older: Vec<Rc<Page>>,
     locals: Vec<Vec<Byte>>,
     /// The address and the bytes of the used part of each fiber's stack.
@@ -138,8 +139,8 @@ impl Images {
     pub(super) unsafe fn restore(&mut self, call: Call) -> Option<()> {
         let memory = self.held.get(&call.from)?;
         let locals = if call.is_new_thread { &self.held.get(&Image::FIRST)?.locals } else { &memory.locals };
-        // SAFETY: each page was writable when it was copied, and none is ever unmapped. The caller vouches that
-        // nobody uses them.
+        // SAFETY: each page was writable when it was copied, and none is ever unmapped. The caller vouches
+        // that nobody uses them.
         unsafe {
             if self.current.take() != Some(call.from) {
                 for (address, page) in (Heap::Server.used(self.heaps).start..).step_by(PAGE).zip(&memory.heap)

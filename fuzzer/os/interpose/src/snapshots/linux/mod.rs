@@ -67,7 +67,8 @@ impl Process {
         start().map_err(|error: io::Error| ProcessError::System(error.to_string()))
     }
 
-    /// Sends a request to the server, and returns its answer. During a long wait, this calls `is_canceled` periodically, and stops if that returns true.
+    /// Sends a request to the server, and returns its answer. During a long wait, this calls `is_canceled`
+    /// periodically, and stops if that returns true.
     ///
     /// # Errors
     /// The child has ended, or is ended now. All later calls fail too.

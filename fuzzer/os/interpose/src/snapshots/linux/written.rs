@@ -1,7 +1,7 @@
 //! Finds the pages from before the fork that the child writes to.
 //!
-//! All of them are made read-only. The first write to one raises a signal, whose handler notes the page, copies
-//! it, and makes it writable for good. They are a few dozen, so every image holds them all.
+//! All of them are made read-only. The first write to one raises a signal, whose handler notes the page,
+//! copies it, and makes it writable for good. They are a few dozen, so every image holds them all.
 
 use super::heap::{self, REGION};
 use super::pages::{PAGE, map, protect};
@@ -64,8 +64,8 @@ pub(super) unsafe fn watch(stack: Range<usize>) -> Option<&'static Written> {
     let maps = std::fs::read("/proc/self/maps").ok()?;
     let protected = &*writable(&String::from_utf8_lossy(&maps), &[stack, heap::START..heap::END]).leak();
     map(&(heap::END..heap::END + size_of::<Written>().next_multiple_of(PAGE)))?;
-    // SAFETY: the memory was just mapped, and zeros are valid for the other fields and for an action. The handler
-    // has the type that `SA_SIGINFO` asks for, and lets every write to the protected pages go on.
+    // SAFETY: the memory was just mapped, and zeros are valid for the other fields and for an action. The
+    // handler has the type that `SA_SIGINFO` asks for, and lets every write to the protected pages go on.
     unsafe {
         (&raw mut (*ptr::with_exposed_provenance_mut::<Written>(heap::END)).protected).write(protected);
         let mut action: libc::sigaction = std::mem::zeroed();

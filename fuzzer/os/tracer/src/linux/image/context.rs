@@ -1,4 +1,5 @@
-//! The state that Linux keeps for each thread. `fork` copies only a part of it, and only for the calling thread.
+//! The state that Linux keeps for each thread. `fork` copies only a part of it, and only for the calling
+//! thread.
 
 use super::injector::Injector;
 use crate::linux::clock::SCRATCH;

@@ -71,7 +71,8 @@ fn field(text: &str, name: &str, radix: u32) -> io::Result<u64> {
     u64::from_str_radix(digits.unwrap_or_default(), radix).map_err(io::Error::other)
 }
 
-/// Whether the caller's own parent has left the descriptor open. Every start shares it then, and so do copies.
+/// Whether the caller's own parent has left the descriptor open. Every start shares it then, and so do
+/// copies.
 fn is_inherited(process: &Injector, number: u64) -> bool {
     let flags =
         fs::read_to_string(format!("/proc/self/fdinfo/{number}")).and_then(|text| field(&text, "flags:", 8));
@@ -88,7 +89,8 @@ fn readiness(process: &Injector, number: u64) -> io::Result<i16> {
     process.tid.read(SCRATCH + 6).map(i16::from_le_bytes)
 }
 
-/// Whether two descriptors with these flags share one open file. Docker refuses `kcmp`, so this changes a flag of one and looks at the other.
+/// Whether two descriptors with these flags share one open file. Docker refuses `kcmp`, so this changes a
+/// flag of one and looks at the other.
 fn share_open_file(process: &Injector, [one, other]: [u64; 2], flags: u64) -> io::Result<bool> {
     process.control(one, F_SETFL, flags ^ libc::O_NONBLOCK as u64)?;
     let seen = process.control(other, F_GETFL, 0);
@@ -117,7 +119,8 @@ fn interest(process: &Injector, line: &str) -> io::Result<Interest> {
 }
 
 impl Descriptors {
-    /// Records the descriptors of `process`, a fork of the traced program, and closes the ones that each copy recreates.
+    /// Records the descriptors of `process`, a fork of the traced program, and closes the ones that each copy
+    /// recreates.
     pub(super) fn take(process: &Injector, tracer: &Tracer) -> io::Result<Self> {
         let mut all = Self::default();
         let mut numbers = Vec::new();

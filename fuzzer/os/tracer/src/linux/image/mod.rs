@@ -1,6 +1,8 @@
 //! Copies a program at a stop, which is far quicker than starting an interpreter.
 //!
-//! An image is a fork of the program that never runs. A copy is a fork of the image, with new threads and new open files. The program knows only virtual IDs, and none of its threads sleeps in the kernel, so it sees no difference.
+//! An image is a fork of the program that never runs. A copy is a fork of the image, with new threads and new
+//! open files. The program knows only virtual IDs, and none of its threads sleeps in the kernel, so it sees
+//! no difference.
 
 mod context;
 mod descriptors;

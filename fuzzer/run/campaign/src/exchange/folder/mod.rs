@@ -1,6 +1,7 @@
 //! The run folder as an exchange: a folder for each group, and in it a file for each value.
 //!
-//! A file begins with `misrule1`, the length of the value, and its xxh3 checksum, as little-endian numbers of 8 bytes.
+//! A file begins with `misrule1`, the length of the value, and its xxh3 checksum, as little-endian numbers of
+//! 8 bytes.
 
 use super::{Exchange, ExchangeError, Put, check_names, only_names};
 use std::collections::{BTreeMap, BTreeSet};

@@ -28,7 +28,8 @@ fn what_a_killed_process_left_behind_is_removed_and_harms_no_value() {
     let mut folder = Folder::open(&scratch.0).unwrap();
     folder.put("results-1", "0", b"kept").unwrap();
     drop(folder);
-    // Killed between giving the value its name and taking the temporary one away, and while it removed a group.
+    // Killed between giving the value its name and taking the temporary one away, and while it removed a
+    // group.
     let unfinished = scratch.0.join(UNFINISHED);
     fs::hard_link(scratch.0.join("results-1/0"), unfinished.join("value")).unwrap();
     fs::create_dir(unfinished.join("results-0")).unwrap();
@@ -111,7 +112,8 @@ fn damaged_files_are_named_and_can_be_put_again() {
     assert!(named > 500, "{named}");
 }
 
-/// A file that may not grow fails as on a full disk. The limit holds for a whole process, so this test runs in another one.
+/// A file that may not grow fails as on a full disk. The limit holds for a whole process, so this test runs
+/// in another one.
 #[test]
 fn a_full_disk_loses_nothing() {
     const FOLDER: &str = "MISRULE_TEST_FULL_DISK";

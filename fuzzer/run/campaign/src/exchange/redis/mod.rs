@@ -1,7 +1,7 @@
 //! A Redis or Valkey server as an exchange.
 //!
-//! Each group is a hash `misrule:{CAMPAIGN}:GROUP`, and each claim a string `misrule:{CAMPAIGN}:claim:NAME` that expires. The
-//! braces put all keys of a campaign into one slot of a cluster.
+//! Each group is a hash `misrule:{CAMPAIGN}:GROUP`, and each claim a string `misrule:{CAMPAIGN}:claim:NAME`
+//! that expires. The braces put all keys of a campaign into one slot of a cluster.
 
 use super::{Exchange, ExchangeError, Put, check_names, is_name, only_names};
 use redis::{Client, Cmd, Connection, ErrorKind, FromRedisValue, RedisError, RedisResult, cmd};
@@ -216,8 +216,8 @@ impl Exchange for Redis {
     }
 }
 
-/// The server and the name of the campaign. No message repeats a part of the address: in a wrong one, the password can be
-/// anywhere.
+/// The server and the name of the campaign. No message repeats a part of the address: in a wrong one, the
+/// password can be anywhere.
 fn parse(address: &str) -> Result<(Client, String), ExchangeError> {
     let wrong = |what: &str| {
         ExchangeError::new(format!(

@@ -13,7 +13,8 @@ const LABEL: usize = 11;
 /// Longer names are cut, so that the counts behind them stay visible.
 const NAME_MAX: usize = 32;
 
-/// The status for a terminal of this width: at most 9 lines of at most 80 columns. Line ends are not part of them.
+/// The status for a terminal of this width: at most 9 lines of at most 80 columns. Line ends are not part of
+/// them.
 pub fn block(status: &Status, width: usize, color: bool) -> Vec<String> {
     let mut lines = vec![
         ("campaign", format!("{} for {}", cut(&clean(&status.target), NAME_MAX), time(status))),

@@ -15,7 +15,8 @@ pub(super) enum Cost {
 impl Cost {
     /// The cost of each campaign, or `None` if the rows do not have it.
     ///
-    /// A campaign that was cut off without a figure costs a whole budget at the pace of the cell's other campaigns.
+    /// A campaign that was cut off without a figure costs a whole budget at the pace of the cell's other
+    /// campaigns.
     pub(super) fn times(self, cell: &CellFigures<'_>) -> Option<Vec<Time>> {
         let budget = cell.cell.bug.budget;
         let known = cell.rows.iter().filter_map(|row| Some((self.of(row, budget)?, budget.measured(row))));

@@ -24,7 +24,8 @@ pub(crate) struct Rates<'a> {
     lines: Vec<Rate<'a>>,
 }
 
-/// A bug with the campaigns of all arms. Choosing hard bugs by one arm's time would select that arm's bad luck.
+/// A bug with the campaigns of all arms. Choosing hard bugs by one arm's time would select that arm's bad
+/// luck.
 struct Pooled<'a> {
     bug: &'a Bug,
     /// Its cells that have a row.

@@ -37,7 +37,8 @@ impl Machine {
                 let real = state.files.shared.real(OsStr::from_bytes(given.path).as_ref());
                 let Some(real) = real.and_then(|real| CString::new(real.into_os_string().into_vec()).ok())
                 else {
-                    // Only the first backtrace in a process looks for these paths, so they are not reported as missing.
+                    // Only the first backtrace in a process looks for these paths, so they are not reported
+                    // as missing.
                     let is_of_system =
                         [&b"/lib"[..], b"/proc/", b"/sys/"].iter().any(|start| given.path.starts_with(start));
                     if !is_of_system && !given.path.is_empty() {

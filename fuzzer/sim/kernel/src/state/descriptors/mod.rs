@@ -10,7 +10,8 @@ use misrule_abi::{FIRST_FD, Fd};
 use misrule_world::{NodeId, Rng};
 use std::collections::BTreeMap;
 
-/// Each node has its own range of descriptors, and each start begins elsewhere in it. So a stale descriptor in a `static` is invalid.
+/// Each node has its own range of descriptors, and each start begins elsewhere in it. So a stale descriptor
+/// in a `static` is invalid.
 const FDS_PER_NODE: Fd = 1 << 24;
 
 /// What a descriptor stands for. Copies of a descriptor share it.

@@ -110,7 +110,8 @@ impl State {
         }
     }
 
-    /// Like [`write_back`](Self::write_back), before a change of the file `changed`, so that the disk sees writes in the node's order. Only an error of that file fails the change.
+    /// Like [`write_back`](Self::write_back), before a change of the file `changed`, so that the disk sees
+    /// writes in the node's order. Only an error of that file fails the change.
     pub(super) fn write_back_before(&mut self, changed: Inode) -> Result<()> {
         for inode in self.writable_mirrors().into_iter().filter(|inode| *inode != changed) {
             let _ = self.write_stores(inode);

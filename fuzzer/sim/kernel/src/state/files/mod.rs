@@ -28,7 +28,8 @@ use tree::{Inode, Tree};
 const FILE: u32 = 0o100_644;
 const DIRECTORY: u32 = 0o040_755;
 
-/// How many changes appear to succeed once the process is dead. An error could make a destructor panic while its thread unwinds.
+/// How many changes appear to succeed once the process is dead. An error could make a destructor panic while
+/// its thread unwinds.
 const PRETENDED_MAX: u32 = 1_000;
 
 /// Whether `stat` describes a directory.
@@ -56,8 +57,9 @@ pub(crate) struct Files {
 
 impl Files {
     pub(crate) fn new(disk: DiskHandle, shared: Arc<Shared>, rules: Rules) -> Self {
-        // All nodes of all worlds share their statics, and SQLite keeps its locks in one, by device and inode.
-        // So each start of a node gets a device of its own. As on Linux, the number itself means nothing.
+        // All nodes of all worlds share their statics, and SQLite keeps its locks in one, by device and
+        // inode. So each start of a node gets a device of its own. As on Linux, the number itself means
+        // nothing.
         static DEVICES: AtomicU32 = AtomicU32::new(1);
         Self {
             disk: disk.with_any_name(),
@@ -78,7 +80,8 @@ impl Files {
 }
 
 impl State {
-    /// Declares that the node's code runs in other processes. Their files may be large and sparse, and they cannot make a mapping writable later.
+    /// Declares that the node's code runs in other processes. Their files may be large and sparse, and they
+    /// cannot make a mapping writable later.
     pub fn serve_processes(&mut self) {
         self.files.is_for_processes = true;
         self.files.disk.keep_holes();

@@ -9,7 +9,8 @@ const SYSTEM: [&str; 2] = ["/etc", "/usr"];
 /// Real files and directories. A node reads one where its own disk has nothing at that path.
 #[derive(Debug)]
 pub struct Shared {
-    /// Pairs of a path in a node, where the working directory is the root, and the real path. The longest come first.
+    /// Pairs of a path in a node, where the working directory is the root, and the real path. The longest
+    /// come first.
     paths: Vec<(PathBuf, PathBuf)>,
 }
 

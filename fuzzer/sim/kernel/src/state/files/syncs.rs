@@ -1,4 +1,5 @@
-//! Syncs. A sync that a task or thread waits for takes a step of its own, so that the node may crash or do other things first.
+//! Syncs. A sync that a task or thread waits for takes a step of its own, so that the node may crash or do
+//! other things first.
 
 use super::Files;
 use super::names::{Entry, escape};

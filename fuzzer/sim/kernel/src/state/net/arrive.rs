@@ -51,7 +51,8 @@ impl State {
         self.changed(listener);
     }
 
-    /// The socket that receives packets for an address. A socket bound to exactly that address beats a wildcard.
+    /// The socket that receives packets for an address. A socket bound to exactly that address beats a
+    /// wildcard.
     pub(super) fn receiver(
         &self,
         at: std::net::SocketAddr,
@@ -140,7 +141,8 @@ impl State {
         }
     }
 
-    /// The resets that a restarted peer would send this node, for each connection on which this node still retransmits, probes a full window, or sends keepalives.
+    /// The resets that a restarted peer would send this node, for each connection on which this node still
+    /// retransmits, probes a full window, or sends keepalives.
     pub fn resets_from(&self, peer: NodeId) -> Vec<Packet> {
         let to_peer = self.net.connections.iter().filter(|((_, to), _)| self.node_at(to.ip()) == Some(peer));
         let active = to_peer.filter(|(_, id)| self.sends_unprompted(**id));

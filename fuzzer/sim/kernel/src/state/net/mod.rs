@@ -55,7 +55,8 @@ pub(crate) struct Network {
 
 impl Network {
     pub(crate) fn new(seed: u32) -> Self {
-        // The first port is random, as after a real start, so that a restarted node does not reuse its ports at once.
+        // The first port is random, as after a real start, so that a restarted node does not reuse its ports
+        // at once.
         Self { last_port: EPHEMERAL + (mix(seed.into()) % 16_384) as u16, ..Self::default() }
     }
 

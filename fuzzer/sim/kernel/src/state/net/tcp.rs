@@ -112,7 +112,8 @@ impl State {
         fail(EINPROGRESS)
     }
 
-    /// Declares which peers are silent for now. Connections to them time out as Linux's retransmissions and keepalives would, unless the peers respond again in time.
+    /// Declares which peers are silent for now. Connections to them time out as Linux's retransmissions and
+    /// keepalives would, unless the peers respond again in time.
     pub fn set_silent_peers(&mut self, is_silent: impl Fn(NodeId) -> bool) {
         for ((_, peer), id) in &self.net.connections {
             let Socket { role: Role::Stream(stream), options, .. } = &self.net.sockets[id] else { continue };
