@@ -2,10 +2,11 @@
 //! chooses the order of tasks, timers and storage completions.
 //!
 //! ```text
-//! cargo run -p misrule-executor --example two-tasks -- fuzz --seed 1                        # nothing is found
-//! cargo run -p misrule-executor --example two-tasks -- fuzz --seed 1 --set bug=no-lock      # an update is lost
-//! cargo run -p misrule-executor --example two-tasks -- fuzz --seed 1 --set bug=lock-order   # tasks wait for each other
+//! cargo run -p misrule-executor --example two-tasks -- fuzz --seed 1
 //! ```
+//!
+//! That campaign finds nothing. With `--set bug=no-lock` an update is lost, and with `--set bug=lock-order`
+//! the tasks wait for each other.
 
 use misrule::world::DrawName;
 use misrule::{

@@ -43,7 +43,7 @@ fn main() -> ExitCode {
     let mut nodes = [1, 2, 3].map(node);
     nodes[0].campaign().expect("node 1 may stand for election");
     deliver(&mut nodes, |_| false);
-    nodes[2].read_index(b"first".to_vec()); // Node 3 forwards it, and confirms it. The response of node 2 is late.
+    nodes[2].read_index(b"first".to_vec()); // Node 3 forwards and confirms it. Node 2 responds late.
     let request = deliver(&mut nodes, |message| message.msg_type == MessageType::MsgReadIndex).remove(0);
     nodes[0].step(request.clone()).expect("a read request");
     let late = deliver(&mut nodes, |message| message.from == 2).remove(0);

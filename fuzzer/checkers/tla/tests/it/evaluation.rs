@@ -192,12 +192,14 @@ fn a_constant_takes_a_value_or_a_definition() {
 const CLOCK: (&str, &str) = (
     "Clock",
     r"EXTENDS Naturals CONSTANT Hours VARIABLE h
-    Last == Hours - 1  Init == h = 0  Tick == h' = (IF h = Last THEN 0 ELSE h + 1)  Spec == Init /\ [][Tick]_h",
+    Last == Hours - 1  Init == h = 0  Tick == h' = (IF h = Last THEN 0 ELSE h + 1)
+    Spec == Init /\ [][Tick]_h",
 );
 
 #[test]
 fn each_instance_has_its_own_substitutions() {
-    let body = r"VARIABLES a, b  A == INSTANCE Clock WITH Hours <- 2, h <- a  B(n) == INSTANCE Clock WITH Hours <- n, h <- b
+    let body = r"VARIABLES a, b  A == INSTANCE Clock WITH Hours <- 2, h <- a
+        B(n) == INSTANCE Clock WITH Hours <- n, h <- b
         I == A!Init /\ B(0)!Init  N == (A!Tick /\ UNCHANGED b) \/ (B(3)!Tick /\ UNCHANGED a)  Four == 4";
     assert_eq!(states(&[("M", body), CLOCK], "INIT I NEXT N"), 6);
     assert_eq!(states(&[("M", body), CLOCK], "INIT I NEXT N CONSTANT Last <- [Clock] Four"), 25);

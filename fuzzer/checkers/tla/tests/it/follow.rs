@@ -324,7 +324,8 @@ fn a_property_says_nothing_of_deviations_or_of_the_inside_of_an_action() {
         Next == Twice
         ByTwo == [][n' = n + 2]_n";
     let map = r#"EXTENDS Even, Misrule
-        Step(s) == CASE s = 1 -> Twice \cdot Twice [] s = 2 -> Deviation("jump", n' = 9) [] s = 3 -> Up \cdot Up
+        Step(s) == CASE s = 1 -> Twice \cdot Twice [] s = 2 -> Deviation("jump", n' = 9)
+                     [] s = 3 -> Up \cdot Up
                      [] OTHER -> Deviation("steps", Up \cdot Up)"#;
     let sources = gather(&[("Map", map), ("Even", twice)], "INIT Init NEXT Next PROPERTY ByTwo").unwrap();
     let spec = Rc::new(Spec::load(&sources).unwrap());

@@ -41,7 +41,8 @@ fn an_effect_happens_once_though_a_counterexample_is_computed_again() {
 #[test]
 fn a_constant_is_drawn_once_and_a_huge_set_is_never_built() {
     let body = r"Some == RandomSubset(7, [1..30 -> SUBSET (1..30)])
-        ASSUME Cardinality(Some) = 7 /\ Some = Some /\ RandomSubset(5, 1..3) = 1..3 /\ RandomSubset(1, {}) = {}
+        ASSUME Cardinality(Some) = 7 /\ Some = Some /\ RandomSubset(5, 1..3) = 1..3
+        ASSUME RandomSubset(1, {}) = {}
         ASSUME RandomSetOfSubsets(9, 2, 1..4) \subseteq SUBSET (1..4)
         VARIABLE n Init == n = 0 Next == \E k \in 1..50 : n' = RandomElement(1..4)";
     assert_eq!(told(&with_file(body, "INIT Init NEXT Next", "").0.unwrap()), "5 states");

@@ -124,7 +124,8 @@ fn a_failed_assertion_has_its_behavior() {
 fn a_postcondition_sees_the_counts_and_the_registers() {
     let more = r#"ASSUME TLCSet(1, 0)
         Note == IF n > TLCGet(1) THEN TLCSet(1, n) ELSE TRUE
-        Right == TLCGet(1) = 3 /\ TLCGet("stats").distinct = 4 /\ TLCGet("diameter") = 4 /\ TLCGet("queue") = 0
+        Right == TLCGet(1) = 3 /\ TLCGet("stats").distinct = 4 /\ TLCGet("diameter") = 4
+            /\ TLCGet("queue") = 0
         Wrong == TLCGet("generated") = 4
         Shallow == TLCGet("level") <= 2
         Done == n = 1 => TLCSet("exit", TRUE)"#;

@@ -11,7 +11,8 @@ Init == at = [n \in Node |-> 0] /\ seen = {} /\ note = <<>>
 Move(n) == /\ at[n] < 4
            /\ at' = [at EXCEPT ![n] = @ + 1]
            /\ seen' \in {seen, {n}}
-           /\ note' = [text |-> "n" \o ToString(at[n]), big |-> -70000 * at[n], who |-> TLCModelValue("m" \o "v"), far |-> at[n] > 1]
+           /\ note' = [text |-> "n" \o ToString(at[n]), big |-> -70000 * at[n],
+                       who |-> TLCModelValue("m" \o "v"), far |-> at[n] > 1]
 Never == at = <<>> /\ seen' = {} /\ UNCHANGED <<at, note>>
 Next == Never \/ \E n \in Node : Move(n)
 Spec == Init /\ [][Next]_<<at, seen, note>> /\ WF_at(Next)
