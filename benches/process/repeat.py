@@ -1,6 +1,6 @@
 """Replays random schedules of a threaded node in seven languages, and counts their trace hashes.
 
-    repeat.py MISRULE [--node NODE]... [--languages NAME...] > results/repeat.csv
+    repeat.py MISRULE [--node NODE]... [--languages NAME...]
 
 The nodes are in repeat/. Each answers in a thread after a random sleep, and has a ticker with random timeouts. Its messages show
 random bytes, process IDs, the time and addresses. This needs gcc, go, rustc, javac, python3, ruby and node; --node names another Node.js.

@@ -4,8 +4,8 @@
     servers.py find MISRULE RELEASES CASE... --fixed        the same on the release that has the fix
     servers.py repeat MISRULE RELEASES CASE...              trace hashes: idle, beside two busy loops, and as `nobody`
 
-results/strategies.csv has nine of the bugs, with --seeds 101 120 --time 10, for each --strategy of mixed, rounds and mallory.
-results/soak.csv has the cases that should lose nothing, and results/speed.csv has them on a faster machine.
+results/bugs.csv has the seven bugs from trackers, with --seeds 1 5 --time 10. results/minimized.csv has seed 1 with --minimize.
+results/speed.csv has cases that should lose nothing, with --seeds 1 1 --time 20.
 
 RELEASES has a directory for each release that the cases name, with its programs in bin/, and a virtual environment `venv` with nats-py.
 Rows go to standard output. Times are wall seconds of one worker on one core: the CPU time of a killed server's children is not ours to read.

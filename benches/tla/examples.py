@@ -9,9 +9,6 @@ Rows go to standard output, and a summary to standard error.
 
 results/ comes from commit 32a32c7 of Examples, and from `speed --rounds 1`. SPEED below lists the models and
 what we change in them. TLC has the JVM's default heap, a quarter of the machine's memory.
-
-results/speed-designs.csv has the first 80,000 states of each, with three builds that ran side by side. `whole` encodes and checks all of each state,
-`changes` only what a step has changed, and the prototype `unrolled` also inlines the next-state relation and unrolls its constant quantifiers.
 """
 
 import argparse

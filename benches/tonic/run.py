@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Runs one tonic service under misrule, turmoil and madsim. docs/evidence/benchmarks.md has the results.
+"""Runs one tonic service under misrule, turmoil and madsim.
 
     run.py prepare              copy the service into the packages of turmoil and madsim, and patch it
     run.py measure TOOL PROGRAM print a row of JSON for each campaign
-    run.py design NAME TOOL PROGRAM [FLAG...]    the same for designs.jsonl, under another name
-    run.py table [designs]      print the table for rows.jsonl, or for designs.jsonl
+    run.py table                print the table for rows.jsonl
 
 From this directory:
 
@@ -22,9 +21,6 @@ nothing in a crash, so its harness has a disk that we wrote.
 
 The rate of requests comes from five campaigns with faults and no bug. A request takes misrule about 25 steps.
 Before guidance begins, Linux takes about a third of its time, mainly to start and switch threads.
-
-designs.jsonl compares other ways to search with the default and with madsim, on a machine so slow that a campaign gets 20 s:
-`guided` is `--strategy frontier`, and `one key` is a build with `KEYS = 1` in fuzzer/tokio/src/clients.rs.
 
 Bugs, seeds and the time limit were committed before the first run. The other tools explain nothing, so misrule
 runs with `--no-explain`.
@@ -53,7 +49,6 @@ BUGS = ["skips-write-back", "skips-directory-sync", "retries-whole-put"]
 SEEDS = range(1, 21)
 # CPU seconds for a campaign with a bug.
 CAP = 5
-DESIGN_CAP = 20
 # Campaigns without a bug measure the rate. They have a fixed size: steps for misrule, simulations for the others.
 SOUND_SEEDS = range(1, 6)
 SOUND_SIZE = {"misrule": 30_000, "turmoil": 50, "madsim": 200}
@@ -165,11 +160,7 @@ if __name__ == "__main__":
             prepare()
         case ["measure", name, path] if name in TOOLS:
             measure(Arm(name, name, Path(path).resolve(), [], CAP))
-        case ["design", name, kind, path, *flags] if kind in TOOLS:
-            measure(Arm(name, kind, Path(path).resolve(), flags, DESIGN_CAP))
         case ["table"]:
             table("rows.jsonl", CAP)
-        case ["table", "designs"]:
-            table("designs.jsonl", DESIGN_CAP)
         case _:
             sys.exit(__doc__)

@@ -328,16 +328,16 @@ fn the_ladder_has_every_planted_bug() {
 #[test]
 #[ignore = "slow"]
 fn comparisons_are_as_they_were_registered() {
-    let planned = dry_run("benches/experiments/verdicts.toml");
+    let planned = dry_run("adapters/tests/registered.toml");
     // Results of another one could not be compared with these.
     assert_eq!(planned["registration"], "ccbe89778def88cb");
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_granularity_experiment_can_run() {
-    let granularity = dry_run("benches/experiments/granularity.toml");
-    assert_eq!(granularity["cells"].as_array().unwrap().len(), 12 * 8);
+fn the_comparison_of_strategies_can_run() {
+    let planned = dry_run("benches/experiments/strategies.toml");
+    assert_eq!(planned["cells"].as_array().unwrap().len(), 12 * 3);
 }
 
 #[test]

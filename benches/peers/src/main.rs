@@ -2,14 +2,12 @@
 //! docs/evidence/benchmarks.md.
 //!
 //! ```sh
-//! cargo run --release                                   # 21 seeds a bug and tool, and the table
-//! cargo build --release --bins && cargo run --release -- --service   # the same for a service on tokio, which misrule has
-//!                                                       # if it was built with `--features misrule-adapters/tokio`
+//! cargo run --release                                   # 7 seeds a bug and tool, and the table
 //! cargo run --release -- --quick                        # an easy bug once with each tool
 //! cargo run --release -- stateright vote-ignores-log 1  # one run: tool, bug, seed
 //! ```
 //!
-//! The table takes 45 CPU minutes, and needs `cargo build --release` at the root first. Executions end after
+//! The table takes 8 CPU minutes, and needs `cargo build --release` at the root first. Executions end after
 //! 400 steps in Stateright (one node down at most), 100 events per node in Shuttle, 10 simulated seconds in
 //! turmoil and 30,000 steps in misrule. Beyond the harness lines in the table, the other tools share 78
 //! lines, and Stateright needs another 79.
@@ -77,8 +75,7 @@ fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     match words[..] {
-        [] => measure::table(&measure::library(), 21),
-        ["--service"] => measure::table(&measure::service(), 21),
+        [] => measure::table(&measure::library(), 7),
         ["--quick"] => return measure::quick(),
         [tool, name, seed] => {
             let peer = PEERS.iter().find(|(peer, _)| *peer == tool);
@@ -96,6 +93,6 @@ fn main() -> ExitCode {
 
 fn usage() -> ExitCode {
     let tools = PEERS.map(|(name, _)| name).join("|");
-    eprintln!("usage: misrule-peers [--service | --quick | {tools} BUG SEED]");
+    eprintln!("usage: misrule-peers [--quick | {tools} BUG SEED]");
     ExitCode::from(64)
 }

@@ -7,8 +7,10 @@ use std::process::{Command, ExitCode, Stdio};
 use std::thread;
 
 /// What the other tools do not check.
-const WITHOUT: &str = "without=restart-forgets-nothing+promises-are-durable+one-vote-per-term+one-leader-per-term+\
-                       logs-match+commit-never-shrinks+commit-has-quorum+election-keeps-committed";
+const WITHOUT: &str = "without=restart-forgets-nothing+promises-are-durable+one-vote-per-term+\
+    one-leader-per-term+logs-match+commit-never-shrinks+commit-has-quorum+election-keeps-committed+\
+    applied-states-agree+applied-is-committed+snapshots-match-state+snapshot-never-shrinks+\
+    answers-match-sessions+restart-keeps-committed+voters-campaign";
 
 /// How a run ended.
 #[derive(Clone, Copy, Default)]
@@ -31,8 +33,6 @@ struct Tool {
 pub struct Contest {
     bugs: &'static [&'static str],
     tools: Vec<Tool>,
-    /// What misrule's rate counts; the other tools count it themselves.
-    steps: &'static str,
 }
 
 /// The servers of small-raft, which do no I/O, under every tool.
@@ -51,22 +51,7 @@ pub fn library() -> Contest {
         Tool { name: "misrule", lines: adapter, command: small_raft },
         Tool { name: "misrule-two-properties", lines: adapter, command: small_raft },
     ];
-    Contest { bugs: &BUGS, tools, steps: "steps_found" }
-}
-
-/// The service tokio-kv, with all the bugs that it has, under turmoil and misrule. A step is an answered
-/// request.
-pub fn service() -> Contest {
-    let adapter = lines(&[include_str!("../../../adapters/tokio-kv/src/lib.rs")]);
-    let tools = vec![
-        Tool { name: "turmoil", lines: lines(&[include_str!("bin/tokio-kv.rs")]), command: turmoil_service },
-        Tool {
-            name: "misrule",
-            lines: adapter,
-            command: |tool, bug, seed| misrule(tool, "tokio-kv", bug, seed),
-        },
-    ];
-    Contest { bugs: &["acknowledges-early", "forgets-sync", "trusts-read"], tools, steps: "answered" }
+    Contest { bugs: &BUGS, tools }
 }
 
 fn lines(files: &[&str]) -> usize {
@@ -88,14 +73,6 @@ fn program() -> PathBuf {
 fn peer(tool: &str, bug: &str, seed: u64) -> Command {
     let mut command = Command::new(std::env::current_exe().expect("this program has a path"));
     command.args([tool, bug, &seed.to_string()]);
-    command
-}
-
-/// The program beside this one.
-fn turmoil_service(_: &str, bug: &str, seed: u64) -> Command {
-    let here = std::env::current_exe().expect("this program has a path");
-    let mut command = Command::new(here.with_file_name("tokio-kv"));
-    command.args([bug, &seed.to_string()]);
     command
 }
 
@@ -121,7 +98,7 @@ fn small_raft(tool: &str, bug: &str, seed: u64) -> Command {
     command
 }
 
-fn run(contest: &Contest, tool: &Tool, bug: &str, seed: u64) -> Run {
+fn run(tool: &Tool, bug: &str, seed: u64) -> Run {
     let mut command = (tool.command)(tool.name, bug, seed);
     let output = command.stderr(Stdio::null()).output().expect("the tool starts");
     assert!(output.status.code() != Some(64), "{} does not have this target", tool.name);
@@ -132,7 +109,7 @@ fn run(contest: &Contest, tool: &Tool, bug: &str, seed: u64) -> Run {
         rest.split([',', '\n', '}']).next()?.parse::<f64>().ok()
     };
     let found = number("cpu_seconds_found").filter(|seconds| *seconds <= cap());
-    let steps = [contest.steps, "steps_found", "steps"].into_iter().find_map(number).unwrap_or(0.0);
+    let steps = ["steps_found", "steps"].into_iter().find_map(number).unwrap_or(0.0);
     // A harness that crashes must not count as one that missed the bug.
     let seconds = number("cpu_seconds_found").or_else(|| number("cpu_seconds"));
     let seconds = seconds.unwrap_or_else(|| panic!("{command:?} gave no result: {}", output.status));
@@ -142,10 +119,10 @@ fn run(contest: &Contest, tool: &Tool, bug: &str, seed: u64) -> Run {
 }
 
 /// Runs with all seeds, but no more once most have not found the bug.
-fn runs(contest: &Contest, tool: &Tool, bug: &str, seeds: usize) -> Vec<Run> {
+fn runs(tool: &Tool, bug: &str, seeds: usize) -> Vec<Run> {
     let mut runs = Vec::new();
     for seed in 1..=seeds as u64 {
-        runs.push(run(contest, tool, bug, seed));
+        runs.push(run(tool, bug, seed));
         if runs.iter().filter(|run| !run.found).count() > seeds / 2 {
             break;
         }
@@ -177,7 +154,7 @@ pub fn table(contest: &Contest, seeds: usize) {
     for tool in &contest.tools {
         // Two bugs at a time.
         let (left, right) = bugs.split_at(bugs.len() / 2);
-        let half = |bugs: &[&str]| bugs.iter().map(|bug| runs(contest, tool, bug, seeds)).collect::<Vec<_>>();
+        let half = |bugs: &[&str]| bugs.iter().map(|bug| runs(tool, bug, seeds)).collect::<Vec<_>>();
         let cells = thread::scope(|scope| {
             let left = scope.spawn(|| half(left));
             let right = half(right);
@@ -185,7 +162,7 @@ pub fn table(contest: &Contest, seeds: usize) {
         });
         // Runs that end within milliseconds would measure startup, so the rate comes from a run without a
         // bug.
-        let sound = run(contest, tool, NO_BUG, 1);
+        let sound = run(tool, NO_BUG, 1);
         assert!(!sound.found, "{} reports a failure without a bug", tool.name);
         let medians: Vec<String> = cells.iter().map(|runs| medians(runs, seeds)).collect();
         let rate = sound.steps / sound.seconds;
@@ -203,7 +180,7 @@ pub fn quick() -> ExitCode {
             println!("{name}: skipped, since {} is not built", program().display());
             continue;
         }
-        let run = run(&contest, tool, BUGS[1], 1);
+        let run = run(tool, BUGS[1], 1);
         let found = if run.found { "found" } else { "not found" };
         println!("{name}: {} {found} after {:.3} s", BUGS[1], run.seconds);
         if !run.found {

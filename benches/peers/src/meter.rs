@@ -9,9 +9,9 @@ compile_error!(
     "build inside benches/peers and without RUSTFLAGS: turmoil needs the flag in .cargo/config.toml"
 );
 
-/// Processor seconds that a run may use: 20, or what `PEERS_SECONDS` says.
+/// Processor seconds that a run may use: 5, or what `PEERS_SECONDS` says.
 pub fn cap() -> f64 {
-    std::env::var("PEERS_SECONDS").ok().and_then(|seconds| seconds.parse().ok()).unwrap_or(20.0)
+    std::env::var("PEERS_SECONDS").ok().and_then(|seconds| seconds.parse().ok()).unwrap_or(5.0)
 }
 
 static STEPS: AtomicU64 = AtomicU64::new(0);
