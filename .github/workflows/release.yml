@@ -18,7 +18,9 @@ jobs:
       contents: write
     steps:
       - uses: actions/checkout@v6
-      - run: .ci/archive dist
+      - run: DIST=dist .ci/run archive
+      - name: The tag is the version
+        run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: gh release create "$GITHUB_REF_NAME" --draft --notes "See CHANGELOG.md." dist/*
         env:
           GH_TOKEN: ${{ github.token }}

@@ -88,7 +88,7 @@ def prepare() -> None:
             shutil.copytree(EXAMPLE / part, package / part, ignore=shutil.ignore_patterns("bin", "main.rs"))
         shutil.copy(EXAMPLE / "build.rs", package)
         for patch in ["bugs", tool]:
-            subprocess.run(["patch", "-sp1", "-i", HERE / f"{patch}.patch"], cwd=package, check=True)
+            subprocess.run(["patch", "-sp1", "--fuzz=0", "-i", HERE / f"{patch}.patch"], cwd=package, check=True)
 
 
 def watch(pid: int, cap: float) -> float:

@@ -248,15 +248,19 @@ fn an_interrupted_step_may_lose_only_entries_that_a_leader_can_replace() {
 
 #[test]
 fn a_commit_inside_an_interrupted_step_is_checked_when_a_follower_shows_it() {
-    for (restarted, witness, third, fails) in [
-        (&[][..], &[1][..], &[][..], true),
-        (&[1], &[1], &[], false),
+    for (restarted, witness, third, voters, fails) in [
+        (&[][..], &[1][..], &[][..], 0b111, true),
+        (&[1], &[1], &[], 0b111, false),
+        // The leader has committed by other members than the follower knows.
+        (&[], &[1], &[], 0b010, false),
         // The other two disks are a quorum.
-        (&[], &[1], &[1], false),
+        (&[], &[1], &[1], 0b111, false),
         // A later leader has committed the entry, and one before that may have removed it from n1.
-        (&[], &[1, 3], &[], false),
+        (&[], &[1, 3], &[], 0b111, false),
     ] {
-        let mut checked = Checked::all(&[leader(&[1, 1], 0, 1), follower(witness, 0), follower(third, 0)]);
+        let mut first = leader(&[1, 1], 0, 1);
+        first.0.members.voters = voters;
+        let mut checked = Checked::all(&[first, follower(witness, 0), follower(third, 0)]);
         let mut states = States::default();
         states.reset(3);
         states.interrupt(0, &checked.cluster.nodes[0], &checked.safety);

@@ -9,7 +9,7 @@ use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
 use misrule_launch::{describe_exit, excerpt};
 use misrule_tracer::{Clock, Identity};
-use misrule_world::{Context, Effect, NodeId, Timing, Violation, log, machine, mix};
+use misrule_world::{Context, NodeId, Timing, Violation, log, machine, mix};
 use std::fmt;
 use std::process::ExitStatus;
 use std::sync::Arc;
@@ -175,10 +175,8 @@ impl NodeStep<'_> {
     fn note_disk(&mut self) {
         self.execution.record(self.node.me).has_disk_failed = self.has_disk_failed();
         self.execution.is_full |= self.cx.disk().is_full();
-        if self.execution.is_full
-            && self.execution.stage != Stage::Ready
-            && let Effect::Skipped(why) = Effect::DISK_FULL
-        {
+        if self.execution.is_full && self.execution.stage != Stage::Ready {
+            let why = "a node's files have grown beyond the 128 MiB that misrule simulates";
             self.execution.abort(format!("before the cluster was ready, {why}"));
         }
     }

@@ -175,7 +175,7 @@ fn violated(property: &str, text: String) -> Violation {
 pub const WELL_FORMED: (&str, &str) =
     ("replies-are-well-formed", "Each reply has the type and the fields that the workload defines.");
 
-/// The field of a reply, read by `as_it`.
+/// The field of a reply, read by `convert`.
 fn field<'a, T>(
     invocation: Invocation,
     reply: &'a Value,

@@ -23,7 +23,7 @@ mod temporal;
 mod value;
 
 pub use error::{Error, ErrorKind, Fallible, Place, Problem, Span};
-pub use explore::{Broken, Counterexample, Explored, Limits, Obstacle, Unchecked, Watch};
+pub use explore::{Broken, Counterexample, Explored, Limits, TraceMismatch, Unchecked, Watch};
 pub use follow::{Follower, Following, Refusal, Stop};
 pub use labels::Label;
 pub use resolve::Written;

@@ -1,7 +1,7 @@
 //! Seeds the random generators that use more than the system's entropy: addresses, a process-wide counter or
 //! a thread ID. Their crates have an API for seeding them.
 
-use crate::here::{HERE, with_scratch_entropy};
+use crate::context::{CONTEXT, with_scratch_entropy};
 use ahash::random_state::{RandomSource, RandomState, set_random_source};
 use std::cell::Cell;
 use std::sync::Once;
@@ -19,7 +19,7 @@ struct SerialSeeds;
 impl RandomSource for SerialSeeds {
     fn gen_hasher_seed(&self) -> usize {
         static OTHERS: AtomicUsize = AtomicUsize::new(0);
-        if HERE.with(|here| here.in_execution.get() || here.is_inside()) {
+        if CONTEXT.with(|here| here.in_execution.get() || here.is_inside()) {
             return MAPS.replace(MAPS.get() + 1);
         }
         // Other code in the process, such as a neighboring test, keeps getting an order that varies between

@@ -33,8 +33,8 @@
     allow(dead_code, reason = "only the functions that replace libc's use it")
 )]
 
+mod context;
 mod generators;
-mod here;
 pub mod kernel;
 #[cfg_attr(
     not(all(
@@ -52,7 +52,7 @@ pub mod runtime;
 pub mod snapshots;
 mod thread;
 
-pub use here::{
+pub use context::{
     CHECKER, DATE, in_execution, inside, outside, set_time, with_any_entropy, without_advancing_time,
 };
 pub use record::{Kind, RecordedCall, normalized, record, recorded};

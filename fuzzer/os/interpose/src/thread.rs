@@ -1,6 +1,6 @@
 //! Runs each execution with empty thread-locals, on a new thread if this one has been used.
 
-use crate::here::{HERE, in_execution, outside};
+use crate::context::{CONTEXT, in_execution, outside};
 use crate::{generators, record};
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -56,20 +56,20 @@ impl KeepAlive {
 
 /// Begins an execution: entropy depends on the seed of its schedule, and its clocks show the start.
 pub fn seed(seed: u64) {
-    HERE.with(|here| here.begin(seed));
+    CONTEXT.with(|here| here.begin(seed));
     generators::seed(seed);
 }
 
 /// Whether this thread has handed out deterministic entropy or time, which thread-locals may have cached.
 pub fn has_answered() -> bool {
-    HERE.with(|here| here.answered.get()) || generators::are_used()
+    CONTEXT.with(|here| here.answered.get()) || generators::are_used()
 }
 
 /// Ends the execution, after a panic too.
 struct ExecutionGuard;
 impl Drop for ExecutionGuard {
     fn drop(&mut self) {
-        HERE.with(|here| here.in_execution.set(false));
+        CONTEXT.with(|here| here.in_execution.set(false));
     }
 }
 
@@ -126,11 +126,11 @@ pub unsafe fn lend<R>(run: impl FnOnce() -> R) -> R {
         return run();
     }
     // A new thread costs as much as a short execution, so this one serves until its thread-locals are used.
-    let is_used = HERE.with(|here| here.is_used.get());
+    let is_used = CONTEXT.with(|here| here.is_used.get());
     if !(is_used && crate::IS_ACTIVE) {
         return here(run);
     }
-    let inherited = HERE.with(|here| here.seed.get());
+    let inherited = CONTEXT.with(|here| here.seed.get());
     let mut recording = record::swap(None);
     let mut run = Some(run);
     let mut result = None;
@@ -159,7 +159,7 @@ pub fn on_scratch_thread<R: Send + 'static>(run: fn() -> R) -> Option<R> {
 
 /// Runs an execution on this thread.
 pub(crate) fn here<R>(run: impl FnOnce() -> R) -> R {
-    HERE.with(|here| here.in_execution.set(true));
+    CONTEXT.with(|here| here.in_execution.set(true));
     let _guard = ExecutionGuard;
     run()
 }

@@ -5,7 +5,7 @@ use misrule_engine::explain::{self, Change as Differs};
 use misrule_engine::{Class, Replay, Source, Trace, classify};
 use misrule_host::deadline::{Deadline, EXPLAIN_FOR};
 use misrule_host::files::quoted;
-use misrule_report::{self as report, Fate, Field, Message, Step, words};
+use misrule_report::{self as report, Field, Message, MessageOutcome, Step, words};
 use misrule_world::text::choice_line;
 use misrule_world::{Change, Choice, MessageId, Numbering, Run, Setup, Target, Violation, Vocabulary};
 
@@ -83,11 +83,11 @@ fn message(id: MessageId) -> Message {
     Message { from: id.from, to: id.to, number: u64::from(id.kind) << 32 | u64::from(id.count()) }
 }
 
-fn taken(choice: Choice) -> Option<(Message, Fate)> {
+fn taken(choice: Choice) -> Option<(Message, MessageOutcome)> {
     let fate = match choice {
-        Choice::Drop(_) => Fate::Dropped,
-        Choice::Duplicate(_) => Fate::Copied,
-        _ => Fate::Delivered,
+        Choice::Drop(_) => MessageOutcome::Dropped,
+        Choice::Duplicate(_) => MessageOutcome::Copied,
+        _ => MessageOutcome::Delivered,
     };
     choice.message().map(|id| (message(id), fate))
 }

@@ -1,7 +1,8 @@
 //! Writes pages of failures that are hard to show, for tests in a browser: `pages FOLDER`.
 
 use misrule_report::{
-    Choice, Explanation, Failure, Fate, Field, Late, Link, Message, Passing, Sent, Step, html_page, words,
+    Choice, Explanation, Failure, Field, Late, Link, Message, MessageOutcome, Passing, Sent, Step, html_page,
+    words,
 };
 use std::path::Path;
 
@@ -63,7 +64,7 @@ fn sends(mut step: Step, to: u8, number: u64, body: &str) -> Step {
 }
 
 /// The step takes a message that a node sent.
-fn takes(mut step: Step, from: u8, number: u64, fate: Fate, body: &str) -> Step {
+fn takes(mut step: Step, from: u8, number: u64, fate: MessageOutcome, body: &str) -> Step {
     let to = step.node.unwrap_or_default();
     step.effects.push(format!("got {from}->{} {body}", to + 1));
     step.taken = Some((Message { from: from - 1, to, number }, fate));
@@ -90,17 +91,17 @@ fn late() -> Failure {
                 step(3, 2, Some(deliver(1, 2, "Append", 2)), &[("n2.log", "", "7")]),
                 1,
                 2,
-                Fate::Delivered,
+                MessageOutcome::Delivered,
                 new,
             ),
             1,
             3,
             "Appended",
         ),
-        takes(answer, 2, 3, Fate::Delivered, "Appended"),
+        takes(answer, 2, 3, MessageOutcome::Delivered, "Appended"),
         step(5, 3, Some(Choice::Crash { node: 2, keep: None }), &[]),
         sends(step(6, 1, Some(timer(1, "heartbeat")), &[]), 3, 4, new),
-        takes(last, 1, 1, Fate::Delivered, old),
+        takes(last, 1, 1, MessageOutcome::Delivered, old),
     ];
     let passing = vec![step(2, 2, Some(deliver(1, 2, "Append", 1)), &[])];
     Failure {

@@ -46,4 +46,4 @@ pub use explained::failure;
 pub use html::{escape, html_page, live_data, live_page, page_start, prose};
 pub use share::wilson;
 pub use terminal::Style;
-pub use values::{Explanation, Failure, Fate, Field, Late, Message, Passing, Step};
+pub use values::{Explanation, Failure, Field, Late, Message, MessageOutcome, Passing, Step};

@@ -141,7 +141,7 @@ pub struct Step {
     /// The messages that it put onto links, in order.
     pub sent: Vec<Message>,
     /// The message that the choice was about, and what became of it.
-    pub taken: Option<(Message, Fate)>,
+    pub taken: Option<(Message, MessageOutcome)>,
     /// Whether the step belongs to a recovery. Such steps are computed, and have no line in the schedule.
     pub recovery: bool,
     /// Whether the node crashed before the step ended.
@@ -252,7 +252,7 @@ pub struct Message {
 
 /// What happened to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub enum Fate {
+pub enum MessageOutcome {
     /// It was handed to its receiver.
     Delivered,
     /// It was lost by a choice.

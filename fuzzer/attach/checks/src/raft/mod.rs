@@ -7,13 +7,13 @@
 //! The model's disks are always synced here, since the kit's properties check durability. For membership
 //! changes, write a [`Mapping`](misrule_world::Mapping).
 
-mod floors;
+mod read_bounds;
 mod steps;
 #[cfg(test)]
 mod tests;
 
-pub use floors::ReadFloors;
 pub use misrule_models::raft::{LogEntry, Message};
+pub use read_bounds::ReadFloors;
 
 use crate::{Replicated, Replication};
 use misrule_models::raft::{self as model, Rules};

@@ -1,6 +1,6 @@
 //! Reads a step as actions of the model, from the node's replica before and after it.
 
-use super::floors::ReadFloors;
+use super::read_bounds::ReadFloors;
 use super::{LogEntry, Message, Raft};
 use misrule_models::raft::{self as model, Action, Envelope, Projection, Role, State};
 use misrule_models::{Event, NodeId, Replica};

@@ -4,6 +4,7 @@
 //! checker learns of that commit only from a follower, after the leader may have restarted.
 
 use crate::cluster::{Cluster, Node};
+use misrule_models::presets::Members;
 use misrule_models::{NodeId, Replicas};
 
 /// An uncommitted entry on the disk of a node that then crashed inside a step.
@@ -14,6 +15,8 @@ struct DurableEntry {
     hash: u64,
     /// The term on that disk. No leader of an earlier term can have replaced the entry.
     term: u64,
+    /// The members that the node knew before the crash.
+    members: Members,
 }
 
 /// All such entries whose index is not yet committed.
@@ -31,7 +34,8 @@ impl LostEntries {
     /// Remembers the durable entries after the index `committed` of a node that has crashed inside a step.
     pub(super) fn interrupt(&mut self, node: NodeId, known: &Node, committed: u64) {
         let disk = &known.replica.durable;
-        let held = |index| DurableEntry { node, index, hash: known.at(index), term: disk.term };
+        let members = known.replica.members;
+        let held = |index| DurableEntry { node, index, hash: known.at(index), term: disk.term, members };
         self.held.extend((committed + 1..=disk.length).map(held));
     }
 
@@ -55,7 +59,11 @@ impl LostEntries {
         let hash = cluster.nodes[usize::from(witness)].at(committed);
         let stored = cluster.all().filter(|node| cluster.stores(*node, committed, hash));
         let stored = stored.fold(0, |set, node| set | 1 << node);
-        let lacks_quorum = replica.commit == committed && !cluster.commits(replica.members, stored);
+        // Only the leader knew by which members it committed, so all candidates for that must agree.
+        let members = cluster.all().map(|node| cluster.replica(node).members);
+        let mut members = members.chain(self.held.iter().map(|held| held.members));
+        let lacks_quorum =
+            replica.commit == committed && members.all(|members| !cluster.commits(members, stored));
         let losing_node = self.held.iter().find(|held| {
             let was_final = held.index == committed && held.hash == hash && held.term >= replica.term;
             lacks_quorum && hash != 0 && was_final && stored & 1 << held.node == 0

@@ -8,7 +8,6 @@ mod dead;
 mod digests;
 mod encodings;
 mod expand;
-mod obstacle;
 mod parallel;
 mod pool;
 mod results;
@@ -16,8 +15,9 @@ mod search;
 mod simulate;
 mod storage;
 mod symmetry;
+mod trace_mismatch;
 
-pub use results::{Broken, Counterexample, Explored, Limits, Obstacle, Unchecked, Watch};
+pub use results::{Broken, Counterexample, Explored, Limits, TraceMismatch, Unchecked, Watch};
 
 use crate::error::{Error, Fallible};
 use crate::eval::Cover;

@@ -77,14 +77,14 @@ pub struct Counterexample {
     /// For each state, the record that `ALIAS` makes of it, if there is one.
     pub aliases: Vec<Option<Value>>,
     /// Why the last state has no successor, if the specification has read a trace of JSON lines and is stuck.
-    pub obstacle: Option<Obstacle>,
+    pub obstacle: Option<TraceMismatch>,
     /// The false formula, if the last step violates a property.
     pub reason: Option<Refusal>,
 }
 
 /// Where a recorded trace stops being a behavior of its specification.
 #[derive(Clone, Debug)]
-pub struct Obstacle {
+pub struct TraceMismatch {
     /// The file and the line that the next step looks at most, if it looks at any.
     pub line: Option<(String, u32)>,
     /// The action that got furthest.

@@ -7,7 +7,7 @@ use super::{Observers, Settings, State};
 use crate::archive::Archive;
 use crate::campaign::Campaign;
 use crate::counts::Counts;
-use crate::driver::{Driver, Leg, Route, ancestors};
+use crate::driver::{Driver, PathSection, Route, ancestors};
 use crate::observed::Recorder;
 use crate::path::Path;
 use crate::recovery::Recoveries;
@@ -116,9 +116,10 @@ impl<'a> WorldExecutor<'a> {
         let strategy_picks = input.picker == Picker::Strategy;
         let (mut recorder, execution) =
             Recorder::new(observed, depth, strategy_picks.then_some((&*strategy, archive)));
-        let mut legs = vec![Leg { recipe: &input.recipe, until, has_begun: false }];
-        legs.extend(ancestors(&input.recipe, archive));
-        let mut route = Route { driver: Driver::new(settings.faults), legs, seeds: &campaign.options.seeds };
+        let mut sections = vec![PathSection { recipe: &input.recipe, until, has_begun: false }];
+        sections.extend(ancestors(&input.recipe, archive));
+        let mut route =
+            Route { driver: Driver::new(settings.faults), sections, seeds: &campaign.options.seeds };
         apart(worlds.current_mut(), |run| {
             let rng = Rng::new(input.recipe.id);
             let mut drawn = StrategyChooser { route: &mut route, strategy, rng, left: input.steps };

@@ -6,7 +6,7 @@
 
 use super::Driver;
 use crate::recipe::Trigger;
-use crate::sampler::{Steer, draw_crash_point, draw_failing_operation, offered};
+use crate::sampler::{CompoundAction, draw_crash_point, draw_failing_operation, offered};
 use crate::step::{Event, shape};
 use misrule_engine::{draw_argument, draw_outcome, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Run, bits};
@@ -14,8 +14,8 @@ use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Run, bits};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Action {
     /// The node loses power, unless it is down, and restarts. Then the sampler is steered as given.
-    Reboot(Steer),
-    Steer(Steer),
+    Reboot(CompoundAction),
+    CompoundAction(CompoundAction),
     Choose(Choice),
     /// A request for this operation.
     Request(u8),
@@ -41,7 +41,7 @@ impl Driver {
     /// Takes the action at this position among those that are possible.
     pub(super) fn act(&mut self, node: NodeId, kind: u32, enabled: &Enabled) {
         let actions = self.actions(node, enabled);
-        let mut then = Steer::Deliver;
+        let mut then = CompoundAction::Deliver;
         match actions[kind as usize % actions.len()] {
             Action::Reboot(steer) => {
                 self.script
@@ -49,7 +49,7 @@ impl Driver {
                 self.script.push_back(Choice::Restart { node });
                 then = steer;
             }
-            Action::Steer(steer) => then = steer,
+            Action::CompoundAction(steer) => then = steer,
             Action::Choose(choice) => self.script.push_back(choice),
             Action::Request(operation) => self.request(node, operation, enabled),
             Action::Deliver(id) => {
@@ -60,7 +60,7 @@ impl Driver {
             }
             Action::Duplicate(id) => {
                 self.script.push_back(Choice::Duplicate(id));
-                then = Steer::Delay(id);
+                then = CompoundAction::Delay(id);
             }
         }
         self.steer(node, then, enabled);
@@ -71,7 +71,7 @@ impl Driver {
         enabled.contract.allows(kind) && self.generator.faults().draws(kind)
     }
 
-    fn steer(&mut self, node: NodeId, steer: Steer, enabled: &Enabled) {
+    fn steer(&mut self, node: NodeId, steer: CompoundAction, enabled: &Enabled) {
         let sampler = self.sampler.as_mut().expect("a root has started the sampler");
         sampler.steer(node, steer, &self.generator, enabled, &mut self.rng);
     }
@@ -79,24 +79,26 @@ impl Driver {
     /// One action of each kind that is possible at the node. In one state, the kinds always have the same
     /// order.
     fn actions(&mut self, node: NodeId, enabled: &Enabled) -> Vec<Action> {
-        let mut actions = vec![Action::Steer(Steer::EndRound)];
+        let mut actions = vec![Action::CompoundAction(CompoundAction::EndRound)];
         if enabled.nodes > 1 {
-            actions.extend([Steer::Promote, Steer::Isolate].map(Action::Steer));
+            actions.extend([CompoundAction::Promote, CompoundAction::Isolate].map(Action::CompoundAction));
         }
         let may_crash = enabled.may_crash(node) && self.allows(ChoiceKind::Crash, enabled);
         if (may_crash || !enabled.is_up(node)) && self.allows(ChoiceKind::Restart, enabled) {
-            actions.extend([Steer::Deliver, Steer::Promote].map(Action::Reboot));
+            actions.extend([CompoundAction::Deliver, CompoundAction::Promote].map(Action::Reboot));
         }
         if !enabled.is_up(node) {
             return actions;
         }
         let locals = enabled.locals[usize::from(node)];
         let steers = [
-            (may_crash && enabled.totals.writes > 0, Steer::CrashInWrite),
-            (enabled.timers[usize::from(node)] != 0, Steer::Fire),
-            (locals != 0, Steer::Slow),
+            (may_crash && enabled.totals.writes > 0, CompoundAction::CrashInWrite),
+            (enabled.timers[usize::from(node)] != 0, CompoundAction::Fire),
+            (locals != 0, CompoundAction::Slow),
         ];
-        actions.extend(steers.iter().filter(|(applies, _)| *applies).map(|(_, steer)| Action::Steer(*steer)));
+        actions.extend(
+            steers.iter().filter(|(applies, _)| *applies).map(|(_, steer)| Action::CompoundAction(*steer)),
+        );
         actions.extend(bits(locals).map(|step| Action::Choose(Choice::Local { node, step })));
         actions
             .extend(self.generator.ask(ChoiceKind::Retry, node, enabled, &mut self.rng).map(Action::Choose));
@@ -107,7 +109,7 @@ impl Driver {
         actions.extend(self.one_of_each_kind(inbox).into_iter().map(Action::Deliver));
         let outbox = (0..enabled.nodes).filter_map(|to| enabled.links.waiting(node, to).last());
         for id in self.one_of_each_kind(outbox) {
-            actions.push(Action::Steer(Steer::Delay(id)));
+            actions.push(Action::CompoundAction(CompoundAction::Delay(id)));
             actions.extend(self.allows(ChoiceKind::Duplicate, enabled).then_some(Action::Duplicate(id)));
             actions
                 .extend(self.allows(ChoiceKind::Drop, enabled).then_some(Action::Choose(Choice::Drop(id))));
@@ -157,7 +159,7 @@ impl Driver {
             script.push_back(Choice::Restart { node });
         }
         // If the node becomes the actor, it spreads the state that the fault left on its disk.
-        let then = if rng.chance(1, 3) { Steer::Promote } else { Steer::Deliver };
+        let then = if rng.chance(1, 3) { CompoundAction::Promote } else { CompoundAction::Deliver };
         self.steer(node, then, enabled);
     }
 }
@@ -181,7 +183,7 @@ fn triggered(trigger: Trigger, run: &dyn Run) -> Option<NodeId> {
 mod tests {
     use super::{Driver, triggered};
     use crate::recipe::{Recipe, Trigger};
-    use crate::sampler::{DiskStats, Steer};
+    use crate::sampler::{CompoundAction, DiskStats};
     use misrule_models::predicates::Holding;
     use misrule_world::{Choice, FaultProfile, Report, Run, Target, Watch};
 
@@ -267,7 +269,7 @@ mod tests {
                         .map(|(_, sent)| now - sent),
                 );
                 if let (None, Some(id)) = (delayed, report.sent.first()) {
-                    driver.steer(id.from, Steer::Delay(*id), run.enabled());
+                    driver.steer(id.from, CompoundAction::Delay(*id), run.enabled());
                     delayed = Some((*id, now));
                 }
             });

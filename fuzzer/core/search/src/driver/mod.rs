@@ -140,43 +140,43 @@ fn valid_argument(argument: u32, kind: Argument, node: NodeId, enabled: &Enabled
 
 /// A part of a route: a recipe up to the step `until`, counted from the start.
 #[derive(Clone, Copy)]
-pub(crate) struct Leg<'a> {
+pub(crate) struct PathSection<'a> {
     pub(crate) recipe: &'a Recipe,
     pub(crate) until: u32,
     /// Whether the driver is inside the recipe already.
     pub(crate) has_begun: bool,
 }
 
-/// The legs from the start to a recipe's origin, in reverse order, as a route stacks them.
+/// The sections from the start to a recipe's origin, in reverse order, as a route stacks them.
 pub(crate) fn ancestors<'a>(
     recipe: &Recipe,
     archive: &'a Archive,
-) -> impl Iterator<Item = Leg<'a>> + use<'a> {
-    let leg = |of: &Recipe| {
+) -> impl Iterator<Item = PathSection<'a>> + use<'a> {
+    let section = |of: &Recipe| {
         let parent = of.parent()?;
-        Some(Leg { recipe: archive.recipe(parent.recipe)?, until: parent.depth, has_begun: false })
+        Some(PathSection { recipe: archive.recipe(parent.recipe)?, until: parent.depth, has_begun: false })
     };
-    std::iter::successors(leg(recipe), move |last| leg(last.recipe))
+    std::iter::successors(section(recipe), move |last| section(last.recipe))
 }
 
 /// Drives through a recipe's ancestors, and then through the recipe.
 pub(crate) struct Route<'a> {
     pub(crate) driver: Driver,
-    /// A stack: the leg that runs first is the last.
-    pub(crate) legs: Vec<Leg<'a>>,
+    /// A stack: the section that runs first is the last.
+    pub(crate) sections: Vec<PathSection<'a>>,
     pub(crate) seeds: &'a [Seed],
 }
 
 impl Route<'_> {
-    /// Moves on to the leg that the next step belongs to; `None` at the end.
+    /// Moves on to the section that the next step belongs to; `None` at the end.
     pub(crate) fn advance(&mut self, enabled: &Enabled) -> Option<&mut Driver> {
-        while self.legs.last()?.until <= enabled.last().number {
-            self.legs.pop();
+        while self.sections.last()?.until <= enabled.last().number {
+            self.sections.pop();
         }
-        let leg = self.legs.last_mut()?;
-        if !leg.has_begun {
-            leg.has_begun = true;
-            self.driver.begin(leg.recipe, enabled);
+        let section = self.sections.last_mut()?;
+        if !section.has_begun {
+            section.has_begun = true;
+            self.driver.begin(section.recipe, enabled);
         }
         Some(&mut self.driver)
     }

@@ -7,7 +7,7 @@
 
 use super::connections::Connections;
 use super::tuning::{Chance, one_of};
-use super::{Sampler, Steer, Tuning, workload};
+use super::{CompoundAction, Sampler, Tuning, workload};
 use misrule_engine::{ChoiceGenerator, draw_keep, draw_outcome, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, Keep, NO_CLIENT, NodeId, Rng, bits};
 use std::collections::VecDeque;
@@ -304,8 +304,8 @@ impl Sampler for Episodes {
     }
 
     /// Begins a new episode, whose fault hits this node.
-    fn steer(&mut self, node: NodeId, steer: Steer, _: &ChoiceGenerator, _: &Enabled, _: &mut Rng) {
-        if steer != Steer::Deliver {
+    fn steer(&mut self, node: NodeId, steer: CompoundAction, _: &ChoiceGenerator, _: &Enabled, _: &mut Rng) {
+        if steer != CompoundAction::Deliver {
             self.actions.clear();
             self.victim = Some(node);
         }

@@ -42,7 +42,7 @@ pub(crate) trait Sampler {
     fn steer(
         &mut self,
         node: NodeId,
-        steer: Steer,
+        steer: CompoundAction,
         generator: &ChoiceGenerator,
         enabled: &Enabled,
         rng: &mut Rng,
@@ -65,7 +65,7 @@ impl Clone for Box<dyn Sampler> {
 
 /// An action that a branch delegates to the sampler, because it takes more than one choice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Steer {
+pub(crate) enum CompoundAction {
     /// Delivers the messages that the branch's own choices have caused.
     Deliver,
     /// One of the node's timers fires until the node reacts.

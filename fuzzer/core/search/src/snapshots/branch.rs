@@ -3,7 +3,7 @@
 use crate::archive::Archive;
 use crate::campaign::Campaign;
 use crate::counts::Counts;
-use crate::driver::{Driver, Leg, Route, ancestors};
+use crate::driver::{Driver, PathSection, Route, ancestors};
 use crate::observed::{Observed, Recorder};
 use crate::path::Path;
 use crate::recipe::{Point, Recipe};
@@ -28,8 +28,8 @@ pub(crate) struct Branch<'a> {
 impl<'a> Branch<'a> {
     /// The route from the branch's origin to its end. `driver` must be at the origin.
     pub(super) fn route(&self, driver: Driver) -> Route<'a> {
-        let legs = vec![Leg { recipe: self.recipe, until: self.until, has_begun: false }];
-        Route { driver, legs, seeds: &self.campaign.options.seeds }
+        let sections = vec![PathSection { recipe: self.recipe, until: self.until, has_begun: false }];
+        Route { driver, sections, seeds: &self.campaign.options.seeds }
     }
 
     /// Runs the branch from the start. Returns the world's counts after the origin.
@@ -42,8 +42,8 @@ impl<'a> Branch<'a> {
         let combination = self.recipe.combination;
         worlds.enter(combination, || self.campaign.open(combination))?;
         let options = self.campaign.options;
-        let legs = ancestors(self.recipe, self.archive).collect();
-        let mut route = Route { driver: Driver::new(options.faults), legs, seeds: &options.seeds };
+        let sections = ancestors(self.recipe, self.archive).collect();
+        let mut route = Route { driver: Driver::new(options.faults), sections, seeds: &options.seeds };
         let mut report = Report::default();
         Ok(apart(worlds.current_mut(), |run| {
             observed.before = Path::default();
@@ -76,7 +76,7 @@ pub(super) fn replay_route(
     report: &mut Report,
     execution: &mut Execution,
 ) -> bool {
-    let end = route.legs.first().map(|leg| leg.until);
+    let end = route.sections.first().map(|section| section.until);
     let depth = run.enabled().last().number;
     match start {
         Start::Reset(mode) => execute(run, mode, &[], Some(route), &mut Heartbeat, report, execution),

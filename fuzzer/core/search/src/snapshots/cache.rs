@@ -5,7 +5,7 @@
 
 use super::{Branch, SnapshotCounts};
 use crate::archive::Archive;
-use crate::driver::Leg;
+use crate::driver::PathSection;
 use crate::path::Path;
 use crate::recipe::Point;
 use misrule_interpose::snapshots::ProcessError;
@@ -37,11 +37,12 @@ impl From<ProcessError> for Miss {
 pub(super) trait Backend {
     type State: Clone;
 
-    /// Runs the legs from a snapshot or from the start. Returns a snapshot of their end, and their choices.
+    /// Runs the sections from a snapshot or from the start. Returns a snapshot of their end, and their
+    /// choices.
     fn make(
         &mut self,
         from: Option<Self::State>,
-        legs: Vec<Leg<'_>>,
+        sections: Vec<PathSection<'_>>,
     ) -> Result<(Self::State, Vec<Choice>), Miss>;
 
     /// Whether the snapshots take too much memory.
@@ -84,18 +85,18 @@ impl<S: Clone> Cache<S> {
     ) -> Result<Saved<S>, Miss> {
         let Branch { origin, archive, .. } = *branch;
         loop {
-            let (mut legs, from) = self.route(origin, archive)?;
+            let (mut sections, from) = self.route(origin, archive)?;
             let path = from.as_ref().map(|saved| saved.path.clone()).unwrap_or_default();
             let mut point = origin;
             match from {
                 Some(saved) if path.len() == origin.depth => return Ok(saved),
                 _ if origin.depth - path.len() > 2 * REWIND_MARGIN => {
                     point = archive.rewound(origin, REWIND_MARGIN);
-                    (legs, _) = self.route(point, archive)?;
+                    (sections, _) = self.route(point, archive)?;
                 }
                 _ => {}
             }
-            let (state, choices) = backend.make(from.map(|saved| saved.state), legs)?;
+            let (state, choices) = backend.make(from.map(|saved| saved.state), sections)?;
             counts.steps_replayed += choices.len() as u64;
             let saved = Saved { state, path: path.then(&choices) };
             // Otherwise this loop would not end.
@@ -110,28 +111,28 @@ impl<S: Clone> Cache<S> {
         self.held.into_values().map(|(saved, _)| saved.state)
     }
 
-    /// The legs to a point from the last snapshot on its path, or from the start.
+    /// The sections to a point from the last snapshot on its path, or from the start.
     fn route<'a>(
         &mut self,
         point: Point,
         archive: &'a Archive,
-    ) -> Result<(Vec<Leg<'a>>, Option<Saved<S>>), Miss> {
-        let mut legs = Vec::new();
+    ) -> Result<(Vec<PathSection<'a>>, Option<Saved<S>>), Miss> {
+        let mut sections = Vec::new();
         let mut next = Some(point);
         while let Some(Point { recipe: id, depth }) = next {
             let recipe = archive.recipe(id).ok_or(Miss::Diverged)?;
             let nearest = self.held.range_mut((id, 0)..=(id, depth)).next_back();
-            legs.push(Leg { recipe, until: depth, has_begun: nearest.is_some() });
+            sections.push(PathSection { recipe, until: depth, has_begun: nearest.is_some() });
             if let Some((key, (saved, used))) = nearest {
                 self.clock += 1;
                 self.by_use.remove(used);
                 *used = self.clock;
                 self.by_use.insert(self.clock, *key);
-                return Ok((legs, Some(saved.clone())));
+                return Ok((sections, Some(saved.clone())));
             }
             next = recipe.parent();
         }
-        Ok((legs, None))
+        Ok((sections, None))
     }
 
     fn hold(&mut self, key: (u64, u32), saved: Saved<S>, backend: &mut impl Backend<State = S>) {

@@ -4,7 +4,7 @@
 use super::branch::{Start, replay_route, run_from_origin};
 use super::cache::{Backend, Cache, Miss, Saved};
 use super::{Branch, SnapshotCounts, TaskContext};
-use crate::driver::{Driver, Leg, Route};
+use crate::driver::{Driver, PathSection, Route};
 use crate::varying::Worlds;
 use misrule_engine::{Execution, apart};
 use misrule_world::{Choice, Report, Snapshot};
@@ -55,14 +55,18 @@ struct CloneBackend<'a> {
 impl Backend for CloneBackend<'_> {
     type State = State;
 
-    fn make(&mut self, from: Option<State>, legs: Vec<Leg<'_>>) -> Result<(State, Vec<Choice>), Miss> {
+    fn make(
+        &mut self,
+        from: Option<State>,
+        sections: Vec<PathSection<'_>>,
+    ) -> Result<(State, Vec<Choice>), Miss> {
         let Branch { recipe, mode, campaign, .. } = *self.branch;
         self.worlds
             .enter(recipe.combination, || campaign.open(recipe.combination))
             .map_err(|_| Miss::Diverged)?;
         let driver =
             from.as_ref().map_or_else(|| Driver::new(campaign.options.faults), |from| from.1.clone());
-        let mut route = Route { driver, legs, seeds: &campaign.options.seeds };
+        let mut route = Route { driver, sections, seeds: &campaign.options.seeds };
         let mut execution = Execution::default();
         let mut snapshot = None;
         let has_arrived = apart(self.worlds.current_mut(), |run| {

@@ -6,7 +6,7 @@ use super::{Branch, SnapshotCounts, TaskContext};
 use crate::campaign::Campaign;
 use crate::codec::{decode, encode};
 use crate::counts::Counts;
-use crate::driver::Leg;
+use crate::driver::PathSection;
 use misrule_engine::Combination;
 use misrule_interpose::snapshots::{Call, Image, Process, ProcessError};
 use misrule_world::{Choice, cancel};
@@ -118,11 +118,17 @@ struct ImageBackend<'a> {
 impl Backend for ImageBackend<'_> {
     type State = Image;
 
-    fn make(&mut self, from: Option<Image>, legs: Vec<Leg<'_>>) -> Result<(Image, Vec<Choice>), Miss> {
+    fn make(
+        &mut self,
+        from: Option<Image>,
+        sections: Vec<PathSection<'_>>,
+    ) -> Result<(Image, Vec<Choice>), Miss> {
         let Branch { recipe, mode, campaign, .. } = *self.branch;
-        let legs =
-            legs.into_iter().map(|leg| (Cow::Borrowed(leg.recipe), leg.until, leg.has_begun)).collect();
-        let request = Request::Replay { reset: from.is_none().then_some((mode.seed, mode.watch)), legs };
+        let sections = sections
+            .into_iter()
+            .map(|section| (Cow::Borrowed(section.recipe), section.until, section.has_begun))
+            .collect();
+        let request = Request::Replay { reset: from.is_none().then_some((mode.seed, mode.watch)), sections };
         let image =
             from.map_or_else(|| self.client.opened(recipe.combination, &campaign.setup.lenses), Ok)?;
         // An execution starts on a new thread, as in a replay, so it does not see thread-locals that were set

@@ -5,7 +5,7 @@ use super::branch::{Start, replay_route, run_from_origin};
 use crate::campaign::Campaign;
 use crate::codec::{decode, encode};
 use crate::counts::Counts;
-use crate::driver::{Driver, Leg, Route};
+use crate::driver::{Driver, PathSection, Route};
 use crate::observed::{KeyedStep, Observed};
 use crate::recipe::Recipe;
 use crate::recovery::Recoveries;
@@ -14,7 +14,7 @@ use misrule_world::{Choice, Key, Report, Run, Setup, Watch};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
-/// A serializable [`Leg`]. The sender borrows the recipe, and the receiver owns it.
+/// A serializable [`PathSection`]. The sender borrows the recipe, and the receiver owns it.
 type SentLeg<'a> = (Cow<'a, Recipe>, u32, bool);
 
 #[derive(Serialize, Deserialize)]
@@ -22,9 +22,9 @@ type SentLeg<'a> = (Cow<'a, Recipe>, u32, bool);
 pub(super) enum Request<'a> {
     /// Opens a world with these lenses. The answer is `None` if the target refuses.
     Open(Combination, Cow<'a, [String]>),
-    /// Replays legs, after resetting the world if `reset` has a seed and a watch. The answer is the executed
-    /// choices, or `None` if the replay did not reach the end.
-    Replay { reset: Option<(u64, Watch)>, legs: Vec<SentLeg<'a>> },
+    /// Replays sections, after resetting the world if `reset` has a seed and a watch. The answer is the
+    /// executed choices, or `None` if the replay did not reach the end.
+    Replay { reset: Option<(u64, Watch)>, sections: Vec<SentLeg<'a>> },
     /// Runs a branch from here. The answer is [`BranchResult`].
     Branch { recipe: Cow<'a, Recipe>, until: u32, recoveries: Recoveries },
 }
@@ -42,9 +42,9 @@ pub(super) struct BranchResult {
 pub(super) struct Server<'a> {
     campaign: &'a Campaign<'a>,
     run: Option<Box<dyn Run>>,
-    /// `None` until the first leg, and during a request.
+    /// `None` until the first section, and during a request.
     driver: Option<Driver>,
-    /// The world's counts at the end of the last leg.
+    /// The world's counts at the end of the last section.
     counts: Counts,
     report: Report,
 }
@@ -61,27 +61,27 @@ impl<'a> Server<'a> {
                 self.run = Campaign { setup, ..*self.campaign }.open(combination).ok();
                 encode(&self.run.as_ref().map(drop))
             }
-            Request::Replay { reset, legs } => encode(&self.replay_route(reset, &legs)),
+            Request::Replay { reset, sections } => encode(&self.replay_route(reset, &sections)),
             Request::Branch { recipe, until, recoveries } => encode(&self.branch(&recipe, until, recoveries)),
         }
     }
 
-    fn route<'r>(&mut self, legs: Vec<Leg<'r>>) -> Route<'r>
+    fn route<'r>(&mut self, sections: Vec<PathSection<'r>>) -> Route<'r>
     where
         'a: 'r,
     {
         let options = self.campaign.options;
         let driver = self.driver.take().unwrap_or_else(|| Driver::new(options.faults));
-        Route { driver, legs, seeds: &options.seeds }
+        Route { driver, sections, seeds: &options.seeds }
     }
 
-    fn replay_route(&mut self, reset: Option<(u64, Watch)>, legs: &[SentLeg<'_>]) -> Option<Vec<Choice>> {
-        let legs = legs.iter().map(|(recipe, until, has_begun)| Leg {
+    fn replay_route(&mut self, reset: Option<(u64, Watch)>, sections: &[SentLeg<'_>]) -> Option<Vec<Choice>> {
+        let sections = sections.iter().map(|(recipe, until, has_begun)| PathSection {
             recipe,
             until: *until,
             has_begun: *has_begun,
         });
-        let mut route = self.route(legs.collect());
+        let mut route = self.route(sections.collect());
         let run = self.run.as_deref_mut()?;
         let start = reset.map_or(Start::Here, |(seed, watch)| {
             Start::Reset(Mode { seed, watch, if_disabled: IfDisabled::Skip })
@@ -94,7 +94,7 @@ impl<'a> Server<'a> {
     }
 
     fn branch(&mut self, recipe: &Recipe, until: u32, mut recoveries: Recoveries) -> BranchResult {
-        let mut route = self.route(vec![Leg { recipe, until, has_begun: false }]);
+        let mut route = self.route(vec![PathSection { recipe, until, has_begun: false }]);
         let run = self.run.as_deref_mut().expect("a branch starts from the image of an open world");
         let mut observed = Observed::default();
         run_from_origin(run, &mut route, &mut recoveries, &mut self.report, &mut observed);

@@ -412,6 +412,12 @@ impl Target {
         self
     }
 
+    /// The released name of [`Capabilities::has_cluster_timers`].
+    #[doc(hidden)]
+    pub fn is_of_servers(&self) -> bool {
+        self.capabilities().has_cluster_timers
+    }
+
     /// How the target runs its nodes.
     #[doc(hidden)]
     pub fn capabilities(&self) -> &Capabilities {

@@ -2,7 +2,7 @@
 
 pub(crate) mod threads;
 
-use crate::here::{HERE, Here};
+use crate::context::{CONTEXT, ThreadContext};
 use misrule_abi::{Call, Error};
 use std::cell::Cell;
 use std::ptr::NonNull;
@@ -114,7 +114,7 @@ fn set(kernel: Option<NonNull<Arc<dyn Kernel>>>) {
 
 /// Whether the running code belongs to a node that has a kernel.
 pub(crate) fn is_present() -> bool {
-    KERNEL.get().is_some() && HERE.with(Here::is_inside)
+    KERNEL.get().is_some() && CONTEXT.with(ThreadContext::is_inside)
 }
 
 /// See [`Kernel::has_legacy_libc`].

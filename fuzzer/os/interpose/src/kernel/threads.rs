@@ -2,7 +2,7 @@
 //! real threads, except in the snapshot process, where they are fibers.
 
 use super::Kernel;
-use crate::here::{HERE, Here, outside};
+use crate::context::{CONTEXT, ThreadContext, outside};
 use crate::{generators, record};
 use std::cell::RefCell;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
@@ -39,7 +39,7 @@ enum Phase {
 
 /// This crate's thread-locals, while they are handed to the thread that runs next.
 struct MovedLocals {
-    here: Here,
+    here: ThreadContext,
     recording: Option<record::Recording>,
     maps: usize,
 }
@@ -47,11 +47,15 @@ struct MovedLocals {
 impl MovedLocals {
     fn take(kernel: &dyn Kernel) -> Self {
         kernel.swap_locals();
-        Self { here: HERE.with(Here::clone), recording: record::swap(None), maps: generators::swap_maps(0) }
+        Self {
+            here: CONTEXT.with(ThreadContext::clone),
+            recording: record::swap(None),
+            maps: generators::swap_maps(0),
+        }
     }
 
     fn put(self, kernel: &dyn Kernel) {
-        HERE.with(|here| here.swap(&self.here));
+        CONTEXT.with(|here| here.swap(&self.here));
         record::swap(self.recording);
         generators::swap_maps(self.maps);
         kernel.swap_locals();

@@ -3,7 +3,7 @@
 use super::parts::{gather, scatter};
 use super::sockets::{check_own, is_intercepted};
 use super::{Returned, answer, ask, bytes, is_simulated, room};
-use crate::here::Here;
+use crate::context::ThreadContext;
 use crate::kernel;
 use libc::{c_int, c_long, c_uint, c_ulong, c_void, epoll_event, iovec, off_t, size_t, ssize_t};
 use misrule_abi::{Call, Error, Event, OnDescriptor, Polled, Status};
@@ -220,7 +220,7 @@ fn events(epoll: c_int, out: &mut [epoll_event], timeout: c_int) -> Result<usize
 }
 
 /// Lets a node's clocks show that it has waited for real files until the timeout.
-fn polled(here: &Here, ready: c_int, timeout: c_int) -> c_int {
+fn polled(here: &ThreadContext, ready: c_int, timeout: c_int) -> c_int {
     if ready == 0 && here.is_inside() {
         here.wait(milliseconds(timeout).unwrap_or_default());
     }

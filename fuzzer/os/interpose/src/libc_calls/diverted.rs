@@ -8,7 +8,7 @@
 //! The test `exports` checks these lists against the machine code of libc.
 
 use super::{machine, refuse, set_error};
-use crate::here::HERE;
+use crate::context::CONTEXT;
 use crate::kernel;
 use libc::{c_char, c_int, c_void};
 use std::arch::global_asm;
@@ -284,5 +284,5 @@ extern "C" fn random_below(bound: u32) -> u32 {
 /// There must be room for this many bytes.
 unsafe extern "C" fn random_bytes(buffer: *mut c_void, length: usize) {
     // SAFETY: as the caller says.
-    HERE.with(|here| unsafe { machine::fill(here, "arc4random", buffer, length) });
+    CONTEXT.with(|here| unsafe { machine::fill(here, "arc4random", buffer, length) });
 }

@@ -1,7 +1,7 @@
 //! Entropy, clocks, and other information about the machine.
 
 use super::{answer, ask, note, room};
-use crate::here::Here;
+use crate::context::ThreadContext;
 use crate::kernel;
 use crate::record::Kind;
 use libc::{c_char, c_int, c_uint, c_void, clockid_t, pid_t, size_t, ssize_t, time_t, timespec, timeval};
@@ -163,7 +163,7 @@ replace! {
 }
 
 /// Records a call that a node makes to the real system.
-fn watch(here: &Here, kind: Kind, function: &'static str, call: &'static str) {
+fn watch(here: &ThreadContext, kind: Kind, function: &'static str, call: &'static str) {
     if here.is_inside() {
         note(kind, function, call);
     }
@@ -205,7 +205,12 @@ fn system_names(names: &mut libc::utsname) -> Result<usize, Error> {
 ///
 /// # Safety
 /// There must be room for this many bytes.
-pub(super) unsafe fn fill(here: &Here, function: &'static str, buffer: *mut c_void, length: usize) -> bool {
+pub(super) unsafe fn fill(
+    here: &ThreadContext,
+    function: &'static str,
+    buffer: *mut c_void,
+    length: usize,
+) -> bool {
     if !here.fixes_entropy() {
         return false;
     }

@@ -82,7 +82,7 @@ macro_rules! replace {
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $name($($argument: $type),*) -> $result {
             let $next = || next!($name($($argument: $type),*) -> $result);
-            crate::here::HERE.with(|$here| $body)
+            crate::context::CONTEXT.with(|$here| $body)
         }
     )*};
 }
@@ -111,7 +111,7 @@ macro_rules! simulate {
             };
             $(
                 let $path = elsewhere.as_ref().map_or($path, |path| path.as_ptr());
-                if crate::here::HERE.with(crate::here::Here::is_inside) {
+                if crate::context::CONTEXT.with(crate::context::ThreadContext::is_inside) {
                     super::note(crate::Kind::File, stringify!($name), $call);
                 }
             )?

@@ -1,7 +1,7 @@
 //! System calls by number. Those of a node go to the functions that replace libc's.
 
 use super::{machine, refuse, set_error, threads};
-use crate::here::Here;
+use crate::context::ThreadContext;
 use crate::kernel;
 use libc::c_long;
 
@@ -36,7 +36,7 @@ macro_rules! forward {
 /// # Safety
 /// The arguments must be what the call requires.
 #[allow(clippy::pedantic, clippy::unnecessary_cast, reason = "registers become arguments of any type")]
-unsafe fn by_number(here: &Here, number: c_long, all: [c_long; 6]) -> Option<c_long> {
+unsafe fn by_number(here: &ThreadContext, number: c_long, all: [c_long; 6]) -> Option<c_long> {
     // SAFETY: as the caller says; each function takes the arguments of its system call.
     unsafe {
         if number == libc::SYS_getrandom {

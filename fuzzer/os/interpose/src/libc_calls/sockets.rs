@@ -2,7 +2,7 @@
 
 use super::parts::{gather, scatter};
 use super::{ask, bytes, is_simulated, note, room};
-use crate::here::{HERE, Here};
+use crate::context::{CONTEXT, ThreadContext};
 use crate::kernel;
 use crate::record::Kind;
 use libc::{
@@ -149,7 +149,7 @@ replace! {
 }
 
 fn is_node() -> bool {
-    HERE.with(Here::is_node)
+    CONTEXT.with(ThreadContext::is_node)
 }
 
 /// Refuses a node without a kernel.

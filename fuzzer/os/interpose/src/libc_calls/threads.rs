@@ -4,7 +4,7 @@
 //! limit set in Linux would also refuse the threads that executions need themselves.
 
 use super::{answer, ask, note, refuse, set_error};
-use crate::here::{Here, outside};
+use crate::context::{ThreadContext, outside};
 use crate::kernel::threads::{Switches, Thread, Turn};
 use crate::kernel::{self, Kernel};
 use crate::record::{Kind, caller};
@@ -197,7 +197,12 @@ unsafe fn spawn(
 
 /// Lets the kernel block this thread for at most `timeout`. Returns `None` if no kernel handles the call; the
 /// timeout then elapses at once.
-pub(super) fn wait(here: &Here, function: &str, timeout: Option<Duration>, call: Call<'_>) -> Option<c_int> {
+pub(super) fn wait(
+    here: &ThreadContext,
+    function: &str,
+    timeout: Option<Duration>,
+    call: Call<'_>,
+) -> Option<c_int> {
     let before = here.elapsed();
     let result = kernel::is_present().then(|| answer::<c_int>(function, || ask(call)).ok()).flatten();
     let has_timed_out = result.is_none() || result == Some(-1) && super::error() == libc::ETIMEDOUT;
@@ -207,7 +212,7 @@ pub(super) fn wait(here: &Here, function: &str, timeout: Option<Duration>, call:
     result
 }
 
-fn pause(here: &Here, time: Duration) -> c_int {
+fn pause(here: &ThreadContext, time: Duration) -> c_int {
     match wait(here, "nanosleep", Some(time), Call::Thread(OnThread::Sleep(time))) {
         Some(-1) if super::error() != libc::ETIMEDOUT => -1,
         _ => 0,
@@ -220,7 +225,7 @@ fn pause(here: &Here, time: Duration) -> c_int {
 /// # Safety
 /// These must be arguments of a futex call.
 pub(super) unsafe fn futex(
-    here: &Here,
+    here: &ThreadContext,
     word: *mut u32,
     operation: c_int,
     value: u32,

@@ -3,7 +3,7 @@
 //! With syscall user dispatch (Linux 5.11), such a call raises `SIGSYS` while the thread's selector byte is
 //! set. Without that feature of Linux, nothing is caught.
 
-use crate::here::outside;
+use crate::context::outside;
 use libc::{c_int, c_void};
 use std::cell::Cell;
 use std::ops::Range;

@@ -6,7 +6,7 @@ mod no_stack;
 #[cfg(feature = "places")]
 mod stack;
 
-use crate::here::outside;
+use crate::context::outside;
 use frame::Frame;
 #[cfg(not(feature = "places"))]
 use no_stack::{Stack, UNKNOWN_CALLER, UNKNOWN_PLACE};

@@ -8,7 +8,7 @@
 mod futures;
 mod layout;
 
-use crate::here::{HERE, Here};
+use crate::context::{CONTEXT, ThreadContext};
 use layout::{Layout, Path};
 use std::cell::Cell;
 use std::collections::VecDeque;
@@ -48,7 +48,7 @@ pub fn is_controlled() -> bool {
 /// Seeds the generators that would look at this thread's id. Call it first on a new thread, once Rust has set
 /// the thread up.
 pub fn seed_thread() {
-    let seed = HERE.with(Here::entropy);
+    let seed = CONTEXT.with(ThreadContext::entropy);
     fastrand::seed(seed);
     futures::seed(seed);
 }

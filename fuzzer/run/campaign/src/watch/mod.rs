@@ -2,15 +2,15 @@
 //! a page. All of them show a [`Status`](misrule_files::status::Status).
 
 mod charts;
+mod forecast;
 mod metrics;
-mod outlook;
 mod pages;
 mod recent;
 mod redraw;
 mod server;
 mod text;
 
-pub use outlook::outlook;
+pub use forecast::outlook;
 pub use pages::{Pages, REPORT, write_report};
 pub use recent::LastMinute;
 pub use redraw::{Redraw, Size};

@@ -1,7 +1,7 @@
 //! The pages of a run directory: that of the campaign, and those of its failures.
 
 use super::charts::charts;
-use super::outlook::{SECONDS_MIN, outlook};
+use super::forecast::{SECONDS_MIN, outlook};
 use super::text::{count, duration, faults, moment, rate, short, time};
 use misrule_engine::Source;
 use misrule_files::folder::{Folder, Layout};
@@ -238,7 +238,7 @@ fn state(status: &Status, age: Duration) -> String {
         None if status.is_running(age) => format!("Running for {}.", time(status)),
         None if status.seconds > 0.0 => {
             format!(
-                "Not running: its last sign is {} old. It was killed, or the machine stopped.",
+                "Not running: its last update is {} old. It was killed, or the machine stopped.",
                 duration(age.as_secs_f64())
             )
         }

@@ -1,7 +1,7 @@
 //! [Mermaid](https://mermaid.js.org) sequence diagrams, which GitHub draws in issues and comments.
 
 use super::{Trace, changed};
-use crate::Fate;
+use crate::MessageOutcome;
 use crate::values::Step;
 use crate::words;
 use std::fmt::Write;
@@ -49,8 +49,8 @@ fn lines(step: &Step, nodes: u8) -> String {
     let place = over(step, nodes);
     let number = step.number;
     let mut out = match step.taken {
-        Some((message, fate @ (Fate::Delivered | Fate::Dropped))) => {
-            let arrow = if fate == Fate::Dropped { "-x" } else { "->>" };
+        Some((message, fate @ (MessageOutcome::Delivered | MessageOutcome::Dropped))) => {
+            let arrow = if fate == MessageOutcome::Dropped { "-x" } else { "->>" };
             let [from, to] = [message.from, message.to].map(|node| step.name_of(node));
             format!("    {from}{arrow}{to}: {number} {}\n", text(&words::message(step)))
         }

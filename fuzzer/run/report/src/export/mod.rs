@@ -59,7 +59,7 @@ mod tests {
     use super::Trace;
     use crate::choice::{Choice, Link, sent};
     use crate::values::{Field, Message, Step};
-    use crate::{Fate, export};
+    use crate::{MessageOutcome, export};
 
     /// What any text of a target may hold: ends of lines and blocks, HTML, quotes, escapes, and letters that
     /// run backwards.
@@ -85,7 +85,7 @@ mod tests {
                 ..step(0, None, "start", None)
             },
             Step {
-                taken: Some((message(0, 1, 1), Fate::Delivered)),
+                taken: Some((message(0, 1, 1), MessageOutcome::Delivered)),
                 sent: vec![message(1, 0, 1)],
                 changes: vec![Field::new("n2.count", "0", "1"), Field::new(format!("n2.{text}"), text, text)],
                 model: vec![Field::new("count", "0", "1")],
@@ -97,17 +97,17 @@ mod tests {
                 )
             },
             Step {
-                taken: Some((message(0, 1, 2), Fate::Dropped)),
+                taken: Some((message(0, 1, 2), MessageOutcome::Dropped)),
                 ..step(2, None, "drop 1->2 Count@0", Some(Choice::Drop(sent(0, 1, "Count", 0))))
             },
             Step {
-                taken: Some((message(1, 0, 1), Fate::Copied)),
+                taken: Some((message(1, 0, 1), MessageOutcome::Copied)),
                 sent: vec![message(1, 0, 2)],
                 ..step(3, None, "duplicate 2->1 Count@1", Some(Choice::Duplicate(sent(1, 0, "Count", 1))))
             },
             step(4, None, "cut 1->2", Some(Choice::Cut(Link { from: 0, to: 1 }))),
             Step {
-                taken: Some((message(1, 0, 2), Fate::Delivered)),
+                taken: Some((message(1, 0, 2), MessageOutcome::Delivered)),
                 ..step(5, Some(0), "deliver 2->1 Count@3", Some(Choice::Deliver(sent(1, 0, "Count", 3))))
             },
             step(6, Some(1), "crash 2", Some(Choice::Crash { node: 1, keep: None })),

@@ -3,7 +3,7 @@
 
 use super::{Trace, array};
 use crate::terminal::clean;
-use crate::values::{Fate, Field, Message, Step};
+use crate::values::{Field, Message, MessageOutcome, Step};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ pub fn perfetto(trace: &Trace<'_>) -> String {
     // A message is delivered or dropped only once, so its entry can then be removed.
     let mut senders: BTreeMap<Message, &Step> = BTreeMap::new();
     let flows = trace.steps.iter().filter_map(|taker| {
-        let taken = taker.taken.filter(|(_, fate)| *fate != Fate::Copied);
+        let taken = taker.taken.filter(|(_, fate)| *fate != MessageOutcome::Copied);
         let taken = taken.and_then(|(message, _)| Some((message, senders.remove(&message)?)));
         senders.extend(taker.sent.iter().map(|message| (*message, taker)));
         let (message, sender) = taken?;

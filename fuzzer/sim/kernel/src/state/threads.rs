@@ -3,7 +3,7 @@
 #![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "nodes have no threads there"))]
 
 use crate::state::State;
-use crate::state::files::Ticket;
+use crate::state::files::SyncId;
 use misrule_abi::Polled;
 use misrule_interpose::kernel::Thread;
 use std::collections::VecDeque;
@@ -21,7 +21,7 @@ pub(crate) enum Until {
     /// The end of the thread with this id.
     Ended(usize),
     /// A sync.
-    Synced(Ticket),
+    Synced(SyncId),
     /// One of these descriptors.
     Ready(Vec<Polled>),
     /// Only its deadline.

@@ -6,7 +6,7 @@ use crate::exit::{Error, FOUND, OK, UNKNOWN};
 use crate::session::Session;
 use misrule_models::{Bound, Kind, Verdict};
 use misrule_report::terminal::clean;
-use misrule_tla::{Broken, Counterexample, Explored, Limits, Obstacle, Spec, Stage};
+use misrule_tla::{Broken, Counterexample, Explored, Limits, Spec, Stage, TraceMismatch};
 use serde_json::{Map, Value, json};
 
 /// These two are listed among the invariants. No TLA+ definition can have such a name.
@@ -205,7 +205,7 @@ impl Checked<'_> {
         if let Some(reason) = &found.reason {
             object["message"] = reason.to_string().into();
         }
-        if let Some(Obstacle { line, refusal }) = &found.obstacle {
+        if let Some(TraceMismatch { line, refusal }) = &found.obstacle {
             object["file"] = json!(line.as_ref().map(|(file, _)| file));
             object["line"] = json!(line.as_ref().map(|(_, line)| line));
             object["message"] = refusal.to_string().into();
@@ -272,8 +272,10 @@ impl Checked<'_> {
             before = shown;
         }
         let end = match (&found.obstacle, found.cycle, &found.broken) {
-            (Some(Obstacle { line: Some((file, line)), refusal }), ..) => format!("{file}:{line}: {refusal}"),
-            (Some(Obstacle { refusal, .. }), ..) => refusal.to_string(),
+            (Some(TraceMismatch { line: Some((file, line)), refusal }), ..) => {
+                format!("{file}:{line}: {refusal}")
+            }
+            (Some(TraceMismatch { refusal, .. }), ..) => refusal.to_string(),
             (_, Some(place), _) if place + 1 == found.behavior.len() => {
                 "(and stays in this state forever)".to_owned()
             }

@@ -11,7 +11,7 @@ mod backoff;
 use super::connections::Connections;
 use super::tuning::{Chance, one_of, small};
 use super::workload::{is_read, offered, request, tuned_request};
-use super::{Sampler, Steer, Tuning};
+use super::{CompoundAction, Sampler, Tuning};
 use backoff::Backoff;
 use misrule_engine::ChoiceGenerator;
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng, Standstill, Timing};
@@ -435,8 +435,8 @@ impl Sampler for Phases {
     }
 
     /// Begins a new phase, whose faults usually hit this node.
-    fn steer(&mut self, node: NodeId, steer: Steer, _: &ChoiceGenerator, _: &Enabled, _: &mut Rng) {
-        if steer != Steer::Deliver {
+    fn steer(&mut self, node: NodeId, steer: CompoundAction, _: &ChoiceGenerator, _: &Enabled, _: &mut Rng) {
+        if steer != CompoundAction::Deliver {
             self.phase.steps = 0;
             self.likely_leader = node;
         }

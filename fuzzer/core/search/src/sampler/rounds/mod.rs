@@ -14,7 +14,7 @@ mod timeouts;
 use super::connections::Connections;
 use super::tuning::Chance;
 use super::workload::read_of_last_write;
-use super::{DiskStats, Sampler, Steer, Tuning, arbitrary, draw_crash_point, small};
+use super::{CompoundAction, DiskStats, Sampler, Tuning, arbitrary, draw_crash_point, small};
 use clients::Clients;
 use messages::Messages;
 use misrule_engine::{ChoiceGenerator, draw_power_loss};
@@ -133,7 +133,7 @@ impl Sampler for Rounds {
     fn steer(
         &mut self,
         node: NodeId,
-        steer: Steer,
+        steer: CompoundAction,
         generator: &ChoiceGenerator,
         enabled: &Enabled,
         rng: &mut Rng,

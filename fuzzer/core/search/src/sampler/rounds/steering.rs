@@ -1,7 +1,7 @@
 //! How a branch steers `rounds` in the middle of an execution.
 
 use super::{Rounds, Stage, few};
-use crate::sampler::Steer;
+use crate::sampler::CompoundAction;
 use misrule_engine::ChoiceGenerator;
 use misrule_world::{ChoiceKind, Enabled, NodeId, Rng};
 
@@ -23,7 +23,7 @@ impl Rounds {
     pub(super) fn follow(
         &mut self,
         node: NodeId,
-        steer: Steer,
+        steer: CompoundAction,
         generator: &ChoiceGenerator,
         enabled: &Enabled,
         rng: &mut Rng,
@@ -32,23 +32,23 @@ impl Rounds {
         self.follow_up = None;
         match steer {
             // Leaving this stage now would leave the partition half made.
-            Steer::Deliver | Steer::Fire if matches!(self.stage, Stage::Connect) => {}
-            Steer::Deliver => self.enter(Stage::DeliverMore, 4 + few(rng)),
-            Steer::Fire => {
+            CompoundAction::Deliver | CompoundAction::Fire if matches!(self.stage, Stage::Connect) => {}
+            CompoundAction::Deliver => self.enter(Stage::DeliverMore, 4 + few(rng)),
+            CompoundAction::Fire => {
                 self.actor = node;
                 self.enter(Stage::Draw, 0);
             }
-            Steer::Promote => self.promote(node, generator, enabled, rng),
-            Steer::Isolate => self.isolate(node, generator, enabled, rng),
-            Steer::EndRound => self.enter(Stage::Crash, 0),
+            CompoundAction::Promote => self.promote(node, generator, enabled, rng),
+            CompoundAction::Isolate => self.isolate(node, generator, enabled, rng),
+            CompoundAction::EndRound => self.enter(Stage::Crash, 0),
             // If the contract bounds delays, a waiting message stops all timers.
-            Steer::Delay(_) if enabled.contract.clock.delay.is_some() => {}
-            Steer::Delay(id) => {
+            CompoundAction::Delay(_) if enabled.contract.clock.delay.is_some() => {}
+            CompoundAction::Delay(id) => {
                 let least = 8 << rng.below(5);
                 self.messages.held = Some((id, enabled.last().number + least + rng.below(least)));
             }
-            Steer::Slow => self.messages.slow = Some(node),
-            Steer::CrashInWrite => self.crash_in_write = Some(node),
+            CompoundAction::Slow => self.messages.slow = Some(node),
+            CompoundAction::CrashInWrite => self.crash_in_write = Some(node),
         }
     }
 

@@ -20,8 +20,8 @@ pub use shared::Shared;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+pub use syncs::SyncId;
 use syncs::Syncs;
-pub use syncs::Ticket;
 use tree::{Inode, Tree};
 
 /// The types of `stat`, with the permissions that everything has.

@@ -12,10 +12,10 @@ use std::task::{Poll, Waker};
 
 /// Identifies a requested sync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Ticket(u32);
+pub struct SyncId(u32);
 
 struct PendingSync {
-    ticket: Ticket,
+    ticket: SyncId,
     inode: Inode,
     with_metadata: bool,
     waker: Option<Waker>,
@@ -24,12 +24,12 @@ struct PendingSync {
 #[derive(Default)]
 pub(super) struct Syncs {
     waiting: VecDeque<PendingSync>,
-    done: BTreeMap<Ticket, Result<()>>,
+    done: BTreeMap<SyncId, Result<()>>,
     count: u32,
 }
 
 impl Files {
-    pub(crate) fn is_synced(&self, ticket: Ticket) -> bool {
+    pub(crate) fn is_synced(&self, ticket: SyncId) -> bool {
         self.syncs.done.contains_key(&ticket)
     }
 }
@@ -43,17 +43,17 @@ impl State {
     }
 
     /// Requests a sync, which a later [`sync_next`](Self::sync_next) performs.
-    pub fn ask_for_sync(&mut self, id: FileId, with_metadata: bool) -> Result<Ticket> {
+    pub fn ask_for_sync(&mut self, id: FileId, with_metadata: bool) -> Result<SyncId> {
         let inode = self.opened(id)?.inode;
         let syncs = &mut self.files.syncs;
         syncs.count += 1;
-        let ticket = Ticket(syncs.count);
+        let ticket = SyncId(syncs.count);
         syncs.waiting.push_back(PendingSync { ticket, inode, with_metadata, waker: None });
         Ok(ticket)
     }
 
     /// Takes the result of a sync, or wakes a task when it is there.
-    pub fn poll_sync(&mut self, ticket: Ticket, waker: &Waker) -> Poll<Result<()>> {
+    pub fn poll_sync(&mut self, ticket: SyncId, waker: &Waker) -> Poll<Result<()>> {
         let syncs = &mut self.files.syncs;
         if let Some(pending) = syncs.waiting.iter_mut().find(|pending| pending.ticket == ticket) {
             self.wakes.extend(pending.waker.replace(waker.clone()).filter(|old| !old.will_wake(waker)));

@@ -17,7 +17,7 @@ const UPTIME: u64 = 86_400;
 const CLOCK_READ_NANOS: u64 = 1_000;
 
 #[derive(Clone)]
-pub(crate) struct Here {
+pub(crate) struct ThreadContext {
     /// One more than the number of the node whose code is running; 0 for misrule's own code.
     who: Cell<u8>,
     /// Whether an execution is running. misrule's own code then gets deterministic entropy too, because it
@@ -37,8 +37,8 @@ pub(crate) struct Here {
 }
 
 thread_local! {
-    pub(crate) static HERE: Here = const {
-        Here {
+    pub(crate) static CONTEXT: ThreadContext = const {
+        ThreadContext {
             who: Cell::new(0),
             in_execution: Cell::new(false),
             is_used: Cell::new(false),
@@ -77,30 +77,30 @@ fn run_as<R>(who: u8, run: impl FnOnce() -> R) -> R {
     impl Drop for Before {
         #[inline]
         fn drop(&mut self) {
-            HERE.with(|here| here.who.set(self.0));
+            CONTEXT.with(|here| here.who.set(self.0));
         }
     }
-    let _before = Before(HERE.with(|here| here.who.replace(who)));
+    let _before = Before(CONTEXT.with(|here| here.who.replace(who)));
     run()
 }
 
 /// Sets the time of the running node, as a duration since the start of the execution. All clocks that the
 /// node can read count from this time until the next call.
 pub fn set_time(since_start: Duration) {
-    HERE.with(|here| here.time.set(nanoseconds(since_start)));
+    CONTEXT.with(|here| here.time.set(nanoseconds(since_start)));
 }
 
 /// Runs code whose waits must not show on the clocks of nodes.
 pub fn without_advancing_time<R>(run: impl FnOnce() -> R) -> R {
-    let before = HERE.with(|here| here.waited.get());
+    let before = CONTEXT.with(|here| here.waited.get());
     let result = run();
-    HERE.with(|here| here.waited.set(before));
+    CONTEXT.with(|here| here.waited.set(before));
     result
 }
 
 /// Whether this thread runs an [`execution`](crate::execution()).
 pub fn in_execution() -> bool {
-    HERE.with(|here| here.in_execution.get())
+    CONTEXT.with(|here| here.in_execution.get())
 }
 
 fn nanoseconds(time: Duration) -> u64 {
@@ -109,7 +109,7 @@ fn nanoseconds(time: Duration) -> u64 {
 
 /// Runs `draw` with the entropy of seed 0, and leaves this thread as it was.
 pub(crate) fn with_scratch_entropy(draw: impl FnOnce()) {
-    HERE.with(|here| {
+    CONTEXT.with(|here| {
         let words = &here.words[usize::from(CHECKER) + 1];
         let seed = here.seed.replace(0);
         let drawn = words.replace(0);
@@ -124,7 +124,7 @@ pub(crate) fn with_scratch_entropy(draw: impl FnOnce()) {
 }
 
 /// For the functions that replace libc's.
-impl Here {
+impl ThreadContext {
     /// Whether code of a node or a checker runs.
     pub(crate) fn is_inside(&self) -> bool {
         !matches!(self.who.get(), 0 | ANY_ENTROPY)

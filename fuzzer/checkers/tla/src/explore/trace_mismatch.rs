@@ -1,7 +1,7 @@
 //! Explains at which line a trace specification is stuck, and why. The current line is assumed to be the one
 //! that the next step reads most often.
 
-use super::results::Obstacle;
+use super::results::TraceMismatch;
 use crate::error::{Fallible, Problem};
 use crate::eval::{Context, DEFAULT_FUEL, FalseFormula, Machine, Path, Probe};
 use crate::follow::Refusal;
@@ -86,7 +86,7 @@ impl Spec {
     }
 
     /// Why no step leaves a state. None if one does.
-    pub(super) fn obstacle(&self, state: &State, level: u32) -> Option<Obstacle> {
+    pub(super) fn obstacle(&self, state: &State, level: u32) -> Option<TraceMismatch> {
         let next = &self.behavior().ok()?.1;
         let probe = self.probe_of_lines()?;
         let machine = self.probing(&probe, level);
@@ -117,6 +117,6 @@ impl Spec {
         // The labeled action is often the trace's whole next-state relation. The definition that contains the
         // guard is more informative.
         let action = Some(self.refusal(miss.guard.as_deref().unwrap_or(&miss), None).definition);
-        Some(Obstacle { line, refusal: Refusal { action, ..self.refusal(&miss, None) } })
+        Some(TraceMismatch { line, refusal: Refusal { action, ..self.refusal(&miss, None) } })
     }
 }
