@@ -87,11 +87,6 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         }
         commands::announce(session, &loaded)?;
         if loaded.ends_process() && session.program.is_some() {
-            if arguments.log || arguments.full || arguments.until.or(arguments.r#break).is_some() {
-                session.warn(
-                    "this schedule ends its process, so --log, --full, --until and --break have no effect",
-                )?;
-            }
             let Some((code, object)) = replay_ending(arguments, &loaded, session)? else {
                 return Ok(INTERRUPTED);
             };
@@ -188,6 +183,10 @@ fn replay_ending(
     loaded: &Loaded<'_>,
     session: &mut Session<'_>,
 ) -> Result<Option<(u8, Value)>, Error> {
+    if arguments.log || arguments.full || arguments.until.or(arguments.r#break).is_some() {
+        session
+            .warn("this schedule ends its process, so --log, --full, --until and --break have no effect")?;
+    }
     let tested =
         replay_all(session, &[PathBuf::from(&loaded.path)], Limits::default(), false, loaded.spec.as_ref())?;
     let Some(Tested { outcome, text, error, .. }) = tested.first() else { return Ok(None) };
