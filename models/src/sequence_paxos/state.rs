@@ -239,7 +239,7 @@ pub(super) struct Marks {
 }
 
 /// The state of the whole cluster. `Eq` and `Hash` cover the nodes, the messages of a bounded network and the
-/// budgets. They ignore the outbox, the history variables and the last delivery.
+/// budgets. They ignore the outbox, the history variables of goals, and the last delivery.
 #[derive(Debug)]
 pub struct State {
     pub(super) nodes: Vec<NodeState>,

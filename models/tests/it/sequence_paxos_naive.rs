@@ -84,6 +84,8 @@ struct Cluster {
     net: Net,
     proposed: u32,
     faults: u8,
+    /// A server has replaced an entry that it had decided.
+    rewritten: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -166,8 +168,10 @@ impl Cluster {
                 if v.promised_rnd == n && v.state == State::Follower(Phase::Prepare) {
                     v.accepted_rnd = n;
                     v.state = State::Follower(Phase::Accept);
+                    let decided = v.log.get(..v.decided_idx).unwrap_or_default().to_vec();
                     v.log.truncate(sync_idx);
                     v.log.extend(sfx);
+                    self.rewritten |= !v.log.starts_with(&decided);
                     let log_idx = v.log.len();
                     self.send(me, f, Msg::Accepted { n, log_idx });
                 }
@@ -353,7 +357,7 @@ impl Model for Naive {
             buffer: vec![],
         };
         let net = if self.fifo { Net::Queues(BTreeMap::new()) } else { Net::Ever(BTreeSet::new()) };
-        vec![Cluster { servers: vec![server; self.servers], net, proposed: 0, faults: 0 }]
+        vec![Cluster { servers: vec![server; self.servers], net, proposed: 0, faults: 0, rewritten: false }]
     }
 
     fn actions(&self, c: &Cluster, out: &mut Vec<Act>) {
@@ -499,5 +503,5 @@ fn nightly_three_nodes() {
 #[ignore = "slow"]
 fn two_nodes_without_order() {
     compare(2, false, (1, 2, 0), (6_456, false));
-    compare(2, false, (1, 1, 1), (12_010, true));
+    compare(2, false, (1, 1, 1), (12_253, true));
 }

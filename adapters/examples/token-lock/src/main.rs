@@ -1,5 +1,4 @@
-//! A lock that travels around a ring as a token, checked against a model. It has a planted bug; look for
-//! `BUG`.
+//! A lock that travels around a ring as a token, checked against a model. `BUG` marks its planted bug.
 //!
 //! # What this model leaves out
 //! Hop numbers, duplicates and crashes.

@@ -1,5 +1,3 @@
 //! Takes the place of `libc_calls` on platforms where libc's functions cannot be replaced.
 
 pub(crate) const ARE_REPLACED: bool = false;
-
-pub(crate) fn trap_raw_calls(_are_trapped: bool) {}

@@ -1,6 +1,8 @@
 //! Hands the system calls of a node to a simulated kernel.
 
 pub(crate) mod threads;
+#[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
+mod trap;
 
 use crate::context::{CONTEXT, ThreadContext};
 use misrule_abi::{Call, Error};
@@ -109,7 +111,10 @@ pub fn with<R>(kernel: &Arc<dyn Kernel>, run: impl FnOnce() -> R) -> R {
 /// The kernel must stay where it is until another is set.
 fn set(kernel: Option<NonNull<Arc<dyn Kernel>>>) {
     KERNEL.set(kernel);
-    crate::libc_calls::trap_raw_calls(kernel.is_some());
+    #[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
+    if crate::IS_ACTIVE {
+        trap::set(kernel.is_some());
+    }
 }
 
 /// Whether the running code belongs to a node that has a kernel.

@@ -135,17 +135,8 @@ mod raw;
 mod refused;
 mod sockets;
 mod threads;
-#[cfg(target_arch = "x86_64")]
-mod trap;
 
 pub(crate) const ARE_REPLACED: bool = true;
-
-/// Sets whether system calls that bypass libc are caught on this thread.
-pub(crate) fn trap_raw_calls(are_trapped: bool) {
-    #[cfg(target_arch = "x86_64")]
-    trap::set(are_trapped);
-    let _ = are_trapped;
-}
 
 /// The return type of a libc function.
 trait Returned {

@@ -50,7 +50,7 @@ fn wall_time_never_stands_in_for_cpu_time() {
     let rows = ["old", "new"].map(|arm| Row { cpu_seconds: None, ..find("a", arm, 1.0) });
     let lines = lines("budget = '10s'", &rows);
     assert_eq!(lines[1], "all|new|1/1|1/1|-|-|1.00 (one bug)");
-    assert!(lines.last().unwrap().starts_with("Rates per CPU second leave out 2 of 2 cells"), "{lines:?}");
+    assert!(lines.last().unwrap().starts_with("Rates per CPU second leave out 2 of 2 pairs"), "{lines:?}");
 }
 
 #[test]

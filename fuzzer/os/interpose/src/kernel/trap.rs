@@ -65,9 +65,10 @@ extern "C" fn on_call(_: c_int, _: *mut libc::siginfo_t, context: *mut c_void) {
         let registers = &mut (*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs;
         let all = [REG_RAX, REG_RDI, REG_RSI, REG_RDX, REG_R10, REG_R8, REG_R9];
         let all = all.map(|register| registers[register.unsigned_abs() as usize]);
-        let before = super::error();
+        let errno = libc::__errno_location();
+        let before = errno.read();
         let result = libc::syscall(all[0], all[1], all[2], all[3], all[4], all[5], all[6]);
-        registers[REG_RAX as usize] = if result == -1 { (-super::error()).into() } else { result };
-        super::set_error(before);
+        registers[REG_RAX as usize] = if result == -1 { (-errno.read()).into() } else { result };
+        errno.write(before);
     }
 }
