@@ -151,6 +151,22 @@ fn sessions_print_what_the_pages_show() {
     assert!(problems.is_empty(), "{}", problems.join("\n\n"));
 }
 
+/// Minimizing that failure takes a minute, so this replays the result.
+#[test]
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[ignore = "slow"]
+fn the_tutorial_on_tokio_shows_a_real_failure() {
+    let shown: Vec<_> = blocks(include_str!("../../../docs/tutorials/tokio-service.md"), "text").collect();
+    assert_eq!(shown.len(), 2);
+    for (block, words) in shown.into_iter().zip([&["replay"][..], &["show", "--full"]]) {
+        let mut command = Command::new("tonic-register");
+        command.args(words).arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/tokio-tutorial.schedule"));
+        let output = command.env("PATH", search_path()).env_remove("CLICOLOR_FORCE").output().unwrap();
+        let printed = String::from_utf8(output.stdout).unwrap();
+        assert!(printed.contains(block), "{printed}");
+    }
+}
+
 /// `tidy` checks that the block is code which a test runs.
 #[test]
 fn the_tutorial_shows_all_of_its_code() {
