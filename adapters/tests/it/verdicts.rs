@@ -136,3 +136,15 @@ fn workers_change_no_verdict() {
     }
     assert!((3..all).contains(&failing), "{failing} of {all} campaigns fail");
 }
+
+#[test]
+fn without_conformance_no_default_lens_runs_the_model() {
+    let folder = Folder::new("conformance-off");
+    for (conformance, runs_model) in [("always", true), ("off", false)] {
+        let line =
+            format!("fuzz two-phase-commit --seed 1 --steps 500 --workers 0 --conformance {conformance}");
+        let output = folder.run(&line);
+        assert_eq!(output.status.code(), Some(0), "{output:?}");
+        assert_eq!(String::from_utf8_lossy(&output.stdout).contains("@model"), runs_model, "{output:?}");
+    }
+}

@@ -185,7 +185,10 @@ fn in_words(session: &mut Session<'_>, reach: &GroupCoverage) -> Result<(), Erro
         rows.push(("lost", format!("{}:{line}: {lens} at `{}`", file.display(), step.trim())));
     }
     if places.len() > LOSSES_SHOWN {
-        rows.push(("lost", format!("{} more; --json has all", number(places.len() - LOSSES_SHOWN))));
+        rows.push((
+            "lost",
+            format!("points at {} more steps; --json has all", number(places.len() - LOSSES_SHOWN)),
+        ));
     }
     for (title, text) in rows {
         writeln!(session.out, "{title:<10} {}", clean(&text))?;

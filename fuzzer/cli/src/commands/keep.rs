@@ -80,11 +80,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if arguments.json {
         write_json(session, &object)?;
     } else {
-        writeln!(
-            session.out,
-            "Next: say in its comment why it happens, then run `{} regress`",
-            session.name
-        )?;
+        let first = if arguments.comment.is_some() { "" } else { "say in its comment why it happens, then " };
+        writeln!(session.out, "Next: {first}run `{} regress`", session.name)?;
         let value = |key: &str| word(object[key].as_str().unwrap_or_default());
         let file = value("file");
         let property = value("property");

@@ -120,7 +120,8 @@ fn in_full(target: &Target, out: &mut String) {
     for (name, sentence) in &target.bugs {
         let _ = writeln!(out, "  {name:<widest$}  {sentence}");
     }
-    let _ = writeln!(out, "\nwhat choices control");
+    let _ =
+        writeln!(out, "\nwhat choices control, as the target declares it (this turns no fault on or off)");
     for (control, name) in Control::ALL {
         let _ =
             writeln!(out, "  {name:<10} {}", if target.controls.contains(&control) { "yes" } else { "no" });

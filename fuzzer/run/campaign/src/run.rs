@@ -282,7 +282,7 @@ fn warn_of_corpora(
 ) -> Result<(), Error> {
     if let skipped @ 1.. = files.of_other_programs {
         let schedules = counted(skipped as u64, "schedule");
-        view.note(&format!("skips {schedules} of the corpus, recorded with another node program"))?;
+        view.note(&format!("skips {schedules} of the corpus, recorded with other commands"))?;
     }
     for entry in corpus {
         entry.spec_note().map_or(Ok(()), |note| view.note(&format!("{}: {note}", entry.path)))?;

@@ -340,7 +340,8 @@ impl Loaded<'_> {
                 notes.push(format!(
                     "same version, other trace: the schedule was edited, the target was changed without a \
                      new version, or it is not deterministic (hash order, a clock, a thread); which step \
-                     differs cannot be told from a hash. Next: misrule check {}",
+                     differs cannot be told from a hash. Next: `regress --repair` after a change, or else \
+                     `check {}`",
                     self.target.name
                 ));
             }

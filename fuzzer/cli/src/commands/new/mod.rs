@@ -19,7 +19,8 @@ use template::Template;
 ///
 /// The project depends on misrule the way this program was installed: on the same commit of the git URL, on
 /// the same version of the packages, or on the path of the clone. In the last case it builds in the clone's
-/// `target/`, unless you delete its `.cargo/config.toml`.
+/// `target/`, even if `CARGO_TARGET_DIR` is set. To build elsewhere, delete the project's
+/// `.cargo/config.toml`.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule new ../my-protocol\n  misrule new ../my-log --kind replicated-log\n  \
