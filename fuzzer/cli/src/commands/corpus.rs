@@ -80,6 +80,12 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if minimizes && matches!(arguments.command, Command::Minimize { force: false, .. }) {
         corpus_coverage::check_losses(&flags.directory, &coverage)?;
     }
+    // These rows quote steps from files that minimizing deletes.
+    if !flags.json && !interrupt::requested() {
+        for reach in &coverage.groups {
+            in_words(session, reach)?;
+        }
+    }
     let minimized = minimizes.then(|| corpus_coverage::minimize(session, &coverage, limits)).transpose()?;
     if interrupt::requested() {
         session.warn("interrupted; the corpus has all its coverage")?;
@@ -95,9 +101,6 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if flags.json {
         write_json(session, &as_json(&coverage, minimized.as_ref(), seconds))?;
     } else {
-        for reach in &coverage.groups {
-            in_words(session, reach)?;
-        }
         if let Some(Minimized { before, after, .. }) = &minimized {
             writeln!(session.out, "before     {}\nafter      {}\n", size_words(*before), size_words(*after))?;
         }

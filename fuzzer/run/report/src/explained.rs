@@ -129,7 +129,8 @@ fn effect(step: &Step, failure: &Failure, relevant: &[&Step]) -> String {
         .filter(|field| is_relevant(without_node(&field.name)))
         .map(|field| change(field))
         .collect();
-    parts.extend(sends(step, relevant));
+    let is_refused = failure.checker == "model" && failure.violates == Some(step.number);
+    parts.extend(sends(step, relevant, is_refused));
     if parts.is_empty() {
         parts.extend(changes.iter().take(2).map(|field| change(field)));
     }
@@ -139,8 +140,8 @@ fn effect(step: &Step, failure: &Failure, relevant: &[&Step]) -> String {
 }
 
 /// The messages that a step sent to other steps that matter: `sends Vote to n1, n3`. Before a late crash
-/// point, a message matters even if nobody gets it.
-fn sends(step: &Step, relevant: &[&Step]) -> Vec<String> {
+/// point, and in a step that the model refuses, a message matters even if nobody gets it.
+fn sends(step: &Step, relevant: &[&Step], is_refused: bool) -> Vec<String> {
     let previous = relevant.iter().rfind(|it| it.number < step.number && it.node == step.node);
     let crashes_late =
         previous.is_some_and(|it| matches!(it.typed, Some(Choice::CrashAt { is_late: true, .. })));
@@ -148,7 +149,7 @@ fn sends(step: &Step, relevant: &[&Step]) -> Vec<String> {
     for sent in &step.sent {
         let receiver =
             relevant.iter().find(|receiver| receiver.taken.is_some_and(|(taken, _)| taken == *sent));
-        if receiver.is_some() || crashes_late {
+        if receiver.is_some() || crashes_late || is_refused {
             let kind =
                 receiver.and_then(|receiver| receiver.message()).map_or("a message", |sent| &sent.kind);
             by_kind.entry(kind).or_default().push(step.name_of(sent.to));

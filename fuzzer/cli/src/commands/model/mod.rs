@@ -180,7 +180,8 @@ fn run_check(check: &Check, session: &mut Session<'_>) -> Result<u8, Error> {
         Some(name) if is_tla(name) => return Err(super::spec::missing()),
         _ if check.tla != TlaFlags::default() => {
             return Err(Error::Usage(
-                "--config, and the flags beside it in --help, are for a file that ends in .tla".to_owned(),
+                "--config, --workers and the other flags for TLA+ are for a file that ends in .tla"
+                    .to_owned(),
             ));
         }
         _ => {}

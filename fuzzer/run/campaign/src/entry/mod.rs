@@ -2,6 +2,7 @@
 //!
 //! This is the work of one worker. `regress` hands the schedules out.
 
+mod prune;
 mod repair;
 mod search;
 mod states;

@@ -1,14 +1,17 @@
 //! Searches for the choices that repair a schedule.
 
+use super::prune::without_needless_steps;
 use super::states::{Recorder, States};
 use misrule_engine::{
-    Budget, Candidate, Drifted, FULL, Fingerprint, Fitness, PLAIN, Script, minimize, search_near,
+    Budget, Candidate, Drifted, Execution, FULL, Fingerprint, Fitness, IfDisabled, Mode, PLAIN, Script,
+    Unwatched, execute, minimize, search_near,
 };
 use misrule_files::resolve;
 use misrule_files::schedules::Loaded;
 use misrule_host::clock::Stopwatch;
 use misrule_search::{Campaign, Found, Observer, Progress, RecoveryWhen, Seed, Snapshots, Tasks, Work};
-use misrule_world::{Choice, Setup, Violation, Watch};
+use misrule_world::{Choice, Report, Setup, Violation, Watch};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// The step budget of one search near a schedule. Each execution costs 50 steps on top of its own.
@@ -182,7 +185,11 @@ impl Search<'_, '_> {
             }
         });
         let seed = self.loaded.file.header.seed;
-        found.map(|(_, choices)| Repair { choices, seed, violation: None, is_far: false }).ok_or_else(|| {
+        let found = found.map(|(_, choices)| match &mut record {
+            Some((recorder, hashes)) => self.pruned(choices, recorder, hashes),
+            None => choices,
+        });
+        found.map(|choices| Repair { choices, seed, violation: None, is_far: false }).ok_or_else(|| {
             match has_record {
                 _ if best == all => "no schedule nearby ends with its last step".to_owned(),
                 true => format!(
@@ -193,6 +200,38 @@ impl Search<'_, '_> {
                     "it records no states, and the best schedule nearby has {best} of its {all} steps"
                 ),
             }
+        })
+    }
+
+    /// The repair of a guard, without the added steps that it does not need to reach the states `hashes`.
+    fn pruned(
+        &mut self,
+        choices: Vec<Choice>,
+        recorder: &mut Recorder,
+        hashes: &BTreeSet<u32>,
+    ) -> Vec<Choice> {
+        let Self { loaded, script, since, time, alive, .. } = self;
+        let mode = Mode { seed: loaded.file.header.seed, watch: FULL, if_disabled: IfDisabled::Skip };
+        let mut outcome = |choices: &[Choice]| {
+            alive();
+            let mut execution = Execution::default();
+            execute(
+                &mut *loaded.run,
+                mode,
+                choices,
+                None,
+                &mut Unwatched,
+                &mut Report::default(),
+                &mut execution,
+            );
+            let passes = execution.violation.is_none() && execution.choices == choices;
+            passes.then(|| execution.recovery.map(|recovered| recovered.end))
+        };
+        let Some(wanted) = outcome(&choices) else { return choices };
+        without_needless_steps(script.choices(), choices, &mut |rest| {
+            since.elapsed() < *time
+                && outcome(rest) == Some(wanted)
+                && recorder.states(rest).hashes.is_superset(hashes)
         })
     }
 

@@ -18,7 +18,7 @@ const COLUMNS: [(u64, &str); 5] =
 
 /// Explains the columns of the table.
 const LEGEND: &str = "
-1k, 10k, ...  coverage points after that many steps
+1k, 10k, ...  coverage points after that many steps; 0 until the first task has ended
 points        coverage points at the end
 90 % by       steps until 90 % of the points were reached
 growth        how fast coverage grew at the end: 0 is flat, 1 is linear

@@ -53,11 +53,12 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// programs and fault files. `end` is `found`, `censored` (out of budget) or `lost` (died; delete the
 /// row to retry). A censored campaign `overran` if it did not stop in time, or found the bug too late.
 /// `reason` says why. Reports count all but `found` as misses that cost the budget. `seconds`, `cpu_seconds`,
-/// `executions` and `steps` count until the bug or the end; only `cpu_seconds` includes startup.
-/// `steps_execution` is the failure's length, and `others` counts other failures. `cells` and `coverage` are
-/// the coverage at the end and over time, and `steps_returning` the steps spent returning to states. `core`,
-/// `load`, `start` and `command` say where and when it ran, and how to repeat it. DIR/environment.jsonl
-/// records the machine and the plan's git state.
+/// `executions` and `steps` count until the bug or the end; `cpu_seconds` includes startup, and so does
+/// `seconds` under a `cpu-budget`. `steps_execution` is the failure's length, and `others` counts other
+/// failures. `cells` and `coverage` are the coverage at the end and over time, and `steps_returning` the
+/// steps spent returning to states. `core`, `load`, `start` and `command` say where and when it ran, and how
+/// to repeat it, with your program in place of `misrule`. DIR/environment.jsonl records the machine and the
+/// plan's git state.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule experiment benches/experiments/strategies.toml --dry-run\n  \
                   misrule experiment benches/experiments/strategies.toml --out runs/strategies\n  \
