@@ -146,7 +146,7 @@ fn traffic_words(traffic: &Traffic) -> String {
         );
     } else if let (all @ 1.., disturbed) = traffic.simulated {
         let [all, disturbed] = [all, disturbed].map(|millis| grouped(millis.div_ceil(1_000)));
-        let requests = misrule_report::terminal::counted(traffic.after_fault, "request");
+        let requests = counted(traffic.after_fault, "request");
         let _ = writeln!(
             out,
             "time       {all} s simulated; {requests} succeeded in the {disturbed} s after a fault"
