@@ -258,18 +258,20 @@ fn a_commit_inside_an_interrupted_step_is_checked_when_a_follower_shows_it() {
         // A later leader has committed the entry, and one before that may have removed it from n1.
         (&[], &[1, 3], &[], 0b111, false),
     ] {
-        let mut first = leader(&[1, 1], 0, 1);
-        first.0.members.voters = voters;
-        let mut checked = Checked::all(&[first, follower(witness, 0), follower(third, 0)]);
-        let mut states = States::default();
-        states.reset(3);
-        states.interrupt(0, &checked.cluster.nodes[0], &checked.safety);
-        checked.cluster.stop(0, true);
-        checked.shows(0, follower(restarted, 0));
-        assert!(states.check_start(0, &checked.cluster.nodes[0], 0).is_none());
-        checked.shows(1, follower(witness, 1));
-        let violation = states.check_commit(1, &checked.cluster, 1);
-        assert_eq!(violation.is_some(), fails, "{restarted:?} {witness:?} {third:?}");
+        for compacted in [0, 1] {
+            let mut first = leader(&[1, 1], 0, 1);
+            first.0.members.voters = voters;
+            let mut checked = Checked::all(&[first, follower(&[], 0), follower(third, 0)]);
+            let mut states = States::default();
+            states.reset(3);
+            states.interrupt(0, &checked.cluster.nodes[0], &checked.safety);
+            checked.cluster.stop(0, true);
+            checked.shows(0, follower(restarted, 0));
+            assert!(states.check_start(0, &checked.cluster.nodes[0], 0).is_none());
+            checked.shows_behind(1, follower(witness, 1), compacted);
+            let violation = states.check_commit(1, &checked.cluster, 1);
+            assert_eq!(violation.is_some(), fails, "{restarted:?} {witness:?} {third:?}");
+        }
     }
 }
 

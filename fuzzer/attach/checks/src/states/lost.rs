@@ -65,8 +65,10 @@ impl LostEntries {
         let lacks_quorum =
             replica.commit == committed && members.all(|members| !cluster.commits(members, stored));
         let losing_node = self.held.iter().find(|held| {
-            let was_final = held.index == committed && held.hash == hash && held.term >= replica.term;
-            lacks_quorum && hash != 0 && was_final && stored & 1 << held.node == 0
+            // The witness may have compacted the entry at once, which hides its hash.
+            let is_same = held.index == committed && (held.hash == hash || hash == 0);
+            let was_final = is_same && held.term >= replica.term;
+            lacks_quorum && was_final && stored & 1 << held.node == 0
         });
         let losing_node = losing_node.map(|held| held.node);
         self.held.retain(|held| held.index > committed);
