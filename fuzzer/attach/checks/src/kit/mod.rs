@@ -154,7 +154,6 @@ impl<S: Replicated> Replication<S> {
             };
             if let Some(violation) = states
                 .check_start(node, known, safety.commit())
-                .or_else(|| states.check_commit(node, cluster, safety.commit()))
                 .or_else(|| states.check(node, &shown, safety.commit()))
             {
                 report.violation.get_or_insert(violation);
@@ -167,6 +166,19 @@ impl<S: Replicated> Replication<S> {
         if !seen.clients.is_empty()
             && let Some(text) = answers.check(node, seen.clients, &has_applied)
             && let Some(violation) = states.violation(Property::AnswersMatchSessions, || text)
+        {
+            report.violation.get_or_insert(violation);
+        }
+    }
+
+    /// Checks a new commit against earlier crashes inside a step. This runs before the model, whose objection
+    /// in the same step would not name the node that lost the entry.
+    #[inline]
+    fn check_commit(&mut self, seen: &Seen<'_, S>, node: NodeId, report: &mut Report) {
+        let KitState { cluster, safety, states, .. } = &mut self.state;
+        // A stored schedule that expects the model's objection gets it from the replay without conformance.
+        if let Some(violation) = states.check_commit(node, cluster, safety.commit())
+            && seen.watch.conformance
         {
             report.violation.get_or_insert(violation);
         }
@@ -214,6 +226,9 @@ impl<S: Replicated> Checker<S> for Replication<S> {
             before = self.update(seen, node, report);
             if !report.sent.is_empty() && self.state.safety.checks(SafetyProperty::PromisesAreDurable) {
                 self.check_promises(seen, node, report);
+            }
+            if seen.watch.model {
+                self.check_commit(seen, node, report);
             }
         }
         if let Some(progress) = &mut self.state.progress {
