@@ -177,6 +177,10 @@ fn by_checkers(
         return (Class::Protocol, text);
     }
     if matches!(source, Some(Source::Refusal | Source::Conformance | Source::ModelProperty)) {
+        // A checker that needs no mapping may run only beside the model, and fail just before it.
+        if let Some(other) = first.violation.as_ref().filter(|it| Source::of(it).is_none()) {
+            return by_model("model", Some(other), 0);
+        }
         // The mapping may be wrong. So let the messages in flight arrive, and see whether a checker that
         // needs no mapping fails too.
         let mut drain = Drain::after(&first);

@@ -3,13 +3,13 @@
 
 use crate::common::{MODE, found, setup};
 use misrule_engine::{
-    AuditOptions, Budget, CrashOptions, CrashReport, Execution, Failure, Mode, audit, crash_states,
-    execute_explicit, minimize,
+    AuditOptions, Budget, Class, CrashOptions, CrashReport, Execution, Failure, Mode, audit, classify,
+    crash_states, execute_explicit, minimize,
 };
 use misrule_world::{
     Argument, BootError, Checker, Choice, ChoiceKind, Context, Control, DiskError, DiskFile, FaultCount,
-    FaultProfile, Fields, Input, Keep, NO_CLIENT, Operation, Report, Seen, System, Target, Vocabulary, Watch,
-    target,
+    FaultProfile, Fields, Input, Keep, NO_CLIENT, Operation, Report, Seen, System, Target, Violation,
+    Vocabulary, Watch, target,
 };
 use std::fmt::Display;
 
@@ -249,4 +249,26 @@ fn an_audit_shows_what_each_contract_hides() {
     let mode = Mode { seed: options.seed, ..MODE };
     execute_explicit(&mut *open(&contracts[3]), mode, &row.choices, &mut execution);
     assert_eq!(execution.fingerprint(), Some(row.fingerprint), "the choices show it again");
+}
+
+/// Fails each step as a model does, but under conformance as a checker of the target.
+struct Objects;
+
+impl Checker<Store> for Objects {
+    fn reset(&mut self, _seen: &Seen<'_, Store>, _report: &mut Report) {}
+
+    fn after(&mut self, seen: &Seen<'_, Store>, report: &mut Report) {
+        let checker = if seen.watch.conformance { "store" } else { "model-property" };
+        report.violation = seen.watch.model.then(|| Violation::new(checker, "durable", String::new()));
+    }
+}
+
+#[test]
+fn a_checker_that_runs_only_beside_the_model_confirms_a_loss() {
+    let target = target("store", |_| Ok((Store::new(), Objects))).cheap_model();
+    let mut run = target.open(&setup(&target, &[], &[])).unwrap();
+    let objection = Violation::new("model-property", "durable", String::new());
+    let crash = Choice::Crash { node: 0, keep: Keep::NONE };
+    let (class, evidence) = classify(&mut *run, 1, &objection, &[crash]);
+    assert_eq!(class, Class::Implementation, "{evidence}");
 }
