@@ -24,7 +24,7 @@ TARGETS = {
     "redb": "",
     "tokio-kv": "",
 }
-# Enough for 1,000 branches.
+# Enough for about 1,000 branches.
 CAMPAIGN = "--strategy frontier --seed 1 --executions 1200 --stop-after 0 --workers 0 --no-explain --quiet --json"
 COLUMNS = ["target", "snapshots", "cpu_seconds", "peak_mib", "steps", "branches", "compared", "steps_replayed", "failures"]
 

@@ -1,5 +1,4 @@
-//! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule:
-//! docs/evidence/benchmarks.md.
+//! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule.
 //!
 //! ```sh
 //! cargo run --release                                   # 7 seeds a bug and tool, and the table
@@ -7,7 +6,7 @@
 //! cargo run --release -- stateright vote-ignores-log 1  # one run: tool, bug, seed
 //! ```
 //!
-//! The table takes 8 CPU minutes, and needs `cargo build --release` at the root first. Executions end after
+//! The table needs `cargo build --release` at the root first. Executions end after
 //! 400 steps in Stateright (one node down at most), 100 events per node in Shuttle, 10 simulated seconds in
 //! turmoil and 30,000 steps in misrule. Beyond the harness lines in the table, the other tools share 78
 //! lines, and Stateright needs another 79.
