@@ -169,3 +169,31 @@ fn no_worker_waits_for_the_slowest() {
     assert_eq!(second, (1..4).map(|shard| place(2, shard)).collect::<Vec<_>>());
     assert_eq!(tasks.next_place(), Place { generation: 1, shard: 0 });
 }
+
+/// A campaign near its limit has no checkpoint, so short campaigns resume from their stored results alone.
+#[test]
+#[ignore = "slow"]
+fn a_checkpoint_resumes_to_the_same_result() {
+    let target = two_phase_commit();
+    let setup = setup(&target, &[], &["shape"]);
+    let options = Options { shards: 1, steps_max: 10, ..options(20_000) };
+    let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
+    let mut tasks = Tasks::new(campaign);
+    let mut stored = Vec::new();
+    let mut last_checkpoint = None;
+    while let Some(work) = tasks.next_work() {
+        let bytes = done(&campaign, &mut tasks, work, &mut Snapshots::default());
+        tasks.put(work, postcard::from_bytes(&bytes).unwrap(), Duration::ZERO);
+        stored.push((work, bytes));
+        last_checkpoint = tasks.checkpoint().or(last_checkpoint);
+    }
+    let bytes = postcard::to_allocvec(&last_checkpoint.unwrap()).unwrap();
+    let mut resumed = Tasks::resume(campaign, postcard::from_bytes(&bytes).unwrap());
+    assert!(resumed.totals().0 > 0, "the checkpoint holds executions");
+    for (work, bytes) in &stored {
+        if !resumed.has(*work) {
+            resumed.put(*work, postcard::from_bytes(bytes).unwrap(), Duration::ZERO);
+        }
+    }
+    assert_eq!(told(&resumed), told(&tasks));
+}
