@@ -5,7 +5,7 @@ use misrule_host::session::Session;
 use misrule_report::Style;
 use misrule_report::terminal::{self, Detail, clean};
 use misrule_world::Target;
-use std::io;
+use std::io::{self, Write};
 use std::path::Path;
 
 /// Replays a schedule and panics if a property fails, whatever the schedule's header expects.
@@ -34,5 +34,9 @@ pub fn assert_passes(target: Target, schedule: &str) {
     }
     if let Some(drift) = loaded.first_drift(&replay) {
         panic!("{drift}");
+    }
+    if let Some(why) = replay.inconclusive().or_else(|| loaded.undecided()) {
+        // The test harness would hide `eprintln!` in a test that passes.
+        let _ = writeln!(io::stderr(), "warning: {why}");
     }
 }

@@ -3,6 +3,7 @@
 use crate::cluster::Cluster;
 use crate::progress::members;
 use misrule_models::{NodeId, Replicas};
+use misrule_world::Core;
 
 /// The intended result of an operator's request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +27,8 @@ impl Intent {
     /// Whether the result is still missing, and no implementation has a reason to refuse the request.
     pub(crate) fn is_owed(self, cluster: &Cluster, core: u32) -> bool {
         let members = members(cluster);
-        let has = |set: u64, node: NodeId| (set & u64::from(core)).unbounded_shr(node.into()) & 1 != 0;
+        let core = Core(core).members(cluster.count());
+        let has = |set: u64, node: NodeId| (set & core).unbounded_shr(node.into()) & 1 != 0;
         // While some nodes are outside the core, a new configuration may have no quorum.
         let is_whole = core.count_ones() == u32::from(cluster.count());
         match self {

@@ -4,7 +4,7 @@
 use crate::cluster::Cluster;
 use misrule_models::presets::Members;
 use misrule_models::{NodeId, Replica, Replicas};
-use misrule_world::{Answer, ClientEvent, Core, Recovery};
+use misrule_world::{Answer, ClientEvent, Core, Recovery, bits};
 
 /// Counts as work left until [`Progress::wanted`] is known. More than any backlog.
 const NOTHING_NEW: u64 = 1 << 62;
@@ -97,7 +97,8 @@ impl Progress {
     pub(crate) fn is_made(&self, cluster: &Cluster, core: u32) -> bool {
         let Some(wanted) = self.wanted else { return false };
         let has_committed = |node: &NodeId| cluster.replica(*node).commit >= wanted;
-        let done = Core(core).nodes().filter(has_committed).fold(0, |set, node| set | 1_u64 << node);
+        let core = Core(core).members(cluster.count());
+        let done = bits(core).filter(has_committed).fold(0, |set, node| set | 1_u64 << node);
         let members = members(cluster);
         if core.count_ones() == u32::from(cluster.count()) && !self.lets_minority_lag {
             (members.voters | members.outgoing | members.learners) & !done == 0
@@ -117,7 +118,7 @@ impl Progress {
             Some(_) => 0,
         };
         // A new leader commits nothing until a majority has its whole log.
-        let replicas = Core(core).nodes().map(|node| cluster.replica(node));
+        let replicas = bits(Core(core).members(cluster.count())).map(|node| cluster.replica(node));
         let reached = replicas.flat_map(|replica| [replica.length, replica.commit]);
         reached.map(|index| goal.saturating_sub(index)).fold(base, u64::saturating_add)
     }

@@ -92,9 +92,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         return Ok(INTERRUPTED);
     }
     let unwritten = minimized.as_ref().map_or(&[][..], |minimized| &minimized.problems);
-    for problem in
-        [&coverage.notes[..], &coverage.unused, &coverage.failing, unwritten].into_iter().flat_map(abridged)
-    {
+    let lists = [&coverage.notes[..], &coverage.unused, &coverage.failing, &coverage.inconclusive, unwritten];
+    for problem in lists.into_iter().flat_map(abridged) {
         session.warn(&problem)?;
     }
     let seconds = watch.elapsed().as_secs_f64();
@@ -242,6 +241,7 @@ fn as_json(coverage: &CorpusCoverage, minimized: Option<&Minimized>, seconds: f6
         "groups": coverage.groups.iter().map(group).collect::<Value>(),
         "unused": coverage.unused,
         "failing": coverage.failing,
+        "inconclusive": coverage.inconclusive,
         "seconds": seconds,
     });
     if let Some(Minimized { before, after, problems }) = minimized {

@@ -15,7 +15,7 @@ use misrule_report::terminal::{self, Detail};
 use misrule_report::{self as report, Step};
 use misrule_world::observe::error_of;
 use misrule_world::text::choice_line;
-use misrule_world::{Core, Expectation, Numbering};
+use misrule_world::{Core, Expectation, Vocabulary, bits};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
@@ -300,8 +300,9 @@ fn last_line(loaded: &Loaded<'_>, checked: &Checked) -> String {
     )
 }
 
-fn recovery_json(recovered: Recovered, numbering: Numbering) -> Value {
-    let core: Vec<u16> = Core(recovered.core).nodes().map(|node| numbering.number(node)).collect();
+fn recovery_json(recovered: Recovered, vocabulary: &Vocabulary) -> Value {
+    let members = bits(Core(recovered.core).members(vocabulary.nodes));
+    let core: Vec<u16> = members.map(|node| vocabulary.numbering().number(node)).collect();
     let end = recovered.end.word();
     let rounds = recovered.rounds;
     let steps = recovered.steps;
@@ -340,7 +341,7 @@ fn as_json(loaded: &mut Loaded<'_>, checked: &Checked, goals: &[&str]) -> Value 
         "trace_hash": replay.trace_hash,
         "steps": replay.steps(),
         "skipped": replay.skipped,
-        "recovery": replay.recovery.map(|recovered| recovery_json(recovered, vocabulary.numbering())),
+        "recovery": replay.recovery.map(|recovered| recovery_json(recovered, vocabulary)),
         "drift": drift,
         "reached": goals,
         "notes": checked.notes,

@@ -27,6 +27,7 @@ mod replay;
 mod report;
 mod resolve;
 mod rules;
+mod sizes;
 #[cfg(feature = "tla")]
 mod tla_check;
 #[cfg(feature = "tla")]

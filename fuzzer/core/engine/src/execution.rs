@@ -83,7 +83,7 @@ impl RecoveryEnd {
 /// The result of a recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recovered {
-    /// Bit set of the nodes that came back.
+    /// Bit set of the nodes that came back, among the first 32.
     pub core: u32,
     /// Rounds of fair delivery.
     pub rounds: u32,
@@ -104,6 +104,9 @@ pub trait Watcher {
 
     /// Called when a recovery has made progress, before it probes every kind of request.
     fn on_progress(&mut self) {}
+
+    /// Called when the further steps of a recovery must stay out of the trace hash.
+    fn end_hash(&mut self) {}
 
     /// Called before each step that only serves to confirm a stall. Such steps come last in a recovery,
     /// appear in no trace, and count toward no budget.

@@ -145,6 +145,15 @@ impl Watcher for Recording<'_> {
         self.record(step, run, report, true);
     }
 
+    fn before_untraced_step(&mut self, _: &dyn Run) {
+        // Asking sends a heartbeat. A large cluster takes millions of these steps, and `each` sees none.
+        misrule_world::cancel::requested();
+    }
+
+    fn end_hash(&mut self) {
+        self.is_hashed = false;
+    }
+
     fn on_progress(&mut self) {
         self.is_hashed = false;
     }

@@ -1,7 +1,7 @@
 //! Which executions end in a recovery, and which nodes take part in it: its core.
 
 use misrule_engine::{Execution, RecoveryEnd, Watcher, recover};
-use misrule_world::{Recovery, Report, Rng, Run, mix, whole_core};
+use misrule_world::{NodeId, Recovery, Report, Rng, Run, mix, whole_core};
 use serde::{Deserialize, Serialize};
 
 /// When the executions of a campaign end in a recovery. None does if the target promises no progress.
@@ -10,7 +10,7 @@ pub enum RecoveryWhen {
     /// Never.
     Never,
     /// Whenever recoveries have used less than their [share](Recovery::sampled) of steps, usually one step
-    /// per 16 ordinary ones. So one long execution allows several recoveries.
+    /// per 16 ordinary ones. So one long execution allows several recoveries. Large clusters get more.
     #[default]
     Sampled,
     /// After each execution that has not failed.
@@ -68,6 +68,13 @@ impl RecoverySummary {
 /// Separates this RNG from others with the same seed.
 const SALT: u64 = 16;
 
+/// The steps of a recovery that count toward the share. A round takes more steps with each link, so at the
+/// full price a large cluster would hardly ever be checked.
+fn cost(steps: u32, nodes: NodeId) -> u64 {
+    let small = u64::from(Recovery::SMALL_CLUSTER);
+    (u64::from(steps) * small.pow(2)).div_ceil(u64::from(nodes).max(small).pow(2))
+}
+
 /// Draws recoveries. It has its own RNG, so that recoveries do not change the search's draws.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Recoveries {
@@ -75,7 +82,7 @@ pub(crate) struct Recoveries {
     rng: Rng,
     /// Ordinary steps so far.
     steps: u64,
-    /// Steps of recoveries so far.
+    /// The [`cost`] of recoveries so far.
     recovering: u64,
 }
 
@@ -96,7 +103,8 @@ impl Recoveries {
             && !execution.disk_full
         {
             recover(run, core, watcher, report, execution);
-            self.recovering += execution.recovery.map_or(0, |recovered| u64::from(recovered.steps));
+            let steps = execution.recovery.map_or(0, |recovered| recovered.steps);
+            self.recovering += cost(steps, run.enabled().nodes);
         }
     }
 

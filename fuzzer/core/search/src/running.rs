@@ -121,8 +121,11 @@ impl TaskRunner<'_> {
         let run = worlds.current();
         let strategy = strategy(entry, campaign, generation, run.enabled());
         let mut settings = Settings::of(&searched, entry, seed, run.enabled());
-        if generation == 0 {
+        if replays_entry {
             settings.recovery = RecoveryWhen::Never;
+        } else if !seeds.is_empty() && settings.recovery == RecoveryWhen::Sampled {
+            // Each seed ends in a state that was new once, so it is worth a check.
+            settings.recovery = RecoveryWhen::Always;
         }
         let vocabulary = run.vocabulary().clone();
         let start = Start {
@@ -282,12 +285,14 @@ impl TaskRunner<'_> {
             }
             let execution = &self.fuzz.observed().execution;
             let stored = seed.script.choices();
+            let executed = &execution.choices[..execution.steps() as usize];
+            self.result.summary.recovery.count(execution);
             let counts = &mut self.result.summary.seeds;
             counts.replayed += 1;
-            counts.repaired += u64::from(execution.violation.is_none() && execution.choices != stored);
+            counts.repaired += u64::from(execution.violation.is_none() && executed != stored);
             counts.steps += u64::from(execution.steps());
             // If the seed only ended early, the coverage corpus has these choices already.
-            let is_unsaved = !stored.starts_with(&execution.choices);
+            let is_unsaved = !stored.starts_with(executed);
             if self.conclude(is_solution, is_unsaved)?.is_break() {
                 break;
             }

@@ -147,7 +147,7 @@ pub enum Choice {
     /// and all other nodes are frozen. This is the last choice of a schedule: the engine computes the steps
     /// after it. Pass it to [`Run::recover`](crate::Run::recover), not to `step`.
     Recover {
-        /// Bit set of the nodes that come back; bit 0 is the first node.
+        /// Bit set of the nodes that come back; bit 0 is the first node. Nodes beyond the 32nd always do.
         core: u32,
     },
     /// Clog one direction of a link. It keeps all messages, and delivers none.

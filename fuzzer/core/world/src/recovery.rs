@@ -5,6 +5,7 @@
 //! other nodes are frozen, and no more faults happen. The engine steps the core fairly until it has made
 //! progress. This follows the liveness mode of `TigerBeetle`'s simulator (`src/vopr.zig`).
 
+use crate::bit_set::bits;
 use crate::choice::Choice;
 use crate::enabled::Enabled;
 use crate::links::Messages;
@@ -13,7 +14,8 @@ use crate::system::System;
 use misrule_models::NodeId;
 use std::fmt;
 
-/// Only this many nodes can be in a core, because a choice has 32 bits for it.
+/// A core can leave out only the first this many nodes, because a choice has 32 bits for it. Any further
+/// nodes belong to every core.
 pub const CORE_NODES_MAX: NodeId = 32;
 
 /// Rounds from setting a timer to firing it, unless a policy says otherwise.
@@ -24,6 +26,9 @@ const TIMER_ROUNDS: u32 = 8;
 /// A recovery counts time in rounds. A round delivers every message that waits at its start, so it is the
 /// longest delay of a message. Timers count rounds too: if a timeout fired as often as a heartbeat, no node
 /// could stay leader.
+///
+/// Above [`SMALL_CLUSTER`](Self::SMALL_CLUSTER) nodes, `steps_max` and the share of recoveries grow with the
+/// cluster. So do `rounds_max`, `waiting_max` and `disk_bytes_max`, if they have their defaults.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recovery {
     /// How many nodes may stay down forever while the others still have to make progress.
@@ -83,6 +88,9 @@ impl Recovery {
     /// protocols need timeouts that outgrow every delay (Dwork, Lynch and Stockmeyer 1988, section 4).
     pub const FIRED_TO_GROW: u32 = 16;
 
+    /// The default limits suit clusters of up to this many nodes.
+    pub const SMALL_CLUSTER: NodeId = 7;
+
     /// A policy in which any majority of `nodes` must make progress, while clients ask for the first
     /// operation of the vocabulary.
     ///
@@ -101,7 +109,7 @@ impl Recovery {
     /// Why this core need not make progress in a world of `nodes` nodes. `None` if it must.
     pub fn refusal(&self, core: u32, nodes: NodeId) -> Option<String> {
         let missing = self.needed & !core;
-        let away = u32::from(nodes).saturating_sub(core.count_ones());
+        let away = u32::from(nodes).saturating_sub(Core(core).members(nodes).count_ones());
         if missing != 0 {
             return Some(format!("the core {} lacks n{}", Core(core), Core(missing)));
         }
@@ -124,14 +132,19 @@ pub fn whole_core(nodes: NodeId) -> u32 {
 pub struct Core(pub u32);
 
 impl Core {
-    /// The nodes of the set, in order.
+    /// Bit set of the core's nodes in a world of `nodes` nodes, including those beyond [`CORE_NODES_MAX`].
+    pub fn members(self, nodes: NodeId) -> u64 {
+        (u64::from(self.0) | u64::MAX << CORE_NODES_MAX) & !u64::MAX.unbounded_shl(nodes.into())
+    }
+
+    /// The nodes of the set, in order. Above 32 nodes, the core has more [members](Self::members).
     pub fn nodes(self) -> impl Iterator<Item = NodeId> {
-        (0..CORE_NODES_MAX).filter(move |node| self.contains(*node))
+        bits(self.0)
     }
 
     #[inline]
     pub(crate) fn contains(self, node: NodeId) -> bool {
-        node < CORE_NODES_MAX && self.0 & (1 << node) != 0
+        node >= CORE_NODES_MAX || self.0 & (1 << node) != 0
     }
 }
 
@@ -148,7 +161,7 @@ impl fmt::Display for Core {
 pub struct Recovering<'a, S: System> {
     /// The system.
     pub system: &'a S,
-    /// Bit set of the nodes that must make progress.
+    /// Bit set of the nodes that must make progress, among the first 32. [`members`](Self::members) has all.
     pub core: u32,
     /// The first fresh argument of the recovery. Requests with this one or a higher one were made after it
     /// began.
@@ -160,9 +173,14 @@ pub struct Recovering<'a, S: System> {
 }
 
 impl<'a, S: System> Recovering<'a, S> {
+    /// Bit set of the nodes that must make progress, in a cluster of any size.
+    pub fn members(&self) -> u64 {
+        Core(self.core).members(self.views.len() as NodeId)
+    }
+
     /// The views of the core.
     pub fn core_views(&self) -> impl Iterator<Item = &'a S::View> {
-        Core(self.core).nodes().filter_map(|node| self.views.get(usize::from(node)))
+        bits(self.members()).filter_map(|node| self.views.get(usize::from(node)))
     }
 }
 
@@ -269,7 +287,7 @@ pub enum Direction {
 pub struct Standing {
     /// Whether the core has made progress.
     pub progressed: bool,
-    /// Bit set of the core's nodes that have given up by themselves.
+    /// Bit set of the core's nodes that have given up by themselves, among the first 32.
     pub stopped: u32,
     /// Messages lost because a link was full, since the recovery began.
     pub overflow: u64,

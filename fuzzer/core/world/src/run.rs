@@ -73,6 +73,14 @@ pub trait Run {
     /// The checker panicked.
     fn standing(&self) -> Result<Standing, Violation>;
 
+    /// Whether a node has [given up](crate::Recovers::stopped). [`Standing`] has room for only 32 nodes.
+    ///
+    /// # Errors
+    /// The checker panicked.
+    fn has_stopped(&self, _node: NodeId) -> Result<bool, Violation> {
+        Ok(false)
+    }
+
     /// The checker's [measure](crate::Recovers::remaining) of the work left in the recovery, if it has one.
     fn remaining(&self) -> Option<u64> {
         None
@@ -165,6 +173,10 @@ macro_rules! forward_run {
 
         fn standing(&self) -> Result<$crate::Standing, $crate::Violation> {
             self.$field.standing()
+        }
+
+        fn has_stopped(&self, node: $crate::NodeId) -> Result<bool, $crate::Violation> {
+            self.$field.has_stopped(node)
         }
 
         fn remaining(&self) -> Option<u64> {

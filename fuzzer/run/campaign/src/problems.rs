@@ -9,6 +9,7 @@ use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, RecoveryWhen, Summary};
 use misrule_world::{
     Batches, ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Survive, Target, Traffic,
+    whole_core,
 };
 use std::collections::BTreeMap;
 
@@ -113,7 +114,8 @@ pub(crate) fn never_succeeded<'a>(traffic: impl Iterator<Item = &'a Traffic>) ->
 
 /// Why a campaign without a failure is inconclusive. For nodes that are processes, the progress check is the
 /// main check.
-pub(crate) fn decided_nothing(summary: &Summary, target: &Target, traffic: &[&Traffic]) -> Option<String> {
+pub(crate) fn decided_nothing(summary: &Summary, plan: &Plan<'_>, traffic: &[&Traffic]) -> Option<String> {
+    let target = plan.target;
     let recovery = summary.recovery;
     // If the user configures the requests, as for servers, one that never succeeds is misconfigured. Other
     // targets pass with a warning.
@@ -127,9 +129,28 @@ pub(crate) fn decided_nothing(summary: &Summary, target: &Target, traffic: &[&Tr
     } else if let Some(never) = &never {
         never
     } else {
-        return nothing_succeeded(summary, traffic);
+        return nothing_succeeded(summary, traffic).or_else(|| progress_unchecked(summary, plan));
     };
     Some(format!("inconclusive: {why}"))
+}
+
+/// Why the campaign has never seen the progress that its target promises.
+fn progress_unchecked(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
+    let recovery = summary.recovery;
+    if plan.search.recovery == RecoveryWhen::Never || recovery.progressed > 0 || is_stuck(summary) {
+        return None;
+    }
+    let why = if recovery.executions > 0 {
+        "finished; raise the campaign's budget, or the limits of the target's `Recovery`".to_owned()
+    } else {
+        let run = plan.open(Combination::default()).ok()?;
+        let nodes = run.vocabulary().nodes;
+        match run.recovery()?.refusal(whole_core(nodes), nodes) {
+            Some(why) => format!("ran, because the target's `Recovery` accepts no core: {why}"),
+            None => "ran, although the target promises progress".to_owned(),
+        }
+    };
+    Some(format!("inconclusive: no progress check {why}"))
 }
 
 /// Whether no execution could take a step.

@@ -65,7 +65,8 @@ pub(crate) fn replay(
         }
         let replay = loaded.replay(true, &mut |_, _| {}).evaluated()?.replay;
         let Some(violation) = &replay.violation else {
-            let undecided = replay.inconclusive().map(|why| format!("{}: {why}", loaded.path));
+            let undecided = replay.inconclusive().or_else(|| loaded.undecided());
+            let undecided = undecided.map(|why| format!("{}: {why}", loaded.path));
             result.warnings.extend(loaded.first_drift(&replay).or(undecided));
             continue;
         };

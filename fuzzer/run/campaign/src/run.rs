@@ -338,7 +338,7 @@ fn conclude<'a>(
     let may_pass = !outcome.interrupted && outcome.failures.is_empty() && saved.is_empty();
     problems.extend(problems::never_drawn(summary, &plan).into_iter().filter(|_| may_pass));
     problems.extend(problems::never_deferred(summary, &plan).filter(|_| may_pass));
-    let idle = problems::decided_nothing(summary, plan.target, &all_traffic).filter(|_| may_pass);
+    let idle = problems::decided_nothing(summary, &plan, &all_traffic).filter(|_| may_pass);
     let silence = problems::silence(summary, &plan).filter(|_| may_pass);
     let steady_verdict = steady.as_ref().map_or(Verdict::Pass, SteadyExecution::verdict);
     let unchecked = followed.as_ref().and_then(Followed::unchecked).filter(|_| may_pass);

@@ -285,6 +285,13 @@ impl Loaded<'_> {
         self.inspect(replay, gave_up.map(|(why, _)| why))
     }
 
+    /// A warning if a checker has given up in a replay, and left the rest of it unchecked.
+    pub fn undecided(&self) -> Option<String> {
+        let tally = self.run.about().tally.without_spec();
+        let (name, _) = tally.undecided.into_iter().find(|(_, executions)| *executions > 0)?;
+        Some(format!("the checker `{name}` could not decide"))
+    }
+
     /// Why the specification has stopped following executions, and how often.
     fn out_of_bounds(&self) -> Vec<(&'static str, u64)> {
         let counts = self.spec.as_ref().and_then(|_| self.run.about().tally.of_spec());
@@ -325,6 +332,7 @@ impl Loaded<'_> {
                 code = UNKNOWN;
             }
         }
+        notes.extend(self.undecided().filter(|_| code == OK));
         let as_expected = match &header.expect {
             Expectation::None => true,
             Expectation::Pass => shown.is_none(),

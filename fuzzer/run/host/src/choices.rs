@@ -54,7 +54,8 @@ pub fn named(
         }
         Choice::Jump { node, ticks } => Named::Jump { node, ticks },
         Choice::Recover { core } => {
-            Named::Recover { core: (0..32).filter(|node| core >> node & 1 == 1).collect() }
+            let beyond = misrule_world::CORE_NODES_MAX..vocabulary.nodes;
+            Named::Recover { core: misrule_world::bits(core).chain(beyond).collect() }
         }
     }
 }

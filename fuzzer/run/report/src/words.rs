@@ -111,7 +111,13 @@ fn disk(outcome: &str, at: u16) -> String {
 }
 
 fn nodes(step: &Step, nodes: &[u8]) -> String {
-    nodes.iter().map(|node| step.name_of(*node)).collect::<Vec<_>>().join(", ")
+    let names = |run: &[u8]| match run {
+        [first, _, .., last] if nodes.len() > 7 => {
+            format!("{} to {}", step.name_of(*first), step.name_of(*last))
+        }
+        _ => run.iter().map(|node| step.name_of(*node)).collect::<Vec<_>>().join(", "),
+    };
+    nodes.chunk_by(|one, next| one.checked_add(1) == Some(*next)).map(names).collect::<Vec<_>>().join(", ")
 }
 
 fn client(client: u8) -> String {

@@ -8,9 +8,10 @@ use super::ops::{MicroOp, MicroOpId, MicroOps};
 use super::{Kind, Meter, Txn};
 use crate::Value;
 use crate::sort::sort_by_number;
+use std::collections::BTreeSet;
 
-/// The maximum number of reads from one writer that are compared with another writer's keys.
-const OTHERS_MAX: usize = 16;
+/// Comparing this many keys of two writers is part of one step of the budget.
+const KEYS_PER_STEP: usize = 16;
 
 /// The externally visible access of one transaction to one key.
 #[derive(Clone, Copy)]
@@ -48,7 +49,9 @@ pub(super) fn find(ops: &MicroOps<'_>, meter: &mut Meter<'_>) -> Option<Example>
             if !meter.spend(shorter.len()) {
                 return None;
             }
-            if let Some(example) = shorter.iter().find_map(|access| accesses.fracture(reads, access.slot)) {
+            let mut rivals = BTreeSet::new();
+            let fracture = |access: &Access<'_>| accesses.fracture(reads, access.slot, &mut rivals, meter);
+            if let Some(example) = shorter.iter().find_map(fracture) {
                 return Some(example);
             }
         }
@@ -97,7 +100,14 @@ impl<'p, 'a> Accesses<'p, 'a> {
     }
 
     /// The fracture, if the transaction with these `reads` from one writer misses that writer at another key.
-    fn fracture(&self, reads: &[(Txn, &Access<'a>)], slot: usize) -> Option<Example> {
+    /// `rivals` holds the writers that have been compared with this one already.
+    fn fracture(
+        &self,
+        reads: &[(Txn, &Access<'a>)],
+        slot: usize,
+        rivals: &mut BTreeSet<Txn>,
+        meter: &mut Meter<'_>,
+    ) -> Option<Example> {
         let (writer, seen) = reads[0];
         let reader = seen.first.txn;
         let read = self.at(reader, slot).filter(|read| !read.first.is_write)?;
@@ -113,7 +123,9 @@ impl<'p, 'a> Accesses<'p, 'a> {
         if self.is_older(read, write, written) {
             return Some(example(vec![reader, writer], seen, ""));
         }
-        let (rival, seen) = self.rival(read, reads)?;
+        let is_rival = |rival: &Txn| self.ops.kind == Kind::RwRegister && *rival != writer;
+        let rival = self.source(read).filter(is_rival).filter(|rival| rivals.insert(*rival))?;
+        let seen = self.shared(rival, reads, meter)?;
         Some(example(vec![reader, writer, rival], seen, "; T3 wrote both keys too, so one read is stale"))
     }
 
@@ -130,18 +142,25 @@ impl<'p, 'a> Accesses<'p, 'a> {
         }
     }
 
-    /// Finds the writer that `read` observed, if it also wrote a register that one of `others` read from a
-    /// different writer. Each of the two writers would then have to follow the other.
-    fn rival<'r>(
+    /// The first of these `reads` from one writer whose register `rival` wrote too. Each of the two writers
+    /// would then have to follow the other.
+    fn shared<'r>(
         &self,
-        read: &Access<'a>,
-        others: &[(Txn, &'r Access<'a>)],
-    ) -> Option<(Txn, &'r Access<'a>)> {
-        let rival =
-            self.source(read).filter(|rival| self.ops.kind == Kind::RwRegister && *rival != others[0].0)?;
-        let is_shared =
-            |other: &&Access<'a>| self.at(rival, other.slot).is_some_and(|it| it.written.is_some());
-        // A limit keeps large transactions linear.
-        Some((rival, others.iter().take(OTHERS_MAX).map(|(_, other)| *other).find(is_shared)?))
+        rival: Txn,
+        reads: &[(Txn, &'r Access<'a>)],
+        meter: &mut Meter<'_>,
+    ) -> Option<&'r Access<'a>> {
+        // Both lists are in the order of their keys, so scan the shorter one.
+        let own = self.of_txn(rival);
+        if !meter.spend(own.len().min(reads.len()) / KEYS_PER_STEP) {
+            return None;
+        }
+        if reads.len() <= own.len() {
+            let is_written = |slot| self.at(rival, slot).is_some_and(|it| it.written.is_some());
+            return reads.iter().map(|(_, read)| *read).find(|read| is_written(read.slot));
+        }
+        let position = |slot| reads.binary_search_by_key(&slot, |(_, read)| read.slot).ok();
+        let at = own.iter().filter(|it| it.written.is_some()).find_map(|it| position(it.slot))?;
+        Some(reads[at].1)
     }
 }

@@ -35,7 +35,7 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
         places.entry(phrase).or_default().insert(numbering.name(node));
     }
     if let Some(Choice::Recover { core }) = replay.choices.last() {
-        for node in bits(run.enabled().all_nodes() & !u64::from(*core)) {
+        for node in bits(run.enabled().all_nodes() & u64::from(!*core)) {
             places.entry("a node that stays away").or_default().insert(numbering.name(node));
         }
     }

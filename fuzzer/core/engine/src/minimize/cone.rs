@@ -1,7 +1,7 @@
 //! The causal past of a failing step, also called its cone. Steps outside it can probably be deleted.
 
 use super::item::Item;
-use misrule_world::{Choice, Core, NO_CLIENT, NodeId, On};
+use misrule_world::{Choice, Core, NO_CLIENT, NodeId, On, bits};
 use std::collections::BTreeSet;
 
 /// The positions of the items in the causal past of the last item, and of the last item at the node `also`.
@@ -19,7 +19,7 @@ pub(super) fn cone(items: &[Item], also: Option<NodeId>) -> BTreeSet<usize> {
     open.extend(also.and_then(|node| last[usize::from(node)]));
     // A recovery depends on the state of every node in its core.
     if let Some(Choice::Recover { core }) = items.last().map(|item| item.choice) {
-        open.extend(Core(core).nodes().filter_map(|node| last[usize::from(node)]));
+        open.extend(bits(Core(core).members(NodeId::MAX)).filter_map(|node| last[usize::from(node)]));
     }
 
     let mut kept: BTreeSet<usize> = (0..items.len()).filter(|at| always_stays(&items[*at])).collect();

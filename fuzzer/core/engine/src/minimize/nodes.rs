@@ -2,7 +2,7 @@
 
 use super::item::Item;
 use misrule_history::sort::sort_by_number;
-use misrule_world::{Argument, Choice, Core, Enabled, NodeId};
+use misrule_world::{Argument, Choice, Core, Enabled, NodeId, bits};
 
 /// For each node its new number; none if its choices are dropped.
 pub(super) type Numbers = [Option<NodeId>];
@@ -39,7 +39,8 @@ fn renumber(mut choice: Choice, numbers: &Numbers, enabled: &Enabled) -> Option<
             }
         }
         Choice::Recover { core } => {
-            *core = Core(*core).nodes().filter_map(number).fold(0, |core, node| core | 1 << node);
+            let members = bits(Core(*core).members(enabled.nodes)).filter_map(number);
+            *core = members.fold(0_u64, |core, node| core | 1 << node) as u32;
         }
         _ => {}
     }

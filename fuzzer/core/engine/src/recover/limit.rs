@@ -4,7 +4,7 @@
 //! check, and a busy core can use them up early. So a *grace period* follows the step limit. Its steps are
 //! neither traced nor counted, and it can only withdraw the stall that was recorded at the limit.
 
-use misrule_world::{Core, Recovery, Run, Violation};
+use misrule_world::{Recovery, Run, Violation, bits};
 
 /// The grace period ends at this multiple of the policy's limits.
 const GRACE_FACTOR: u32 = 8;
@@ -47,16 +47,16 @@ pub(super) struct GracePeriod {
     waits: Vec<String>,
     /// Bit set of the nodes that had a local step left after every round of the grace period. They are
     /// working off a queue, such as entries to apply, and the driver lets them take one step per round.
-    busy: u32,
+    busy: u64,
 }
 
 impl GracePeriod {
-    pub(super) fn begin(run: &dyn Run, core: u32, stall: Violation, rounds: u32) -> Self {
+    pub(super) fn begin(run: &dyn Run, core: u64, stall: Violation, rounds: u32) -> Self {
         Self { stall, rounds, waits: run.waits(), busy: core }
     }
 
     pub(super) fn end_round(&mut self, run: &dyn Run) {
-        for node in Core(self.busy).nodes().filter(|node| run.enabled().locals[usize::from(*node)] == 0) {
+        for node in bits(self.busy).filter(|node| run.enabled().locals[usize::from(*node)] == 0) {
             self.busy &= !(1 << node);
         }
     }

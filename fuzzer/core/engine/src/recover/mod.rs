@@ -8,23 +8,20 @@ mod limit;
 mod probes;
 mod recheck;
 mod requests;
+mod scale;
 mod timers;
 
 use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
 use limit::{GracePeriod, Trend};
 use misrule_world::{
-    Choice, Core, Effect, Keep, Recovery, Report, Run, Standing, Violation, bits, whole_core,
+    CORE_NODES_MAX, Choice, Core, Effect, Keep, Recovery, Report, Run, Standing, Violation, bits, whole_core,
 };
 use probes::PendingCall;
+use scale::{scaled, with_time_to_catch_up};
 use timers::Timers;
 
 /// Rounds until the messages that piled up during the faults must be gone.
 const BACKLOG_ROUNDS: u32 = 8;
-/// Rounds that a node may need for a request that it missed: one round trip to find the gap, and one to fill
-/// it.
-const CATCH_UP_ROUNDS: u64 = 4;
-/// The bounds of a policy cover catching up with this many requests.
-const REQUESTS_COVERED: u64 = 100;
 /// The checker that reports a lack of progress.
 const PROGRESS: &str = "progress";
 
@@ -42,16 +39,16 @@ pub fn recover(
         out.recovery = Some(Recovered { core, rounds: 0, steps: 0, end: RecoveryEnd::Unknown });
         return;
     };
-    let policy = with_time_to_catch_up(policy, run.enabled().totals.requests);
     let nodes = run.enabled().nodes;
     // A schedule may name nodes that this world does not have.
     let core = core & whole_core(nodes);
     let promised = policy.refusal(core, nodes).is_none();
     let links = run.enabled().deliverable.len();
     let mut driver = Driver {
-        policy,
+        policy: scaled(&policy, run.enabled()),
+        hashed: with_time_to_catch_up(policy, run.enabled().totals.requests),
         promised,
-        core,
+        core: Core(core).members(nodes),
         first,
         progressed: false,
         rounds: 0,
@@ -91,18 +88,6 @@ pub fn recover(
     out.violation = violation;
 }
 
-/// Raises the bounds after many requests: a node that missed thousands of them needs time to catch up, and
-/// that is no stall.
-fn with_time_to_catch_up(mut policy: Recovery, requests: u64) -> Recovery {
-    let uncovered = requests.saturating_sub(REQUESTS_COVERED);
-    let rounds = u32::try_from(uncovered * CATCH_UP_ROUNDS).unwrap_or(u32::MAX);
-    let steps_per_round = policy.steps_max / policy.rounds_max.max(1);
-    let steps = rounds.saturating_mul(steps_per_round);
-    policy.rounds_max = policy.rounds_max.saturating_add(rounds);
-    policy.steps_max = policy.steps_max.saturating_add(steps);
-    policy
-}
-
 /// Why a recovery is over.
 enum Stop {
     Progressed,
@@ -118,9 +103,13 @@ enum Stop {
 
 struct Driver<'a> {
     policy: Recovery,
+    /// The limits without regard to the cluster's size. Stored trace hashes end at the first of them that is
+    /// reached, so new hashes must too.
+    hashed: Recovery,
     /// Whether progress is promised to this core.
     promised: bool,
-    core: u32,
+    /// Bit set of all nodes of the core.
+    core: u64,
     progressed: bool,
     /// The number of the step that begins the recovery.
     first: u32,
@@ -185,6 +174,9 @@ impl Driver<'_> {
 
     fn rounds_until_progress(&mut self) -> Result<(), Stop> {
         while self.rounds < self.rounds_max() {
+            if self.rounds == self.hashed.rounds_max {
+                self.watcher.end_hash();
+            }
             self.round()?;
             self.request()?;
             self.progressed = self.check_message_bounds()?.progressed;
@@ -249,18 +241,21 @@ impl Driver<'_> {
 
     /// Begins the recovery, and restarts the nodes that are down or have halted.
     fn begin(&mut self) -> Result<(), Stop> {
-        self.run.recover(self.core, self.report);
+        self.run.recover(self.core as u32, self.report);
         // Timers that were set during the faults count from the beginning of the recovery.
         self.run.take_armed();
         self.notify_watcher(self.first)?;
         self.timers.set_all(&self.policy, self.core, self.rounds);
         // A node that has halted, for example after a disk error, needs an operator to restart it. The
         // restart keeps as much unsynced data as the contract allows.
-        let stopped = self.standing()?.stopped;
-        for node in Core(stopped).nodes() {
+        let mut stopped = u64::from(self.standing()?.stopped);
+        for node in CORE_NODES_MAX..self.run.enabled().nodes {
+            stopped |= u64::from(self.run.has_stopped(node).map_err(Stop::Failed)?) << node;
+        }
+        for node in bits(stopped) {
             self.step(Choice::Crash { node, keep: Keep::ALL })?;
         }
-        for node in Core(self.core).nodes() {
+        for node in bits(self.core) {
             if !self.run.enabled().is_up(node) {
                 self.step(Choice::Restart { node })?;
             }
@@ -283,7 +278,7 @@ impl Driver<'_> {
                 self.step(Choice::Deliver(id))?;
             }
         }
-        for node in Core(self.core).nodes() {
+        for node in bits(self.core) {
             let at = usize::from(node);
             for step in bits(self.run.enabled().locals[at]) {
                 // An earlier step of this loop may have disabled this one.
@@ -303,6 +298,9 @@ impl Driver<'_> {
 
     /// Executes a choice if it applies, and starts the timeouts of the timers that it sets.
     fn step(&mut self, choice: Choice) -> Result<(), Stop> {
+        if self.steps == self.hashed.steps_max {
+            self.watcher.end_hash();
+        }
         if self.steps >= self.policy.steps_max {
             self.beyond_limit()?;
         }
@@ -362,6 +360,9 @@ impl Driver<'_> {
             return Ok(standing);
         }
         let waiting = self.run.enabled().waiting;
+        if waiting > self.hashed.waiting_max {
+            self.watcher.end_hash();
+        }
         let max = self.policy.waiting_max;
         let lost = standing.overflow - self.overflow;
         if waiting <= max && lost == 0 {
@@ -381,9 +382,9 @@ impl Driver<'_> {
 
     /// The failure of a core that has made no progress for `time`.
     fn stall_for(&self, time: &str) -> Violation {
-        let away = !self.core & whole_core(self.run.enabled().nodes);
+        let away = !self.core & self.run.enabled().all_nodes();
         let numbering = self.run.vocabulary().numbering();
-        let names: Vec<_> = Core(away).nodes().map(|node| numbering.name(node)).collect();
+        let names: Vec<_> = bits(away).map(|node| numbering.name(node)).collect();
         let away =
             if away == 0 { "all nodes run".to_owned() } else { format!("without {}", names.join(", ")) };
         let waits = if self.promised { self.run.stall() } else { String::new() };

@@ -5,12 +5,12 @@
 
 use super::requests::argument;
 use super::{Driver, PROGRESS, Stop};
-use misrule_world::{Argument, Choice, Core, Duty, Enabled, NO_CLIENT, NodeId, Violation, bits};
+use misrule_world::{Argument, Choice, Duty, Enabled, NO_CLIENT, NodeId, Violation, bits, mix};
 
 /// Rounds that a short attempt waits: enough to pass a request to a leader, replicate it, and return the
 /// result.
 const SHORT_WAIT_ROUNDS: u32 = 8;
-/// At most this many arguments of an operator's operation are considered.
+/// A recovery considers the first this many arguments of an operator's operation, and as many later ones.
 const ARGUMENTS_MAX: u32 = 64;
 
 /// The outcome of a call.
@@ -61,17 +61,17 @@ impl Driver<'_> {
         let (of_operators, of_clients): (Vec<u8>, Vec<u8>) =
             offered.partition(|operation| enabled.clients == 0 || enabled.is_of_operator(*operation));
         // Nodes that ignore clients. Finding that out takes a timeout, so they are not asked again.
-        let mut unresponsive = 0_u32;
+        let mut unresponsive = 0_u64;
         for operation in of_clients {
             let mut is_answered = operation == usual;
-            for node in Core(self.core).nodes() {
+            for node in bits(self.core) {
                 let duty = self.duty(operation, node)?;
                 let is_known = operation == usual || (is_answered && unresponsive >> node & 1 != 0);
                 if duty == Duty::None || (duty != Duty::Answer && is_known) {
                     continue;
                 }
                 let has_answered = self.with_recheck(|driver| driver.probe_node(node, operation, usual))?;
-                unresponsive |= u32::from(!has_answered) << node;
+                unresponsive |= u64::from(!has_answered) << node;
                 is_answered = true;
             }
         }
@@ -134,7 +134,7 @@ impl Driver<'_> {
         let mut node = first;
         let began = self.rounds;
         for rounds in self.waits() {
-            for _ in Core(self.core).nodes() {
+            for _ in bits(self.core) {
                 node = self.next_node(node);
                 if self.call(node, operation, rounds)? != Reply::Lost {
                     return Ok(());
@@ -204,7 +204,7 @@ impl Driver<'_> {
         let names_peer = self.run.enabled().operations[usize::from(operation)].1 == Argument::Peer;
         let began = self.rounds;
         for rounds in self.waits() {
-            for node in Core(self.core).nodes() {
+            for node in bits(self.core) {
                 if !names_peer || argument != u32::from(node) {
                     self.step(Choice::Request { node, operation, argument, client: NO_CLIENT })?;
                 }
@@ -222,14 +222,18 @@ impl Driver<'_> {
     /// The first argument for which the checker requires the system to carry out the operation.
     fn required_argument(&self, operation: u8) -> Result<Option<u32>, Stop> {
         let enabled = self.run.enabled();
-        let arguments = match enabled.operations[usize::from(operation)].1 {
-            Argument::Below(bound) => 0..bound.min(ARGUMENTS_MAX),
-            Argument::Peer => 0..enabled.nodes.into(),
-            Argument::None => 0..1,
+        let bound = match enabled.operations[usize::from(operation)].1 {
+            Argument::Below(bound) => bound,
+            Argument::Peer => enabled.nodes.into(),
+            Argument::None => 1,
             // A probe repeats its request, but these arguments must not repeat.
-            Argument::Fresh | Argument::Keyed { .. } => 0..0,
+            Argument::Fresh | Argument::Keyed { .. } => 0,
         };
-        for argument in arguments {
+        // The later ones differ between executions, so that a campaign leaves none out.
+        let blocks = bound.saturating_sub(ARGUMENTS_MAX).div_ceil(ARGUMENTS_MAX).max(1);
+        let block = 1 + mix(u64::from(self.first) << 32 | u64::from(self.steps)) as u32 % blocks;
+        let later = (block * ARGUMENTS_MAX..bound).take(ARGUMENTS_MAX as usize);
+        for argument in (0..bound.min(ARGUMENTS_MAX)).chain(later) {
             if self.run.owes(operation, argument).map_err(Stop::Failed)? {
                 return Ok(Some(argument));
             }
@@ -239,8 +243,7 @@ impl Driver<'_> {
 
     /// The next node of the core, wrapping around.
     fn next_node(&self, node: NodeId) -> NodeId {
-        let core = Core(self.core);
-        core.nodes().find(|other| *other > node).or_else(|| core.nodes().next()).unwrap_or(node)
+        bits(self.core).find(|other| *other > node).or_else(|| bits(self.core).next()).unwrap_or(node)
     }
 
     fn unfinished(&self, operation: u8, who: &str, began: u32) -> Stop {

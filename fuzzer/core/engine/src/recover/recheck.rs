@@ -7,7 +7,8 @@
 //! the stall.
 
 use super::limit::{GracePeriod, Trend};
-use super::{Driver, PROGRESS, Stop, with_time_to_catch_up};
+use super::scale::scaled;
+use super::{Driver, PROGRESS, Stop};
 
 impl Driver<'_> {
     /// Whether a recheck has begun. Nothing else stops timeouts from growing.
@@ -42,7 +43,7 @@ impl Driver<'_> {
             return Stop::Failed(violation);
         }
         // The requests of the first attempt have lengthened the logs too.
-        self.policy = with_time_to_catch_up(policy, self.run.enabled().totals.requests);
+        self.policy = scaled(&policy, self.run.enabled());
         self.policy.steps_max = GracePeriod::steps_max(&self.policy).saturating_add(self.steps);
         self.timers.grows = false;
         self.timers.set_all(&self.policy, self.core, self.rounds);

@@ -31,7 +31,7 @@ impl Driver<'_> {
         // with the n-th node.
         let at = client.map_or(turn, |client| u32::from(client) + self.asked[usize::from(client)]);
         let size = self.core.count_ones().max(1);
-        let node_at = |number: u32| nth_bit(u64::from(self.core), number % size);
+        let node_at = |number: u32| nth_bit(self.core, number % size);
         let Some(node) = node_at(at) else { return Ok(()) };
         debug_assert!(self.core >> node & 1 != 0, "clients ask only the core");
 

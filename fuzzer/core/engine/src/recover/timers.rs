@@ -1,7 +1,7 @@
 //! When the timers of a recovery fire. They count rounds: if a timeout fired as often as a heartbeat, no node
 //! could stay leader.
 
-use misrule_world::{Core, NodeId, Recovery, TIMERS_MAX, mix};
+use misrule_world::{NodeId, Recovery, TIMERS_MAX, bits, mix};
 
 /// The state of all timers, indexed by [`slot`].
 pub(super) struct Timers {
@@ -28,8 +28,8 @@ impl Timers {
         self.due[slot(node, timer)] = round + least + spread as u32 + growth;
     }
 
-    pub(super) fn set_all(&mut self, policy: &Recovery, core: u32, round: u32) {
-        for node in Core(core).nodes() {
+    pub(super) fn set_all(&mut self, policy: &Recovery, core: u64, round: u32) {
+        for node in bits(core) {
             for timer in 0..TIMERS_MAX as u8 {
                 self.set(policy, node, timer, round);
             }

@@ -6,11 +6,14 @@ use crate::bit_set::bits;
 use crate::choice::{Choice, ChoiceKind};
 use crate::enabled::Enabled;
 use crate::panics::guard;
-use crate::recovery::{Core, Direction, Duty, Standing, whole_core};
+use crate::recovery::{Core, Direction, Duty, Recovery, Standing, whole_core};
 use crate::report::{Effect, Report, Violation};
 use crate::run::FaultCount;
 use misrule_interpose::CHECKER;
 use misrule_models::NodeId;
+
+/// The stall of a large cluster lists at most this many links, and as many timers.
+const LISTED_MAX: usize = 8;
 
 /// [`Recovers`](crate::Recovers) without the target's types, applied to the current state. These methods run
 /// the checker's code, so call them inside [`guard`].
@@ -112,13 +115,24 @@ impl Environment {
         self.recovery.as_deref().expect("a `Progress` exists only during a recovery")
     }
 
+    /// The nodes of the core, in order.
+    fn core_nodes(&self) -> impl Iterator<Item = NodeId> {
+        bits(Core(self.ongoing().core).members(self.nodes()))
+    }
+
+    /// Whether a node runs, but has given up by itself. Fails if the checker panics.
+    pub(crate) fn has_stopped(&self, progress: &dyn Progress, node: NodeId) -> Result<bool, Violation> {
+        guard(CHECKER, || self.enabled.is_up(node) && progress.stopped(node))
+            .map_err(|unwound| checker_violation(*unwound))
+    }
+
     /// The state of the recovery. Fails if the checker panics.
     pub(crate) fn standing(&self, progress: &dyn Progress) -> Result<Standing, Violation> {
         let ongoing = self.ongoing();
         let core = Core(ongoing.core);
         let mut standing = Standing {
             overflow: self.overflow - ongoing.overflow,
-            disk_bytes: core.nodes().map(|node| self.disk_bytes(node)).sum(),
+            disk_bytes: self.core_nodes().map(|node| self.disk_bytes(node)).sum(),
             ..Standing::default()
         };
         let asked = guard(CHECKER, || {
@@ -146,35 +160,66 @@ impl Environment {
             guard(CHECKER, || progress.waits_for(node))
                 .unwrap_or_else(|_| "what its checker panics about".to_owned())
         };
-        Core(self.ongoing().core).nodes().map(waits_for).collect()
+        self.core_nodes().map(waits_for).collect()
     }
 
     /// Describes a stall: what each node waits for, which messages wait, and which timers are set.
     pub(crate) fn stall_text(&self, progress: &dyn Progress) -> String {
-        let core = Core(self.ongoing().core);
-        let mut parts = Vec::new();
+        let mut parts = self.waiters(progress);
         let mut timers = Vec::new();
-        for (node, awaited) in core.nodes().zip(self.waits(progress)) {
+        for node in self.core_nodes() {
             let waiter = self.vocabulary.numbering().name(node);
-            parts.push(format!("{waiter} waits for {awaited}"));
             for timer in bits(self.enabled.timers[usize::from(node)]) {
                 let name = self.vocabulary.timers.get(usize::from(timer)).copied().unwrap_or("a timer");
                 timers.push(format!("{name} of {waiter}"));
             }
         }
-        let timers = if timers.is_empty() { "none".to_owned() } else { timers.join(", ") };
+        let timers = if timers.is_empty() { "none".to_owned() } else { self.abridged(timers).join(", ") };
         if self.enabled.cluster().is_none() {
-            parts.push(self.waiting_text(core));
+            parts.push(self.waiting_text());
             parts.push(format!("timers set: {timers}"));
         }
         parts.join("; ")
     }
 
+    /// A clause for each node. In a large cluster, nodes that wait for the same share one, so that the odd
+    /// node stands out.
+    fn waiters(&self, progress: &dyn Progress) -> Vec<String> {
+        let mut groups: Vec<(NodeId, String, u32)> = Vec::new();
+        for (node, awaited) in self.core_nodes().zip(self.waits(progress)) {
+            match groups.iter_mut().find(|(_, known, _)| self.is_large() && *known == awaited) {
+                Some((_, _, others)) => *others += 1,
+                None => groups.push((node, awaited, 0)),
+            }
+        }
+        let clause = |(node, awaited, others)| {
+            let first = self.vocabulary.numbering().name(node);
+            match others {
+                0 => format!("{first} waits for {awaited}"),
+                _ => format!("{first} and {others} more wait for {awaited}"),
+            }
+        };
+        groups.into_iter().map(clause).collect()
+    }
+
+    fn abridged(&self, mut items: Vec<String>) -> Vec<String> {
+        if self.is_large() && items.len() > LISTED_MAX {
+            let more = items.len() - LISTED_MAX;
+            items.truncate(LISTED_MAX);
+            items.push(format!("and {more} more"));
+        }
+        items
+    }
+
+    fn is_large(&self) -> bool {
+        self.nodes() > Recovery::SMALL_CLUSTER
+    }
+
     /// The messages inside the core by link and kind: `messages wait 1->2: 3 Prepare, 1 Ack`.
-    fn waiting_text(&self, core: Core) -> String {
+    fn waiting_text(&self) -> String {
         let mut links = Vec::new();
-        for from in core.nodes() {
-            for to in core.nodes() {
+        for from in self.core_nodes() {
+            for to in self.core_nodes() {
                 let kinds = self.waiting_kinds(from, to);
                 if !kinds.is_empty() {
                     let link = self.vocabulary.numbering().link(from, to);
@@ -185,7 +230,7 @@ impl Environment {
         if links.is_empty() {
             return "no message waits".to_owned();
         }
-        format!("messages wait {}", links.join("; "))
+        format!("messages wait {}", self.abridged(links).join("; "))
     }
 
     /// Each kind on a link with its count, in the order of their first messages.

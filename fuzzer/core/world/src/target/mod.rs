@@ -4,6 +4,7 @@ mod capabilities;
 mod model;
 mod observer;
 mod open;
+mod sizes;
 
 use crate::checker::Checker;
 use crate::contract::Contract;

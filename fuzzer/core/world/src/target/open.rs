@@ -23,7 +23,9 @@ pub(super) fn world<S: System, C: Checker<S>>(
     let mut parts = None;
     let mut build = |setup: &Setup, opened: Option<Opened>| {
         let follower = opened.map(Opened::into_typed);
-        parts = Some((make(setup)?, follower));
+        let (system, checker) = make(setup)?;
+        super::sizes::check(system.vocabulary())?;
+        parts = Some(((system, checker), follower));
         Ok(())
     };
     // SAFETY: `build` stores nothing if it fails. Otherwise the parts move into the world, which drops

@@ -7,7 +7,7 @@ use crate::choice::{Choice, ChoiceKind, MessageId};
 use crate::clients::NO_CLIENT;
 use crate::keep::Keep;
 use crate::outcome::DiskOutcome;
-use crate::recovery::CORE_NODES_MAX;
+use crate::recovery::Core;
 use crate::spelling::{ARROWS, plain};
 use crate::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
 use misrule_models::NodeId;
@@ -372,16 +372,24 @@ impl<'a> Reader<'_, 'a> {
 
     /// `1,2,3`
     fn recover(&mut self) -> Result<Choice, ParseError> {
-        let max = self.vocabulary.nodes.min(CORE_NODES_MAX);
+        let max = self.vocabulary.nodes;
         let (first, last) = self.numbers(max);
         let expected = format!("nodes from {first} to {last} like `1,2`");
-        let mut core = 0;
-        for part in self.words.need_joined(&expected, &[","])?.parts() {
-            let bit = 1_u32 << self.node_among(part, max)?;
-            if core & bit != 0 {
+        let mut named = 0;
+        let list = self.words.need_joined(&expected, &[","])?;
+        for part in list.parts() {
+            let bit = 1_u64 << self.node_among(part, max)?;
+            if named & bit != 0 {
                 return Err(part.error("each node once"));
             }
-            core |= bit;
+            named |= bit;
+        }
+        let core = named as u32;
+        if core == 0 {
+            return Err(list.error("at least one of the first 32 nodes"));
+        }
+        if named != u64::from(core) && named != Core(core).members(max) {
+            return Err(list.error("all nodes beyond the 32nd or none, since they belong to every core"));
         }
         Ok(Choice::Recover { core })
     }

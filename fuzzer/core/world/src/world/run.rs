@@ -133,6 +133,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
         }
     }
 
+    fn has_stopped(&self, node: NodeId) -> Result<bool, Violation> {
+        self.recovery_query().map_or(Ok(false), |recovery_query| self.env.has_stopped(&recovery_query, node))
+    }
+
     fn remaining(&self) -> Option<u64> {
         crate::environment::remaining(&self.recovery_query()?)
     }

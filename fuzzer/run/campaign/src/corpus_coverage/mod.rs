@@ -6,7 +6,7 @@ mod minimize;
 
 pub use minimize::{Minimized, Size, check_losses, lock, minimize};
 
-use crate::coverage::{Group, Measure, Measured, file, group_of};
+use crate::coverage::{Group, Liveness, Measure, Measured, file, group_of};
 use crate::goals;
 use crate::options::Limits;
 use crate::pool::{FileJob, Outcome, run_file_jobs};
@@ -67,6 +67,8 @@ pub struct CorpusCoverage {
     pub unused: Vec<String>,
     /// The files that fail, one line for each.
     pub failing: Vec<String>,
+    /// The files whose progress check was inconclusive, one line for each.
+    pub inconclusive: Vec<String>,
     /// Lenses that files name and this build lacks, one line for each.
     pub notes: Vec<String>,
 }
@@ -174,6 +176,9 @@ impl CorpusCoverage {
         for FileCoverage { path, measured, .. } in members.iter().filter(|member| !member.measured.is_test) {
             self.failing
                 .extend(measured.failure.iter().map(|why| format!("{} fails: {why}", path.display())));
+            if measured.is_inconclusive {
+                self.inconclusive.push(format!("{}: {}", path.display(), Liveness::INCONCLUSIVE));
+            }
         }
         self.unused.sort();
         self.groups.push(GroupCoverage::new(target, how, &numbers, members));

@@ -76,6 +76,12 @@ pub(crate) fn is_named_by_content(path: &Path) -> bool {
     stem.len() == 16 && stem.iter().all(u8::is_ascii_hexdigit)
 }
 
+/// Whether a campaign wrote the file for a coverage corpus, and nobody has made it a regression test.
+pub(crate) fn is_seed(file: &ScheduleFile) -> bool {
+    file.header.expect == Expectation::None
+        && file.comments.iter().any(|comment| schedules::noted(&comment.text, LENSES).is_some())
+}
+
 /// The lenses that a file names; none if it was not written for a coverage corpus.
 pub(super) fn lenses(text: &str) -> impl Iterator<Item = &str> {
     names(text, LENSES)

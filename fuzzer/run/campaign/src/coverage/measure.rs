@@ -1,6 +1,7 @@
 //! Executes one file of a coverage corpus, and measures its coverage.
 
 use super::file::{self, Writer};
+use super::liveness::Liveness;
 use super::seeds;
 use misrule_engine::Axis;
 use misrule_files::spec::{self, Spec};
@@ -9,7 +10,9 @@ use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::{Point, STRATEGIES};
 use misrule_world::observe::spec_lens_name;
-use misrule_world::{Contract, Expectation, FaultProfile, Run, SettingKind, Setup, Target, Vocabulary};
+use misrule_world::{
+    Contract, Expectation, FaultProfile, Run, SettingKind, Setup, Target, Violation, Vocabulary,
+};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -86,6 +89,8 @@ pub(crate) struct Measured {
     /// Whether the user has added comments to it.
     pub(crate) has_notes: bool,
     pub(crate) failure: Option<String>,
+    /// Whether the progress check after it was inconclusive.
+    pub(crate) is_inconclusive: bool,
     /// The text of a file that records only the points to keep, if the execution reaches all of them.
     pub(crate) text: Option<String>,
 }
@@ -164,10 +169,26 @@ impl Measure {
             .violation
             .iter()
             .try_for_each(|violation| spec::evaluated(self.spec.as_ref(), violation));
-        evaluated.map_err(|error| match error {
+        let in_file = |error| match error {
             Error::Write(_) => error,
             _ => Error::Input(format!("{}: {error}", path.display())),
-        })?;
+        };
+        evaluated.map_err(in_file)?;
+        let is_test = file.header.expect != Expectation::None;
+        let describe = |it: &Violation| format!("{}: {}", it.property, shown::headline(it));
+        let mut failure = execution.violation.as_ref().map(describe);
+        let mut is_inconclusive = false;
+        // With `keep`, an earlier call has checked the file.
+        if failure.is_none() && keep.is_none() && !is_test {
+            let spec = self.spec.as_ref();
+            match Liveness::after(&mut **run, seed.draws, &execution.choices, spec, alive).map_err(in_file)? {
+                Liveness::Holds => {}
+                Liveness::Inconclusive => is_inconclusive = true,
+                Liveness::Fails { violation, advice } => {
+                    failure = Some(format!("{}. {advice}", describe(&violation)));
+                }
+            }
+        }
         let line =
             |step: u32| step.checked_sub(1).and_then(|at| file.lines.get(at as usize)).copied().unwrap_or(1);
         let reached = find.points.clone();
@@ -182,11 +203,9 @@ impl Measure {
             steps: execution.steps(),
             is_repaired: execution.violation.is_none() && execution.choices != file.schedule.choices,
             has_notes: file::has_notes(&file),
-            is_test: file.header.expect != Expectation::None,
-            failure: execution
-                .violation
-                .as_ref()
-                .map(|it| format!("{}: {}", it.property, shown::headline(it))),
+            is_test,
+            failure,
+            is_inconclusive,
             text: text.map(|_| {
                 Writer { target, setup, spec: self.spec.as_ref(), vocabulary, varied: &self.group.varied }
                     .text(&find)

@@ -12,12 +12,14 @@
 
 mod corpus_writer;
 pub(crate) mod file;
+mod liveness;
 mod measure;
 mod seeds;
 
 pub(crate) use corpus_writer::CorpusWriter;
 pub use corpus_writer::Growth;
 pub(crate) use file::is_named_by_content;
+pub(crate) use liveness::Liveness;
 pub use measure::Group;
 pub(crate) use measure::{Measure, Measured, Opened, group_of};
 pub(crate) use seeds::{Seeds, is_valid_request};

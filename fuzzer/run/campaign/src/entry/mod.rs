@@ -2,6 +2,7 @@
 //!
 //! This is the work of one worker. `regress` hands the schedules out.
 
+mod passed;
 mod prune;
 mod repair;
 mod search;
@@ -104,8 +105,12 @@ pub(crate) fn test(
     let (outcome, text) = match schedules::load_with(session, path, None, spec) {
         Ok(mut loaded) => {
             let checked = loaded.replay(false, &mut |_, _| alive());
-            match checked.evaluated() {
-                Ok(checked) => conclude(session, path, &mut loaded, &checked, update),
+            let result = checked.evaluated().and_then(|checked| {
+                let result = conclude(session, path, &mut loaded, &checked, update);
+                passed::check(&mut loaded, &checked.replay, result, alive)
+            });
+            match result {
+                Ok(result) => result,
                 Err(error @ Error::Write(_)) => return Err(error),
                 Err(error) => {
                     ended_in = Some(error.to_string());
