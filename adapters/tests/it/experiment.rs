@@ -53,6 +53,24 @@ fn every_campaign_leaves_a_row() {
 
 #[test]
 #[ignore = "slow"]
+#[cfg(target_os = "linux")]
+fn a_target_needs_no_file_and_its_plan_resumes() {
+    let folder = Folder::new("granularities");
+    let told = json(&folder.run("experiment two-phase-commit --lens predicates --time 3s --json"));
+    let rows = lines(&folder, &format!("{}/results.jsonl", told["out"].as_str().unwrap()));
+    assert_eq!(rows.len(), 20);
+    for row in rows.iter().filter(|row| row["executions"] != 0) {
+        let states = &row["reach"]["states"];
+        assert!(states["pairs@model"].as_object().is_some_and(|it| !it.is_empty()), "{}", row["reason"]);
+        assert_eq!(states["predicates@model"].is_object(), row["arm"] == "unguided");
+    }
+    assert!(told["granularity"]["next"].is_string() && told["granularity"]["recommended"].is_null());
+    let again = json(&folder.run(&format!("experiment {} --json", told["file"].as_str().unwrap())));
+    assert_eq!(again["granularity"], told["granularity"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn until_may_name_a_checker() {
     let folder = Folder::new("until");
     write(&folder, "tiny.toml", &TINY.replace("tier = ", "until = \"model\"\ntier = "));

@@ -5,6 +5,8 @@ mod config;
 mod corpus;
 mod crash_states;
 mod errors;
+#[cfg(feature = "lab")]
+mod experiment;
 mod export;
 mod fuzz;
 mod generate;

@@ -9,7 +9,7 @@ use crate::signal::{DISABLED_LENS, open};
 use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
 use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Varied};
-use misrule_world::{Expectation, FaultProfile, Run, Schedule, Setup, SetupError, Target};
+use misrule_world::{Expectation, FaultProfile, Key, Run, Schedule, Setup, SetupError, Target};
 use std::sync::Arc;
 
 /// Why a campaign ended without a result.
@@ -274,6 +274,12 @@ pub trait Observer {
     fn progress(&mut self, progress: &Progress) -> bool;
     /// Called for a failure that is new to this task, or worth minimizing again. Save it here.
     fn failed(&mut self, _found: &Found) {}
+    /// Lenses that look at every execution without guiding the search.
+    fn measures(&self) -> &[String] {
+        &[]
+    }
+    /// Called after each execution with the keys of [those lenses](Self::measures), numbered from 0.
+    fn measured(&mut self, _keys: &[Key]) {}
     /// Whether the last execution was cut short. If so, it does not count, and the task stops.
     fn has_cut(&self) -> bool {
         false

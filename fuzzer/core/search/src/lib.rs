@@ -41,6 +41,7 @@ mod following;
 mod found;
 mod granularity;
 mod job;
+mod measuring;
 mod mutate;
 mod observed;
 mod path;

@@ -30,6 +30,8 @@ pub(crate) struct Observed {
     pub(crate) keys: Vec<Key>,
     /// The steps that made them.
     pub(crate) steps: Vec<KeyedStep>,
+    /// The keys of the lenses that only measure.
+    pub(crate) measured: Vec<Key>,
     /// The new coverage points, each with the number of its step.
     pub(crate) new_points: Vec<(u32, Point)>,
     /// The cells that want it as an exemplar, by their position in the archive.

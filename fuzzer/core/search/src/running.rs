@@ -6,6 +6,7 @@ use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::following::{Following, SpecCache, SpecSampler};
 use crate::found::Found;
+use crate::measuring::Measuring;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Find;
 use crate::signal::{GOALS, concerns_goal};
@@ -111,7 +112,8 @@ impl TaskRunner<'_> {
         let searches_alone = matches!(following, Following::Never | Following::Sampled);
         let unobserved = searches_alone.then(|| campaign.target.unobserved());
         let lenses = task.granularity.open_lenses(&campaign.setup.lenses, &options.refinements);
-        let setup = &Setup { lenses, ..campaign.setup.clone() };
+        let guiding = &Setup { lenses, ..campaign.setup.clone() };
+        let setup = &Setup { lenses: [&guiding.lenses, observer.measures()].concat(), ..guiding.clone() };
         snapshots.prepare(&setup.lenses, options.snapshots == SnapshotUse::Off || task.has_differed);
         let searched =
             Campaign { target: unobserved.as_ref().unwrap_or(campaign.target), setup, ..*campaign };
@@ -120,7 +122,8 @@ impl TaskRunner<'_> {
         worlds.enter(usual, || searched.open(usual))?;
         let run = worlds.current();
         let strategy = strategy(entry, campaign, generation, run.enabled());
-        let mut settings = Settings::of(&searched, entry, seed, run.enabled());
+        let mut settings = Settings::of(&Campaign { setup: guiding, ..searched }, entry, seed, run.enabled());
+        settings.measuring = Measuring::of(&guiding.lenses, observer.measures());
         if replays_entry {
             settings.recovery = RecoveryWhen::Never;
         } else if !seeds.is_empty() && settings.recovery == RecoveryWhen::Sampled {
@@ -306,6 +309,7 @@ impl TaskRunner<'_> {
         let observed = self.fuzz.observed();
         let options = self.campaign.options;
         self.progress.count(observed);
+        self.observer.measured(&observed.measured);
         if !observed.new_points.is_empty() {
             self.result.last_new = self.result.summary.executions;
             if options.keeps_finds && is_unsaved {

@@ -82,7 +82,8 @@ impl<'a> WorldExecutor<'a> {
 
     fn execute(&mut self, input: &Candidate, archive: &Archive, seen: &Seen) -> Result<(), SetupError> {
         let recipe = &input.recipe;
-        let mode = self.settings.mode(recipe, input.is_keyed);
+        let searched = self.settings.mode(recipe, input.is_keyed);
+        let mode = self.settings.measuring.map_or(searched, |measuring| measuring.widen(searched));
         let until = recipe.depth().saturating_add(input.steps).min(self.settings.steps_max);
         let origin = recipe.parent().filter(|_| self.settings.has_snapshots);
         if let Some(origin) = origin {
@@ -99,7 +100,10 @@ impl<'a> WorldExecutor<'a> {
         }
         let observed = &mut self.observers.0.observed;
         observed.returned = if origin.is_some() { 0 } else { recipe.depth() };
-        observed.is_keyed = mode.watch.keys;
+        observed.is_keyed = searched.watch.keys;
+        if let Some(measuring) = self.settings.measuring {
+            measuring.separate(observed);
+        }
         observed.has_snapshots = self.settings.has_snapshots;
         observed.draws = mode.seed;
         observed.combination = recipe.combination;

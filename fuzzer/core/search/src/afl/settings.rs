@@ -3,6 +3,7 @@
 use crate::campaign::{Campaign, Conformance};
 use crate::following::Following;
 use crate::granularity::predicates_among;
+use crate::measuring::Measuring;
 use crate::recipe::Recipe;
 use crate::recovery::RecoveryWhen;
 use crate::signal::growth_facet;
@@ -44,6 +45,7 @@ pub(crate) struct Settings {
     pub(crate) predicates: Option<u8>,
     pub(crate) mutants: Option<Mutants>,
     pub(crate) without: Option<Part>,
+    pub(crate) measuring: Option<Measuring>,
 }
 
 impl Settings {
@@ -75,6 +77,7 @@ impl Settings {
             predicates: predicates_among(&setup.lenses).filter(|_| strategy.without != Some(Part::Aiming)),
             mutants: strategy.mutants,
             without: strategy.without,
+            measuring: None,
         }
     }
 

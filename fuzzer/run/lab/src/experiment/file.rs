@@ -18,7 +18,7 @@ const CAMPAIGNS_MAX: u64 = 10_000;
 
 const TOP: [&str; 9] =
     ["question", "seed", "campaigns", "budget", "cpu-budget", "executions", "against", "bug", "arm"];
-const BUG: [&str; 20] = [
+const BUG: [&str; 21] = [
     "name",
     "target",
     "version",
@@ -27,6 +27,7 @@ const BUG: [&str; 20] = [
     "set",
     "env",
     "until",
+    "measure",
     "budget",
     "cpu-budget",
     "executions",
@@ -103,6 +104,7 @@ fn experiment(top: &Table<'_>) -> Result<Experiment, Error> {
     };
     check_unique("bug", bugs.iter().map(|bug| (&bug.name, &bug.at)), top)?;
     check_unique("arm", arms.iter().map(|arm| (&arm.name, &arm.at)), top)?;
+    check_measure(&bugs, &arms, top)?;
     let against = top.text("against")?.unwrap_or_else(|| first.name.clone());
     if let (false, Some(value)) = (arms.iter().any(|arm| arm.name == against), top.get("against")) {
         let known: Vec<&str> = arms.iter().map(|arm| arm.name.as_str()).collect();
@@ -190,6 +192,7 @@ fn bug(table: &Table<'_>, default: Option<Budget>) -> Result<Bug, Error> {
         set: set.into_iter().collect(),
         env: environment(table)?,
         until: table.texts("until")?.map(|(names, _)| names).unwrap_or_default(),
+        measure: table.texts("measure")?.map(|(names, _)| names).unwrap_or_default(),
         budget: budget(table)?.or(default).ok_or_else(missing)?,
         tier,
         options: options(table)?,
@@ -267,6 +270,19 @@ fn options(table: &Table<'_>) -> Result<Options, Error> {
         snapshots: table.text("snapshots")?,
         spec: Specification::of(table)?,
     })
+}
+
+/// Refuses what the repeat of a campaign, or the report on granularities, does not support.
+fn check_measure(bugs: &[Bug], arms: &[Arm], top: &Table<'_>) -> Result<(), Error> {
+    let Some(bug) = bugs.iter().find(|bug| !bug.measure.is_empty()) else { return Ok(()) };
+    if let Some(second) = bugs.get(1) {
+        return Err(top.source.error(&second.at, "an experiment with `measure` takes only one [[bug]]"));
+    }
+    let mut all = arms.iter().map(|arm| (&arm.options, &arm.at)).chain([(&bug.options, &bug.at)]);
+    match all.find(|(options, _)| options.vary.is_some() || options.spec.is_some()) {
+        Some((_, at)) => Err(top.source.error(at, "`measure` works with neither `vary` nor `spec`")),
+        None => Ok(()),
+    }
 }
 
 /// Refuses duplicate names.

@@ -1,19 +1,20 @@
 //! Experiments: each search strategy runs N campaigns on each bug, and each campaign adds a row to one file.
 //!
 //! `file` reads the experiment file, `table` gives typed access to its TOML, and `spec` reads its TLA+
-//! specifications. `row` is the result of a campaign. `directory` stores rows and registrations, and
-//! `machine` records the environment.
+//! specifications. `row` is the result of a campaign, and `reach` its goals and states. `directory` stores
+//! rows and registrations, and `machine` records the environment.
 
 pub(crate) mod directory;
 pub(crate) mod file;
 pub(crate) mod machine;
+pub(crate) mod reach;
 pub(crate) mod row;
 pub(crate) mod spec;
 mod table;
 
 use misrule_models::stable_hash;
 use misrule_world::mix;
-use row::Row;
+use row::{AT_ONCE, End, Row};
 use serde::{Deserialize, Serialize};
 use spec::Specification;
 use std::collections::BTreeMap;
@@ -51,6 +52,9 @@ pub(crate) struct Bug {
     pub(crate) env: BTreeMap<String, String>,
     /// Properties, checkers or fingerprints that show the bug. If empty, any failure does.
     pub(crate) until: Vec<String>,
+    /// Lenses that score the arms which they do not guide. With any, campaigns go on after a failure.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) measure: Vec<String>,
     pub(crate) budget: Budget,
     /// How long a strong random search needs: one of [`file::TIERS`].
     pub(crate) tier: Option<String>,
@@ -124,6 +128,17 @@ impl Experiment {
         self.bugs.iter().flat_map(arms).collect()
     }
 
+    /// Whether it scores arms by goals and states too. It then has one bug.
+    pub(crate) fn measures(&self) -> bool {
+        self.bugs.iter().any(|bug| !bug.measure.is_empty())
+    }
+
+    /// Whether it measures, and the first two campaigns of each arm failed too early to compare anything.
+    pub(crate) fn fails_at_once(&self, rows: &[Row]) -> bool {
+        let is_instant = |row: &&Row| row.campaign <= 2 && row.end == End::Found && row.executions <= AT_ONCE;
+        self.measures() && rows.iter().filter(is_instant).count() == 2 * self.arms.len()
+    }
+
     /// The index of an arm's style in charts, which is its position among the arms.
     pub(crate) fn look(&self, arm: &Arm) -> usize {
         self.arms.iter().position(|known| known.name == arm.name).unwrap_or(0)
@@ -162,6 +177,16 @@ impl<'a> Cell<'a> {
 
     /// The command line of `fuzz`, without the specification, seed, budget and directory.
     pub(crate) fn words(&self) -> Vec<String> {
+        // Coverage is comparable only if each campaign uses its whole budget. `--until` refuses a limit of 0.
+        let failures = if self.bug.measure.is_empty() { "1" } else { "1000000" };
+        let mut words = self.search_words();
+        // Without workers the campaign is one process, which can measure its own CPU time.
+        words.extend(["--workers", "0", "--no-minimize", "--stop-after", failures].map(str::to_owned));
+        words
+    }
+
+    /// The part of that command line which says what to search and how.
+    pub(crate) fn search_words(&self) -> Vec<String> {
         let Cell { bug, arm } = self;
         let mut words =
             vec!["fuzz".to_owned(), bug.target.clone(), "--guidance".to_owned(), arm.guidance.clone()];
@@ -187,8 +212,6 @@ impl<'a> Cell<'a> {
         for name in &bug.until {
             words.extend(["--until".to_owned(), name.clone()]);
         }
-        // Without workers the campaign is one process, which can measure its own CPU time.
-        words.extend(["--workers", "0", "--no-minimize", "--stop-after", "1"].map(str::to_owned));
         words
     }
 }

@@ -1,7 +1,11 @@
 //! The result of one campaign.
 
+use super::reach::Reach;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+
+/// A failure within this many executions owes nothing to guidance.
+pub(crate) const AT_ONCE: u64 = 10;
 
 /// How a campaign ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +41,7 @@ pub(crate) struct Row {
     /// Whether it is censored because it passed its deadline without a result, or found the bug too late.
     #[serde(default)]
     pub(crate) overran: bool,
-    /// Why it is lost, or how it overran.
+    /// Why it is lost, how it overran, or why it was not measured.
     pub(crate) reason: Option<String>,
     /// Wall time until the bug was found, or until the end.
     pub(crate) seconds: f64,
@@ -69,6 +73,12 @@ pub(crate) struct Row {
     pub(crate) start: String,
     /// The command that runs it again.
     pub(crate) command: String,
+    /// With `measure`, the fingerprints of all failures that count.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) failures: Vec<String>,
+    /// With `measure`, its goals and states.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) reach: Option<Reach>,
 }
 
 /// How many of the campaigns overran.
@@ -112,6 +122,8 @@ pub(crate) mod tests {
             load: None,
             start: "s".to_owned(),
             command: "misrule fuzz t".to_owned(),
+            failures: Vec::new(),
+            reach: None,
         }
     }
 

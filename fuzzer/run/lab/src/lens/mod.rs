@@ -1,5 +1,6 @@
 //! `lens`: how well the lenses of a run fit.
 
+mod repeat;
 mod verdict;
 
 use clap::Args;
@@ -18,7 +19,7 @@ const COLUMNS: [(u64, &str); 5] =
 
 /// Explains the columns of the table.
 const LEGEND: &str = "
-1k, 10k, ...  coverage points after that many steps; 0 until the first task has ended
+1k, 10k, ...  coverage points at the last sample within that many steps; - if there is none
 points        coverage points at the end
 90 % by       steps until 90 % of the points were reached
 growth        how fast coverage grew at the end: 0 is flat, 1 is linear
@@ -44,6 +45,12 @@ pub struct Arguments {
     /// count steps until 50% and 90% of the coverage.
     #[arg(long)]
     json: bool,
+    /// For `experiment`: repeat the run, and print the states that these lenses see
+    #[arg(long, hide = true)]
+    measure: Option<String>,
+    /// Repeat only this many steps
+    #[arg(long, hide = true, requires = "measure")]
+    measure_steps: Option<u64>,
 }
 
 /// Reports on the lenses of runs. Returns the exit code.
@@ -51,6 +58,12 @@ pub struct Arguments {
 /// # Errors
 /// Bad arguments or files, or output that cannot be written.
 pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    if let Some(lenses) = &arguments.measure {
+        let steps = arguments.measure_steps.unwrap_or(u64::MAX);
+        let reach = repeat::measure(session, &arguments.runs[0], lenses, steps)?;
+        write_json(session, &json!(reach))?;
+        return Ok(OK);
+    }
     let read = |shown: &PathBuf| {
         let record = Record::read(&session.at(shown), shown)?;
         Ok(RunReport::of(shown.display().to_string(), record))
@@ -189,6 +202,7 @@ impl RunReport {
     /// legend.
     fn table(&self, out: &mut String) {
         let steps = self.record.run.steps;
+        let or_dash = |count: Option<u64>| count.map_or_else(|| "-".to_owned(), grouped);
         let columns: Vec<(u64, &str)> = COLUMNS.into_iter().filter(|(at, _)| *at < steps).collect();
         let mut rows = vec![vec!["lens".to_owned(), "facet".to_owned()]];
         rows[0].extend(columns.iter().map(|(_, name)| (*name).to_owned()));
@@ -196,9 +210,9 @@ impl RunReport {
         for lens in &self.lenses {
             for (facet, assessment) in &lens.facets {
                 let mut row = vec![clean(&lens.name), facet.number.to_string()];
-                row.extend(columns.iter().map(|(at, _)| grouped(assessment.points_at(*at))));
+                row.extend(columns.iter().map(|(at, _)| or_dash(assessment.points_at(*at))));
                 row.push(grouped(assessment.points()));
-                row.push(assessment.steps_until(90).map_or_else(|| "-".to_owned(), grouped));
+                row.push(or_dash(assessment.steps_until(90)));
                 row.push(assessment.growth.map_or_else(|| "-".to_owned(), |power| format!("{power:.2}")));
                 row.push(grouped(facet.executions.first().copied().unwrap_or(0)));
                 row.extend([grouped(facet.median), grouped(facet.max)]);
@@ -279,6 +293,14 @@ mod tests {
             assert!(text.lines().any(|line| line.starts_with(column)), "{column}: {text}");
         }
         assert!(!text.contains("cell"), "{text}");
+    }
+
+    #[test]
+    fn columns_before_the_first_sample_have_no_number() {
+        let record = Record::parse(&FILE.replace(":90,", ":12500,")).unwrap();
+        let text = RunReport::of("r".to_owned(), record).in_words();
+        let row = text.lines().find(|line| line.starts_with("pairs@impl")).unwrap();
+        assert_eq!(row.split_whitespace().collect::<Vec<_>>()[2..5], ["-", "-", "2"]);
     }
 
     #[test]

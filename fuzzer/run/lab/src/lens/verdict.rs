@@ -81,9 +81,9 @@ impl Assessment {
         self.over_time.last().map_or(0, |(_, cells)| *cells)
     }
 
-    /// The coverage points after this many steps.
-    pub(crate) fn points_at(&self, steps: u64) -> u64 {
-        self.over_time.iter().rev().find(|(at, _)| *at <= steps).map_or(0, |(_, cells)| *cells)
+    /// The coverage points at the last sample within this many steps, if there is one.
+    pub(crate) fn points_at(&self, steps: u64) -> Option<u64> {
+        self.over_time.iter().rev().find(|(at, _)| *at <= steps).map(|(_, cells)| *cells)
     }
 
     /// The steps until this percentage of the final coverage was reached.
@@ -194,7 +194,7 @@ mod tests {
         );
         assert_eq!(
             (assessment.points_at(999), assessment.points_at(499_999), assessment.points()),
-            (0, 1, 2_000)
+            (None, Some(1), 2_000)
         );
     }
 }

@@ -13,6 +13,9 @@ const STYLE: &str = include_str!("page.css");
 pub(crate) fn experiment_page(experiment: &Experiment) -> String {
     let mut out = page_start(&experiment.question, &[chart::STYLE, STYLE].concat());
     let _ = writeln!(out, "<h1>{}</h1>", escape(&experiment.question));
+    for advice in &experiment.advice {
+        let _ = writeln!(out, "<p>{}</p>", prose(advice));
+    }
     for notice in &experiment.notices {
         let _ = writeln!(out, "<p class=\"notice\">{}</p>", prose(notice));
     }
@@ -141,6 +144,7 @@ mod tests {
         };
         Experiment {
             question: text(),
+            advice: vec![text()],
             notices: vec![text()],
             summary: Vec::new(),
             verdicts: vec![Verdict { kind: VerdictKind::Unknown, about: text(), text: text() }],

@@ -11,6 +11,8 @@ use misrule_report::chart::Chart;
 pub(crate) struct Experiment {
     /// The question that the experiment should answer.
     pub(crate) question: String,
+    /// The answer, if the experiment gives a recommendation; a paragraph each.
+    pub(crate) advice: Vec<String>,
     /// Caveats about the results, a sentence each.
     pub(crate) notices: Vec<String>,
     /// Tables over all bugs, which come first.

@@ -4,6 +4,7 @@ mod coverage;
 mod csv;
 mod effort;
 mod figures;
+mod granularity;
 mod overall;
 mod rates;
 mod results;
@@ -73,10 +74,17 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     std::fs::create_dir_all(session.at(out))
         .map_err(|error| Error::Write(format!("cannot create {}: {error}", out.display())))?;
     with_results(&source, against, |results| {
-        write_files(results, &session.at(out), &command(arguments, session))?;
+        write_files(results, &session.at(out), &command(arguments, session), &session.name)?;
         let page = out.join("report.html").display().to_string();
+        let advice = Advice::of(results, &session.name, &page);
         if arguments.json {
-            write_json(session, &as_json(results, &page))?;
+            let mut object = as_json(results, &page);
+            if let Some(advice) = advice {
+                object["granularity"] = advice.json;
+            }
+            write_json(session, &object)?;
+        } else if let Some(advice) = advice {
+            write!(session.out, "{}", advice.text)?;
         } else {
             in_words(results, session, &page)?;
         }
@@ -111,11 +119,42 @@ fn command(arguments: &Arguments, session: &Session<'_>) -> String {
     words.join(" ")
 }
 
+/// The result of an experiment with `measure`, which both `experiment` and `report` print.
+pub(crate) struct Advice {
+    pub(crate) text: String,
+    pub(crate) json: Value,
+    /// The exit code of `experiment`.
+    pub(crate) code: u8,
+}
+
+impl Advice {
+    fn of(results: &Results<'_>, program: &str, page: &str) -> Option<Self> {
+        let granularities = results.granularities.as_ref()?;
+        let head = [vec![results.experiment.question.clone()], results.notices()].concat();
+        let text = format!(
+            "{}\n\n{}\nverdict={} campaigns={} plan={} page={}\n",
+            head.join("\n\n"),
+            granularities.in_words(program),
+            granularities.word(),
+            results.rows.len(),
+            word(&results.source.records.last()?.file),
+            word(page)
+        );
+        Some(Self { text, json: granularities.as_json(program), code: granularities.code() })
+    }
+}
+
 /// Writes the report of an experiment that has just ended.
-pub(crate) fn write_all(folder: &ExperimentDirectory, session: &Session<'_>) -> Result<(), Error> {
+pub(crate) fn write_all(
+    folder: &ExperimentDirectory,
+    session: &Session<'_>,
+) -> Result<Option<Advice>, Error> {
     let source = Source::of_directory(folder)?;
     let command = command(&Arguments { path: folder.shown.clone(), ..Arguments::default() }, session);
-    with_results(&source, &source.experiment.against, |results| write_files(results, &folder.path, &command))
+    with_results(&source, &source.experiment.against, |results| {
+        write_files(results, &folder.path, &command, &session.name)?;
+        Ok(Advice::of(results, &session.name, &folder.shown.join("report.html").display().to_string()))
+    })
 }
 
 /// The figures that are both a CSV file and a field of the JSON object.
@@ -127,7 +166,7 @@ fn named_figures(results: &Results<'_>) -> [(&'static str, Vec<csv::Named>); 3] 
     ]
 }
 
-fn write_files(results: &Results<'_>, out: &Path, command: &str) -> Result<(), Error> {
+fn write_files(results: &Results<'_>, out: &Path, command: &str, program: &str) -> Result<(), Error> {
     for (name, figures) in named_figures(results) {
         write(&out.join(name).with_extension("csv"), &csv::csv(&figures))?;
     }
@@ -135,7 +174,11 @@ fn write_files(results: &Results<'_>, out: &Path, command: &str) -> Result<(), E
     if !results.source.records.is_empty() {
         write(&out.join("rows.csv"), &rows::write(results.rows))?;
     }
-    write(&out.join("report.html"), &experiment_page(&results.page(command)))
+    let mut page = results.page(command);
+    if let Some(granularities) = &results.granularities {
+        page = granularities.page(page, program);
+    }
+    write(&out.join("report.html"), &experiment_page(&page))
 }
 
 fn as_json(results: &Results<'_>, page: &str) -> Value {

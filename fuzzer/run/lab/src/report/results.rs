@@ -2,6 +2,7 @@
 
 use super::effort::Effort;
 use super::figures::{CellFigures, Comparison, cells, comparisons};
+use super::granularity::Granularities;
 use super::overall::{self, Overall, overall};
 use super::rates::Rates;
 use super::source::Source;
@@ -25,6 +26,7 @@ pub(crate) struct Results<'a> {
     pub(crate) comparisons: &'a [Comparison<'a>],
     pub(crate) overall: Vec<Overall<'a>>,
     pub(crate) rates: Rates<'a>,
+    pub(crate) granularities: Option<Granularities<'a>>,
 }
 
 /// Computes the results with `against` as the baseline, and passes them to `then`. They cannot be returned,
@@ -36,7 +38,18 @@ pub(crate) fn with_results<T>(source: &Source, against: &str, then: impl FnOnce(
     let comparisons = comparisons(experiment, &cells);
     let overall = overall(experiment, &comparisons);
     let rates = Rates::of(experiment, &cells);
-    then(&Results { source, experiment, rows, cells: &cells, comparisons: &comparisons, overall, rates })
+    // A CSV file has no goals or states.
+    let granularities = Granularities::of(experiment, &cells, rows).filter(|_| !source.records.is_empty());
+    then(&Results {
+        source,
+        experiment,
+        rows,
+        cells: &cells,
+        comparisons: &comparisons,
+        overall,
+        rates,
+        granularities,
+    })
 }
 
 impl Results<'_> {
@@ -58,6 +71,7 @@ impl Results<'_> {
         commands.push(("writes this page".to_owned(), command.to_owned()));
         Page {
             question: self.experiment.question.clone(),
+            advice: Vec::new(),
             notices: self.notices(),
             summary: vec![self.rates.table(), self.rates.difficulty_table()],
             verdicts: self.comparisons.iter().map(Comparison::verdict).collect(),
@@ -77,7 +91,9 @@ impl Results<'_> {
     /// Caveats about the results.
     pub(crate) fn notices(&self) -> Vec<String> {
         let mut notices = Vec::new();
-        if let Some(first) = self.source.records.first().filter(|first| first.file_state != "committed") {
+        if let Some(first) = self.source.records.first().filter(|first| first.file_state != "committed")
+            && self.granularities.is_none()
+        {
             notices.push(format!("Before the first run the experiment's file was {}.", first.file_state));
         }
         if let Some(registered) = self.registered_against() {
@@ -114,10 +130,13 @@ impl Results<'_> {
             ));
         }
         let missing: usize = self.cells.iter().map(|cell| cell.planned.saturating_sub(cell.rows.len())).sum();
-        if missing > 0 {
+        if missing > 0 && !self.experiment.fails_at_once(self.rows) {
             notices.push(format!("{missing} campaigns are missing: they have not been run."));
         }
-        notices.extend(self.rates.notices());
+        match &self.granularities {
+            Some(granularities) => notices.extend(granularities.notices()),
+            None => notices.extend(self.rates.notices()),
+        }
         notices
     }
 

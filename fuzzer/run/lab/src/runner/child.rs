@@ -1,5 +1,6 @@
 //! One campaign as a child process.
 
+use super::measuring;
 use super::probe::{Resolved, is_crash, last_line, with_worker};
 use crate::experiment::row::{End, Row};
 use crate::experiment::{Budget, machine};
@@ -51,6 +52,8 @@ pub(crate) struct Running<'a> {
     next_sample: Duration,
     /// The row of its first attempt, if that has crashed.
     crashed: Option<Row>,
+    /// The row of the finished campaign, while the child measures it.
+    searched: Option<Row>,
 }
 
 impl<'a> Running<'a> {
@@ -70,6 +73,7 @@ impl<'a> Running<'a> {
             cpu_time: None,
             next_sample: Duration::ZERO,
             crashed: None,
+            searched: None,
         })
     }
 
@@ -77,6 +81,7 @@ impl<'a> Running<'a> {
     pub(crate) fn poll(&mut self, registration: &str) -> io::Result<Option<Row>> {
         let row = match self.crashed.clone() {
             Some(crashed) => self.poll_repeat(crashed)?,
+            None if self.searched.is_some() => self.poll_measuring()?,
             None => self.poll_first(registration)?,
         };
         if row.is_some() {
@@ -99,7 +104,7 @@ impl<'a> Running<'a> {
                 self.crashed = Some(self.ended(status, registration));
                 self.repeat_with_worker()?;
             }
-            Some(status) => return Ok(Some(self.ended(status, registration))),
+            Some(status) => return self.measure(self.ended(status, registration)),
             None if elapsed > limit => {
                 self.stop();
                 let text = format!("it did not end within {} s", limit.as_secs());
@@ -108,6 +113,33 @@ impl<'a> Running<'a> {
             None => self.end_if_spent(budget),
         }
         Ok(None)
+    }
+
+    /// Starts to measure the finished campaign. Returns its row if there is nothing to measure.
+    fn measure(&mut self, row: Row) -> io::Result<Option<Row>> {
+        let bug = self.planned.cell.cell.bug;
+        let stdout = fs::read(self.folder.join("stdout")).unwrap_or_default();
+        let summary: Value = serde_json::from_slice(&stdout).unwrap_or_default();
+        if bug.measure.is_empty() || row.end == End::Lost || summary["steps"].is_null() {
+            return Ok(Some(row));
+        }
+        if summary["executions"] == 0 {
+            return Ok(Some(Row { reason: Some("no execution ended in time".to_owned()), ..row }));
+        }
+        let words = measuring::words(bug, &summary);
+        self.child = process(&self.planned, self.core, &self.folder)?.args(words).spawn()?;
+        self.stopwatch = Stopwatch::start();
+        self.searched = Some(row);
+        Ok(None)
+    }
+
+    fn poll_measuring(&mut self) -> io::Result<Option<Row>> {
+        let limit = in_wall_time(self.planned.cell.cell.bug.budget).time().unwrap_or(TIME_MAX);
+        if self.stopwatch.elapsed() > limit.saturating_mul(WALL_TIME_FACTOR) {
+            self.stop();
+        }
+        let has_ended = self.child.try_wait()?.is_some();
+        Ok(self.searched.take_if(|_| has_ended).map(|row| measuring::complete(row, &self.folder)))
     }
 
     fn poll_repeat(&mut self, crashed: Row) -> io::Result<Option<Row>> {
@@ -247,6 +279,8 @@ impl<'a> Running<'a> {
             load: self.load,
             start: self.start.clone(),
             command: command(planned),
+            failures: Vec::new(),
+            reach: None,
         }
     }
 }
@@ -255,6 +289,12 @@ impl<'a> Running<'a> {
 fn spawn(planned: &Planned<'_>, words: &[String], core: Option<usize>, folder: &Path) -> io::Result<Child> {
     let _ = fs::remove_dir_all(folder);
     fs::create_dir_all(folder)?;
+    let mut command = process(planned, core, folder)?;
+    command.args(words).args(&planned.cell.spec.run).args(["--json", "--quiet", "--out", "run"]).spawn()
+}
+
+/// The campaign's program without arguments, with its output in `folder`.
+fn process(planned: &Planned<'_>, core: Option<usize>, folder: &Path) -> io::Result<Command> {
     let program = &planned.cell.program;
     let mut command = match core {
         Some(core) => {
@@ -264,15 +304,11 @@ fn spawn(planned: &Planned<'_>, words: &[String], core: Option<usize>, folder: &
         }
         None => Command::new(program),
     };
-    command
-        .args(words)
-        .envs(&planned.cell.cell.bug.env)
-        .args(&planned.cell.spec.run)
-        .args(["--json", "--quiet", "--out", "run"]);
+    command.envs(&planned.cell.cell.bug.env);
     // Files, because a pipe would need a reader while it runs.
     command.stdin(Stdio::null()).current_dir(folder);
     command.stdout(File::create(folder.join("stdout"))?).stderr(File::create(folder.join("stderr"))?);
-    command.spawn()
+    Ok(command)
 }
 
 /// The budget that the campaign enforces itself. It also ends a campaign whose runner was killed.
@@ -346,7 +382,8 @@ fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row:
             .is_some_and(|found| Duration::from_secs_f64(found) <= Duration::from_millis(time)),
         Budget::Executions(count) => number(&failure["execution_found"]) <= count,
     };
-    let found = failures.iter().find(|failure| is_bug(failure) && within(failure));
+    let mut finds = failures.iter().filter(|failure| is_bug(failure) && within(failure));
+    let scored = finds.clone().filter(|_| !bug.measure.is_empty());
     let cells = summary["cells"].as_object().into_iter().flatten();
     let coverage = summary["coverage"].as_array().into_iter().flatten();
     let sample = |sample: &Value| {
@@ -367,10 +404,11 @@ fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row:
         steps_returning: Some(number(&summary["steps_returning"])),
         others: Some(failures.iter().filter(|failure| !is_bug(failure)).count() as u64),
         cells: cells.map(|(lens, count)| (lens.clone(), number(count))).collect(),
+        failures: scored.filter_map(|failure| failure["fingerprint"].as_str().map(str::to_owned)).collect(),
         coverage: coverage.map(sample).collect(),
         ..row
     };
-    let Some(found) = found else {
+    let Some(found) = finds.next() else {
         let is_over = is_spent || summary["exhausted"] == true;
         let overran = failures.iter().any(|failure| is_bug(&failure));
         let reason = overran.then(|| "it found the bug after its budget".to_owned());

@@ -1,9 +1,12 @@
 //! The command `experiment`: compares search strategies over many campaigns.
 //!
 //! `probe` resolves each cell by asking the program that will run it. `pool` runs campaigns as child
-//! processes, and `child` is one of them. `summary` prints the result.
+//! processes, and `child` is one of them, which `measuring` may follow. `summary` prints the result. `design`
+//! writes the experiment file for a target.
 
 mod child;
+mod design;
+mod measuring;
 mod pool;
 mod probe;
 mod summary;
@@ -15,6 +18,7 @@ use crate::experiment::machine::{self, Record};
 use crate::experiment::row::{End, Row};
 use crate::experiment::spec;
 use clap::Args;
+use design::Design;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::{Error, INTERRUPTED, OK, UNKNOWN};
 use misrule_host::files::{self, quoted};
@@ -32,7 +36,13 @@ use summary::{Summary, counts, shown_time};
 const REWRITE_EVERY: Duration = Duration::from_millis(500);
 const LINE_EVERY: Duration = Duration::from_secs(30);
 
-/// Runs the campaigns of an experiment file, and appends one row per campaign to DIR/results.jsonl
+/// Compares the granularities of a target, or runs the campaigns of an experiment file
+///
+/// For a target, each lens and unguided search get the same CPU time. They are scored by failures, goals and
+/// the rare states of the other lenses. The result is a recommendation, or exit code 2 if misrule cannot tell
+/// the arms apart. The plan is saved as an experiment file, whose key `measure` asks for these scores.
+///
+/// Each campaign appends one row to DIR/results.jsonl.
 ///
 /// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. The
 /// pairs of bug and arm take turns. Finished campaigns are not run again, so the same command resumes after
@@ -60,12 +70,15 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// to repeat it, with your program in place of `misrule`. DIR/environment.jsonl records the machine and the
 /// plan's git state.
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:\n  misrule experiment benches/experiments/strategies.toml --dry-run\n  \
+#[command(after_help = "Examples:\n  misrule experiment two-phase-commit\n  \
+                  misrule experiment raft --set nodes=5 --lens pairs,detailed --time 10m\n  \
+                  misrule experiment benches/experiments/strategies.toml --dry-run\n  \
                   misrule experiment benches/experiments/strategies.toml --out runs/strategies\n  \
                   misrule experiment benches/ladder.toml --tier seconds")]
 pub struct Arguments {
-    /// The experiment file
-    file: PathBuf,
+    /// A target, or an experiment file; optional if only one target is registered
+    #[arg(value_name = "TARGET_OR_FILE")]
+    file: Option<PathBuf>,
     /// Directory for the results; created if missing [default: runs/experiment/NAME]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -84,6 +97,8 @@ pub struct Arguments {
     /// Show no progress
     #[arg(long)]
     quiet: bool,
+    #[command(flatten)]
+    design: Design,
 }
 
 /// Runs or continues an experiment. Returns the exit code.
@@ -91,11 +106,12 @@ pub struct Arguments {
 /// # Errors
 /// Bad arguments or files, or output that cannot be written.
 pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let path = session.at(&arguments.file);
-    let name = arguments.file.display().to_string();
-    let mut file = File::read(&name, files::read_text(session, &arguments.file)?)?;
-    spec::read(session, &mut file.experiment, arguments.file.parent().unwrap_or(Path::new("")))?;
-    let folder = folder(arguments, session)?;
+    let shown = arguments.design.file(arguments.file.as_deref(), arguments.out.as_deref(), session)?;
+    let path = session.at(&shown);
+    let name = shown.display().to_string();
+    let mut file = File::read(&name, files::read_text(session, &shown)?)?;
+    spec::read(session, &mut file.experiment, shown.parent().unwrap_or(Path::new("")))?;
+    let folder = folder(arguments, &shown, session)?;
     let base = path.parent().unwrap_or(Path::new("")).to_owned();
     let cells = cells(arguments, &file, &base, session)?;
     let own = session.program.clone();
@@ -109,7 +125,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     let record = Record::now(
         &file.experiment,
         &path,
-        command(arguments, session),
+        command(arguments, &shown, session),
         workers.len(),
         workers[0].is_some(),
     );
@@ -125,20 +141,31 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
         verdict =
             if execute(&mut summary, session, &workers, &scratch.0)? { "complete" } else { "interrupted" };
     }
-    if verdict == "complete" {
-        crate::report::write_all(&folder, session)?;
-    }
-    if arguments.json {
-        write_json(session, &summary.as_json(verdict))?;
+    let code = conclude(&summary, session, verdict);
+    drop(taken);
+    code
+}
+
+/// Writes the report of a complete experiment, and prints the result. Returns the exit code.
+fn conclude(summary: &Summary<'_>, session: &mut Session<'_>, verdict: &str) -> Result<u8, Error> {
+    let advice =
+        if verdict == "complete" { crate::report::write_all(summary.folder, session)? } else { None };
+    if summary.arguments.json {
+        let mut object = summary.as_json(verdict);
+        if let Some(advice) = &advice {
+            object["granularity"] = advice.json.clone();
+        }
+        write_json(session, &object)?;
+    } else if let Some(advice) = &advice {
+        write!(session.out, "{}", advice.text)?;
     } else {
         summary.write(session, verdict)?;
     }
-    drop(taken);
     let lost = summary.rows.iter().any(|row| row.end == End::Lost);
     Ok(match verdict {
         "interrupted" => INTERRUPTED,
         "complete" if lost => UNKNOWN,
-        _ => OK,
+        _ => advice.map_or(OK, |advice| advice.code),
     })
 }
 
@@ -159,11 +186,11 @@ impl Drop for Scratch {
     }
 }
 
-fn folder(arguments: &Arguments, session: &Session<'_>) -> Result<ExperimentDirectory, Error> {
-    let shown = match (&arguments.out, arguments.file.file_stem()) {
+fn folder(arguments: &Arguments, file: &Path, session: &Session<'_>) -> Result<ExperimentDirectory, Error> {
+    let shown = match (&arguments.out, file.file_stem()) {
         (Some(out), _) => out.clone(),
         (None, Some(stem)) => Path::new("runs").join("experiment").join(stem),
-        (None, None) => return Err(Error::Usage(format!("{} is not a file", arguments.file.display()))),
+        (None, None) => return Err(Error::Usage(format!("{} is not a file", file.display()))),
     };
     Ok(ExperimentDirectory { path: session.at(&shown), shown })
 }
@@ -211,9 +238,9 @@ fn workers(arguments: &Arguments) -> Result<Vec<Option<usize>>, Error> {
 }
 
 /// The command that resumes the experiment.
-fn command(arguments: &Arguments, session: &Session<'_>) -> String {
+fn command(arguments: &Arguments, file: &Path, session: &Session<'_>) -> String {
     let mut words = vec![session.name.clone(), "experiment".to_owned()];
-    words.push(arguments.file.display().to_string());
+    words.push(file.display().to_string());
     let options = [
         ("--out", arguments.out.as_ref().map(|out| out.display().to_string())),
         ("--tier", arguments.tier.clone()),
@@ -233,6 +260,9 @@ fn execute(
     scratch: &Path,
 ) -> Result<bool, Error> {
     let experiment = &summary.file.experiment;
+    if experiment.fails_at_once(&summary.rows) {
+        return Ok(true);
+    }
     let planned = pool::plan(summary.cells, experiment.seed, experiment.campaigns, &summary.rows);
     let total = planned.len();
     let pool = Pool { cores, scratch, folder: summary.folder, registration: &summary.record.registration };
@@ -241,20 +271,29 @@ fn execute(
     let every = if session.rewrite { REWRITE_EVERY } else { LINE_EVERY };
     let stopwatch = Stopwatch::start();
     let mut next = every;
-    let mut ended: Vec<Row> = Vec::new();
+    let rows = &mut summary.rows;
+    let before = rows.len();
     let complete = pool.run(planned, &mut |row, left| {
-        ended.extend(row.cloned());
+        rows.extend(row.cloned());
+        if experiment.fails_at_once(rows) {
+            left.clear();
+        }
         if quiet || stopwatch.elapsed() < next {
             return Ok(());
         }
         next = stopwatch.elapsed() + every;
-        let time: Duration = left.iter().filter_map(|planned| planned.cell.cell.bug.budget.time()).sum();
-        let line = format!(
-            "{} of {total} campaigns: {}; at most {} to go",
-            ended.len(),
-            counts(|end| end.count(&ended)),
-            shown_time(time / workers)
-        );
+        let ended = &rows[before..];
+        let line = if experiment.measures() {
+            progress_bar(ended, total, stopwatch.elapsed())
+        } else {
+            let time: Duration = left.iter().filter_map(|planned| planned.cell.cell.bug.budget.time()).sum();
+            let counts = counts(|end| end.count(ended));
+            format!(
+                "{} of {total} campaigns: {counts}; at most {} to go",
+                ended.len(),
+                shown_time(time / workers)
+            )
+        };
         if session.rewrite {
             session.err.rewrite(&line)?;
         } else {
@@ -265,6 +304,15 @@ fn execute(
     if session.rewrite && !quiet {
         session.err.rewrite("")?;
     }
-    summary.rows.append(&mut ended);
     Ok(complete)
+}
+
+/// The progress of an experiment that measures. That has no budget, so the pace so far gives the time left.
+fn progress_bar(ended: &[Row], total: usize, elapsed: Duration) -> String {
+    const WIDTH: usize = 24;
+    let done = ended.len();
+    let bar = "#".repeat(done * WIDTH / total);
+    let left = elapsed.checked_div(done as u32).map(|each| each * (total - done) as u32);
+    let left = left.map_or_else(String::new, |left| format!("; about {} to go", shown_time(left)));
+    format!("[{bar:.<WIDTH$}] {done} of {total} campaigns, {} failed{left}", End::Found.count(ended))
 }

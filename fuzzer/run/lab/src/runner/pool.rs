@@ -2,7 +2,7 @@
 
 use super::child::{Planned, Running};
 use crate::experiment::directory::ExperimentDirectory;
-use crate::experiment::row::{End, Row};
+use crate::experiment::row::Row;
 use misrule_host::exit::Error;
 use misrule_host::{clock, interrupt};
 use std::collections::{BTreeSet, VecDeque};
@@ -13,8 +13,8 @@ use std::time::Duration;
 const POLL_EVERY: Duration = Duration::from_millis(5);
 
 /// A progress callback. It gets the row of a campaign that has just ended, if any, and the campaigns that
-/// have not started.
-type OnProgress<'e> = dyn FnMut(Option<&Row>, &[Planned<'_>]) -> Result<(), Error> + 'e;
+/// have not started, which it may cancel.
+type OnProgress<'e> = dyn FnMut(Option<&Row>, &mut VecDeque<Planned<'_>>) -> Result<(), Error> + 'e;
 
 /// All campaigns that have no row yet, in the order in which they run: the first one of every cell, then the
 /// second one, so that the machine's noise falls on all cells alike. Each round begins with another cell.
@@ -84,8 +84,8 @@ impl Pool<'_> {
                     None => None,
                 };
                 // Ctrl-C may reach a child before this process. Wait for it, so that the child is not
-                // recorded as lost.
-                if row.as_ref().is_some_and(|row| row.end == End::Lost) {
+                // recorded as lost or unmeasured.
+                if row.as_ref().is_some_and(|row| row.reason.is_some()) {
                     clock::pause(POLL_EVERY * 10);
                 }
                 if interrupt::requested() {
@@ -94,7 +94,7 @@ impl Pool<'_> {
                 if let Some(row) = row {
                     *slot = None;
                     self.folder.add_row(&row)?;
-                    ended(Some(&row), planned.make_contiguous())?;
+                    ended(Some(&row), planned)?;
                 }
                 if slot.is_none()
                     && let Some(next) = planned.pop_front()
@@ -106,7 +106,7 @@ impl Pool<'_> {
             if slots.iter().all(Option::is_none) {
                 return Ok(true);
             }
-            ended(None, planned.make_contiguous())?;
+            ended(None, planned)?;
             clock::pause(POLL_EVERY);
         }
     }

@@ -1,9 +1,9 @@
 //! Resolves each cell before the experiment starts, by running a campaign of one execution with the cell's
 //! program. An error of that program is reported with its position in the experiment file.
 
-use crate::experiment::Cell;
 use crate::experiment::file::File;
 use crate::experiment::spec::Flags;
+use crate::experiment::{Bug, Cell};
 use misrule_host::exit::{Error, UNWRITTEN, USAGE};
 use serde_json::Value;
 use std::fs;
@@ -80,6 +80,7 @@ fn one<'a>(
         let at = if of_arm { &arm.at } else { &bug.at };
         return Err(file.error(at, &format!("bug `{}`, arm `{}`: {text}", bug.name, arm.name)));
     }
+    check_measure(file, bug, &program, &out)?;
     let text = |field: &str| summary[field].as_str().unwrap_or_default().to_owned();
     let target_version = text("target_version");
     if let Some(wanted) = bug.version.as_ref().filter(|wanted| **wanted != target_version) {
@@ -93,6 +94,22 @@ fn one<'a>(
     let build = text("build");
     let contract = text("contract");
     Ok(Resolved { cell, program, words, spec, target_version, build, contract, lens })
+}
+
+/// Refuses lenses of `measure` that the program does not know. `run` is the directory of the probe.
+fn check_measure(file: &File, bug: &Bug, program: &Path, run: &Path) -> Result<(), Error> {
+    if bug.measure.is_empty() {
+        return Ok(());
+    }
+    let mut probe = Command::new(program);
+    probe.arg("lens").arg(run).args(["--measure", &bug.measure.join(","), "--measure-steps", "0"]);
+    let output = probe.envs(&bug.env).stdin(Stdio::null()).output()?;
+    if output.status.code() == Some(USAGE.into()) {
+        let text = String::from_utf8_lossy(&output.stderr);
+        let text = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
+        return Err(file.error(&bug.at, &format!("`measure`: {text}")));
+    }
+    Ok(())
 }
 
 /// Whether a signal has ended the process, as after an abort or a stack overflow. A kill comes from outside.

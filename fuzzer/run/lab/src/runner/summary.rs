@@ -43,7 +43,8 @@ pub(super) struct Summary<'a> {
 impl Summary<'_> {
     /// Warns of conditions that weaken the results.
     pub(super) fn warn(&self, session: &mut Session<'_>) -> Result<(), Error> {
-        if self.record.file_state != "committed" {
+        // A plan without known bugs has none that could have been picked after seeing the results.
+        if self.record.file_state != "committed" && !self.file.experiment.measures() {
             let name = &self.file.name;
             let state = &self.record.file_state;
             session.warn(&format!(
@@ -148,6 +149,9 @@ impl Summary<'_> {
                 session.out,
                 "\n{left} campaigns to go: {more} {cpu:.2} CPU hours, {wall:.2} hours on this machine"
             )?;
+        }
+        if left > 0 && experiment.measures() {
+            writeln!(session.out, "Measuring them takes at least as long again.")?;
         }
         for row in self.rows.iter().filter(|row| row.end == End::Lost || row.overran) {
             let what = if row.overran { "overran" } else { "lost" };

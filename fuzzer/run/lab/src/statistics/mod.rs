@@ -1,8 +1,8 @@
 //! Statistics of times until something is found. A campaign that found nothing is *censored* at its budget:
 //! it says that the time is longer, and not how long. Nothing here reads a file or a clock.
 //!
-//! All intervals are for 95 %. Values other than bootstraps and rates are compared with scipy, statsmodels
-//! and lifelines by `tests/golden/make.py`.
+//! All intervals are for 95 %. Values other than bootstraps, rates and rank sums are compared with scipy,
+//! statsmodels and lifelines by `tests/golden/make.py`.
 //!
 //! ```
 //! use misrule_lab::statistics::{Time, a12, log_rank, median};
@@ -21,6 +21,7 @@ mod kaplan_meier;
 mod log_rank;
 mod normal;
 mod power;
+mod rank_sum;
 mod rate;
 mod restricted;
 mod time;
@@ -32,7 +33,9 @@ pub use holm::holm;
 pub use kaplan_meier::{Point, median, median_interval, survival};
 pub use log_rank::{LogRank, log_rank};
 pub use power::{POWER, SIGNIFICANT, campaigns_needed};
+pub use rank_sum::{RankSum, rank_sum};
 pub use rate::{RateRatio, Stratum, rate_ratio};
 pub use restricted::{RestrictedMean, restricted_mean};
+pub(crate) use time::real;
 pub use time::{Interval, Time};
 pub use wilson::wilson;

@@ -1,0 +1,57 @@
+//! `experiment TARGET`: its plan, and the repeat that measures a campaign. Running it needs a program.
+
+use super::Sandbox;
+use crate::toy::toy;
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_target_with_one_lens_or_none_gets_a_neutral_one_to_measure() {
+    let sandbox = Sandbox::new();
+    sandbox.run("experiment --set safe=on --time 20s --out one");
+    let plan = sandbox.read("one/experiment.toml");
+    for part in ["\"1000ms\"", "[\"pairs@impl\",\"happens-before\"]", "lens = \"pairs@impl\"", "\"rounds\""] {
+        assert!(plan.contains(part), "{part}: {plan}");
+    }
+    let mut bare = toy();
+    bare.lenses.clear();
+    let ran = sandbox.run_with(&[bare], "experiment toy --out none");
+    assert!(ran.err.contains("`toy` has no lens"), "{ran:?}");
+    assert!(sandbox.read("none/experiment.toml").contains("lens = \"shape\""));
+}
+
+#[test]
+fn bad_input_is_one_error_and_an_edited_plan_stays() {
+    let sandbox = Sandbox::new();
+    sandbox.write("r/experiment.toml", "# mine");
+    for (line, code, text) in [
+        ("tyo", 65, "unknown target"),
+        ("--time 1s", 64, "2 arms need at least 2s"),
+        ("--lens pears", 64, "unknown lens"),
+        ("--lens none", 64, "names no lens"),
+        ("--set save=on", 64, "save"),
+        ("r/experiment.toml --time 1m", 64, "are for a target"),
+        ("--out r", 64, "has another plan"),
+    ] {
+        let ran = sandbox.run(&format!("experiment {line}"));
+        assert!(ran.code == code && ran.err.contains(text), "{line}: {ran:?}");
+    }
+    assert_eq!(sandbox.read("r/experiment.toml"), "# mine");
+    assert!(!sandbox.0.join("runs").exists());
+}
+
+#[test]
+fn a_repeat_has_the_same_executions_and_sees_only_other_lenses() {
+    let sandbox = Sandbox::new();
+    let fuzz = "fuzz toy --set safe=on --seed 1 --executions 30 --steps-max 60 --guidance";
+    sandbox.run(&format!("{fuzz} frontier --lens pairs --out guided"));
+    let reach = sandbox.run("lens guided --measure pairs,trace").json();
+    assert_eq!(reach["states"].as_object().unwrap().keys().collect::<Vec<_>>(), ["trace"]);
+
+    let watched = sandbox.run(&format!("{fuzz} rounds --lens pairs --out watched --json")).json();
+    sandbox.run(&format!("{fuzz} rounds --out r"));
+    let reach = sandbox.run("lens r --measure trace,pairs").json();
+    assert_eq!(watched["cells"]["pairs@impl"], reach["states"]["pairs@impl"].as_object().unwrap().len());
+
+    sandbox.write("r/manifest.json", &sandbox.read("r/manifest.json").replace(": 60", ": 50"));
+    assert!(sandbox.run("lens r --measure pairs").err.contains("other executions"));
+}

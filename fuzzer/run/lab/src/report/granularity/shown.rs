@@ -1,0 +1,310 @@
+//! The comparison of granularities as text, as JSON and on the page.
+
+use super::rare::Rare;
+use super::scores::{Score, Scored, Test, mean};
+use super::{Granularities, Verdict};
+use crate::experiment::reach::PERIODS;
+use crate::experiment::row::{AT_ONCE, End, Row};
+use crate::experiment::{Arm, Cell, Options};
+use crate::page::{Experiment as Page, Table};
+use crate::report::verdict::{median, probability, short};
+use misrule_host::files::quoted;
+use misrule_report::chart::{Chart, Curve, CurvePoint, Vertical};
+use misrule_report::terminal::table;
+use misrule_search::STRATEGIES;
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+/// The length of the longest bar.
+const BAR: u8 = 16;
+
+impl Score {
+    /// Its name in JSON, and what the arm that is ahead did.
+    fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Failures => ("failures", "found more failures"),
+            Self::FirstFailure => ("first_failure", "found a failure sooner"),
+            Self::Goals => ("goals", "reached more goals"),
+            Self::RareStates => ("rare_states", "reached more rare states"),
+        }
+    }
+}
+
+fn figure(value: Option<f64>) -> String {
+    value.map_or_else(|| "-".to_owned(), |value| format!("{value:.1}"))
+}
+
+/// The command that searches as the cell does.
+fn command(program: &str, cell: Cell<'_>) -> String {
+    let mut words = cell.search_words();
+    if cell.arm.guidance == STRATEGIES[0].name {
+        words.retain(|word| word != "--guidance" && *word != cell.arm.guidance);
+    }
+    let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
+    format!("{} {}", cell.program().map_or(program, String::as_str), words.join(" "))
+}
+
+impl Granularities<'_> {
+    /// The verdict in one word.
+    pub(crate) fn word(&self) -> &'static str {
+        match self.verdict() {
+            Verdict::Recommended(_) => "recommended",
+            Verdict::Narrowed => "narrowed",
+            Verdict::CannotTell => "cannot-tell",
+            Verdict::FailsAtOnce => "fails-at-once",
+        }
+    }
+
+    fn names(&self, arms: impl Iterator<Item = usize>) -> String {
+        arms.map(|arm| self.arms[arm].name()).collect::<Vec<_>>().join(", ")
+    }
+
+    fn reason(&self, test: &Test) -> String {
+        let factor = test.ratio.map_or_else(String::new, |ratio| format!("{} times, ", short(ratio)));
+        let (_, did) = test.score.words();
+        format!("{} {did} ({factor}p = {})", self.arms[test.ahead].name(), probability(test.p))
+    }
+
+    /// The arms that are ruled out, and then the recommendation; one line each.
+    fn advice(&self) -> Vec<String> {
+        let losses = (0..self.arms.len()).filter_map(|arm| self.ruled_out_by(arm));
+        let line =
+            |test: &Test| format!("Ruled out {}: {}.", self.arms[test.behind].name(), self.reason(test));
+        let mut lines: Vec<String> = losses.map(line).collect();
+        match self.verdict() {
+            Verdict::Recommended(arm) => {
+                lines
+                    .push(format!("Recommendation: use {}, because of its failures.", self.arms[arm].name()));
+                let rivals = self.names(self.remaining().filter(|other| *other != arm));
+                if !rivals.is_empty() {
+                    lines.push(format!("These may be as good: {rivals}."));
+                }
+            }
+            Verdict::Narrowed => {
+                lines.push(format!("Not ruled out: {}.", self.names(self.remaining())));
+                lines.push(
+                    "misrule cannot tell which arm is best: that needs a clear lead in failures.".to_owned(),
+                );
+                let with = if self.lenses_left().is_some() { ", with the lenses that are left" } else { "" };
+                lines.push(format!("Recommendation: keep the default strategy{with}."));
+            }
+            Verdict::CannotTell => lines.extend([
+                "misrule cannot tell the arms apart. More time or fewer lenses may show a difference."
+                    .to_owned(),
+                "Recommendation: keep the defaults.".to_owned(),
+            ]),
+            Verdict::FailsAtOnce => lines.extend([
+                format!("Each arm failed twice within {AT_ONCE} executions, before guidance could matter."),
+                "Recommendation: fix that failure, and run the experiment again.".to_owned(),
+            ]),
+        }
+        lines
+    }
+
+    /// The lenses of the arms that are not ruled out, as a value of `--lens`.
+    fn lenses_left(&self) -> Option<String> {
+        let lenses = self.remaining().filter_map(|arm| self.arms[arm].figures.cell.arm.lens.as_deref());
+        Some(lenses.collect::<Vec<_>>().join(",")).filter(|lenses| !lenses.is_empty())
+    }
+
+    /// The command to run next.
+    fn next(&self, program: &str) -> String {
+        let baseline = self.arms[self.baseline].figures.cell;
+        let lens = match self.verdict() {
+            Verdict::Recommended(arm) => return command(program, self.arms[arm].figures.cell),
+            Verdict::Narrowed => self.lenses_left(),
+            Verdict::CannotTell | Verdict::FailsAtOnce => None,
+        };
+        let guidance = STRATEGIES[0].name.to_owned();
+        let arm = Arm { guidance, lens, options: Options::default(), ..baseline.arm.clone() };
+        command(program, Cell { arm: &arm, ..baseline })
+    }
+
+    /// Each property that was the first to fail in some campaign, with the command that finds it soonest.
+    fn failures(&self, program: &str) -> BTreeMap<&str, String> {
+        let cells = self.arms.iter().map(|arm| arm.figures);
+        let mut rows: Vec<(&Row, Cell<'_>)> =
+            cells.flat_map(|figures| figures.rows.iter().map(|row| (*row, figures.cell))).collect();
+        rows.sort_by_key(|(row, _)| row.steps);
+        let mut failures = BTreeMap::new();
+        for (row, cell) in rows {
+            let Some(property) = row.property.as_deref() else { continue };
+            let mut line = format!("{} --seed {}", command(program, cell), row.seed);
+            // Tasks have other sizes in a campaign that counts executions.
+            if cell.bug.budget.time().is_none() {
+                let _ = write!(line, " {}", cell.bug.budget.words().join(" "));
+            }
+            failures.entry(property).or_insert(line);
+        }
+        failures
+    }
+
+    /// Caveats about the scores of coverage.
+    pub(crate) fn notices(&self) -> Vec<String> {
+        let short = self.names((0..self.arms.len()).filter(|arm| self.arms[*arm].is_too_short()));
+        let short = (!short.is_empty()).then(|| {
+            format!("The campaigns of {short} ran too few executions to compare coverage. Give more time.")
+        });
+        short.into_iter().chain(self.unmeasured()).collect()
+    }
+
+    fn unmeasured(&self) -> Option<String> {
+        let unmeasured: Vec<&Row> = self.rows.iter().filter(|row| row.reach.is_none()).collect();
+        let reason = unmeasured.first()?.reason.as_deref().unwrap_or("the target ended the process");
+        let count = unmeasured.len();
+        Some(format!("Goals and states are missing for {count} of {} campaigns: {reason}.", self.rows.len()))
+    }
+
+    /// The arm's rare states as a multiple of the baseline's.
+    fn rare_ratio(&self, arm: &Scored<'_>) -> Option<f64> {
+        let baseline = &self.arms[self.baseline];
+        arm.rare_ratio(baseline, &arm.basis(baseline, &self.lenses))
+    }
+
+    fn score_table(&self) -> Table {
+        let row = |arm: &Scored<'_>| {
+            let unit = arm.figures.cell.bug.budget.unit();
+            let found = arm.figures.count(End::Found);
+            vec![
+                arm.name().to_owned(),
+                format!("{found}/{}", arm.figures.rows.len()),
+                if found == 0 { "-".to_owned() } else { format!("{} {unit}", median(arm.figures)) },
+                figure(mean(&arm.values(Score::Failures, &[]))),
+                figure(mean(&arm.values(Score::Goals, &[]))),
+                self.rare_ratio(arm).map_or_else(|| "-".to_owned(), |ratio| format!("{ratio:.2}")),
+            ]
+        };
+        Table {
+            title: "Scores".to_owned(),
+            caption: format!(
+                "Each campaign had {}. `first failure` is a median, and the next two are means.\n\
+                 `rare states` is a multiple of {}, by the lenses that guided neither arm.",
+                self.arms[self.baseline].figures.cell.bug.budget.shown(),
+                self.experiment.against
+            ),
+            columns: ["arm", "failed", "first failure", "failures", "goals", "rare states"]
+                .map(str::to_owned)
+                .to_vec(),
+            rows: self.arms.iter().map(row).collect(),
+            words: 1,
+        }
+    }
+
+    /// The scores with a bar for each arm's rare states, the failures and the advice.
+    pub(crate) fn in_words(&self, program: &str) -> String {
+        let Table { caption, columns, rows, words, .. } = self.score_table();
+        let ratios = self.arms.iter().map(|arm| self.rare_ratio(arm).unwrap_or(0.0));
+        let ratios: Vec<f64> = std::iter::once(0.0).chain(ratios).collect();
+        let unit = ratios.iter().copied().fold(1.0, f64::max) / f64::from(BAR);
+        let mut out = format!("{caption}\n\n");
+        for (line, ratio) in table(&[vec![columns], rows].concat(), words).lines().zip(ratios) {
+            let length = (1..=BAR).filter(|at| f64::from(*at) <= (ratio / unit).round()).count();
+            let line = format!("{line}  {}", "#".repeat(length));
+            let _ = writeln!(out, "{}", line.trim_end());
+        }
+        for (property, command) in self.failures(program) {
+            let _ = writeln!(out, "\nFAILED {property}. To minimize and explain it:\n  {command}");
+        }
+        let _ = writeln!(out, "\n{}\n  {}", self.advice().join("\n"), self.next(program));
+        out
+    }
+
+    pub(crate) fn as_json(&self, program: &str) -> Value {
+        let arm = |(at, arm): (usize, &Scored<'_>)| {
+            let rare = self.lenses.iter().zip(&arm.rare);
+            let rare = rare.map(|(rare, counts)| (rare.lens.to_owned(), json!(mean(counts))));
+            json!({
+                "arm": arm.name(),
+                "campaigns": arm.figures.rows.len(),
+                "failed": arm.figures.count(End::Found),
+                "first_failure": arm.figures.median(),
+                "failures": mean(&arm.values(Score::Failures, &[])),
+                "goals": mean(&arm.values(Score::Goals, &[])),
+                "rare_states": self.rare_ratio(arm),
+                "rare_states_by_lens": rare.collect::<Map<_, _>>(),
+                "ruled_out": self.ruled_out_by(at).map(|test| self.reason(test)),
+            })
+        };
+        let test = |test: &Test| {
+            json!({
+                "ahead": self.arms[test.ahead].name(),
+                "behind": self.arms[test.behind].name(),
+                "score": test.score.words().0,
+                "a12": test.chance,
+                "p": test.p,
+                "lenses": test.basis.iter().map(|lens| self.lenses[*lens].lens).collect::<Vec<_>>(),
+                "ratio": test.ratio,
+                "clear": test.is_clear(),
+            })
+        };
+        let recommended = match self.verdict() {
+            Verdict::Recommended(arm) => Some(self.arms[arm].name()),
+            _ => None,
+        };
+        json!({
+            "verdict": self.word(),
+            "recommended": recommended,
+            "next": self.next(program),
+            "arms": self.arms.iter().enumerate().map(arm).collect::<Vec<_>>(),
+            "tests": self.tests.iter().map(test).collect::<Vec<_>>(),
+            "failures": self.failures(program),
+            "notices": self.notices(),
+        })
+    }
+
+    /// The median and quartiles of a lens's rare states over time, for each arm that it did not guide.
+    fn chart(&self, rare: &Rare<'_>) -> Chart {
+        let budget = self.arms[self.baseline].figures.cell.bug.budget;
+        let curve = |(look, arm): (usize, &Scored<'_>)| {
+            let point = |periods: u8| {
+                let mut counts: Vec<f64> =
+                    arm.figures.rows.iter().filter_map(|row| rare.count(row, periods)).collect();
+                counts.sort_by(f64::total_cmp);
+                let last = counts.len().checked_sub(1)?;
+                let x = budget.horizon() * f64::from(periods) / f64::from(PERIODS);
+                Some(CurvePoint {
+                    x,
+                    y: counts[last / 2],
+                    low: counts[last / 4],
+                    high: counts[last - last / 4],
+                })
+            };
+            let points = (0..=PERIODS).map(point).collect::<Option<_>>()?;
+            Some(Curve { name: arm.name().to_owned(), look, points, marks: Vec::new() })
+        };
+        Chart {
+            title: format!("Rare states of {}", rare.lens),
+            horizontal: format!("{}, estimated from steps", budget.unit()),
+            horizontal_end: budget.horizon(),
+            linear: true,
+            vertical: Vertical::Count,
+            curves: self.arms.iter().enumerate().filter_map(curve).collect(),
+            ..Chart::default()
+        }
+    }
+
+    /// Replaces the parts of an experiment's page that are about known bugs.
+    pub(crate) fn page(&self, page: Page, program: &str) -> Page {
+        let failures = self.failures(program);
+        let mut advice = self.advice();
+        advice.push(format!("Run next: `{}`", self.next(program)));
+        let survival = if failures.is_empty() { Vec::new() } else { page.survival };
+        let finds = failures.into_iter().map(|(property, command)| (format!("finds {property}"), command));
+        Page {
+            advice,
+            summary: vec![self.score_table()],
+            verdicts: Vec::new(),
+            survival,
+            tables: Vec::new(),
+            coverage: self
+                .lenses
+                .iter()
+                .filter(|rare| !rare.is_empty())
+                .map(|rare| self.chart(rare))
+                .collect(),
+            commands: finds.chain(page.commands).collect(),
+            ..page
+        }
+    }
+}

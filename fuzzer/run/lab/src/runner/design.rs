@@ -1,0 +1,189 @@
+//! Writes the experiment that compares the granularities of a target.
+
+use crate::experiment::reach::{granularity, is_guided_by};
+use clap::Args;
+use misrule_files::resolve;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_host::{files, numbers};
+use misrule_models::stable_hash;
+use misrule_search::SHAPE;
+use misrule_world::{Setup, Target};
+use serde_json::{Value, json};
+use std::fmt::Write;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+const HEADING: &str = "For a target";
+const TIME: Duration = Duration::from_mins(3);
+/// Fewer campaigns of an arm could hardly show a difference.
+const CAMPAIGNS_MIN: u32 = 10;
+const CAMPAIGNS_MAX: u32 = 30;
+/// Once campaigns are this long, more time goes into more of them.
+const BUDGET_ENOUGH: Duration = Duration::from_secs(3);
+/// A shorter campaign would mostly measure the program's startup.
+const BUDGET_MIN: Duration = Duration::from_millis(100);
+/// Two arms are compared by a third granularity. This signal stands in if the target has none.
+const NEUTRAL: &str = "happens-before";
+
+/// The flags that describe an experiment without a file.
+#[derive(Debug, Default, PartialEq, Args)]
+pub(super) struct Design {
+    /// CPU time that all campaigns together search for; measuring them takes extra [default: 3m]
+    #[arg(long, value_parser = numbers::some_time, help_heading = HEADING)]
+    time: Option<Duration>,
+    /// Lenses to compare, one arm each, e.g. `pairs,detailed` [default: all of the target's]
+    #[arg(long, value_name = "NAMES", help_heading = HEADING)]
+    lens: Option<String>,
+    /// Setting of the target, e.g. `nodes=5`; can be repeated
+    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = HEADING)]
+    set: Vec<(String, String)>,
+    /// Network and disk guarantees, e.g. `fifo,fsyncgate`
+    #[arg(long, value_name = "WORDS", help_heading = HEADING)]
+    contract: Option<String>,
+    /// Faults to inject, as for `fuzz`
+    #[arg(long, value_name = "PROFILE", help_heading = HEADING)]
+    faults: Option<String>,
+    /// Random seed: a number or a commit hash [default: 1]
+    #[arg(long, value_parser = numbers::seed, help_heading = HEADING)]
+    seed: Option<u64>,
+}
+
+impl Design {
+    /// The experiment file that the command line names, or the one that this writes for its target.
+    pub(super) fn file(
+        &self,
+        named: Option<&Path>,
+        out: Option<&Path>,
+        session: &mut Session<'_>,
+    ) -> Result<PathBuf, Error> {
+        let Some(path) = named else { return self.save(session.target_or_only(None)?, out, session) };
+        let name = path.to_string_lossy();
+        // A program often has the name of its target, and may be in this directory.
+        let is_text = || fs::read_to_string(session.at(path)).is_ok();
+        match session.target(&name) {
+            Ok(target) if !is_text() => self.save(target, out, session),
+            Err(error) if !name.contains(['.', '/']) && !session.at(path).exists() => {
+                Err(Error::Input(format!("there is no file {name}, and {error}")))
+            }
+            _ if *self == Self::default() => Ok(path.to_owned()),
+            _ => Err(Error::Usage(format!(
+                "--time, --lens, --set, --contract, --faults and --seed are for a target; edit {name} instead"
+            ))),
+        }
+    }
+
+    fn save(&self, target: &Target, out: Option<&Path>, session: &mut Session<'_>) -> Result<PathBuf, Error> {
+        let text = self.text(target, session)?;
+        // The same command resumes, but after a rebuild it must not show the old program's results.
+        let built = session.program.as_ref().and_then(|program| fs::metadata(program).ok()?.modified().ok());
+        let usual = format!("{}-{:08x}.toml", target.name, stable_hash(&(&text, built)) as u32);
+        let directory = out.unwrap_or(Path::new("runs/experiment"));
+        let path = directory.join(if out.is_some() { "experiment.toml" } else { &usual });
+        if fs::read(session.at(&path)).is_ok_and(|saved| saved != text.as_bytes()) {
+            return Err(Error::Usage(format!(
+                "{} has another plan; run that file, or name another directory with --out",
+                path.display()
+            )));
+        }
+        fs::create_dir_all(session.at(directory))
+            .map_err(|error| Error::Write(format!("cannot create {}: {error}", directory.display())))?;
+        files::write(&session.at(&path), &text)?;
+        Ok(path)
+    }
+
+    /// The text of the experiment file. JSON's strings and lists are also TOML's.
+    fn text(&self, target: &Target, session: &mut Session<'_>) -> Result<String, Error> {
+        let (guiding, measuring) = self.lenses(target, session)?;
+        let (campaigns, budget) = divide(self.time.unwrap_or(TIME), guiding.len() as u32 + 1)?;
+        let faults = self.faults.as_ref().map(|text| resolve::faults(session, text)).transpose()?;
+        let mut text = format!(
+            "question = {}\nseed = \"{}\"\ncampaigns = {campaigns}  # for each arm\n\
+             cpu-budget = \"{}ms\"  # for each campaign\nagainst = \"unguided\"\n\n[[bug]]\ntarget = {}\n",
+            json!(format!("Which granularity should guide the search of {}?", target.name)),
+            self.seed.unwrap_or(1),
+            budget.as_millis(),
+            json!(target.name)
+        );
+        let settings = self.set.iter().map(|(name, value)| (format!("set.{}", json!(name)), value.clone()));
+        let contract = self.contract.clone().map(|words| ("contract".to_owned(), words));
+        let faults = faults.map(|profile| ("faults".to_owned(), profile.to_string()));
+        for (key, value) in settings.chain(contract).chain(faults) {
+            let _ = writeln!(text, "{key} = {}", Value::from(value));
+        }
+        let _ = writeln!(text, "# These lenses score the arms that they do not guide.");
+        let _ = writeln!(text, "measure = {}", json!(measuring));
+        let _ = writeln!(text, "\n[[arm]]\nname = \"unguided\"\nguidance = \"rounds\"");
+        for lens in guiding.into_iter().map(Value::from) {
+            let _ = writeln!(text, "\n[[arm]]\nname = {lens}\nguidance = \"frontier\"\nlens = {lens}");
+        }
+        Ok(text)
+    }
+
+    /// The lenses that guide an arm each, and those that measure.
+    fn lenses(
+        &self,
+        target: &Target,
+        session: &mut Session<'_>,
+    ) -> Result<(Vec<String>, Vec<String>), Error> {
+        let name = target.name;
+        if target.capabilities().starts_programs {
+            return Err(Error::Usage(format!(
+                "the nodes of `{name}` are processes, whose CPU time an experiment cannot count; write an \
+                 experiment file with a `budget` (docs/guides/experiments.md)"
+            )));
+        }
+        let settings = resolve::settings(target, &self.set)?;
+        let contract = resolve::contract(target.contract, self.contract.as_deref())?;
+        let full = |names: &str| resolve::lenses(target, &settings, Some(names), "rounds", true);
+        let open = |lenses: &[String]| {
+            let setup = Setup { settings: settings.clone(), contract, lenses: lenses.to_vec() };
+            misrule_search::open(target, &setup).map(drop).map_err(|error| Error::Usage(error.to_string()))
+        };
+        open(&[])?;
+        let mut own = Vec::new();
+        for lens in resolve::usable(target, &settings) {
+            if is_guided_by(&own, lens) {
+                continue;
+            }
+            // Of `NAME@model` and `NAME@impl`, take the one that `--lens NAME` means.
+            let meant = full(granularity(lens)).or_else(|_| full(lens))?;
+            match open(&meant) {
+                Ok(()) => own.extend(meant),
+                Err(error) => session.warn(&format!("the lens `{lens}` is left out: {error}"))?,
+            }
+        }
+        let guiding = match &self.lens {
+            Some(names) => full(names)?,
+            None if own.is_empty() => {
+                session.warn(&format!(
+                    "`{name}` has no lens, so this compares the signal `{SHAPE}` with unguided search; \
+                     docs/guides/coverage.md shows how to write one"
+                ))?;
+                vec![SHAPE.to_owned()]
+            }
+            None => own.clone(),
+        };
+        if guiding.is_empty() {
+            return Err(Error::Usage("--lens names no lens to compare with unguided search".to_owned()));
+        }
+        guiding.chunks(1).try_for_each(open)?;
+        if own.len() < 3 {
+            own.push(NEUTRAL.to_owned());
+        }
+        Ok((guiding, own))
+    }
+}
+
+/// The number of campaigns of each arm, and the budget of each.
+fn divide(time: Duration, arms: u32) -> Result<(u32, Duration), Error> {
+    let share = time / arms;
+    let fitting = share.as_secs() / BUDGET_ENOUGH.as_secs();
+    let campaigns = fitting.clamp(CAMPAIGNS_MIN.into(), CAMPAIGNS_MAX.into()) as u32;
+    if share / campaigns < BUDGET_MIN {
+        let least = (BUDGET_MIN * campaigns * arms).as_secs();
+        return Err(Error::Usage(format!("--time: {arms} arms need at least {least}s")));
+    }
+    Ok((campaigns, share / campaigns))
+}
