@@ -80,7 +80,7 @@ fn what_reordering_breaks_is_broken_in_the_model() {
     assert!(!all.is_empty());
     for (violation, model) in all {
         assert_eq!(violation.checker, "replication", "{violation:?}");
-        assert!(model.is_some(), "{violation:?}");
+        assert!(model.is_some_and(|name| name != Report::MODEL_OBJECTS), "{violation:?}");
     }
 }
 

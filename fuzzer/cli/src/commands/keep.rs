@@ -68,7 +68,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let record = session.at(&source).parent().and_then(Record::read);
     if record.as_ref().is_some_and(|record| !record.minimal) && !loaded.target.capabilities().is_slow {
         session.warn(
-            "the failure is not minimized, so a campaign that needs fewer faults for it may report it as new",
+            "the failure is not minimized, so a campaign that needs fewer steps for it may report it as new",
         )?;
     }
     let message = record.map(|record| shown::split(&record.checker, &record.message).0.to_owned());

@@ -91,7 +91,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     // schedules.
     let time_limited = deadline.wrap_target(&loaded.attached);
     let run = &mut *open(&time_limited, &loaded.setup)?;
-    let opened = Opened { target: &time_limited, setup: &loaded.setup, run, drawn: None };
+    let opened = Opened { target: &time_limited, setup: &loaded.setup, run, drawn: None, keeps_end: false };
     let keep = |choices: &[Choice]| folder::write(&interim, &text(&loaded, &as_found, choices, None));
     let mut failure = shorten(arguments, session, opened, seed, violation, checked.replay, &keep);
     let smallest = shrunk::setup(target, &loaded.setup, &failure.shrunk)?;

@@ -31,7 +31,7 @@ fn unknown_names_exit_with_64_and_a_suggestion() {
         ("fuzz toy --time 0s", "must be more than 0"),
         ("fuzz toy --steps-max 2M", "at most 1000000 steps"),
         ("fuzz toy --until count-bouned", "unknown property `count-bouned` (did you mean `count-bounded`?)"),
-        ("fuzz toy --until f621755e", "all 16 lowercase digits of a fingerprint"),
+        ("fuzz toy --until f62175", "all 16 lowercase digits of a fingerprint"),
         ("fuzz toy --until F621755ED03AC994", "all 16 lowercase digits of a fingerprint"),
         ("fuzz toy --until panic --stop-after 0", "--stop-after 0 never does"),
         ("fuzz toy --conformance always", "no model follows `toy`"),

@@ -92,7 +92,7 @@ fn wrong_options_are_errors_and_never_a_pass() {
     for (campaign, text) in [
         (new().set("saef", "on"), "safe"),
         (new().strategy("randm"), "did you mean `random`?"),
-        (new().until("nothing"), "unknown property"),
+        (new().until("count-bouned"), "unknown property"),
         (new().steps(0), "more than 0"),
         (new().steps_max(0), "from 1 to"),
     ] {

@@ -11,6 +11,7 @@ mod export;
 mod fuzz;
 mod generate;
 mod goals;
+mod grouping;
 mod help;
 mod history;
 mod jepsen;

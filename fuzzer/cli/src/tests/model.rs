@@ -111,7 +111,89 @@ fn a_checker_that_fails_too_blames_the_implementation() {
     let refused = failure(toy().model(up_to(2), ALL), "--conformance always");
     assert_eq!((&refused["checker"], &refused["class"]), (&json!("model"), &json!("implementation")));
     assert_eq!(refused["evidence"], "without the model, `count-bounded` fails 2 deliveries later");
-    assert_eq!(blame(toy().model(up_to(99), ALL), "--conformance always"), ["count", "implementation"]);
+    // The model refuses, or differs, in the very step in which the checker fails.
+    for target in [toy().model(up_to(4), ALL), toy().model(up_to(99), Counts(4))] {
+        assert_eq!(blame(target, "--conformance always"), ["count", "implementation"]);
+    }
+}
+
+/// Reports one event for each step, to a model that may only guide.
+#[derive(Clone)]
+struct Constant {
+    event: Event<u32>,
+    judges: bool,
+}
+
+impl Mapping<PingPong> for Constant {
+    type Model = Highest;
+
+    fn events(&mut self, _: &Seen<'_, PingPong>, out: &mut Vec<Event<u32>>) {
+        out.push(self.event.clone());
+    }
+
+    fn project(&self, _: &Seen<'_, PingPong>, _: &mut State, _: Option<NodeId>) {}
+
+    fn judges(&self) -> bool {
+        self.judges
+    }
+}
+
+#[test]
+fn a_model_that_cannot_see_the_property_blames_nobody() {
+    let stalls = "--set safe=on --set promises=on --set bug=silent --recovery always --steps-max 20";
+    for (event, judges, flags, evidence) in [
+        (Event::Action(1), true, "", "may not check `count-bounded`"),
+        (Event::Action(1), true, stalls, "does not check progress"),
+        (Event::Deviation("unmodeled"), true, "", "the model skips"),
+        (Event::Action(100), false, "", "no model here"),
+    ] {
+        let failure = failure(toy().model(up_to(99), Constant { event, judges }), flags);
+        assert_eq!(failure["class"], "not sure", "{failure}");
+        assert!(failure["evidence"].as_str().unwrap().contains(evidence), "{failure}");
+    }
+}
+
+#[test]
+fn until_stops_at_every_name_that_a_report_prints() {
+    let mut undeclared = toy();
+    undeclared.properties.clear();
+    let by_model = "--set safe=on --conformance always";
+    for (target, flags, alias) in [
+        (toy().model(up_to(2), ALL), by_model, Some("conformance")),
+        (toy().model(up_to(99), Counts(2)), by_model, None),
+        (undeclared, "", None),
+    ] {
+        let first = failure(target.clone(), flags);
+        let text = |field: &str| first[field].as_str().unwrap();
+        let directory = text("path").rsplit('/').nth(1).unwrap();
+        let names = [text("property"), text("checker"), &text("fingerprint")[..8], directory];
+        for name in names.into_iter().chain(alias) {
+            let line = format!("fuzz --seed 1 --executions 99 --no-minimize --json {flags} --until {name}");
+            let summary = Sandbox::new().run_with(std::slice::from_ref(&target), &line).json();
+            assert!(summary["executions"].as_u64().is_some_and(|count| count < 99), "{name}: {summary}");
+            assert_eq!(summary["problems"], json!([]));
+        }
+    }
+}
+
+#[test]
+fn until_notices_names_that_never_stop_it() {
+    let modelled = || toy().model(up_to(2), ALL);
+    for (target, flags, code, text) in [
+        (toy(), "count_buonded", 64, "did you mean `count-bounded`?"),
+        (toy(), "conformance --strict", 2, "no model follows"),
+        (toy(), "specification --strict", 2, "needs --spec"),
+        (toy(), "recovers-after-heal --strict", 2, "promises no progress"),
+        (toy(), "progress --set promises=on --recovery never --strict", 2, "turns that check off"),
+        (modelled(), "stays-small --conformance off --strict", 2, "turns the model off"),
+        (toy(), "model --until panic", 0, "--until model cannot stop"),
+        (toy(), "nothing --strict", 2, "does not declare this name"),
+        (modelled(), "too-hihg --conformance always", 1, "did you mean `too-high`?"),
+    ] {
+        let line = format!("fuzz --set safe=on --seed 1 --executions 9 --steps-max 50 --until {flags}");
+        let ran = Sandbox::new().run_with(&[target], &line);
+        assert!(ran.code == code && ran.err.contains(text), "{flags}: {ran:?}");
+    }
 }
 
 #[test]

@@ -108,6 +108,17 @@ fn what_cannot_be_repaired_is_said_and_stays() {
 }
 
 #[test]
+fn a_failed_repair_says_so_before_the_error_in_the_file() {
+    let sandbox = kept(FIRST);
+    for word in ["deliver", "delivr"] {
+        sandbox.write(FILE, &sandbox.read(FILE).replace("deliver", word));
+        let ran = sandbox.on(fixed(CHANGED[2]), "regress --repair --time 100ms");
+        assert!(ran.code == 65 && ran.out.starts_with(&format!("{FILE}: cannot be repaired: ")), "{ran:?}");
+        assert!(ran.out.contains(&format!("Without a repair: {FILE}:")), "{ran:?}");
+    }
+}
+
+#[test]
 fn a_panic_that_has_moved_to_another_line_is_the_same_failure() {
     let (first, second) = (Build { panics: Some(false), ..FIRST }, Build { panics: Some(true), ..FIRST });
     let sandbox = kept(first);

@@ -46,7 +46,7 @@ pub use draw_clients::draw_argument;
 pub use draw_disk::{draw_keep, draw_outcome, draw_power_loss};
 pub use execute::{Chooser, IfDisabled, Mode, TailChooser, apart, execute, execute_explicit, resume};
 pub use execution::{Execution, Recovered, RecoveryEnd, Unwatched, Watcher};
-pub use failure::{Failure, Opened, Shrunk};
+pub use failure::{Failure, Opened, Profile, Shrunk};
 pub use fingerprint::Fingerprint;
 pub use fit::{Fitter, Script};
 pub use minimize::{Attempt, Attempts, Budget, Minimized, ShouldContinue, minimize, minimize_with};

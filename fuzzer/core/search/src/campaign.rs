@@ -8,8 +8,9 @@ use crate::seeds::Seed;
 use crate::signal::{DISABLED_LENS, open};
 use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
-use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Varied};
 use misrule_world::{Expectation, FaultProfile, Key, Run, Schedule, Setup, SetupError, Target};
+use crate::until::FailureNames;
+use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Profile, Varied};
 use std::sync::Arc;
 
 /// Why a campaign ended without a result.
@@ -222,20 +223,35 @@ impl Campaign<'_> {
         self.corpus.iter().any(|entry| entry.records(fingerprint))
     }
 
-    /// Whether the regression corpus has an entry with this failure's fingerprint and kinds of faults. Faults
-    /// are compared only if the schedule is minimal and the target replays exactly.
+    /// Whether failures with one fingerprint can count as several. That takes minimal schedules.
+    pub(crate) fn tells_bugs_apart(&self) -> bool {
+        self.target.capabilities().replays_exactly && self.options.minimize != Budget::NONE
+    }
+
+    /// Whether the regression corpus has an entry with this failure's fingerprint, and a similar profile if
+    /// it has one. This executes the entries, so only a worker may call it.
     pub(crate) fn has_kept(&self, failure: &Failure) -> bool {
-        let is_comparable = failure.minimal && self.target.capabilities().replays_exactly;
-        let needs_the_same = |entry: &Entry| {
-            entry.schedule.tail.is_some() || Failure::faults_in(&entry.schedule.choices) == failure.needs()
+        let Some(profile) = failure.profile.as_ref().filter(|_| self.tells_bugs_apart()) else {
+            return self.knows(failure.fingerprint);
         };
-        let mut alike = self.corpus.iter().filter(|entry| entry.records(failure.fingerprint));
-        alike.any(|entry| !is_comparable || needs_the_same(entry))
+        let is_alike = |entry: &Entry| {
+            entry.target.as_ref().unwrap_or(self.target).open(&entry.setup).is_ok_and(|mut run| {
+                Profile::of(&mut *run, entry.seed, failure.fingerprint, &entry.schedule.choices)
+                    .is_like(profile)
+            })
+        };
+        let mut recording = self.corpus.iter().filter(|entry| entry.records(failure.fingerprint));
+        recording.any(|entry| entry.schedule.tail.is_some() || is_alike(entry))
     }
 
     /// Whether `--until` lets the failure end the campaign.
     pub(crate) fn waits_for(&self, found: &Found) -> bool {
-        found.violation.is_one_of(&found.fingerprint.to_string(), &self.options.until)
+        let names = FailureNames {
+            checker: found.violation.checker,
+            property: &found.violation.property,
+            fingerprint: &found.fingerprint.to_string(),
+        };
+        self.options.until.is_empty() || self.options.until.iter().any(|name| names.has(name))
     }
 
     /// Whether the search may continue after this failure, and so competes with its minimization for time.

@@ -1,5 +1,6 @@
 //! A failing execution, before it is minimized.
 
+use crate::outline::Outline;
 use misrule_engine::{Capture, Class, Combination, Failure, Fingerprint, Source};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Violation};
@@ -27,6 +28,8 @@ pub struct Found {
     pub seed: Option<u64>,
     /// Its values of the settings that vary.
     pub combination: Combination,
+    /// Its outline, if it was kept only because that is unlike earlier ones.
+    pub outlier: Option<Outline>,
 }
 
 impl Found {
@@ -44,12 +47,23 @@ impl Found {
             captured: None,
             seed: None,
             combination: Combination::default(),
+            outlier: None,
         }
     }
 
     /// The key of an execution that failed with this fingerprint.
     pub fn key(fingerprint: Fingerprint, choices: &[Choice]) -> u64 {
         stable_hash(&(fingerprint.0, choices))
+    }
+
+    /// Marks it as an outlier. Those are minimized differently, so the same choices get another key.
+    pub(crate) fn into_outlier(self, outline: Outline) -> Self {
+        Self { key: !self.key, outlier: Some(outline), ..self }
+    }
+
+    /// The [key](fn@Self::key) of its fingerprint and choices, even if it is an outlier.
+    pub fn execution_key(&self) -> u64 {
+        if self.outlier.is_some() { !self.key } else { self.key }
     }
 
     /// The failure, not minimized.

@@ -75,12 +75,13 @@ fn minimize(
     observer: &mut dyn Observer,
 ) -> Result<Failure, CampaignError> {
     let is_capped = campaign.target.capabilities().is_slow && campaign.continues_after(&found);
+    let keeps_end = found.outlier.is_some();
     let Found { violation, choices, captured, seed: own_seed, combination, .. } = found;
     let setup = campaign.setup_of(combination)?;
     let mut run = open(campaign.target, &setup)?;
     let varied = &campaign.options.varied;
     let drawn = (!varied.is_empty()).then_some(Drawn { varied, base: campaign.setup, combination });
-    let opened = Opened { target: campaign.target, setup: &setup, run: &mut *run, drawn };
+    let opened = Opened { target: campaign.target, setup: &setup, run: &mut *run, drawn, keeps_end };
     let seed = own_seed.unwrap_or(mix(campaign.options.seed));
     let mut budget = campaign.options.minimize;
     if is_capped {
@@ -90,5 +91,5 @@ fn minimize(
     }
     let mut goes_on = |attempts: &Attempts<'_>| !observer.minimizing(attempts);
     let failure = Failure::examine_captured(opened, seed, violation, choices, captured, budget, &mut goes_on);
-    Ok(Failure { seed: own_seed, combination, ..failure })
+    Ok(Failure { seed: own_seed, combination, known: campaign.has_kept(&failure), ..failure })
 }

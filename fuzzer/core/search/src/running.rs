@@ -7,6 +7,7 @@ use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::following::{Following, SpecCache, SpecSampler};
 use crate::found::Found;
 use crate::measuring::Measuring;
+use crate::outline::{Outline, Outlines};
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Find;
 use crate::signal::{GOALS, concerns_goal};
@@ -85,6 +86,7 @@ pub(crate) struct TaskRunner<'a> {
     vocabulary: Vocabulary,
     /// New failures so far that count toward the end of the task.
     counted: usize,
+    outlines: Outlines,
     progress: Progress,
     result: TaskResult,
 }
@@ -150,6 +152,7 @@ impl TaskRunner<'_> {
             spec_sampler,
             vocabulary,
             counted: 0,
+            outlines: task.outlines,
             progress: Progress::default(),
             result: TaskResult::default(),
         };
@@ -325,6 +328,9 @@ impl TaskRunner<'_> {
             self.count(fingerprint);
             if let Some((violation, choices)) = solution {
                 self.found(violation, choices, is_new, captured);
+            } else if let Some(outlier) = self.outlier() {
+                self.observer.failed(&outlier);
+                self.result.found.push(outlier);
             }
         }
         self.follow()?;
@@ -373,14 +379,31 @@ impl TaskRunner<'_> {
 
     /// Adds a failure that may be worth minimizing to the result, and tells the observer.
     fn found(&mut self, violation: Violation, choices: Vec<Choice>, is_new: bool, captured: Option<Capture>) {
+        let found = Found { captured, ..self.last_as_found(violation, choices) };
+        self.observer.failed(&found);
+        self.counted += usize::from(is_new && self.campaign.ends_with(&found));
+        self.result.found.push(found);
+    }
+
+    /// Notes the outline of the last execution, and returns the execution if it fails unlike earlier ones.
+    fn outlier(&mut self) -> Option<Found> {
+        let observed = self.fuzz.observed();
+        let violation = observed.execution.violation.as_ref().filter(|_| self.campaign.tells_bugs_apart())?;
+        let fingerprint = Fingerprint::of(violation);
+        if !self.outlines.has_room(fingerprint, self.fuzz.seen(fingerprint)) {
+            return None;
+        }
+        let choices = observed.choices();
+        let outline = Outline::of(&choices);
+        let is_new = self.outlines.add(fingerprint, &outline);
+        is_new.then(|| self.last_as_found(violation.clone(), choices).into_outlier(outline))
+    }
+
+    fn last_as_found(&self, violation: Violation, choices: Vec<Choice>) -> Found {
         let Summary { executions, steps, .. } = self.result.summary;
         // An entry of the regression corpus counts no execution, and has its seed in its header.
         let seed = (self.progress.executions > 0).then(|| self.fuzz.observed().draws);
         let combination = self.fuzz.observed().combination;
-        let found =
-            Found { captured, seed, combination, ..Found::new(violation, choices, executions, steps) };
-        self.observer.failed(&found);
-        self.counted += usize::from(is_new && self.campaign.ends_with(&found));
-        self.result.found.push(found);
+        Found { seed, combination, ..Found::new(violation, choices, executions, steps) }
     }
 }

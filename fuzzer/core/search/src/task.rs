@@ -6,6 +6,7 @@ use crate::campaign::{Campaign, Progress};
 use crate::following::SpecCost;
 use crate::found::Found;
 use crate::granularity::Granularity;
+use crate::outline::Outlines;
 use crate::seeds::Find;
 use crate::summary::Summary;
 use misrule_engine::Fingerprint;
@@ -41,6 +42,8 @@ pub struct Task {
     pub(crate) granularity: Granularity,
     /// How often each failure was seen.
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
+    /// The outlines of the outliers so far.
+    pub(crate) outlines: Outlines,
     /// How many new failures end the task; 0 for no limit.
     pub(crate) stop_after_failures: usize,
     /// The cost of the specification so far.

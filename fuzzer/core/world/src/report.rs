@@ -22,13 +22,25 @@ pub struct Report {
     /// The step's first failure.
     pub violation: Option<Violation>,
     /// The `always` property that the model's own state breaks. It is set even if another checker failed
-    /// first.
+    /// first. If that failure hides another objection of the model, it is [`Report::MODEL_OBJECTS`].
     pub model_property: Option<&'static str>,
     /// The step's record for traces. Filled in only if [`Watch::trace`] is on.
     pub trace: Option<TraceStep>,
 }
 
 impl Report {
+    /// The [`model_property`](Self::model_property) of a step that has failed already, if the model refuses
+    /// it too or ends in another state than the implementation.
+    pub const MODEL_OBJECTS: &'static str = "conforms@model";
+
+    /// Reports a refusal or a difference of the model. Behind another failure, it still decides the cause.
+    pub(crate) fn object(&mut self, objection: Violation) {
+        match self.violation {
+            Some(_) => self.model_property = Some(Self::MODEL_OBJECTS),
+            None => self.violation = Some(objection),
+        }
+    }
+
     /// Changes the lens of each key to `positions[lens]`, and drops keys of other lenses. A checker is opened
     /// with only its own lenses, so it numbers them differently than the campaign does.
     pub(crate) fn renumber_lenses(&mut self, positions: &[u8]) {

@@ -12,6 +12,7 @@ use crate::steady::{SteadyExecution, SteadyOptions};
 use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
 use crate::unseeded::{CorpusSize, UnseededResult, search_unseeded};
+use crate::until;
 use crate::verdict::Verdict;
 use crate::watch::{Pages, Server, write_report};
 use crate::watchdog::Watchdog;
@@ -221,6 +222,7 @@ pub(crate) fn run_plan<'a>(
     let watchdog = watchdog(session, &plan, &folder, unseeded.time);
     let mut view = View::new(session, options, &folder, web.into_iter().chain(metrics).collect())?;
     warn_of_corpora(&mut view, &plan, &files, &corpus, &seeds)?;
+    until::warnings(&plan, &[]).iter().try_for_each(|text| view.warn(text))?;
     unseeded.in_words().map_or(Ok(()), |text| view.note(&text))?;
     let supervisor = Supervisor::new(&plan, campaign, &saver, store, corpus_writer, pool, view);
     let mut ended = supervisor.run(purpose, unseeded)?;
@@ -331,6 +333,7 @@ fn conclude<'a>(
     let unreached = Unreached::of(&plan.attached, &plan.setup.settings, &summary.tally);
     let mut problems = problems::missed(summary, plan.search.faults, &unreached);
     problems.extend(followed.iter().flat_map(Followed::problems));
+    problems.extend(until::warnings(&plan, &saved));
     let all_traffic: Vec<&Traffic> =
         [&traffic].into_iter().chain(steady.iter().map(|it| &it.traffic)).collect();
     problems.extend(problems::never_succeeded(all_traffic.iter().copied()));

@@ -141,23 +141,6 @@ pub fn properties(target: &Target) -> Vec<&'static str> {
     all
 }
 
-/// Checks that each name is among [`properties`] or `more`, or is the 16 hex digits of a fingerprint.
-pub fn until(target: &Target, names: &[String], more: &[String]) -> Result<(), Error> {
-    let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
-    let is_fingerprint = |name: &str| name.len() == 16 && name.bytes().all(is_digit);
-    let mut known: Vec<&str> = properties(target);
-    known.extend(more.iter().map(String::as_str));
-    let Some(name) = names.iter().find(|name| !is_fingerprint(name) && !known.contains(&name.as_str()))
-    else {
-        return Ok(());
-    };
-    let unknown = Error::unknown("property", name, known);
-    Err(Error::Usage(format!(
-        "{unknown}. Use `model` for any step that the model refuses, or give all 16 lowercase digits of a \
-         fingerprint"
-    )))
-}
-
 /// The lenses that the target can have with these settings.
 pub fn usable(target: &Target, settings: &Settings) -> Vec<&'static str> {
     let unfollowed = is_unfollowed(target, settings);

@@ -80,7 +80,7 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = numbers::amount::<usize>)]
     #[arg(help_heading = BUDGET)]
     stop_after: usize,
-    /// Stop only for this property (see `list TARGET`), fingerprint, or the goal of --goal; can be repeated
+    /// Stop only for this property (see `list TARGET`), checker, ID, or the goal of --goal; can be repeated
     #[arg(long, value_name = "NAME", help_heading = BUDGET)]
     until: Vec<String>,
     /// Concentrate on this goal, and save a minimized schedule that reaches it. Exits with 2 if none does

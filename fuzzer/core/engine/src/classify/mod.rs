@@ -20,7 +20,7 @@ pub enum Class {
     Adapter,
     /// The implementation does something that the protocol does not allow.
     Implementation,
-    /// The implementation or the adapter; the evidence fits both.
+    /// The evidence fits several causes.
     Unsure,
     /// Only the model reports a violation. The implementation is wrong, or the mapping misreports its steps.
     ImplementationOrMapping,
@@ -43,6 +43,8 @@ impl Class {
 #[derive(Default)]
 struct PropertyWatch {
     broken: Option<&'static str>,
+    /// Whether the model has refused a step, or its state has differed from the implementation's.
+    has_objected: bool,
     /// The tally at the end of the trace, if the execution went on.
     traced: Option<Tally>,
 }
@@ -55,7 +57,10 @@ impl PropertyWatch {
 
 impl Watcher for PropertyWatch {
     fn on_step(&mut self, _step: u32, _run: &dyn Run, report: &Report) {
-        self.broken = self.broken.or(report.model_property);
+        match report.model_property {
+            Some(Report::MODEL_OBJECTS) => self.has_objected = true,
+            property => self.broken = self.broken.or(property),
+        }
     }
 
     fn on_recovery_step(&mut self, step: u32, run: &dyn Run, report: &Report) {
@@ -197,16 +202,28 @@ fn by_checkers(
         let text = "implementation or adapter; there is no model here that could tell them apart";
         return (Class::Unsure, text.to_owned());
     }
-    let text = match source {
-        Some(Source::Panic) if watch.broken.is_none() => {
-            format!("it panics; the protocol's model takes the {walked} steps before that and breaks no rule")
+    let source_with_model = first.violation.as_ref().and_then(Source::of);
+    if watch.has_objected || matches!(source_with_model, Some(Source::Refusal | Source::Conformance)) {
+        return (Class::Implementation, format!("the protocol's model objects too, at step {followed}"));
+    }
+    without_objection(violation, followed, walked)
+}
+
+/// The class of a failure to which the model has no objection. That does not clear the protocol or the
+/// adapter, because the model may lack the property, and the state that it is about.
+fn without_objection(violation: &Violation, followed: u64, walked: u64) -> (Class, String) {
+    let model = match Source::of(violation) {
+        // No protocol asks for a panic.
+        Some(Source::Panic) => {
+            let text =
+                format!("it panics; the protocol's model takes {walked} steps before that and refuses none");
+            return (Class::Implementation, text);
         }
-        _ if followed == walked => {
-            format!("the protocol's model takes the same {walked} steps and breaks no rule")
-        }
-        _ => format!("the protocol's model does not take {} of its {followed} steps", followed - walked),
+        Some(Source::Progress | Source::Rate) => "does not check progress".to_owned(),
+        _ if walked < followed => format!("skips {} of the {followed} steps", followed - walked),
+        _ => format!("takes the same {walked} steps, but may not check `{}`", violation.property),
     };
-    (Class::Implementation, text)
+    (Class::Unsure, format!("implementation, protocol or adapter; the model {model}"))
 }
 
 /// The class of a failure that `checker`, the model or the specification, reports. `independent` is the

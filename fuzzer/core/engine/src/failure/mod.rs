@@ -1,7 +1,9 @@
 //! Failures: a violation, with everything that is needed to show it again.
 
+mod profile;
 mod shrunk;
 
+pub use profile::Profile;
 pub use shrunk::Shrunk;
 
 use crate::capture::Capture;
@@ -18,8 +20,8 @@ use crate::watch::{FULL, PLAIN, watches};
 use misrule_world::{Choice, ChoiceKind, Role, Run, Setup, Target, Violation, Watch};
 use serde::{Deserialize, Serialize};
 
-/// A failed checker, minimized and classified. Later violations with the same fingerprint that need the same
-/// faults are only counted.
+/// A failed checker, minimized and classified. Later violations with the same fingerprint and a similar
+/// [`Profile`] are only counted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
     /// What failed, as the minimized schedule shows it.
@@ -45,6 +47,9 @@ pub struct Failure {
     pub settings_needed: Option<Vec<String>>,
     /// Whether the failure needs every one of the minimized choices.
     pub minimal: bool,
+    /// What tells it from other failures with its fingerprint. `None` unless it is minimal and replays
+    /// exactly.
+    pub profile: Option<Profile>,
     /// Executions that minimizing took.
     pub executions_minimize: u64,
     /// The campaign's execution that found it, counted from 1; 0 for the replay of the regression corpus.
@@ -73,6 +78,9 @@ pub struct Opened<'a> {
     pub run: &'a mut dyn Run,
     /// The drawn values behind that setup, if the campaign varies settings.
     pub drawn: Option<Drawn<'a>>,
+    /// Whether the minimized schedule must fail at the same kind of message or timer. Otherwise it may turn
+    /// into that of a shorter bug with the same fingerprint.
+    pub keeps_end: bool,
 }
 
 impl Failure {
@@ -109,6 +117,7 @@ impl Failure {
             combination: Combination::default(),
             settings_needed: None,
             minimal: false,
+            profile: None,
             executions_minimize: 0,
             execution_found: 0,
             steps_found: 0,
@@ -134,7 +143,7 @@ impl Failure {
     /// Like [`examine`](Self::examine), and keeps the execution that failed if it was captured. Also shrinks
     /// the settings, unless nodes are processes: then a run that passes proves little, and each one is slow.
     pub fn examine_captured(
-        Opened { target, setup, run, drawn }: Opened<'_>,
+        Opened { target, setup, run, drawn, keeps_end }: Opened<'_>,
         seed: u64,
         violation: Violation,
         found: Vec<Choice>,
@@ -151,10 +160,11 @@ impl Failure {
             );
         }
         let fingerprint = Fingerprint::of(&violation);
+        let ends_like = found.last().copied().filter(|_| keeps_end);
         let mut smaller = None;
         // Minimizing takes many executions, so it uses the cheapest watch that shows the failure.
         let minimized = watches(run).iter().find_map(|&watch| {
-            let wanted = Wanted { seed, watch, fingerprint };
+            let wanted = Wanted { seed, watch, fingerprint, ends_like };
             let (minimized, variant) =
                 minimize_with_settings(run, (target, setup, drawn), wanted, &found, budget, should_continue)?;
             smaller = variant;
@@ -250,8 +260,10 @@ impl Failure {
         execute_explicit(run, mode, &minimized.choices, &mut execution);
         let violation = execution.violation.unwrap_or(violation);
         let (class, evidence) = classify(run, seed, &violation, &minimized.choices);
+        let fingerprint = Fingerprint::of(&violation);
         Self {
             minimal: minimized.minimal,
+            profile: minimized.minimal.then(|| Profile::of(run, seed, fingerprint, &minimized.choices)),
             executions_minimize: minimized.executions,
             minimized: minimized.choices,
             ..Self::as_found(violation, found, class, evidence)

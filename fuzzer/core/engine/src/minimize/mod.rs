@@ -108,7 +108,7 @@ pub fn minimize(
 ) -> Option<Minimized> {
     // Processes may never fail the same way again, so each candidate is traced while it runs.
     let watch = Watch { trace: has_processes(run), ..watch };
-    let executor = Executor::InProcess(Wanted { seed, watch, fingerprint });
+    let executor = Executor::InProcess(Wanted { seed, watch, fingerprint, ends_like: None });
     Search::new(run, executor, choices, budget, should_continue).minimize()
 }
 
@@ -134,6 +134,21 @@ pub(crate) struct Wanted {
     pub(crate) seed: u64,
     pub(crate) watch: Watch,
     pub(crate) fingerprint: Fingerprint,
+    /// If this is a delivery or a timer, candidates must fail in one of the same kind.
+    pub(crate) ends_like: Option<Choice>,
+}
+
+impl Wanted {
+    fn allows_end_of(&self, executed: &[Item]) -> bool {
+        let last = executed.last().map(|item| item.choice);
+        match self.ends_like {
+            Some(Choice::Deliver(id)) => matches!(last, Some(Choice::Deliver(own)) if own.kind == id.kind),
+            Some(Choice::Timer { timer, .. }) => {
+                matches!(last, Some(Choice::Timer { timer: own, .. }) if own == timer)
+            }
+            _ => true,
+        }
+    }
 }
 
 /// Where candidates run.
@@ -306,7 +321,8 @@ impl<'a> Search<'a> {
         let fails = match &mut self.executor {
             Executor::InProcess(wanted) => {
                 self.violation = apart(self.run, |run| self.items.execute(run, *wanted, candidate, pick));
-                let is_same = self.violation.as_ref().map(Fingerprint::of) == Some(wanted.fingerprint);
+                let is_same = self.violation.as_ref().map(Fingerprint::of) == Some(wanted.fingerprint)
+                    && wanted.allows_end_of(&self.items.executed);
                 // Reject a candidate that loses exact replay, however short it is.
                 is_same && (!self.is_exact() || self.run.enabled().is_exact())
             }

@@ -1,15 +1,52 @@
 //! Which failing executions are minimized, and which are reported as failures.
 //!
-//! Two bugs may fail with one fingerprint. So a fingerprint is minimized again now and then, and counts as
-//! another failure if its minimal schedule needs other faults. This also applies to fingerprints that the
-//! regression corpus records.
+//! Two bugs may fail with one fingerprint. So a sample of its executions and its outliers are minimized too,
+//! and each counts as another failure if its minimal schedule needs other kinds of steps. This also applies
+//! to fingerprints that the regression corpus records.
 
 use super::Tasks;
 use super::merged::Merged;
 use crate::found::Found;
 use crate::job::Work;
+use crate::outline::Outline;
 use misrule_engine::{Failure, Fingerprint};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// At most this many outliers of one fingerprint are minimized.
+const OUTLIERS_MAX: usize = 16;
+
+/// What the earlier executions with one fingerprint have shown.
+#[derive(Default)]
+struct Earlier {
+    /// The outlines of their minimal schedules.
+    outlines: Vec<Outline>,
+    outliers: usize,
+    /// Whether one of them has no minimal schedule to compare with, or none yet.
+    is_incomparable: bool,
+}
+
+impl Earlier {
+    fn is_worth_minimizing(&self, found: &Found) -> bool {
+        let is_unexplained = |outlier| !self.outlines.iter().any(|outline| outline.explains(outlier));
+        !self.is_incomparable
+            && found.outlier.as_ref().is_none_or(|it| self.outliers < OUTLIERS_MAX && is_unexplained(it))
+    }
+
+    fn add(&mut self, found: &Found, minimized: Option<&Failure>) {
+        self.outliers += usize::from(found.outlier.is_some());
+        match minimized {
+            Some(failure) if failure.minimal => {
+                let outline = Outline::of(&failure.minimized);
+                // Otherwise outliers that all minimize to one schedule could use up the limit.
+                self.outlines.extend(found.outlier.is_some().then(|| outline.ending_like(&found.choices)));
+                self.outlines.push(outline);
+            }
+            // It may have used up its whole budget, and so might the next outlier.
+            Some(_) if found.outlier.is_some() => self.outliers = OUTLIERS_MAX,
+            _ => self.is_incomparable = true,
+        }
+    }
+}
 
 impl Tasks<'_> {
     /// How often a failure was seen.
@@ -46,40 +83,41 @@ impl Tasks<'_> {
         fingerprints.len() >= wanted
     }
 
-    /// Whether a failing execution is worth minimizing, after the ones `before` it. The first with a
-    /// fingerprint always is.
-    fn is_worth_minimizing<'f>(&self, found: &Found, before: impl Iterator<Item = &'f Found>) -> bool {
-        let mut alike = before.filter(|known| known.fingerprint == found.fingerprint);
-        // A repeat is worth minimizing only if the target replays exactly, and the earlier ones have minimal
-        // schedules to compare with.
-        alike.all(|known| {
-            let is_minimal = self.minimized.get(&known.key).is_some_and(|failure| failure.minimal);
-            self.campaign.target.capabilities().replays_exactly && is_minimal
-        })
+    /// Those of the failing executions that are worth minimizing. The first with a fingerprint always is.
+    fn worth_minimizing<'f>(&self, all: impl IntoIterator<Item = &'f Found>) -> Vec<&'f Found> {
+        let mut by_fingerprint: BTreeMap<Fingerprint, Earlier> = BTreeMap::new();
+        let mut worth = Vec::new();
+        for found in all {
+            let earlier = by_fingerprint.entry(found.fingerprint).or_default();
+            if earlier.is_worth_minimizing(found) {
+                earlier
+                    .add(found, self.minimized.get(&found.key).filter(|_| self.campaign.tells_bugs_apart()));
+                worth.push(found);
+            }
+        }
+        worth
     }
 
-    /// Whether `found`, at this position of [`found`](Self::found), still has to be minimized.
-    fn needs_minimizing(&self, at: usize, found: &Found) -> bool {
-        found.can_be_minimized()
-            && !self.minimized.contains_key(&found.key)
-            && self.is_worth_minimizing(found, self.found().take(at))
+    fn needs_minimizing(&self, found: &Found) -> bool {
+        found.can_be_minimized() && !self.minimized.contains_key(&found.key)
     }
 
-    /// Counts the merged failures that are new although the regression corpus has their fingerprint. Returns
-    /// false while one of them still has to be minimized. No result may merge until then, or the campaign's
-    /// end would depend on the speed of minimizing.
-    pub(super) fn count_new_with_known_fingerprint(&mut self) -> bool {
+    /// Counts the merged failures that are new although the regression corpus or an earlier failure has their
+    /// fingerprint. Returns false while one of them still has to be minimized. No result may merge until
+    /// then, or the campaign's end would depend on the speed of minimizing.
+    pub(super) fn count_new_with_old_fingerprint(&mut self) -> bool {
         while let Some(found) = self.merged.found.get(self.merged.compared) {
-            let at = self.merged.compared;
-            if self.campaign.knows(found.fingerprint) && self.campaign.target.capabilities().replays_exactly {
-                if self.needs_minimizing(at, found) {
+            let so_far = self.merged.found[..=self.merged.compared].iter();
+            let alike: Vec<&Found> = so_far.filter(|it| it.fingerprint == found.fingerprint).collect();
+            let may_count = self.campaign.knows(found.fingerprint)
+                || (alike.len() > 1 && self.campaign.options.stop_after_failures > 1);
+            if may_count && self.campaign.tells_bugs_apart() {
+                if self.worth_minimizing(alike.iter().copied()).iter().any(|it| self.needs_minimizing(it)) {
                     return false;
                 }
-                let so_far: Vec<&Found> = self.merged.found[..=at].iter().collect();
-                let is_its_own = |failure: &Failure| failure.execution_found == found.execution;
-                let failure = self.failures_of(&self.merged, &so_far).pop().filter(is_its_own);
-                let ends = failure.is_some_and(|failure| !failure.known) && self.campaign.waits_for(found);
-                self.merged.counted += usize::from(ends);
+                let before = self.failures_of(&self.merged, &alike[..alike.len() - 1]).len();
+                let is_new = self.failures_of(&self.merged, &alike).get(before).is_some_and(|own| !own.known);
+                self.merged.counted += usize::from(is_new && self.campaign.waits_for(found));
             }
             self.merged.compared += 1;
         }
@@ -87,18 +125,18 @@ impl Tasks<'_> {
     }
 
     pub(super) fn next_to_minimize(&self) -> Option<u64> {
-        let unsettled = self.found().enumerate().filter(|(at, found)| self.needs_minimizing(*at, found));
-        let mut keys = unsettled.map(|(_, found)| found.key);
-        keys.find(|key| !self.running.contains(&Work::Minimize(*key)))
+        let unsettled =
+            self.worth_minimizing(self.found()).into_iter().filter(|it| self.needs_minimizing(it));
+        unsettled.map(|found| found.key).find(|key| !self.running.contains(&Work::Minimize(*key)))
     }
 
     /// The failures up to the first that still has to be minimized. Later calls only add to this list, so it
     /// is the same for any number of workers.
     pub fn failures(&self) -> Vec<Failure> {
-        let all = self.counted(&self.merged);
-        let unsettled = all.iter().enumerate().position(|(at, found)| self.needs_minimizing(at, found));
-        let settled = &all[..unsettled.unwrap_or(all.len())];
-        self.failures_of(&self.merged, settled)
+        let all = self.worth_minimizing(self.counted(&self.merged));
+        let settled: Vec<&Found> =
+            all.into_iter().take_while(|found| !self.needs_minimizing(found)).collect();
+        self.failures_of(&self.merged, &settled)
     }
 
     /// The failing executions that count, maybe before their task has merged.
@@ -110,20 +148,23 @@ impl Tasks<'_> {
     /// The distinct failures among these failing executions.
     pub(super) fn failures_of(&self, merged: &Merged, all: &[&Found]) -> Vec<Failure> {
         let mut failures: Vec<Failure> = Vec::new();
-        for (at, found) in all.iter().enumerate() {
-            if !self.is_worth_minimizing(found, all[..at].iter().copied()) {
-                continue;
-            }
+        for found in self.worth_minimizing(all.iter().copied()) {
             let minimized = self.minimized.get(&found.key).cloned();
             let failure = minimized.unwrap_or_else(|| found.as_found());
             let mut alike = failures.iter().filter(|known| known.fingerprint == found.fingerprint);
             if !alike.all(|known| is_another_bug(&failure, known)) {
                 continue;
             }
+            // The job that made a profile has also compared it with the regression corpus.
+            let known = if failure.profile.is_some() {
+                failure.known
+            } else {
+                self.campaign.knows(found.fingerprint)
+            };
             failures.push(Failure {
                 execution_found: found.execution,
                 steps_found: found.steps,
-                known: self.campaign.has_kept(&failure),
+                known,
                 ..failure
             });
         }
@@ -139,8 +180,7 @@ impl Tasks<'_> {
     }
 }
 
-/// Whether a failure needs other faults than an `earlier` one with its fingerprint. Only minimal schedules
-/// show what they need.
+/// Whether a failure needs other kinds of steps than an `earlier` one with its fingerprint.
 fn is_another_bug(failure: &Failure, earlier: &Failure) -> bool {
-    failure.minimal && earlier.minimal && earlier.needs() != failure.needs()
+    failure.profile.as_ref().zip(earlier.profile.as_ref()).is_some_and(|(own, earlier)| !own.is_like(earlier))
 }

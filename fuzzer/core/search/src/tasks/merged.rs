@@ -4,6 +4,7 @@ use crate::archive::Archive;
 use crate::campaign::Campaign;
 use crate::coverage::{Point, Sample, keys, sample};
 use crate::found::Found;
+use crate::outline::Outlines;
 use crate::seeds::Find;
 use crate::summary::Summary;
 use crate::task::TaskResult;
@@ -21,9 +22,11 @@ pub(super) struct Merged {
     pub(super) found: Vec<Found>,
     /// How often each failure was seen.
     pub(super) seen: BTreeMap<Fingerprint, u64>,
+    /// The outlines of the outliers in `found`.
+    pub(super) outlines: Outlines,
     /// Failures that count for the end of the campaign.
     pub(super) counted: usize,
-    /// How many of `found` have been compared with the regression corpus.
+    /// How many of `found` have been compared with the regression corpus and with earlier ones.
     pub(super) compared: usize,
     /// The execution that reached the last new cell.
     pub(super) last_new: u64,
@@ -62,19 +65,30 @@ impl Merged {
             *self.seen.entry(*fingerprint).or_default() += count;
         }
         for found in &result.found {
-            let kept = self.found.iter().filter(|known| known.fingerprint == found.fingerprint).count();
-            // Several tasks may each have reported this failure as new. Keep as many as a single task would:
-            // one for each doubling of its count.
-            if kept as u32 > self.seen[&found.fingerprint].ilog2() {
+            if !self.admits(found) {
                 continue;
             }
-            self.counted += usize::from(kept == 0 && campaign.ends_with(found));
+            let is_first = self.found.iter().all(|known| known.fingerprint != found.fingerprint);
+            self.counted += usize::from(is_first && campaign.ends_with(found));
             let execution = executions_before + found.execution;
             let steps = steps_before + found.steps;
             self.found.push(Found { execution, steps, ..found.clone() });
         }
         self.sample(elapsed, false);
         finds
+    }
+
+    /// Whether to keep a failing execution. Several tasks may each have reported a similar one, so this keeps
+    /// only as many as a single task would.
+    fn admits(&mut self, found: &Found) -> bool {
+        let fingerprint = found.fingerprint;
+        let seen = self.seen[&fingerprint];
+        if let Some(outline) = &found.outlier {
+            return self.outlines.has_room(fingerprint, seen) && self.outlines.add(fingerprint, outline);
+        }
+        // The sample has one execution for each doubling of the count.
+        let sample = self.found.iter().filter(|it| it.fingerprint == fingerprint && it.outlier.is_none());
+        sample.count() as u32 <= seen.ilog2()
     }
 
     fn sample(&mut self, elapsed: Duration, last: bool) {

@@ -179,7 +179,7 @@ impl<'a> Tasks<'a> {
     /// Merges results in task order until one is missing. Returns the last generation that this finished.
     fn advance(&mut self) -> Option<u32> {
         let mut finished = None;
-        while self.count_new_with_known_fingerprint() && !self.is_over() {
+        while self.count_new_with_old_fingerprint() && !self.is_over() {
             let Place { generation, shard } = self.next;
             if shard >= self.shards(generation) {
                 self.finish_generation();

@@ -135,6 +135,7 @@ impl Tasks<'_> {
             archive,
             granularity: merged.map(|merged| merged.summary.granularity.clone()).unwrap_or_default(),
             seen,
+            outlines: merged.map(|merged| merged.outlines.clone()).unwrap_or_default(),
             stop_after_failures: self.campaign.options.stop_after_failures.saturating_sub(failures_before),
             spec_cost: SpecCost::of(summaries.into_iter().flatten()),
             has_differed: self.merged.summary.snapshots.has_differed,

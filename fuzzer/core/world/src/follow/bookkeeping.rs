@@ -97,7 +97,7 @@ pub(super) fn report_refusal(action: Option<&dyn Debug>, reason: &str, report: &
         Some(action) => format!("the model refuses {action:?}: {reason}"),
         None => format!("the model refuses an event: {reason}"),
     };
-    report.violation.get_or_insert(Violation::new("model", kebab(reason), text));
+    report.object(Violation::new("model", kebab(reason), text));
 }
 
 #[cold]
@@ -105,7 +105,7 @@ pub(super) fn report_difference(difference: &str, report: &mut Report) {
     // Only the variable's name enters the fingerprint. The rest holds values.
     let variable = difference.split(':').next().unwrap_or_default();
     let text = format!("model and implementation differ in {difference}");
-    report.violation.get_or_insert(Violation::new("conformance", kebab(variable), text));
+    report.object(Violation::new("conformance", kebab(variable), text));
 }
 
 #[cold]

@@ -91,6 +91,18 @@ pub struct Tested {
     pub diff: Option<String>,
 }
 
+impl Tested {
+    /// The result after a repair has failed. That comes first, since the user knows that the file is broken.
+    pub(crate) fn unrepaired(&self, why: &str) -> Self {
+        let start = format!("{}: ", self.file);
+        let text = match self.text.strip_prefix(&start).unwrap_or(&self.text) {
+            "" => format!("{start}cannot be repaired: {why}"),
+            before => format!("{start}cannot be repaired: {why}. Without a repair: {before}"),
+        };
+        Self { text, ..self.clone() }
+    }
+}
+
 /// Replays a schedule, and calls `alive` after each step. Returns an error only if the machine fails, as with
 /// a full disk.
 pub(crate) fn test(

@@ -45,6 +45,9 @@ impl Repairing {
         let done = match repaired {
             Some(done) => done,
             None if updates => test(session, path, true, None, alive)?,
+            None if tested.outcome == Outcome::Unreadable => {
+                tested.unrepaired("it has an error to correct first")
+            }
             None => tested.clone(),
         };
         Ok(Tested { seconds: tested.seconds + since.elapsed().as_secs_f64(), ..done })
@@ -205,14 +208,12 @@ impl FileRepair<'_, '_> {
     }
 
     fn unrepairable(&self, why: &str) -> Tested {
-        let (outcome, text) = match self.tested.outcome {
-            Outcome::Passes => {
-                (Outcome::Drifted, format!("{}: passes, but misses recorded states", self.loaded.path))
-            }
-            Outcome::PassesNow => (Outcome::PassesNow, format!("{}: passes now", self.loaded.path)),
-            outcome => (outcome, self.tested.text.clone()),
+        let before = match self.tested.outcome {
+            Outcome::Passes => self.result(Outcome::Drifted, "passes, but misses recorded states".to_owned()),
+            Outcome::PassesNow => self.result(Outcome::PassesNow, "passes now".to_owned()),
+            _ => self.tested.clone(),
         };
-        self.result(outcome, format!("{text}; cannot be repaired: {why}"))
+        before.unrepaired(why)
     }
 
     /// Makes the new file, checks it by a replay, and writes it if that is wanted.

@@ -4,6 +4,7 @@ mod witness;
 
 pub use witness::Witness;
 
+use crate::failure_names::check_spelling;
 use crate::options::Options;
 use misrule_engine::{Step, replay};
 use misrule_files::resolve;
@@ -84,7 +85,7 @@ pub(crate) fn check(
 ) -> Result<(), Error> {
     let mut properties = invariants(target);
     properties.extend(options.goal.clone());
-    let until = |known: &[String]| resolve::until(target, &options.until, known);
+    let until = |known: &[String]| check_spelling(target, &options.until, known);
     if target.capabilities().announces_goals && (options.goal.is_some() || until(&properties).is_err()) {
         let mut declare = |_, step: &Step| {
             let lines = step.details.log.iter().filter_map(|line| Line::parse(line)?.ok());

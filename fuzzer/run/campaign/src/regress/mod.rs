@@ -67,10 +67,7 @@ pub fn repair_all(
             Ok(outcome) => *tested = as_tested(outcome)?,
             // The replay has already reported that the schedule fails.
             Err(_) if matches!(tested.outcome, Outcome::Fails | Outcome::FailsOtherwise) => {}
-            Err(death) => {
-                let said = if tested.text.is_empty() { &tested.file } else { &tested.text };
-                tested.text = format!("{said}; cannot be repaired: in a schedule nearby, {}", death.message);
-            }
+            Err(death) => *tested = tested.unrepaired(&format!("in a schedule nearby, {}", death.message)),
         }
         Ok(())
     })

@@ -77,7 +77,7 @@ impl<'a> FailureRegistry<'a> {
 
     /// Notes a failing execution. Returns whether its fingerprint is new.
     pub(super) fn note_reported(&mut self, found: &Found, now: Moment) -> bool {
-        self.moments.entry(found.key).or_insert(now);
+        self.moments.entry(found.execution_key()).or_insert(now);
         let is_new = self.first_report(found.fingerprint).is_none();
         if is_new {
             self.first_reports.push(FirstReport {

@@ -9,6 +9,7 @@ use misrule_files::progress::read_status;
 use misrule_host::clock::{self, Stopwatch};
 use misrule_host::files::quoted;
 use misrule_host::{exit, interrupt};
+use misrule_search::until::FailureNames;
 use misrule_world::renamed;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -365,9 +366,9 @@ fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row:
     let is_bug = |failure: &&Value| {
         let names =
             || bug.until.iter().flat_map(|name| [Some(name.as_str()), renamed::property(name)]).flatten();
-        let named = |field: &str| names().any(|name| failure[field] == name);
-        // The same fields as for `fuzz --until`, which ends the campaign.
-        bug.until.is_empty() || ["checker", "property", "fingerprint"].into_iter().any(named)
+        let [checker, property, fingerprint] =
+            ["checker", "property", "fingerprint"].map(|field| failure[field].as_str().unwrap_or_default());
+        bug.until.is_empty() || names().any(|name| FailureNames { checker, property, fingerprint }.has(name))
     };
     let failures = summary["failures"].as_array().map(Vec::as_slice).unwrap_or_default();
     let counts_cpu = matches!(bug.budget, Budget::CpuMilliseconds(_));

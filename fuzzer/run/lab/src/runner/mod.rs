@@ -122,6 +122,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     }
     let scratch = Scratch::new()?;
     let resolved = probe::resolve(&file, &cells, &own, &base, &scratch.0)?;
+    probe::warn(session, &resolved)?;
     let record = Record::now(
         &file.experiment,
         &path,

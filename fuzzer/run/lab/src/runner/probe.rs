@@ -5,7 +5,10 @@ use crate::experiment::file::File;
 use crate::experiment::spec::Flags;
 use crate::experiment::{Bug, Cell};
 use misrule_host::exit::{Error, UNWRITTEN, USAGE};
+use misrule_host::session::Session;
+use misrule_search::until;
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
@@ -22,6 +25,8 @@ pub(crate) struct Resolved<'a> {
     pub(crate) build: String,
     pub(crate) contract: String,
     pub(crate) lens: Vec<String>,
+    /// The warnings about names in `until`, which may be typos.
+    pub(crate) warnings: Vec<String>,
 }
 
 /// Resolves all cells in `scratch`, a directory for what the probes write.
@@ -93,7 +98,8 @@ fn one<'a>(
     let lens = lens.collect();
     let build = text("build");
     let contract = text("contract");
-    Ok(Resolved { cell, program, words, spec, target_version, build, contract, lens })
+    let warnings = until_warnings(&bug.name, &summary);
+    Ok(Resolved { cell, program, words, spec, target_version, build, contract, lens, warnings })
 }
 
 /// Refuses lenses of `measure` that the program does not know. `run` is the directory of the probe.
@@ -110,6 +116,18 @@ fn check_measure(file: &File, bug: &Bug, program: &Path, run: &Path) -> Result<(
         return Err(file.error(&bug.at, &format!("`measure`: {text}")));
     }
     Ok(())
+}
+
+fn until_warnings(bug: &str, summary: &Value) -> Vec<String> {
+    let problems = summary["problems"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let of_until = problems.filter(|text| text.starts_with(until::WARNING));
+    of_until.map(|text| format!("bug `{bug}`: {text}")).collect()
+}
+
+/// Prints each warning of the cells once.
+pub(crate) fn warn(session: &mut Session<'_>, cells: &[Resolved<'_>]) -> Result<(), Error> {
+    let warnings: BTreeSet<&String> = cells.iter().flat_map(|cell| &cell.warnings).collect();
+    warnings.into_iter().try_for_each(|text| session.warn(text))
 }
 
 /// Whether a signal has ended the process, as after an abort or a stack overflow. A kill comes from outside.

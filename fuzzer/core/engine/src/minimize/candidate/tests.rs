@@ -10,7 +10,7 @@ const TICK: Choice = Choice::Timer { node: 0, timer: 0 };
 fn executed(contract: &str, items: &[Item]) -> [usize; 2] {
     let target = misrule_omnipaxos::omnipaxos();
     let mut run = target.open(&target.setup(&[], contract, &[]).unwrap()).unwrap();
-    let wanted = Wanted { seed: 1, watch: Watch::default(), fingerprint: Fingerprint(0) };
+    let wanted = Wanted { seed: 1, watch: Watch::default(), fingerprint: Fingerprint(0), ends_like: None };
     let sort = |choice: Choice| (choice.kind(), choice.about());
     [Repair::InFront, Repair::InsertMissing].map(|repair| {
         let mut runner = ItemRun::default();
@@ -43,7 +43,7 @@ fn a_timeout_stays_in_place_however_many_ticks_it_takes_now() {
     let target = misrule_kv::kv();
     let mut run = target.open(&target.setup(&[], "", &[]).unwrap()).unwrap();
     let mut execute = |seed, items: &[Item], repair| {
-        let wanted = Wanted { seed, watch: Watch::default(), fingerprint: Fingerprint(0) };
+        let wanted = Wanted { seed, watch: Watch::default(), fingerprint: Fingerprint(0), ends_like: None };
         let mut runner = ItemRun::default();
         runner.execute(&mut *run, wanted, &Candidate::of(items, repair, usize::MAX), &mut |_| None);
         runner.executed

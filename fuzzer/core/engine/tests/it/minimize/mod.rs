@@ -41,7 +41,7 @@ fn minimized_on(
     let found =
         (0..100).map(|seed| drawn(&mut *run, &[], faults, seed, 4_000)).find(|it| it.violation.is_some());
     let Execution { violation, choices, .. } = found.unwrap();
-    let opened = Opened { target, setup, run: &mut *run, drawn: None };
+    let opened = Opened { target, setup, run: &mut *run, drawn: None, keeps_end: false };
     let failure = Failure::examine_captured(
         opened,
         MODE.seed,
