@@ -21,6 +21,7 @@ pub use misrule_goals::{always, goals_for, sometimes};
 pub use misrule_history as history;
 pub use misrule_host::exit;
 pub use misrule_models as models;
+pub use misrule_models::{AsNodes, NodeSet};
 pub use misrule_models::{
     Event, Fields, Key, KeyWriter, Kind, Lens, LensSet, LogRelation, Model, ModelLens, NodeId, Predicates,
     Property, Refusal, Replica, Replicas, StableHasher, Step, fields, presets, relation, stable_hash,

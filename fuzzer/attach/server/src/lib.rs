@@ -60,6 +60,12 @@ pub fn server() -> Target {
             target.properties.push(*property);
         }
     }
+    for entry in config::workloads() {
+        let mut names: Vec<&str> = entry.properties.iter().map(|(name, _)| *name).collect();
+        names.extend(entry.linearizable.then_some("linearizable"));
+        names.extend(entry.converges.map(|_| recovery::WRITES_SURVIVE.0));
+        target.workload_properties.push((entry.name, names));
+    }
     target.controls = vec![Control::Delivery, Control::Time, Control::Crash, Control::Disk, Control::Draws];
     target.settings.extend(config::settings());
     target

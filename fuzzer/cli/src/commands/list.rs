@@ -107,7 +107,7 @@ fn in_full(target: &Target, out: &mut String) {
         let _ = writeln!(out, "  {lens}{mark}");
     }
     predicates(target, out);
-    let _ = writeln!(out, "\nproperties (--until NAME)\n  {}", properties(target).join(", "));
+    properties_by_workload(target, out);
     let goals = goals::names(target);
     if !goals.is_empty() {
         let _ = writeln!(out, "\ngoals (--goal NAME)\n  {}", goals.join(", "));
@@ -144,6 +144,22 @@ fn predicates(target: &Target, out: &mut String) {
     for class in names.chunk_by(|a, b| a.class == b.class) {
         let members: Vec<&str> = class.iter().map(|predicate| predicate.name).collect();
         let _ = writeln!(out, "  {:<widest$}  {}", class[0].class, members.join(", "));
+    }
+}
+
+/// The properties that apply to every workload, and then a line for each workload with its others.
+fn properties_by_workload(target: &Target, out: &mut String) {
+    let workloads = &target.workload_properties;
+    let is_common = |name: &str| {
+        let count = workloads.iter().filter(|(_, names)| names.contains(&name)).count();
+        count == 0 || count == workloads.len()
+    };
+    let mut common = properties(target);
+    common.retain(|name| is_common(name));
+    let _ = writeln!(out, "\nproperties (--until NAME)\n  {}", common.join(", "));
+    for (workload, names) in workloads {
+        let own: Vec<&str> = names.iter().copied().filter(|name| !is_common(name)).collect();
+        let _ = writeln!(out, "  with workload={workload}: {}", own.join(", "));
     }
 }
 
@@ -207,6 +223,7 @@ fn as_json(target: &Target) -> Value {
         "lenses_default": default_lenses(target),
         "predicates": predicates,
         "properties": properties(target),
+        "workload_properties": target.workload_properties.iter().cloned().collect::<Value>(),
         "goals": goals::names(target),
         "bugs": bugs,
         "controls": controls,

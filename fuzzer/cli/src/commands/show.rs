@@ -48,6 +48,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let all = shown::steps(&replay.trace, loaded.target, loaded.run.vocabulary());
     let last = all.len().saturating_sub(1);
     let violates = replay.violation.as_ref().map(|_| last);
+    let note = misrule_report::note(&all, loaded.run.vocabulary().nodes);
     let steps = match arguments.why {
         Some(step) if step > last => {
             return Err(Error::Usage(format!("--why {step}: the schedule has steps 0 to {last}")));
@@ -81,6 +82,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let detail = if arguments.full { Detail::Full } else { Detail::Short };
     session.out.styled(&terminal::steps(&steps, violates, detail, session.style))?;
+    if let Some(note) = note.filter(|_| !loaded.target.capabilities().starts_programs) {
+        write!(session.out, "\n{note}")?;
+    }
     writeln!(
         session.out,
         "\nfile={} target={} steps={} shown={count} verdict={}",

@@ -17,7 +17,7 @@ pub(super) struct Arguments {
     /// The run directory, or the campaign at a Redis server
     #[arg(value_name = "DIR|URL")]
     folder: PathBuf,
-    /// Print one JSON object
+    /// Print one JSON object, or for a URL an array with each supervisor's `name` and `status`
     #[arg(long)]
     json: bool,
 }

@@ -30,6 +30,7 @@ mod replay;
 mod report;
 mod resolve;
 mod rules;
+mod shown;
 mod sizes;
 #[cfg(feature = "tla")]
 mod tla_check;

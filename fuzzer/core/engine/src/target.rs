@@ -2,9 +2,9 @@
 
 use misrule_world::{Run, SettingError, Settings, Target};
 
-/// Whether the nodes are processes. Only processes send kinds of messages that the vocabulary does not list.
+/// Whether the target declares that its nodes are processes.
 pub(crate) fn has_processes(run: &dyn Run) -> bool {
-    run.vocabulary().open_kinds
+    run.enabled().has_processes()
 }
 
 /// Whether a TLA+ specification is attached.

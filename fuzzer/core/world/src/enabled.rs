@@ -178,6 +178,12 @@ impl Enabled {
         self.links.has_long_calls
     }
 
+    /// Whether the target declares that [its nodes are processes](crate::Target::processes()).
+    #[doc(hidden)]
+    pub fn has_processes(&self) -> bool {
+        self.links.has_processes
+    }
+
     /// The last [reported](crate::Context::tell_timing) state of the system's own clock, if it has one.
     #[doc(hidden)]
     pub fn timing(&self) -> Option<&Timing> {

@@ -85,10 +85,22 @@ pub struct Links {
     pub(crate) last: LastStep,
     /// For `Enabled::has_long_calls`, likewise.
     pub(crate) has_long_calls: bool,
+    /// For `Enabled::has_processes`, likewise.
+    pub(crate) has_processes: bool,
     /// For `Enabled::timing`, likewise.
     pub(crate) timing: Option<Timing>,
 }
-crate::clone_in_place!(Links { nodes, all, step, changed, receivers, last, has_long_calls, timing });
+crate::clone_in_place!(Links {
+    nodes,
+    all,
+    step,
+    changed,
+    receivers,
+    last,
+    has_long_calls,
+    has_processes,
+    timing
+});
 
 impl Links {
     pub(crate) fn new(nodes: NodeId, kinds: usize) -> Self {
@@ -102,6 +114,7 @@ impl Links {
             receivers: 0,
             last: LastStep::default(),
             has_long_calls: false,
+            has_processes: false,
             timing: None,
         }
     }

@@ -170,7 +170,9 @@ pub(crate) fn silence(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
         return None;
     }
     let vocabulary = plan.vocabulary(Combination::default()).ok()?;
-    let should_talk = vocabulary.nodes > 1 && !vocabulary.kinds.is_empty();
+    // The kinds of processes are open whether or not they send anything.
+    let has_open_kinds = vocabulary.open_kinds && !plan.target.capabilities().starts_programs;
+    let should_talk = vocabulary.nodes > 1 && (has_open_kinds || !vocabulary.kinds.is_empty());
     should_talk.then(|| format!("no node got a message in {} steps; {ADVICE}", grouped(summary.steps)))
 }
 

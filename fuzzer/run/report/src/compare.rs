@@ -1,5 +1,6 @@
 //! Two traces side by side, from the step where they diverge.
 
+use crate::contrast::window;
 use crate::terminal::{DIM, RED, Style, clean};
 use crate::values::{Field, Step};
 use crate::words::wrap;
@@ -116,16 +117,7 @@ fn fields<'a>(prefix: &'a str, a: &'a [Field], b: &'a [Field]) -> impl Iterator<
 
 /// `text` from that character on, in at most `width` columns.
 fn cut(text: &str, from: usize, width: usize) -> String {
-    let length = text.chars().count();
-    let from = from.min(length.saturating_sub(width));
-    let mut shown: Vec<char> = text.chars().skip(from).take(width).collect();
-    if from > 0 {
-        shown[0] = '…';
-    }
-    if length - from > width {
-        shown[width - 1] = '…';
-    }
-    shown.into_iter().collect()
+    window(text, from.min(text.chars().count().saturating_sub(width)), width)
 }
 
 /// Puts steps with the same choice side by side, as many as possible in order (the longest common

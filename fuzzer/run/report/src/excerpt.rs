@@ -3,6 +3,8 @@
 
 use crate::choice::Choice;
 use crate::page_step::PageStep;
+use crate::repeats::Cycle;
+use crate::rows::add_requests_and_cycle;
 use crate::values::{Failure, Field, Step};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,11 +31,8 @@ pub(crate) fn relevant_steps(failure: &Failure) -> Vec<usize> {
     if relevant.is_empty() && scheduled().count() <= SHORT {
         relevant.extend(scheduled().map(|step| step.number));
     } else if relevant.is_empty() {
-        let numbers = |number: usize| failure.steps.binary_search_by_key(&number, |step| step.number);
-        let sender =
-            |at: &usize| numbers(failure.steps[*at].message()?.step?).ok().filter(|sender| sender < at);
-        let last = failure.violates.and_then(|number| numbers(number).ok());
-        relevant.extend(std::iter::successors(last, sender).map(|at| failure.steps[at].number));
+        let last = failure.violates.and_then(|number| failure.step(number));
+        relevant.extend(std::iter::successors(last, |step| failure.sender(step)).map(|step| step.number));
         let crashes =
             |step: &&Step| matches!(step.typed, Some(Choice::Crash { .. } | Choice::CrashAt { .. }));
         relevant.extend(scheduled().filter(crashes).map(|step| step.number).take(SHORT));
@@ -41,6 +40,7 @@ pub(crate) fn relevant_steps(failure: &Failure) -> Vec<usize> {
     relevant
         .extend(failure.explanation.late.iter().flat_map(|late| [late.sent, late.newer_taken, late.taken]));
     relevant.extend(failure.violates);
+    add_requests_and_cycle(failure, Cycle::of(failure).as_ref(), &mut relevant);
     relevant.into_iter().collect()
 }
 

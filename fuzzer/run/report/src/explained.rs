@@ -4,10 +4,13 @@
 use crate::choice::Choice;
 use crate::clauses;
 use crate::crashes::crash_effects;
-use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
+use crate::indices::note_on_indices;
+use crate::repeats::{Cycle, frequent};
+use crate::rows::{Rows, requests};
+use crate::terminal::{DIM, RED, Style, clean, counted, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
-use crate::words::{answers, change, event, exchange, sentence, value, without_node, wrap};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::words::{answers, change, event, exchange, sentence, values, without_node, wrap};
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 const WIDTH: usize = 79;
@@ -15,8 +18,6 @@ const WIDTH: usize = 79;
 const EVENT_CHARS_MAX: usize = 38;
 /// Where the text behind a heading begins.
 const MARGIN: usize = 11;
-/// At most this many steps are shown. Steps in the middle are omitted.
-const STEPS_MAX: usize = 24;
 /// At most this many differences between two messages are shown.
 const PARTS_MAX: usize = 3;
 
@@ -31,11 +32,20 @@ pub fn failure(failure: &Failure, style: Style) -> String {
         let _ = writeln!(out, "{word}  {line}");
     }
     out.push('\n');
-    let shown = steps(failure, style, &mut out);
+    let cycle = Cycle::of(failure);
+    let rows = Rows::of(failure, cycle.as_ref());
+    steps(failure, &rows, style, &mut out);
     out.push('\n');
     out.push_str(&reasons(&failure.reasons));
     for (at, line) in waits.iter().enumerate() {
         section(if at == 0 { "waits" } else { "" }, &clean(line), &mut out);
+    }
+    if let Some(cycle) = &cycle {
+        section("repeats", &cycle.describe(), &mut out);
+    } else if is_stall(failure)
+        && let Some(inputs) = frequent(failure)
+    {
+        section("repeats", &clean(&inputs), &mut out);
     }
     let requests = failure.steps.iter().filter(|step| failure.explanation.requests.contains(&step.number));
     for (at, step) in requests.enumerate() {
@@ -45,7 +55,10 @@ pub fn failure(failure: &Failure, style: Style) -> String {
     if let Some(late) = &failure.explanation.late {
         messages(late, &mut out);
     }
-    facts(failure, shown, &mut out);
+    if !failure.starts_programs {
+        out.extend(note(&failure.steps, failure.nodes));
+    }
+    facts(failure, rows.printed.len(), &mut out);
     out.push('\n');
     for (word, command) in &failure.commands {
         let _ = writeln!(out, "{word:<MARGIN$}{}", clean(command));
@@ -53,50 +66,50 @@ pub fn failure(failure: &Failure, style: Style) -> String {
     out
 }
 
-/// The message, and for a stall the list of who waits for what.
-fn waits(failure: &Failure) -> (&str, Vec<&str>) {
-    let is_stall = ["progress", "rate"].contains(&failure.checker.as_str());
-    if is_stall { clauses::list(&failure.message) } else { (&failure.message, Vec::new()) }
+/// A warning for the reader of these steps, if a field of the `nodes` Rust nodes seems to count them from 0.
+pub fn note(steps: &[Step], nodes: u8) -> Option<String> {
+    let mut out = String::new();
+    section("note", &note_on_indices(steps, nodes)?, &mut out);
+    Some(out)
 }
 
-/// Writes a row for each relevant step, and returns the number of rows.
-fn steps(failure: &Failure, style: Style, out: &mut String) -> usize {
-    // A set, because every fault is relevant, and a schedule that is not minimized may have a million.
-    let numbers: BTreeSet<usize> = failure.explanation.steps.iter().copied().collect();
-    let relevant: Vec<&Step> = failure.steps.iter().filter(|step| numbers.contains(&step.number)).collect();
-    let all = if relevant.is_empty() {
-        failure.steps.iter().filter(|step| step.number > 0).collect()
-    } else {
-        relevant.clone()
-    };
-    let left_out = all.len().saturating_sub(STEPS_MAX);
-    // Keep more steps at the end, where the violation is.
-    let cut = STEPS_MAX / 3..STEPS_MAX / 3 + left_out;
-    let shown: Vec<&Step> =
-        all.iter().enumerate().filter(|(at, _)| !cut.contains(at)).map(|(_, step)| *step).collect();
+fn is_stall(failure: &Failure) -> bool {
+    ["progress", "rate"].contains(&failure.checker.as_str())
+}
+
+/// The message, and for a stall the list of who waits for what.
+fn waits(failure: &Failure) -> (&str, Vec<&str>) {
+    if is_stall(failure) { clauses::list(&failure.message) } else { (&failure.message, Vec::new()) }
+}
+
+/// Writes the rows, and a line for each gap between them.
+fn steps(failure: &Failure, rows: &Rows<'_>, style: Style, out: &mut String) {
     let longest =
-        shown.iter().map(|step| event(step).chars().count()).filter(|chars| *chars <= EVENT_CHARS_MAX);
+        rows.printed.iter().map(|step| event(step).chars().count()).filter(|chars| *chars <= EVENT_CHARS_MAX);
     let width = longest.max().unwrap_or(0);
     let mut next = 1;
-    for step in &shown {
+    for step in &rows.printed {
         let between = step.number.saturating_sub(next);
         if between > 0 {
-            let text = format!("           ... {between} {}", plural(between, "step"));
+            let mut text = format!("           ... {between} {}", plural(between, "step"));
+            let hidden = requests(failure).filter(|number| (next..step.number).contains(number)).count();
+            if hidden > 0 {
+                let _ = write!(text, ", with {}", counted(hidden as u64, "request"));
+            }
             let _ = writeln!(out, "{}", style.paint(DIM, &text));
         }
         next = step.number + 1;
-        row(step, failure, &relevant, width, style, out);
+        row(step, failure, rows, width, style, out);
     }
-    shown.len()
 }
 
-fn row(step: &Step, failure: &Failure, relevant: &[&Step], width: usize, style: Style, out: &mut String) {
+fn row(step: &Step, failure: &Failure, rows: &Rows<'_>, width: usize, style: Style, out: &mut String) {
     let is_last = failure.violates == Some(step.number);
     let mark = if is_last { style.paint(RED, ">") } else { " ".to_owned() };
     let event = clean(&event(step));
     let _ = write!(out, " {mark}{:>4}  {:<3} {event:<width$}", step.number, step.place());
     let indent = MARGIN + 1 + width + 2;
-    let effect = wrap(&effect(step, failure, relevant), WIDTH.saturating_sub(indent));
+    let effect = wrap(&effect(step, failure, rows), WIDTH.saturating_sub(indent));
     for (at, line) in effect.iter().enumerate().filter(|(_, line)| !line.is_empty()) {
         if at > 0 || event.chars().count() > width {
             let _ = write!(out, "\n{:indent$}{line}", "");
@@ -109,7 +122,7 @@ fn row(step: &Step, failure: &Failure, relevant: &[&Step], width: usize, style: 
 }
 
 /// The last column of a row: the step's effects that are relevant to the failure.
-fn effect(step: &Step, failure: &Failure, relevant: &[&Step]) -> String {
+fn effect(step: &Step, failure: &Failure, rows: &Rows<'_>) -> String {
     // A field that is relevant at one node is relevant at all nodes.
     let is_relevant = |name: &str| failure.explanation.fields.iter().any(|field| without_node(field) == name);
     // The length of a log says less than the log.
@@ -130,10 +143,12 @@ fn effect(step: &Step, failure: &Failure, relevant: &[&Step]) -> String {
         .map(|field| change(field))
         .collect();
     let is_refused = failure.checker == "model" && failure.violates == Some(step.number);
-    parts.extend(sends(step, relevant, is_refused));
-    if parts.is_empty() {
+    // Unless the explanation picked the step for a field or a message, any change may be the one that counts.
+    let is_picked = rows.relevant.binary_search_by_key(&step.number, |it| it.number).is_ok();
+    if parts.is_empty() && (!is_picked || sends(step, &rows.relevant, is_refused).is_empty()) {
         parts.extend(changes.iter().take(2).map(|field| change(field)));
     }
+    parts.extend(sends(step, &rows.receivers, is_refused));
     parts.extend(answers(step));
     parts.extend(crash_effects(step));
     clean(&parts.join(", "))
@@ -162,8 +177,7 @@ fn sends(step: &Step, relevant: &[&Step], is_refused: bool) -> Vec<String> {
 fn messages(late: &Late, out: &mut String) {
     let width = late.names.iter().map(|name| name.chars().count()).max().unwrap_or(0);
     for (row, name) in late.names.iter().enumerate() {
-        let part =
-            |[name, old, new]: &[String; 3]| format!("{name} {}", value(if row == 0 { old } else { new }));
+        let part = |[name, old, new]: &[String; 3]| format!("{name} {}", values(old, new)[row]);
         let parts: Vec<String> = late.differs.iter().take(PARTS_MAX).map(part).collect();
         let title = if row == 0 { "message" } else { "" };
         let steps = late.taken - late.sent;
@@ -307,7 +321,8 @@ mod tests {
         for (is_cut_by_crash, effects, expected) in cases {
             let effects = effects.iter().map(ToString::to_string).collect();
             let step = Step { effects, is_cut_by_crash, ..Step::default() };
-            assert_eq!(effect(&step, &Failure::default(), &[]), expected);
+            let failure = Failure::default();
+            assert_eq!(effect(&step, &failure, &Rows::of(&failure, None)), expected);
         }
     }
 }

@@ -2,6 +2,7 @@
 //! target never reach the terminal.
 
 use crate::choice::Choice;
+use crate::contrast::contrast;
 use crate::values::{Field, Step};
 use crate::words::{answers, wrap};
 use std::fmt::Write;
@@ -19,7 +20,7 @@ pub enum Style {
 /// How much of a trace to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
-    /// Omits the middle of long traces and the start of long values, and marks each omission.
+    /// Omits the middle of long traces, cuts long values to their first change, and marks each omission.
     Short,
     /// Everything, with what each step did.
     Full,
@@ -209,16 +210,9 @@ impl Table {
     }
 
     fn field(&self, field: &Field) -> String {
-        let value = |text: &str| match clean(text) {
-            text if text.is_empty() => "-".to_owned(),
-            text if self.detail == Detail::Short && text.chars().count() > VALUE_CHARS_MAX => {
-                // A log usually changes at its end, so keep the end.
-                let skip = text.chars().count() - VALUE_CHARS_MAX;
-                format!("…{}", text.chars().skip(skip).collect::<String>())
-            }
-            text => text,
-        };
-        format!("{} {} -> {}", clean(&field.name), value(&field.before), value(&field.after))
+        let width = if self.detail == Detail::Short { VALUE_CHARS_MAX } else { usize::MAX };
+        let [before, after] = contrast([&clean(&field.before), &clean(&field.after)], width);
+        format!("{} {before} -> {after}", clean(&field.name))
     }
 }
 

@@ -233,6 +233,16 @@ impl Failure {
         }
     }
 
+    /// The step with this number.
+    pub(crate) fn step(&self, number: usize) -> Option<&Step> {
+        self.steps.binary_search_by_key(&number, |step| step.number).ok().map(|at| &self.steps[at])
+    }
+
+    /// The step that sent the message of `step`.
+    pub(crate) fn sender(&self, step: &Step) -> Option<&Step> {
+        self.step(step.message()?.step.filter(|sent| *sent < step.number)?)
+    }
+
     /// The number of steps that have a line in the schedule.
     pub(crate) fn scheduled_steps(&self) -> usize {
         self.steps.iter().rfind(|step| !step.recovery).map_or(0, |step| step.number)

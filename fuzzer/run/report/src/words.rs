@@ -1,9 +1,10 @@
 //! Steps and values in words.
 
 use crate::choice::{Choice, Link, Sent};
+use crate::contrast::contrast;
 use crate::values::{Field, Step};
 
-/// Longer values are cut at the front: a log usually changes at its end.
+/// Longer values are cut.
 const VALUE_CHARS_MAX: usize = 24;
 const EXCHANGE_CHARS_MAX: usize = 80;
 
@@ -131,7 +132,8 @@ pub fn message(step: &Step) -> String {
 
 /// A change without its node: `log 1 -> 1 2`.
 pub(crate) fn change(field: &Field) -> String {
-    format!("{} {} -> {}", without_node(&field.name), value(&field.before), value(&field.after))
+    let [before, after] = values(&field.before, &field.after);
+    format!("{} {before} -> {after}", without_node(&field.name))
 }
 
 /// Like [`change`] for a node that is a process. Its fields `served` and `replied` describe its last
@@ -148,14 +150,9 @@ pub(crate) fn without_node(name: &str) -> &str {
     name.split_once('.').map_or(name, |(_, name)| name)
 }
 
-/// A value, cut where it is long.
-pub(crate) fn value(text: &str) -> String {
-    let length = text.chars().count();
-    match length {
-        0 => "-".to_owned(),
-        _ if length <= VALUE_CHARS_MAX => text.to_owned(),
-        _ => format!("…{}", text.chars().skip(length - VALUE_CHARS_MAX + 1).collect::<String>()),
-    }
+/// Two values to compare, cut if they are long.
+pub(crate) fn values(one: &str, other: &str) -> [String; 2] {
+    contrast([one, other], VALUE_CHARS_MAX)
 }
 
 /// Text in lines of at most `width` characters. A word that is longer has a line of its own.

@@ -216,8 +216,22 @@ fn report_misfit(misfit: &Misfit, report: &mut Report) {
 fn report_answer(call: Call, asked: &Operation, answer: Answer, allowed: &str, report: &mut Report) {
     let allowed = allowed.replace("null", "nothing");
     let client = call.client() + 1;
-    let question = asked.question();
+    let question = question(asked);
     let text =
         format!("c{client}'s `{question}` returned {answer}; only {allowed} fits what clients saw before");
     report.violation.get_or_insert(Violation::new("history", "linearizable", text));
+}
+
+/// The request as steps and schedules write it, such as `cas k0=1->2`.
+fn question(asked: &Operation) -> String {
+    let Some(key) = &asked.key else { return asked.question() };
+    let name = &asked.function;
+    let number = |value: &Value| if *value == Value::Nil { "0".to_owned() } else { value.to_string() };
+    match &asked.argument {
+        Value::Nil => format!("{name} k{key}"),
+        Value::List(values) => {
+            format!("{name} k{key}={}", values.iter().map(number).collect::<Vec<_>>().join("->"))
+        }
+        value => format!("{name} k{key}={value}"),
+    }
 }

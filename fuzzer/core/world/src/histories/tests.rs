@@ -226,3 +226,20 @@ fn acknowledged_writes_are_looked_for() {
         assert_eq!(found.as_deref(), property, "{repeats:?} {contents:?}");
     }
 }
+
+#[test]
+fn a_violation_quotes_the_request_as_schedules_write_it() {
+    for (operation, value, answer, request) in
+        [(GET, 0, Answer::Number(7), "`get k1`"), (CAS, 9, Answer::Bool(false), "`cas k1=0->9`")]
+    {
+        let call = call(0, 1);
+        let events = [
+            asked(call, operation, Keyed { key: 1, from: 0, value }),
+            ClientEvent::Answered { call, answer },
+        ];
+        let mut report = Report::default();
+        Linearizable::new(&vocabulary(), Cell::key_value()).after(&events, &mut report);
+        let message = report.violation.unwrap().message;
+        assert!(message.contains(request), "{message}");
+    }
+}

@@ -56,7 +56,7 @@ impl Control {
     ];
 }
 
-type Open = dyn Fn(&Setup, Option<&Attached>, &Observed) -> Result<Box<dyn Run>, SetupError> + Send + Sync;
+type Open = dyn Fn(&Setup, &Target) -> Result<Box<dyn Run>, SetupError> + Send + Sync;
 
 type Names = dyn Fn(&Setup) -> Vec<PredicateName> + Send + Sync;
 
@@ -102,6 +102,9 @@ pub struct Target {
     /// Whether it was built without an invariant or a checker. For misrule's other crates, like `must_talk`.
     #[doc(hidden)]
     pub has_no_checker: bool,
+    /// Each value of the setting `workload`, with the properties that it checks. For misrule's other crates.
+    #[doc(hidden)]
+    pub workload_properties: Vec<(&'static str, Vec<&'static str>)>,
     /// Whether campaigns run its model in every execution; see [`Target::cheap_model`].
     pub has_cheap_model: bool,
     /// Settings whose default has changed, each with the earlier one; see [`Target::formerly`].
@@ -141,9 +144,7 @@ pub(crate) fn target_with<S: System, C: Checker<S>>(
     make: impl Fn(&Setup) -> Result<(S, C), SetupError> + Send + Sync + 'static,
     clone_node: Option<CloneNode<S>>,
 ) -> Target {
-    let open = move |setup: &Setup, model: Option<&Attached>, observed: &Observed| {
-        open::world(&make, clone_node, setup, model, observed)
-    };
+    let open = move |setup: &Setup, target: &Target| open::world(&make, clone_node, setup, target);
     Target::new(name, SystemType::of::<S>(), Box::new(open))
 }
 
@@ -186,6 +187,7 @@ impl Target {
             survives_contracts: Vec::new(),
             must_talk: false,
             has_no_checker: false,
+            workload_properties: Vec::new(),
             has_cheap_model: false,
             has_costly_steps: false,
             has_atomic_steps: false,
@@ -481,10 +483,7 @@ impl Target {
         wrap: impl Fn(Box<dyn Run>, &Setup) -> Result<Box<dyn Run>, SetupError> + Send + Sync + 'static,
     ) -> Self {
         let open = Arc::clone(&self.open);
-        Self {
-            open: Arc::new(move |setup, model, observed| wrap(open(setup, model, observed)?, setup)),
-            ..self.clone()
-        }
+        Self { open: Arc::new(move |setup, target| wrap(open(setup, target)?, setup)), ..self.clone() }
     }
 
     /// Builds the target's world.
@@ -492,6 +491,6 @@ impl Target {
     /// # Errors
     /// The settings do not go together.
     pub fn open(&self, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
-        (self.open)(setup, self.attached(setup)?, &self.observed)
+        (self.open)(setup, self)
     }
 }

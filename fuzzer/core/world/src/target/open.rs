@@ -2,7 +2,7 @@
 
 use super::model::{Attached, Opened};
 use super::observer::Observed;
-use super::{Setup, SetupError};
+use super::{Setup, SetupError, Target};
 use crate::checker::Checker;
 use crate::environment::{Observing, Threads};
 use crate::run::Run;
@@ -17,9 +17,9 @@ pub(super) fn world<S: System, C: Checker<S>>(
     make: &impl Fn(&Setup) -> Result<(S, C), SetupError>,
     clone_node: Option<CloneNode<S>>,
     setup: &Setup,
-    model: Option<&Attached>,
-    observed: &Observed,
+    target: &Target,
 ) -> Result<Box<dyn Run>, SetupError> {
+    let model = target.attached(setup)?;
     let mut parts = None;
     let mut build = |setup: &Setup, opened: Option<Opened>| {
         let follower = opened.map(Opened::into_typed);
@@ -30,10 +30,10 @@ pub(super) fn world<S: System, C: Checker<S>>(
     };
     // SAFETY: `build` stores nothing if it fails. Otherwise the parts move into the world, which drops
     // `built` last. If `World::new` panics, they are dropped first too, since they are bound after `built`.
-    let (observing, built) = unsafe { prepare(setup, model, observed, &mut build) }?;
+    let (observing, built) = unsafe { prepare(setup, model, &target.observed, &mut build) }?;
     let Some(((system, checker), follower)) = parts else { unreachable!("`build` has succeeded") };
     let mut world = World::new(system, checker, setup.contract);
-    world.attach(follower, clone_node, observing, built);
+    world.attach(follower, clone_node, observing, built, target.capabilities().starts_programs);
     Ok(Box::new(world))
 }
 

@@ -78,9 +78,11 @@ impl<S: System, J: Checker<S>> World<S, J> {
         clone_node: Option<CloneNode<S>>,
         observing: Option<Box<Observing>>,
         built: Threads,
+        has_processes: bool,
     ) {
         self.model = model;
         self.clone_node = clone_node;
+        self.env.enabled.links.has_processes = has_processes;
         self.env.attach(observing, built);
     }
 

@@ -1,20 +1,23 @@
 //! Calls on descriptors of any kind, and waiting for several.
 
-use super::parts::{gather, scatter};
+use super::parts::{gather, read_into, scatter};
 use super::sockets::{check_own, is_intercepted};
 use super::{Returned, answer, ask, bytes, is_simulated, room};
 use crate::context::ThreadContext;
 use crate::kernel;
 use libc::{c_int, c_long, c_uint, c_ulong, c_void, epoll_event, iovec, off_t, size_t, ssize_t};
 use misrule_abi::{Call, Error, Event, OnDescriptor, Polled, Status};
+use std::mem::MaybeUninit;
 use std::time::Duration;
 
 simulate! {
     read: (fd: c_int, out: *mut c_void, count: size_t) -> ssize_t, {
-        if is_intercepted(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: None })
+        if is_intercepted(fd) => read_into(out, count, |out| on(fd, OnDescriptor::Read { out, at: None }))
     }
     pread | pread64: (fd: c_int, out: *mut c_void, count: size_t, at: off_t) -> ssize_t, {
-        if is_simulated(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: Some(offset(at)?) })
+        if is_simulated(fd) => {
+            read_into(out, count, |out| on(fd, OnDescriptor::Read { out, at: Some(offset(at)?) }))
+        }
     }
     readv: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
         if is_intercepted(fd) => {
@@ -176,8 +179,15 @@ replace! {
         answer("epoll_wait", || events(epoll, out, timeout)).unwrap_or(-1)
     };
     fn poll(files: *mut c_void, count: c_ulong, timeout: c_int) -> c_int, |here, next| {
-        // SAFETY: the caller passes this many, and `Polled` has their layout.
-        let files: &mut [Polled] = unsafe { room(files, count as usize) };
+        // SAFETY: the caller passes this many, and `Polled` has their layout. Only `found` may be unset, and
+        // `poll` overwrites that anyway.
+        let files = unsafe {
+            let files = room::<Polled>(files, count as usize);
+            for file in &mut *files {
+                (*file.as_mut_ptr()).found = 0;
+            }
+            files.assume_init_mut()
+        };
         if !files.iter().any(|file| is_simulated(file.fd)) {
             return polled(here, next(), timeout);
         }
@@ -210,11 +220,11 @@ fn milliseconds(timeout: c_int) -> Option<Duration> {
     timeout.try_into().ok().map(Duration::from_millis)
 }
 
-fn events(epoll: c_int, out: &mut [epoll_event], timeout: c_int) -> Result<usize, Error> {
+fn events(epoll: c_int, out: &mut [MaybeUninit<epoll_event>], timeout: c_int) -> Result<usize, Error> {
     let mut events = Vec::new();
     ask(Call::Events { epoll, out: &mut events, room: out.len(), timeout: milliseconds(timeout) })?;
     for (out, event) in out.iter_mut().zip(&events) {
-        *out = epoll_event { events: event.events, u64: event.data };
+        out.write(epoll_event { events: event.events, u64: event.data });
     }
     Ok(events.len())
 }

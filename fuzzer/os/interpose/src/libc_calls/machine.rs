@@ -6,6 +6,7 @@ use crate::kernel;
 use crate::record::Kind;
 use libc::{c_char, c_int, c_uint, c_void, clockid_t, pid_t, size_t, ssize_t, time_t, timespec, timeval};
 use misrule_abi::{Call, Error};
+use std::mem::MaybeUninit;
 use std::ptr;
 
 /// The process ID that nodes see.
@@ -145,8 +146,10 @@ replace! {
         }
         // SAFETY: the caller says that this many bytes are there.
         let mask = unsafe { room(set, size) };
-        mask.fill(0);
-        mask.iter_mut().take(1).for_each(|first| *first = PROCESSORS);
+        mask.fill(MaybeUninit::new(0));
+        if let Some(first) = mask.first_mut() {
+            first.write(PROCESSORS);
+        }
         0
     };
     // A node receives no signals, and its handlers must not replace misrule's.
@@ -176,11 +179,11 @@ fn is_unset(name: &[u8]) -> bool {
     matches!(name, b"TMPDIR" | b"RUST_MIN_STACK") || name.starts_with(b"TOKIO_") || is_proxy
 }
 
-fn host_name(out: &mut [u8]) -> Result<usize, Error> {
+fn host_name(out: &mut [MaybeUninit<u8>]) -> Result<usize, Error> {
     let mut name = String::new();
     ask(Call::HostName(&mut name))?;
     name.push('\0');
-    out.get_mut(..name.len()).ok_or(Error::Code(libc::ENAMETOOLONG))?.copy_from_slice(name.as_bytes());
+    out.get_mut(..name.len()).ok_or(Error::Code(libc::ENAMETOOLONG))?.write_copy_of_slice(name.as_bytes());
     Ok(0)
 }
 

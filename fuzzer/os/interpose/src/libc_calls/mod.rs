@@ -11,6 +11,7 @@ use crate::record::{self, Kind, caller};
 use libc::{c_int, c_void};
 use misrule_abi::{Call, Error, FIRST_FD};
 use std::ffi::{CStr, CString};
+use std::mem::MaybeUninit;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr;
 use std::sync::atomic::{AtomicPtr, Ordering};
@@ -223,9 +224,8 @@ unsafe fn bytes<'a>(start: *const c_void, count: usize) -> &'a [u8] {
 }
 
 /// # Safety
-/// This many values must be writable while the slice lives. They may be uninitialized: read none before it is
-/// written.
-unsafe fn room<'a, T>(start: *mut c_void, count: usize) -> &'a mut [T] {
+/// This many values must be writable while the slice lives.
+unsafe fn room<'a, T>(start: *mut c_void, count: usize) -> &'a mut [MaybeUninit<T>] {
     // SAFETY: as the caller says; only an empty buffer may be null.
     if count == 0 { &mut [] } else { unsafe { std::slice::from_raw_parts_mut(start.cast(), count) } }
 }

@@ -259,7 +259,7 @@ unsafe fn absolute(path: *const c_char, out: *mut c_char, count: usize) -> Resul
             return Ok(libc::strdup(whole.as_ptr().cast()).expose_provenance());
         }
         let start = room(out.cast(), count).get_mut(..whole.len()).ok_or(Error::Code(libc::ERANGE))?;
-        start.copy_from_slice(&whole);
+        start.write_copy_of_slice(&whole);
     }
     Ok(out.expose_provenance())
 }

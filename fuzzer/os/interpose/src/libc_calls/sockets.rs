@@ -1,6 +1,6 @@
 //! Sockets and name lookup. A node never gets a real socket: without a kernel it gets none.
 
-use super::parts::{gather, scatter};
+use super::parts::{gather, read_into, scatter};
 use super::{ask, bytes, is_simulated, note, room};
 use crate::context::{CONTEXT, ThreadContext};
 use crate::kernel;
@@ -69,14 +69,16 @@ simulate! {
         }
     }
     recv: (fd: c_int, out: *mut c_void, count: size_t, flags: c_int) -> ssize_t, {
-        if is_intercepted(fd) => on(fd, OnSocket::Receive { out: room(out, count), from: &mut None, flags })
+        if is_intercepted(fd) => {
+            read_into(out, count, |out| on(fd, OnSocket::Receive { out, from: &mut None, flags }))
+        }
     }
     recvfrom: (
         fd: c_int, out: *mut c_void, count: size_t, flags: c_int, name: *mut c_void, length: *mut socklen_t
     ) -> ssize_t, {
         if is_intercepted(fd) => {
             with_address(name, length, |from| {
-                on(fd, OnSocket::Receive { out: room(out, count), from, flags })
+                read_into(out, count, |out| on(fd, OnSocket::Receive { out, from, flags }))
             })
         }
     }
@@ -218,7 +220,7 @@ fn entry(address: SocketAddr, kind: c_int, next: *mut addrinfo) -> *mut addrinfo
     unsafe {
         let block = libc::calloc(1, size_of::<addrinfo>() + raw.len()).cast::<addrinfo>();
         let Some(entry) = block.as_mut() else { return next };
-        room(block.add(1).cast(), raw.len()).copy_from_slice(&raw);
+        room(block.add(1).cast(), raw.len()).write_copy_of_slice(&raw);
         entry.ai_family = if address.is_ipv4() { libc::AF_INET } else { libc::AF_INET6 };
         entry.ai_socktype = if kind == 0 { libc::SOCK_STREAM } else { kind };
         entry.ai_addr = block.add(1).cast();
@@ -279,7 +281,7 @@ unsafe fn put(value: &[u8], out: *mut c_void, length: *mut socklen_t) {
         // SAFETY: as the caller says.
         unsafe {
             let fits = value.len().min(length.replace(value.len() as socklen_t) as usize);
-            room(out, fits).copy_from_slice(&value[..fits]);
+            room(out, fits).write_copy_of_slice(&value[..fits]);
         }
     }
 }

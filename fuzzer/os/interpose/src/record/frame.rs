@@ -11,10 +11,12 @@ pub(super) struct Frame {
 impl Frame {
     /// The function's crate, guessed from its file or its name.
     pub(super) fn package(&self) -> &str {
-        match &self.place {
-            Some(place) => place.split('/').next().unwrap_or_default(),
-            None => self.name.trim_start_matches(['<', '&']).split("::").next().unwrap_or_default(),
+        if let Some(place) = &self.place {
+            return place.split('/').next().unwrap_or_default();
         }
+        // The first path may follow other words, as in `<&mut T as core::fmt::Debug>::fmt`.
+        let start = self.name.split("::").next().unwrap_or_default();
+        start.rsplit(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or(start)
     }
 
     pub(super) fn is_at(&self, file: &str) -> bool {

@@ -19,10 +19,7 @@ use std::collections::BTreeMap;
 const CALLS_MAX: u64 = 10_000;
 
 /// Crates that provide randomness or the time. The reported location is that of their caller.
-const SOURCES: [&str; 13] = [
-    "std",
-    "core",
-    "alloc",
+const SOURCES: [&str; 10] = [
     "getrandom",
     "rand",
     "rand_core",
@@ -34,6 +31,10 @@ const SOURCES: [&str; 13] = [
     "hashbrown",
     "chrono",
 ];
+
+/// Crates whose functions, such as `LocalKey::with`, only pass a call on. They name neither a call nor its
+/// location.
+const PLUMBING: [&str; 6] = ["std", "core", "alloc", "once_cell", "lazy_static", "__rust_try"];
 
 /// What kind of thing a node asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -130,7 +131,7 @@ pub fn recorded() -> Vec<RecordedCall> {
     let mut all: Vec<RecordedCall> = Vec::new();
     for ((function, _), Calls { kind, call, count, stack, .. }) in by_stack {
         let is_truncated = recording.counts.get(function).is_some_and(|count| *count > CALLS_MAX);
-        let found = RecordedCall { count, is_truncated, ..describe(kind, function, call, stack) };
+        let found = RecordedCall { count, is_truncated, ..describe(kind, call, &frames(stack, function)) };
         match all.iter_mut().find(|known| (&known.call, &known.place) == (&found.call, &found.place)) {
             Some(known) => known.count += count,
             None => all.push(found),
@@ -180,21 +181,32 @@ fn frames(stack: Stack, function: &str) -> Vec<Frame> {
     frames.take_while(|frame| !is_misrule(frame)).collect()
 }
 
-fn describe(kind: Kind, function: &str, call: &str, stack: Stack) -> RecordedCall {
-    let frames = frames(stack, function);
-    let is_source = |frame: &Frame| SOURCES.contains(&frame.package());
+fn describe(kind: Kind, call: &str, frames: &[Frame]) -> RecordedCall {
+    let is_source = |frame: &Frame| is_library(frame.package());
     let sources = frames.iter().take_while(|frame| is_source(frame)).count();
-    let is_order =
-        |frame: &Frame| frame.is_at("std/src/hash/random.rs") || frame.name.contains("std::hash::random");
-    let call = match frames[..sources].last() {
-        _ if kind != Kind::Entropy => call.to_owned(),
-        _ if frames.iter().any(is_order) => "HashMap".to_owned(),
-        Some(frame) => format!("{}::{}", frame.package(), frame.function()),
-        None => call.to_owned(),
-    };
+    let generator = if kind == Kind::Entropy { generator(&frames[..sources]) } else { None };
+    let call = generator.unwrap_or_else(|| call.to_owned());
     let mut callers = frames[sources..].iter().filter(|frame| !is_source(frame)).map(Frame::describe);
     let place = callers.next().unwrap_or_else(|| UNKNOWN_PLACE.to_owned());
     RecordedCall { kind, call, place, callers: callers.collect(), count: 1, is_truncated: false }
+}
+
+fn is_library(package: &str) -> bool {
+    SOURCES.contains(&package) || PLUMBING.contains(&package)
+}
+
+/// The name by which a user knows the code that asked for entropy, if one of these frames shows it.
+fn generator(frames: &[Frame]) -> Option<String> {
+    // An optimized build inlines `RandomState::new`, but the standard library has no other use for entropy.
+    let seeds_map = |frame: &Frame| {
+        ["std/src/hash/random", "std/src/sys/random"].iter().any(|file| frame.is_at(file))
+            || ["std::hash::random", "std::sys::random"].iter().any(|path| frame.name.contains(path))
+    };
+    if frames.iter().any(seeds_map) {
+        return Some("HashMap".to_owned());
+    }
+    let outermost = frames.iter().rfind(|frame| SOURCES.contains(&frame.package()))?;
+    Some(format!("{}::{}", outermost.package(), outermost.function()))
 }
 
 /// Describes the caller of a libc function: its location, and the nearest outer frame in another crate.
@@ -203,7 +215,7 @@ pub(crate) fn caller(function: &str) -> String {
     let frames = outside(|| frames(Stack::capture(), function));
     let is_own = |frame: &&Frame| {
         let package = frame.package();
-        let is_known = SOURCES.contains(&package) || WRAPPERS.contains(&package);
+        let is_known = is_library(package) || WRAPPERS.contains(&package);
         frame.place.as_ref().map_or(!is_known && frame.name.contains("::"), |place| {
             place.contains(".rs:") && (!is_known || place.contains("/tests/"))
         })
@@ -241,7 +253,27 @@ pub fn normalized(file: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::normalized;
+    use super::{Frame, Kind, describe, normalized};
+
+    #[test]
+    fn plumbing_names_neither_a_call_nor_its_place() {
+        let outer = [
+            "std::thread::local::LocalKey<T>::with",
+            "once_cell::imp::initialize_or_wait",
+            "<&mut I as core::iter::traits::iterator::Iterator>::next",
+            "<gossip::Peer as core::default::Default>::default",
+        ];
+        for (inner, call) in [
+            ("std::sys::random::linux::hashmap_random_keys", "HashMap"),
+            ("<R as rand::rng::Rng>::random", "rand::random"),
+            ("core::ops::function::FnOnce::call_once", "getrandom"),
+        ] {
+            let frame = |name: &str| Frame { name: name.to_owned(), place: None };
+            let frames: Vec<Frame> = [inner].into_iter().chain(outer).map(frame).collect();
+            let found = describe(Kind::Entropy, "getrandom", &frames);
+            assert_eq!((&*found.call, &*found.place), (call, outer[3]));
+        }
+    }
 
     #[test]
     fn paths_lose_machine_and_version() {

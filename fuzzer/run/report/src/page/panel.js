@@ -148,7 +148,7 @@ function messageSection(step) {
         make(
           "tr",
           make("td", name),
-          values.map(value => make("td.changed", trimmed("", value)[1])),
+          trimmed(...values).map(value => make("td.changed", value)),
         ),
       ),
     ),

@@ -66,7 +66,7 @@ impl ThreadTemplate {
                 let end = libc::pthread_self() as usize + template.above;
                 template.range = end - size_of_val(&*template.words)..end;
                 let top = ptr::with_exposed_provenance(template.range.start);
-                template.words.as_mut_ptr().copy_from_nonoverlapping(top, template.words.len());
+                copy_bits(top, &mut template.words);
             }
             ptr::null_mut()
         }
@@ -94,6 +94,21 @@ impl ThreadTemplate {
     pub(super) fn install(self) {
         let _ = TEMPLATE.set(self);
     }
+}
+
+/// Fills `words` with the bits that the machine holds at `from`.
+///
+/// Thread-locals have padding and unset parts. Rust's own copy would leave those words uninitialized, and
+/// [`spawn`] compares each word. A volatile read hides which function is called, so the compiler cannot put
+/// its own copy in place of libc's machine code.
+///
+/// # Safety
+/// That many bytes must be readable at `from`, and must not overlap `words`.
+unsafe fn copy_bits(from: *const c_void, words: &mut [usize]) {
+    static MEMCPY: unsafe extern "C" fn(*mut c_void, *const c_void, usize) -> *mut c_void = libc::memcpy;
+    let size = size_of_val(words);
+    // SAFETY: the static never changes, and the caller vouches for `from`.
+    unsafe { (&raw const MEMCPY).read_volatile()(words.as_mut_ptr().cast(), from, size) };
 }
 
 fn top(fiber: usize) -> usize {

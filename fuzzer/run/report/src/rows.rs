@@ -1,0 +1,112 @@
+//! Selects the steps that a failure's report prints.
+
+use crate::choice::Choice;
+use crate::repeats::Cycle;
+use crate::values::{Failure, Step};
+use std::collections::BTreeSet;
+
+/// A schedule up to this length is printed whole. The explanation only guesses which steps matter, while a
+/// minimized schedule needs each one.
+const SHORT: usize = 20;
+/// At most this many of the explanation's steps are printed. Those in the middle are omitted.
+const RELEVANT_MAX: usize = 24;
+/// More requests than this would bury the other steps.
+const REQUESTS_MAX: usize = 12;
+
+/// The steps of a report, each list in order.
+pub(crate) struct Rows<'a> {
+    /// The steps that the explanation names.
+    pub(crate) relevant: Vec<&'a Step>,
+    pub(crate) printed: Vec<&'a Step>,
+    /// The steps in either list. A row names the messages that it sent to these.
+    pub(crate) receivers: Vec<&'a Step>,
+}
+
+impl<'a> Rows<'a> {
+    pub(crate) fn of(failure: &'a Failure, cycle: Option<&Cycle>) -> Self {
+        let all = || failure.steps.iter().filter(|step| !step.is_start());
+        let number = |step: &Step| step.number;
+        // A set, because every fault is relevant, and a schedule that is not minimized may have a million.
+        let relevant: BTreeSet<usize> = failure.explanation.steps.iter().copied().collect();
+        let mut printed = if relevant.is_empty() {
+            both_ends(all().map(number).collect())
+        } else {
+            both_ends(relevant.iter().copied().collect())
+        };
+        if all().count() <= SHORT {
+            printed.extend(all().map(number));
+        } else if failure.scheduled_steps() <= SHORT {
+            printed.extend(all().filter(|step| !step.recovery).map(number));
+        }
+        add_requests_and_cycle(failure, cycle, &mut printed);
+        let steps = |numbers: &BTreeSet<usize>| {
+            failure.steps.iter().filter(|step| numbers.contains(&step.number)).collect()
+        };
+        Self {
+            relevant: steps(&relevant),
+            printed: steps(&printed),
+            receivers: steps(&(&relevant | &printed)),
+        }
+    }
+}
+
+/// Keeps more steps at the end, where the violation is.
+fn both_ends(mut numbers: Vec<usize>) -> BTreeSet<usize> {
+    if let Some(left_out) = numbers.len().checked_sub(RELEVANT_MAX) {
+        numbers.drain(RELEVANT_MAX / 3..RELEVANT_MAX / 3 + left_out);
+    }
+    numbers.into_iter().collect()
+}
+
+/// Adds the causes that no field points to: a lost update has changed nothing at the failing node, and a
+/// livelock may change nothing at all.
+pub(crate) fn add_requests_and_cycle(failure: &Failure, cycle: Option<&Cycle>, shown: &mut BTreeSet<usize>) {
+    let hidden: Vec<usize> = requests(failure).filter(|number| !shown.contains(number)).collect();
+    if hidden.len() <= REQUESTS_MAX {
+        shown.extend(hidden);
+    }
+    shown.extend(cycle.iter().flat_map(|cycle| &cycle.steps));
+}
+
+/// The numbers of the schedule's requests.
+pub(crate) fn requests(failure: &Failure) -> impl Iterator<Item = usize> {
+    let is_request = |step: &&Step| !step.recovery && matches!(step.typed, Some(Choice::Request { .. }));
+    failure.steps.iter().filter(is_request).map(|step| step.number)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Rows;
+    use crate::{Choice, Explanation, Failure, Step, Style, failure};
+
+    /// A failure whose explanation names only the last step. Every tenth step is a request.
+    fn found(scheduled: usize, last: usize) -> Failure {
+        let request = || Choice::Request { node: 0, operation: "edit".to_owned(), client: None };
+        let step = |number: usize| Step {
+            number,
+            typed: (number % 10 == 1).then(request),
+            recovery: number > scheduled,
+            ..Step::default()
+        };
+        let explanation = Explanation { steps: vec![last], ..Explanation::default() };
+        Failure { steps: (0..=last).map(step).collect(), explanation, ..Failure::default() }
+    }
+
+    fn printed(failure: &Failure) -> Vec<usize> {
+        Rows::of(failure, None).printed.iter().map(|step| step.number).collect()
+    }
+
+    #[test]
+    fn a_short_schedule_is_whole() {
+        assert_eq!(printed(&found(20, 20)), Vec::from_iter(1..=20));
+        assert_eq!(printed(&found(2, 5)), [1, 2, 3, 4, 5]);
+        assert_eq!(printed(&found(2, 800)), [1, 2, 800]);
+    }
+
+    #[test]
+    fn requests_are_printed_or_counted() {
+        assert_eq!(printed(&found(30, 800)), [1, 11, 21, 800]);
+        let text = failure(&found(200, 200), Style::Plain);
+        assert!(text.contains("... 199 steps, with 20 requests\n"), "{text}");
+    }
+}
