@@ -16,6 +16,11 @@ pub struct Key {
     pub code: u64,
 }
 
+impl Key {
+    /// The facet whose code is a quantity. The search prefers higher codes there.
+    pub const QUANTITY: u8 = 250;
+}
+
 /// Names a facet of a campaign: the position of its lens, and its own within that lens.
 pub type FacetId = (u8, u8);
 

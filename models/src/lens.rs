@@ -1,6 +1,7 @@
 //! Lenses, which reduce a state to the parts that should guide the search.
 
 use crate::Key;
+use std::any::Any;
 
 /// Turns an abstract state into a small set of keys.
 ///
@@ -10,6 +11,10 @@ use crate::Key;
 pub trait Lens<V: ?Sized> {
     /// Appends the keys of `view` to `out`. The `lens` field of a key is filled in by the [`LensSet`].
     fn keys(&self, view: &V, touched: u64, out: &mut Vec<Key>);
+
+    /// Appends the keys of a model's action, before the model takes it in the state `view`. See
+    /// [`ModelLens::of_action`](crate::ModelLens::of_action).
+    fn action_keys(&self, _view: &V, _action: &dyn Any, _out: &mut Vec<Key>) {}
 }
 
 /// The lenses of one campaign over one kind of view, each stamped with its position.
@@ -36,9 +41,19 @@ impl<V: ?Sized> LensSet<V> {
 
     /// Appends the keys of every lens to `out`.
     pub fn keys(&self, view: &V, touched: u64, out: &mut Vec<Key>) {
+        self.stamped(out, |lens, out| lens.keys(view, touched, out));
+    }
+
+    /// Appends the keys of the lenses that read actions.
+    pub fn action_keys(&self, view: &V, action: &dyn Any, out: &mut Vec<Key>) {
+        self.stamped(out, |lens, out| lens.action_keys(view, action, out));
+    }
+
+    #[inline]
+    fn stamped(&self, out: &mut Vec<Key>, append: impl Fn(&dyn Lens<V>, &mut Vec<Key>)) {
         for (position, lens) in &self.lenses {
             let start = out.len();
-            lens.keys(view, touched, out);
+            append(&**lens, out);
             for key in &mut out[start..] {
                 key.lens = *position;
             }

@@ -1,6 +1,7 @@
 //! The lenses that a model declares, and the default one.
 
 use crate::{Fields, Key, Lens, StableHasher, stable_hash};
+use std::any::Any;
 use std::fmt::{self, Write};
 use std::hash::{Hash, Hasher};
 
@@ -34,6 +35,15 @@ impl<State: 'static> ModelLens<State> {
         Self::of(name, Hashed(abstraction))
     }
 
+    /// Like [`new`](Self::new), over each action and the state in which the model takes it. `Action` must be
+    /// the model's [type of actions](crate::Model::Action).
+    pub fn of_action<Action: 'static, T: Hash + 'static>(
+        name: &'static str,
+        abstraction: fn(&State, &Action) -> T,
+    ) -> Self {
+        Self::of(name, HashedAction(abstraction))
+    }
+
     /// Names a lens that makes its own keys, such as one for each pair of nodes.
     pub fn of(name: &'static str, lens: impl Lens<State> + 'static) -> Self {
         Self { name, lens: Box::new(lens) }
@@ -55,6 +65,17 @@ struct Hashed<State, T>(fn(&State) -> T);
 impl<State, T: Hash> Lens<State> for Hashed<State, T> {
     fn keys(&self, state: &State, _touched: u64, out: &mut Vec<Key>) {
         out.push(Key { code: stable_hash(&self.0(state)), ..Key::default() });
+    }
+}
+
+struct HashedAction<State, Action, T>(fn(&State, &Action) -> T);
+
+impl<State, Action: 'static, T: Hash> Lens<State> for HashedAction<State, Action, T> {
+    fn keys(&self, _: &State, _: u64, _: &mut Vec<Key>) {}
+
+    fn action_keys(&self, state: &State, action: &dyn Any, out: &mut Vec<Key>) {
+        let action = action.downcast_ref().expect("`of_action` takes the model's type of actions");
+        out.push(Key { code: stable_hash(&self.0(state, action)), ..Key::default() });
     }
 }
 

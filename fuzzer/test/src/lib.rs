@@ -21,19 +21,19 @@ pub use misrule_goals::{always, goals_for, sometimes};
 pub use misrule_history as history;
 pub use misrule_host::exit;
 pub use misrule_models as models;
-pub use misrule_models::{AsNodes, NodeSet};
 pub use misrule_models::{
-    Event, Fields, Key, KeyWriter, Kind, Lens, LensSet, LogRelation, Model, ModelLens, NodeId, Predicates,
-    Property, Refusal, Replica, Replicas, StableHasher, Step, fields, presets, relation, stable_hash,
+    AsNodes, Event, Fields, Key, KeyWriter, Kind, Lens, LensSet, LogRelation, Model, ModelLens, NodeId,
+    NodeSet, Predicates, Property, Refusal, Replica, Replicas, StableHasher, Step, fields, presets, relation,
+    stable_hash,
 };
 pub use misrule_search::{Conformance, RecoveryWhen, SnapshotUse};
 pub use misrule_world as world;
 pub use misrule_world::{
-    Actor, ActorView, Actors, Answer, Argument, Batches, BootError, Call, Checker, Choice, ChoiceKind,
+    Actor, ActorView, Actors, Answer, Argument, Batches, Below, BootError, Call, Checker, Choice, ChoiceKind,
     ClientEvent, Context, Contract, Control, DiskError, DiskFile, DiskHandle, DiskOperation, DiskOutcome,
-    DrawName, Duty, Follower, Input, Keep, Keyed, KeyedValues, Kinds, Mapping, MessageId, Messages,
-    Operation, Recovering, Recovers, Recovery, Report, Run, Seen, Setting, Settings, Setup, SetupError,
-    System, Tally, Target, TargetBuilder, Timers, Violation, Vocabulary, Watch, cluster, differ, log, names,
-    system, target,
+    DrawName, Duty, Follower, Hidden, Input, Keep, Keyed, KeyedValues, Kinds, Mapping, Members, MessageId,
+    Messages, Operation, Peer, Recovering, Recovers, Recovery, Report, Run, Seen, Setting, Settings, Setup,
+    SetupError, System, Tally, Target, TargetBuilder, Timers, Transition, Updates, Violation, Vocabulary,
+    Watch, cluster, differ, log, names, system, target,
 };
 pub use passes::assert_passes;

@@ -25,13 +25,16 @@ pub trait Model: 'static {
     fn step(&self, state: &mut Self::State, action: &Self::Action) -> Step<Self::State>;
 
     /// Appends the actions enabled in `state`, in a fixed order. Used by the explorer only,
-    /// never while an implementation is followed.
-    fn enabled(&self, state: &Self::State, out: &mut Vec<Self::Action>);
+    /// never while an implementation is followed. Without it, `model check` has nothing to explore.
+    fn enabled(&self, _state: &Self::State, _out: &mut Vec<Self::Action>) {}
 
-    /// The model's invariants and reachability goals; see [`Kind`].
+    /// The model's invariants and reachability goals; see [`Kind`]. By default it has none.
     fn properties(&self) -> &'static [Property<Self>]
     where
-        Self: Sized;
+        Self: Sized,
+    {
+        &[]
+    }
 
     /// The names of the transitions that an implementation can make the model take, so that a campaign can
     /// report the ones that it never took. Omit transitions that only the explorer takes. Empty by default.

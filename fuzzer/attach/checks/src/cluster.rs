@@ -155,8 +155,12 @@ impl Cluster {
         }
     }
 
-    /// Whether the node's disk has the log up to `index`, or may have it.
-    pub(crate) fn stores(&self, node: NodeId, index: u64, hash: u64) -> bool {
+    /// Bit set of the nodes whose disks have the log up to `index`, or may have it.
+    pub(crate) fn storing(&self, index: u64, hash: u64) -> u64 {
+        self.all().filter(|node| self.stores(*node, index, hash)).fold(0, |set, node| set | 1 << node)
+    }
+
+    fn stores(&self, node: NodeId, index: u64, hash: u64) -> bool {
         let node = &self.nodes[usize::from(node)];
         node.is_disk_unknown || node.replica.durable.length >= index && node.agrees(index, hash)
     }

@@ -207,8 +207,7 @@ impl Safety {
         }
         let index = self.committed.len() as u64;
         let hash = self.committed.last()?.hash;
-        let stored = cluster.all().filter(|node| cluster.stores(*node, index, hash));
-        let set = stored.fold(0, |set, node| set | 1 << node);
+        let set = cluster.storing(index, hash);
         // A step that commits may also change the configuration.
         if cluster.commits(now.members, set) || before.up && cluster.commits(before.members, set) {
             return None;

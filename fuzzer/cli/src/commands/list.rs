@@ -172,7 +172,9 @@ fn properties(target: &Target) -> Vec<String> {
 
 fn default_lenses(target: &Target) -> Vec<String> {
     let settings = resolve::settings(target, &[]);
-    let lenses = settings.and_then(|it| resolve::lenses(target, &it, None, STRATEGIES[0].name, true));
+    let lenses = settings.and_then(|it| {
+        resolve::lenses(target, &it, None, STRATEGIES[0].name, resolve::ModelLenses::Preferred)
+    });
     lenses.unwrap_or_default()
 }
 

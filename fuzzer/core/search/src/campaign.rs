@@ -8,9 +8,9 @@ use crate::seeds::Seed;
 use crate::signal::{DISABLED_LENS, open};
 use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
-use misrule_world::{Expectation, FaultProfile, Key, Run, Schedule, Setup, SetupError, Target};
 use crate::until::FailureNames;
 use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Profile, Varied};
+use misrule_world::{Expectation, FaultProfile, Key, Run, Schedule, Setup, SetupError, Target};
 use std::sync::Arc;
 
 /// Why a campaign ended without a result.

@@ -91,6 +91,16 @@ pub(crate) struct TaskRunner<'a> {
     result: TaskResult,
 }
 
+/// Which executions of a task end in a recovery.
+fn recovery(asked: RecoveryWhen, replays_entry: bool, replays_seeds: bool) -> RecoveryWhen {
+    match asked {
+        _ if replays_entry => RecoveryWhen::Never,
+        // Each seed ends in a state that was new once, so it is worth a check.
+        RecoveryWhen::Sampled if replays_seeds => RecoveryWhen::Always,
+        _ => asked,
+    }
+}
+
 impl TaskRunner<'_> {
     pub(crate) fn run(
         campaign: &Campaign<'_>,
@@ -126,12 +136,7 @@ impl TaskRunner<'_> {
         let strategy = strategy(entry, campaign, generation, run.enabled());
         let mut settings = Settings::of(&Campaign { setup: guiding, ..searched }, entry, seed, run.enabled());
         settings.measuring = Measuring::of(&guiding.lenses, observer.measures());
-        if replays_entry {
-            settings.recovery = RecoveryWhen::Never;
-        } else if !seeds.is_empty() && settings.recovery == RecoveryWhen::Sampled {
-            // Each seed ends in a state that was new once, so it is worth a check.
-            settings.recovery = RecoveryWhen::Always;
-        }
+        settings.recovery = recovery(options.recovery, replays_entry, !seeds.is_empty());
         let vocabulary = run.vocabulary().clone();
         let start = Start {
             worlds,

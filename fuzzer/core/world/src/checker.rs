@@ -3,7 +3,9 @@
 use crate::choice::Choice;
 use crate::clients::ClientEvent;
 use crate::disk::DiskOperation;
+use crate::eventually::Eventually;
 use crate::links::Messages;
+use crate::members::Members;
 use crate::recovery::Recovers;
 use crate::report::{Report, Watch};
 use crate::system::{Input, System};
@@ -46,6 +48,14 @@ pub struct Seen<'a, S: System> {
     pub links: Messages<'a, S::Message>,
 }
 
+impl<'a, S: System> Seen<'a, S> {
+    /// The nodes that run and belong to the cluster.
+    #[inline]
+    pub fn members(&self) -> Members<'a, S::View> {
+        Members { views: self.views, set: self.up & !self.links.links.absent }
+    }
+}
+
 /// Checks the properties of a system after each step. A checker may also compute coverage keys.
 pub trait Checker<S: System>: 'static {
     /// Begins an execution, after all nodes have started. `seen` has no input, and marks every node as
@@ -58,6 +68,13 @@ pub trait Checker<S: System>: 'static {
     /// The system's liveness property: the progress that it must make once faults stop. With `None`, no
     /// execution ends in a liveness phase (a *recovery*).
     fn recovers(&self) -> Option<&dyn Recovers<S>> {
+        None
+    }
+
+    /// The properties of [`eventually`](crate::TargetBuilder::eventually), whose recovery the world directs.
+    /// For misrule's own use; it may change in any release.
+    #[doc(hidden)]
+    fn eventually(&self) -> Option<&Eventually<S::View>> {
         None
     }
 

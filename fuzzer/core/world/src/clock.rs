@@ -99,6 +99,11 @@ impl Clock {
         self.set[usize::from(node)] = 0;
     }
 
+    /// The time, where a tick is a millisecond.
+    pub(crate) fn nanoseconds(&self) -> u64 {
+        self.now
+    }
+
     pub(crate) fn is_stopped(&self) -> bool {
         self.stopped
     }

@@ -1,5 +1,6 @@
 //! What a node can do during one call: send, answer, set timers and draw.
 
+use crate::actor_state::ActorState;
 use crate::budget::{Budget, SENDS_MAX};
 use crate::clients::{Answer, Call};
 use crate::contract::Contract;
@@ -49,7 +50,11 @@ pub(crate) struct CallState {
     pub(crate) cut_off: u64,
     /// The state of the system's own clock, if this call has reported it.
     pub(crate) timing: Option<Timing>,
+    /// Set if the system is a cluster of actors.
+    pub(crate) actors: Option<Box<ActorState>>,
 }
+
+const ONLY_ACTORS: &str = "only an `Actor` can call this method";
 
 impl<M> Context<M> {
     /// An address that no node has.
@@ -99,10 +104,7 @@ impl<M> Context<M> {
     /// Like [`draw`](Self::draw), if a choice has fixed the number. Otherwise nothing is drawn.
     #[doc(hidden)]
     pub fn fixed_draw(&mut self, name: u8) -> Option<u32> {
-        let draws = &self.call_state.draws;
-        let is_fixed = usize::from(name) < draws.bounds.len()
-            && draws.fixed[draws.sequence(self.call_state.me, name)].is_some();
-        is_fixed.then(|| self.draw(name))
+        self.call_state.fixed_draw(name)
     }
 
     /// The node's disk.
@@ -194,7 +196,27 @@ impl CallState {
             restarts: false,
             cut_off: 0,
             timing: None,
+            actors: None,
         }
+    }
+
+    #[inline]
+    #[track_caller]
+    pub(crate) fn actors(&self) -> &ActorState {
+        self.actors.as_deref().expect(ONLY_ACTORS)
+    }
+
+    #[inline]
+    #[track_caller]
+    pub(crate) fn actors_mut(&mut self) -> &mut ActorState {
+        self.actors.as_deref_mut().expect(ONLY_ACTORS)
+    }
+
+    pub(crate) fn fixed_draw(&mut self, name: u8) -> Option<u32> {
+        let draws = &mut self.draws;
+        let is_fixed =
+            usize::from(name) < draws.bounds.len() && draws.fixed[draws.sequence(self.me, name)].is_some();
+        is_fixed.then(|| draws.draw(self.me, name))
     }
 
     /// Whether the node has passed its crash point. Its code runs on, but a real process would be dead, so
@@ -216,7 +238,7 @@ impl CallState {
     }
 
     #[inline]
-    fn set_timer(&mut self, timer: u8, ticks: Option<u32>) {
+    pub(crate) fn set_timer(&mut self, timer: u8, ticks: Option<u32>) {
         self.timers |= 1 << timer;
         self.armed |= 1 << timer;
         if self.ticks.is_some() {

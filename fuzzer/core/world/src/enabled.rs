@@ -215,6 +215,13 @@ impl Enabled {
         self.timing()?.cluster.as_ref()
     }
 
+    /// The argument of the last request, if it had this type. For misrule's other crates; it may change in
+    /// any release.
+    #[doc(hidden)]
+    pub fn last_argument(&self, kind: Argument) -> Option<u32> {
+        self.links.last_argument.filter(|(own, _)| *own == kind).map(|(_, argument)| argument)
+    }
+
     /// Whether `node` runs.
     pub fn is_up(&self, node: NodeId) -> bool {
         node < self.nodes && self.up & (1 << node) != 0
@@ -321,6 +328,7 @@ impl Enabled {
 
     /// Takes note of the values that a request uses.
     pub(crate) fn note_argument(&mut self, operation: u8, argument: u32) {
+        self.links.last_argument = self.operations.get(usize::from(operation)).map(|it| (it.1, argument));
         let mut value = argument;
         if let Some((_, Argument::Keyed { .. })) = self.operations.get(usize::from(operation)) {
             let keyed = Keyed::of(argument);

@@ -5,6 +5,7 @@
 //! them with [`target`]. [`cluster`] and [`system`] are shorter ways.
 //! The engine steps the result through the trait [`Run`], which hides their types.
 
+mod actor_state;
 mod batches;
 mod bit_set;
 mod budget;
@@ -20,6 +21,7 @@ mod copy;
 mod disk;
 mod enabled;
 mod environment;
+mod eventually;
 mod follow;
 mod former;
 #[doc(hidden)]
@@ -33,6 +35,7 @@ mod locals;
 pub mod log;
 #[doc(hidden)]
 pub mod machine;
+mod members;
 mod names;
 mod numbering;
 pub mod observe;
@@ -49,6 +52,7 @@ mod run;
 mod schedule;
 mod settings;
 mod setup;
+mod shape;
 mod simple;
 mod slab;
 mod spelling;
@@ -85,6 +89,7 @@ pub use last_step::LastStep;
 pub use links::{Blocked, Link, Links, Messages};
 #[doc(hidden)]
 pub use locals::Locals;
+pub use members::Members;
 pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::predicates::Tracker;
 pub use misrule_models::{FacetId, Fields, Key, NodeId};
@@ -108,7 +113,14 @@ pub use schedule::{Comment, CommentPlace, Expectation, Header, STEPS_MAX, Schedu
 pub use settings::TOKIO_RULES;
 pub use settings::{Setting, SettingError, SettingKind, Settings};
 pub use setup::{Setup, SetupError};
-pub use simple::{Actor, ActorView, Actors, Kinds, TargetBuilder, Timers, cluster, system};
+#[doc(hidden)]
+pub use shape::Shape;
+pub use shape::{Below, Peer};
+#[doc(hidden)]
+pub use simple::debug_kind;
+pub use simple::{
+    Actor, ActorView, Actors, Hidden, Kinds, TargetBuilder, Timers, Transition, Updates, cluster, system,
+};
 pub use storage::{
     Collateral, Completion, DiskPreset, Grid, Media, Namespace, PAGE, SECTOR, StorageContract, Survive,
     SyncFail, Tear, TearMode, WriteOrder,

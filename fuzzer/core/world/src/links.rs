@@ -4,6 +4,7 @@ use crate::choice::MessageId;
 use crate::last_step::LastStep;
 use crate::slab::Slab;
 use crate::timing::Timing;
+use crate::vocabulary::Argument;
 use misrule_models::NodeId;
 use std::collections::VecDeque;
 
@@ -89,6 +90,10 @@ pub struct Links {
     pub(crate) has_processes: bool,
     /// For `Enabled::timing`, likewise.
     pub(crate) timing: Option<Timing>,
+    /// For `Enabled::last_argument`, likewise.
+    pub(crate) last_argument: Option<(Argument, u32)>,
+    /// For `Seen::members`, likewise: bit set of the nodes that are outside their cluster.
+    pub(crate) absent: u64,
 }
 crate::clone_in_place!(Links {
     nodes,
@@ -99,7 +104,9 @@ crate::clone_in_place!(Links {
     last,
     has_long_calls,
     has_processes,
-    timing
+    timing,
+    last_argument,
+    absent
 });
 
 impl Links {
@@ -116,6 +123,8 @@ impl Links {
             has_long_calls: false,
             has_processes: false,
             timing: None,
+            last_argument: None,
+            absent: 0,
         }
     }
 
@@ -123,6 +132,8 @@ impl Links {
         self.step = 0;
         self.last = LastStep::default();
         self.timing = None;
+        self.last_argument = None;
+        self.absent = 0;
         for link in &mut self.all {
             link.waiting.clear();
             link.counts.fill([0; 2]);
@@ -159,6 +170,11 @@ impl Links {
     pub fn message(&self, from: NodeId, to: NodeId, at: usize) -> Option<MessageId> {
         let message = self.get(from, to).waiting.get(at)?;
         Some(MessageId::new(from, to, message.kind, message.count))
+    }
+
+    /// The number of the content of a link's first message.
+    pub(crate) fn first_content(&self, from: NodeId, to: NodeId) -> Option<u32> {
+        Some(self.get(from, to).waiting.front()?.number)
     }
 
     /// Where a message stands on its link, counted from 0.

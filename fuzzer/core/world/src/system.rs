@@ -1,5 +1,6 @@
 //! The trait that an adapter implements to put a system into the world.
 
+use crate::actor_state::ActorOptions;
 use crate::choice::Choice;
 use crate::clients::Call;
 use crate::context::Context;
@@ -30,6 +31,16 @@ pub trait System: Sized + 'static {
     type Message: Clone + Debug;
     /// The part of a node's state that checkers and traces see.
     type View: Default + Clone + Fields;
+
+    /// Whether this is a [`cluster`](crate::cluster). Other systems compile no code for its state. For
+    /// misrule's own use, like the next method; it may change in any release.
+    #[doc(hidden)]
+    const HAS_ACTORS: bool = false;
+
+    #[doc(hidden)]
+    fn actor_options(&self) -> Option<ActorOptions> {
+        None
+    }
 
     /// The names of message kinds, timers, local steps, operations and draws.
     fn vocabulary(&self) -> &Vocabulary;

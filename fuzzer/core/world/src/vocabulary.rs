@@ -1,6 +1,7 @@
 //! The names that a system uses, so that choices can be small numbers and text can be words.
 
 use crate::kinds;
+use crate::shape::Shape;
 use misrule_models::NodeId;
 
 /// The most timers, and the most local steps, that a node can have.
@@ -141,9 +142,17 @@ impl Keyed {
 }
 
 impl Argument {
+    /// The fields of a [typed request](crate::TargetBuilder::on_request). For misrule's other crates; it may
+    /// change in any release.
+    #[doc(hidden)]
+    pub fn shape(self) -> Option<&'static Shape> {
+        if let Self::Below(bound) = self { Shape::registered(bound) } else { None }
+    }
+
     /// Whether a request of `node` may have this argument.
     pub(crate) fn takes(self, argument: u32, node: NodeId, nodes: NodeId) -> bool {
         match self {
+            _ if let Some(shape) = self.shape() => shape.takes(argument, node, nodes),
             Self::None => argument == 0,
             Self::Fresh => true,
             Self::Below(bound) => argument < bound,

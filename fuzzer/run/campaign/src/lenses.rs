@@ -2,9 +2,8 @@
 
 use crate::goals;
 use crate::options::Options;
-use misrule_files::resolve;
+use misrule_files::resolve::{self, ModelLenses};
 use misrule_host::exit::Error;
-use misrule_models::model_lens_name;
 use misrule_report::terminal::grouped;
 use misrule_search::{ADAPTIVE, Change, Conformance, STRATEGIES, StrategyEntry, Summary};
 use misrule_world::observe::{at_spec, spec_lens_name};
@@ -65,16 +64,15 @@ pub(crate) fn resolved(
     lens: Option<&str>,
     strategy: &str,
 ) -> Result<Vec<String>, Error> {
-    let may_model_refuse = asked.conformance != Some(Conformance::Off) && asked.until.is_empty();
-    let mut lenses = resolve::lenses(attached, settings, lens, strategy, may_model_refuse)?;
+    let of_model = match asked.conformance {
+        Some(Conformance::Off) => ModelLenses::Excluded,
+        _ if asked.until.is_empty() => ModelLenses::Preferred,
+        _ => ModelLenses::LastResort,
+    };
+    let mut lenses = resolve::lenses(attached, settings, lens, strategy, of_model)?;
     if asked.corpus.is_some() && lens.is_none() && lenses.is_empty() {
         // The strategy needs no coverage, but the corpus does.
-        lenses = resolve::lenses(attached, settings, None, STRATEGIES[0].name, may_model_refuse)?;
-    }
-    // A target may have only lenses at its model, and those would let the model check executions after all.
-    let needs_no_model = |name: &String| model_lens_name(name).is_none();
-    if asked.conformance == Some(Conformance::Off) && lens.is_none() && lenses.iter().any(needs_no_model) {
-        lenses.retain(needs_no_model);
+        lenses = resolve::lenses(attached, settings, None, STRATEGIES[0].name, of_model)?;
     }
     if let Some(goal) = asked.goal.as_ref().filter(|_| !lenses.is_empty()) {
         goals::add_lenses(attached, settings, goal, &mut lenses);

@@ -147,17 +147,26 @@ pub fn usable(target: &Target, settings: &Settings) -> Vec<&'static str> {
     target.lenses.iter().copied().filter(|name| !unfollowed || model_lens_name(name).is_none()).collect()
 }
 
+/// Whether the default lenses read the model. Such a lens runs the model in every guided execution, and a step
+/// that the model refuses ends the execution.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ModelLenses {
+    /// They do, if the target has a model.
+    Preferred,
+    /// Only if the target has no other lens.
+    LastResort,
+    /// They do not.
+    Excluded,
+}
+
 /// Full names of lenses, signals last. A name without `@` is the model's lens if there is one that follows
 /// the target with these settings, else the implementation's, else a signal.
-///
-/// A lens of the model runs the model in every guided execution, and a step that the model refuses ends the
-/// execution. So unless `may_model_refuse`, the default lenses read the implementation where they can.
 pub fn lenses(
     target: &Target,
     settings: &Settings,
     given: Option<&str>,
     guidance: &str,
-    may_model_refuse: bool,
+    of_model: ModelLenses,
 ) -> Result<Vec<String>, Error> {
     let lens_default =
         StrategyEntry::named(guidance).map_or(DefaultLenses::Nothing, |strategy| strategy.default_lenses);
@@ -165,7 +174,7 @@ pub fn lenses(
     let usable = usable(target, settings);
     let unfollowed = is_unfollowed(target, settings);
     match given {
-        None => chosen = default_lenses(target, &usable, lens_default, may_model_refuse),
+        None => chosen = default_lenses(target, &usable, lens_default, of_model),
         Some("none" | "") => {}
         Some(names) => {
             for name in names.split(',').map(str::trim) {
@@ -224,16 +233,18 @@ fn default_lenses(
     target: &Target,
     usable: &[&str],
     lens_default: DefaultLenses,
-    may_model_refuse: bool,
+    of_model: ModelLenses,
 ) -> Vec<String> {
-    let is_preferred = |full: &&str| model_lens_name(full).is_some() == may_model_refuse;
+    let reads_model = |full: &str| model_lens_name(full).is_some();
+    let is_preferred = |full: &&str| reads_model(full) == (of_model == ModelLenses::Preferred);
     // Picks the first of `names` that the target has, or else its first lens. Lenses of the preferred view,
     // model or implementation, take priority.
     let best = |names: &[&str]| {
         let rank = |full: &str| names.iter().position(|name| full.split('@').next() == Some(name));
         // A view of a specification makes it follow every execution, which is too slow for a default.
         let cheap = usable.iter().filter(|full| spec_lens_name(full).is_none());
-        let best = cheap.min_by_key(|full| (!is_preferred(full), rank(full).unwrap_or(names.len())));
+        let allowed = cheap.filter(|full| of_model != ModelLenses::Excluded || !reads_model(full));
+        let best = allowed.min_by_key(|full| (!is_preferred(full), rank(full).unwrap_or(names.len())));
         best.map(|full| (*full).to_owned())
     };
     match lens_default {
@@ -243,8 +254,12 @@ fn default_lenses(
         }
         DefaultLenses::Named(name) => vec![best(&[name]).unwrap_or_else(|| "happens-before".to_owned())],
         DefaultLenses::Standard => {
-            let states = best(&[Granularity::LENS, "delivery"]);
-            let mut lenses: Vec<String> = states.into_iter().chain([SHAPE.to_owned()]).collect();
+            let mut lenses: Vec<String> =
+                target.default_lenses.iter().map(|full| (*full).to_owned()).collect();
+            if lenses.is_empty() {
+                lenses.extend(best(&[Granularity::LENS, "delivery"]));
+            }
+            lenses.push(SHAPE.to_owned());
             if has_goals(target, &lenses) {
                 lenses.push(GOALS.to_owned());
             }

@@ -72,6 +72,9 @@ fn operation(vocabulary: &Vocabulary, at: u8, argument: u32) -> String {
     let name = operation.name;
     let Keyed { key, from, value } = Keyed::of(argument);
     match operation.argument {
+        Argument::Below(_) if let Some(shape) = operation.argument.shape() => {
+            format!("{name}{}", shape.print(argument))
+        }
         Argument::None => name.to_owned(),
         Argument::Fresh | Argument::Below(_) => format!("{name} {argument}"),
         Argument::Peer => format!("{name} {}", u64::from(argument) + 1),

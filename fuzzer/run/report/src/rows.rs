@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn a_short_schedule_is_whole() {
-        assert_eq!(printed(&found(20, 20)), Vec::from_iter(1..=20));
+        assert_eq!(printed(&found(20, 20)), (1..=20).collect::<Vec<_>>());
         assert_eq!(printed(&found(2, 5)), [1, 2, 3, 4, 5]);
         assert_eq!(printed(&found(2, 800)), [1, 2, 800]);
     }

@@ -16,13 +16,16 @@ pub fn event(step: &Step) -> String {
     let node = |node| step.name_of(node);
     let arrow = |link: &Link| format!("link {}->{}", node(link.from), node(link.to));
     match choice {
+        Choice::Deliver(sent) if disconnection(step).is_some() => {
+            format!("gets {} from {}, reconnected", sent.name(), node(sent.link.from))
+        }
         Choice::Deliver(sent) => format!("gets {} from {}", sent.name(), node(sent.link.from)),
         Choice::Drop(sent) => format!("{} is lost", route(step, sent)),
         Choice::Duplicate(sent) => format!("{} is copied", route(step, sent)),
         Choice::Timer { name, .. } => format!("{name} (timer)"),
         Choice::Wait { time } => format!("all run {}", span(time.as_deref())),
         Choice::Stall { milliseconds, .. } => format!("syncs hang for {milliseconds}ms"),
-        Choice::Local { name, .. } => name.clone(),
+        Choice::Local { name, .. } => disconnection(step).unwrap_or(name).clone(),
         Choice::Request { operation, client: Some(by), .. } => format!("{} asks: {operation}", client(*by)),
         Choice::Request { operation, client: None, .. } => format!("asked: {operation}"),
         Choice::Retry { client: by, .. } => format!("{} asks again", client(*by)),
@@ -64,6 +67,9 @@ pub fn sentence(step: &Step) -> String {
         Choice::Stall { node: at, milliseconds } => {
             format!("The syncs of {} hang for {milliseconds}ms", node(*at))
         }
+        Choice::Local { node: at, .. } if let Some(what) = disconnection(step) => {
+            format!("{} is {what}", node(*at))
+        }
         Choice::Local { node: at, name } => format!("{} does `{name}`", node(*at)),
         Choice::Request { node: at, operation, client: Some(by) } => {
             format!("{} asks {}: `{operation}`", client(*by), node(*at))
@@ -87,6 +93,11 @@ pub fn sentence(step: &Step) -> String {
         Choice::Jump { node: at, ticks } => format!("The clock of {} jumps by {ticks:+} ticks", node(*at)),
         Choice::Recover { core } => format!("Faults stop. {} must make progress", nodes(step, core)),
     }
+}
+
+/// `disconnected from n2`, if a connection of the node has ended in the step.
+fn disconnection(step: &Step) -> Option<&String> {
+    step.effects.iter().find(|line| line.starts_with("disconnected from "))
 }
 
 /// The replies that clients got in a step: `c1#2 is answered 7`.

@@ -2,6 +2,7 @@
 
 extern crate misrule_test as misrule;
 
+mod actors;
 mod builder;
 mod dependencies;
 mod election;

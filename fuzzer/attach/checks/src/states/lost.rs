@@ -57,8 +57,7 @@ impl LostEntries {
         }
         let replica = cluster.replica(witness);
         let hash = cluster.nodes[usize::from(witness)].at(committed);
-        let stored = cluster.all().filter(|node| cluster.stores(*node, committed, hash));
-        let stored = stored.fold(0, |set, node| set | 1 << node);
+        let stored = cluster.storing(committed, hash);
         // Only the leader knew by which members it committed, so all candidates for that must agree.
         let members = cluster.all().map(|node| cluster.replica(node).members);
         let mut members = members.chain(self.held.iter().map(|held| held.members));

@@ -50,6 +50,11 @@ fn requests(node: NodeId, enabled: &Enabled) -> Vec<Choice> {
 
 fn arguments(argument: Argument, node: NodeId, enabled: &Enabled) -> Vec<u32> {
     match argument {
+        _ if let Some(shape) = argument.shape() => {
+            let mut rng = misrule_world::Rng::new(0);
+            let drawn = (0..VALUES_MAX).map(|_| shape.draw(node, enabled.nodes, &mut rng));
+            drawn.collect::<std::collections::BTreeSet<_>>().into_iter().collect()
+        }
         Argument::None => vec![0],
         Argument::Fresh => vec![enabled.fresh],
         Argument::Below(bound) => (0..bound.min(VALUES_MAX)).collect(),

@@ -207,7 +207,7 @@ fn code(found: &Exploration<String>) -> u8 {
     let any = |verdict| found.properties.iter().any(|property| property.verdict == verdict);
     if any(Verdict::Violated) {
         FOUND
-    } else if any(Verdict::NotSeen) || found.bound.is_some() {
+    } else if any(Verdict::NotSeen) || found.bound.is_some() || found.transitions == 0 {
         UNKNOWN
     } else {
         OK
@@ -249,6 +249,9 @@ fn in_words(model: &Chosen, found: &Exploration<String>, session: &mut Session<'
     }
     if let Some(bound) = found.bound {
         session.warn(&format!("states beyond the limit of {} were left out", bound.name()))?;
+    }
+    if found.transitions == 0 && code(found) == UNKNOWN {
+        session.warn("no action was explored; `Model::enabled` lists the actions of a state")?;
     }
     let verdict = match code(found) {
         FOUND => "fail",

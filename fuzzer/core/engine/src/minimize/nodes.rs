@@ -36,6 +36,8 @@ fn renumber(mut choice: Choice, numbers: &Numbers, enabled: &Enabled) -> Option<
             let (_, kind) = enabled.operations.get(usize::from(*operation))?;
             if [Argument::Peer, Argument::Below(enabled.nodes.into())].contains(kind) {
                 *argument = number(*argument as NodeId)?.into();
+            } else if let Some(shape) = kind.shape() {
+                *argument = shape.renumber(*argument, numbers)?;
             }
         }
         Choice::Recover { core } => {

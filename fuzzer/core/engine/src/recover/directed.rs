@@ -3,9 +3,9 @@
 //! A process target directs its own recovery, because rounds say nothing about nodes that keep time in
 //! seconds.
 
-use super::{Driver, Stop};
+use super::{Driver, PROGRESS, Stop};
 use crate::draw_clients::draw_argument;
-use misrule_world::{Choice, Direction, Rng};
+use misrule_world::{Choice, Direction, Rng, Violation};
 
 impl Driver<'_> {
     /// Executes the checker's directions until one ends the recovery.
@@ -25,7 +25,8 @@ impl Driver<'_> {
                     Choice::Request { node, operation, argument, client }
                 }
                 Direction::Progressed => return Stop::Progressed,
-                Direction::Stalled(time) => return self.stalled(&time),
+                Direction::Stalled(time) => return self.stalled(self.stall_for(&time)),
+                Direction::Failed(stall) if stall.checker == PROGRESS => return self.stalled(stall),
                 Direction::Failed(violation) => return Stop::Failed(violation),
                 _ => return Stop::Inconclusive,
             };
@@ -41,11 +42,11 @@ impl Driver<'_> {
         }
     }
 
-    fn stalled(&self, time: &str) -> Stop {
+    fn stalled(&self, stall: Violation) -> Stop {
         match self.standing() {
             // The simulator has lost messages that the core may have needed.
             Ok(standing) if standing.overflow > 0 => Stop::Inconclusive,
-            Ok(_) => Stop::Stalled(self.stall_for(time)),
+            Ok(_) => Stop::Stalled(stall),
             Err(stop) => stop,
         }
     }

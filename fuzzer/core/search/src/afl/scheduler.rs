@@ -85,9 +85,13 @@ impl CellScheduler {
     fn draw(&mut self, cells: &[u32], archive: &Archive) -> Option<u32> {
         let ignores_rarity = self.settings.without == Some(Part::Picking);
         let mut total = 0.0;
+        let level = |cell: &u32| archive.cells()[*cell as usize].level();
+        let highest = cells.first().and_then(level).and_then(|_| cells.iter().filter_map(level).max());
         self.sums.clear();
         self.sums.extend(cells.iter().map(|cell| {
-            let weight = archive.cells()[*cell as usize].weight();
+            // Rarity favors both ends of a quantity. So each level below the highest halves the weight.
+            let below = highest.and_then(|highest| Some((highest - level(cell)?).min(30))).unwrap_or(0);
+            let weight = archive.cells()[*cell as usize].weight() / f64::from(1_u32 << below);
             total += if ignores_rarity && weight > 0.0 { 1.0 } else { weight };
             total
         }));

@@ -30,6 +30,7 @@ pub(crate) struct Settings {
     /// Whether executions are traced. They are if the target does not replay exactly, because a failure may
     /// not reproduce.
     is_traced: bool,
+    has_own_randomness: bool,
     pub(crate) recovery: RecoveryWhen,
     /// Longest execution, in steps.
     pub(crate) steps_max: u32,
@@ -68,6 +69,7 @@ impl Settings {
             conformance: options.conformance,
             is_followed: Following::of(campaign) == Following::Always,
             is_traced: !target.capabilities().replays_exactly,
+            has_own_randomness: target.capabilities().has_own_randomness,
             recovery: options.recovery,
             steps_max: options.steps_max,
             has_lenses: !setup.lenses.is_empty(),
@@ -81,11 +83,11 @@ impl Settings {
         }
     }
 
-    /// The seed of the target's own draws for the task's `number`-th root, if nodes are processes. No choice
-    /// can change a process's random bytes, so the seed must vary. But consecutive roots share a seed,
+    /// The seed of the target's own draws for the task's `number`-th root, if no choice can change
+    /// the random numbers of nodes. But consecutive roots share a seed,
     /// because only then can they start from copies of the same nodes.
     pub(crate) fn draws(&self, number: u64) -> Option<u64> {
-        self.is_traced.then(|| mix(self.seed ^ mix(number / EXECUTIONS_PER_SEED)))
+        self.has_own_randomness.then(|| mix(self.seed ^ mix(number / EXECUTIONS_PER_SEED)))
     }
 
     /// How to run a recipe. The keyed descendants of one root get the same mode, so they can share snapshots.

@@ -65,6 +65,12 @@ impl Cell {
         (lens, facet)
     }
 
+    /// How high its quantity is, if it stands for one. 0 if the search cannot return to it.
+    pub(crate) fn level(&self) -> Option<u64> {
+        let (_, facet, code) = self.key;
+        (facet == Key::QUANTITY).then_some(if self.exemplars.is_empty() { 0 } else { code })
+    }
+
     /// Its chance to be picked, up to a factor: 1/visits².
     #[expect(clippy::cast_precision_loss, reason = "a weight needs no more than 52 bits")]
     pub(crate) fn weight(&self) -> f64 {

@@ -37,6 +37,17 @@ impl Connections {
         }
     }
 
+    /// Breaks the links of a node on which messages wait, or now and then all its links.
+    pub(super) fn break_around(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
+        self.separate(1 << node, enabled);
+        if rng.chance(3, 4) {
+            self.broken
+                .iter_mut()
+                .zip(enabled.links.all())
+                .for_each(|(broken, link)| *broken &= !link.is_empty());
+        }
+    }
+
     /// Gives `actor` a bare majority, nearly always without `rival`: the actor can take over while its rival
     /// still serves clients.
     pub(super) fn majority(&mut self, actor: NodeId, rival: NodeId, enabled: &Enabled, rng: &mut Rng) {

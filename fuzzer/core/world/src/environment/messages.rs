@@ -212,15 +212,20 @@ impl Environment {
         }
     }
 
-    fn reset_link(&mut self, from: NodeId, to: NodeId, contents: &mut dyn Contents) {
-        while let Some(id) = self.enabled.links.message(from, to, 0) {
-            let Some((number, _)) = self.enabled.links.take(id, 0) else { break };
-            if let Some(clock) = &mut self.clock {
-                clock.taken(id);
-            }
-            self.refresh(from, to);
-            self.discard(id, number, contents);
+    pub(super) fn reset_link(&mut self, from: NodeId, to: NodeId, contents: &mut dyn Contents) {
+        while !self.enabled.links.get(from, to).is_empty() {
+            self.lose_first(from, to, contents);
         }
+    }
+
+    pub(super) fn lose_first(&mut self, from: NodeId, to: NodeId, contents: &mut dyn Contents) {
+        let id = self.enabled.links.message(from, to, 0).expect("a message waits");
+        let (number, _) = self.enabled.links.take(id, 0).expect("a message waits");
+        if let Some(clock) = &mut self.clock {
+            clock.taken(id);
+        }
+        self.refresh(from, to);
+        self.discard(id, number, contents);
     }
 
     /// The position of a message on its link, if the contract lets it go next. A message that is missing is
@@ -278,7 +283,7 @@ impl Environment {
     }
 
     /// Counts a cut or clog as applied, the first time that it loses or holds a message.
-    fn count_blocked(&mut self, kind: ChoiceKind, from: NodeId, to: NodeId) {
+    pub(super) fn count_blocked(&mut self, kind: ChoiceKind, from: NodeId, to: NodeId) {
         let link = self.enabled.links.get_mut(from, to);
         let blocked = if kind == ChoiceKind::Cut { &mut link.cut } else { &mut link.clog };
         debug_assert!(blocked.on, "only a blocked link stops a message");

@@ -11,10 +11,12 @@
 //! Rare cases reach the target's values through the traits below. A delivery, timer or local step calls none
 //! of them, unless it is traced, an observer follows it, it loses a message or it passes a crash point.
 
+mod actors;
 mod calls;
 mod check;
 mod choices;
 mod clients;
+mod connections;
 mod disks;
 mod goals;
 mod inner;
@@ -25,6 +27,7 @@ mod review;
 mod snapshot;
 mod threads;
 mod time;
+mod timed_rounds;
 mod violations;
 
 use crate::budget::Budget;
@@ -46,6 +49,7 @@ use crate::tally::Tally;
 use crate::trace::Recorder;
 use crate::vocabulary::Vocabulary;
 use crate::{log, step_goals};
+pub(crate) use actors::arm_next_timer;
 pub(crate) use calls::guard_start;
 pub(crate) use choices::Next;
 use clients::Clients;
@@ -57,6 +61,7 @@ pub(crate) use recover::{Progress, duty, keeps_pace, owes, remaining};
 pub(crate) use snapshot::SavedEnvironment;
 use std::fmt::{Debug, Display};
 pub(crate) use threads::Threads;
+pub(crate) use timed_rounds::TimedRounds;
 pub(crate) use violations::checker_failed;
 
 /// The contents of the messages in flight, by number.
@@ -150,6 +155,7 @@ pub(crate) struct Environment {
     /// Whether a full disk has ended the execution.
     has_ended_early: bool,
     pub(crate) recovery: Option<Box<ActiveRecovery>>,
+    pub(crate) timed_rounds: TimedRounds,
 
     // About this step.
     /// Bit set of the nodes whose state or waiting messages changed.
@@ -195,6 +201,7 @@ impl Environment {
             skips_checker: false,
             has_ended_early: false,
             recovery: None,
+            timed_rounds: TimedRounds::default(),
             touched: 0,
             died: false,
             is_inner: false,
@@ -233,6 +240,9 @@ impl Environment {
         call_state.answers.clear();
         call_state.draws.made.clear();
         self.drop_nodes(nodes);
+        if let Some(actors) = &mut call_state.actors {
+            actors.clear();
+        }
         self.threads.next_execution();
         panics::begin_execution();
     }

@@ -337,6 +337,9 @@ fn of_call(tag: &'static str, args: Vec<Datum>, call: Option<Call>) -> [(&'stati
 fn arguments(kind: Argument, argument: u32) -> Vec<Datum> {
     let Keyed { key, from, value } = Keyed::of(argument);
     match kind {
+        _ if let Some(shape) = kind.shape() => {
+            shape.bare_fields(argument).map(|it| Datum::parse(&it)).collect()
+        }
         Argument::None => Vec::new(),
         Argument::Fresh | Argument::Below(_) => vec![argument.into()],
         Argument::Peer => vec![(argument + 1).into()],

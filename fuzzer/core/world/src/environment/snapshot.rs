@@ -2,6 +2,7 @@
 
 use super::Environment;
 use super::clients::Clients;
+use crate::actor_state::ActorState;
 use crate::clock::Clock;
 use crate::context::{CallState, Draws};
 use crate::disk::Disk;
@@ -14,6 +15,7 @@ pub(crate) struct SavedEnvironment {
     watch: Watch,
     disks: Vec<Option<Box<Disk>>>,
     draws: Draws,
+    actors: Option<Box<ActorState>>,
     clients: Clients,
     enabled: Enabled,
     clock: Option<Box<Clock>>,
@@ -39,6 +41,7 @@ impl Environment {
             watch: self.watch,
             disks: self.disks.clone(),
             draws: call_state.draws.clone(),
+            actors: call_state.actors.clone(),
             clients: self.clients.clone(),
             enabled: self.enabled.clone(),
             clock: self.clock.clone(),
@@ -62,6 +65,7 @@ impl Environment {
         debug_assert!(self.recovery.is_none() && !self.has_ended_early, "the last execution has ended");
         self.disks.clone_from(&saved.disks);
         call_state.draws.clone_from(&saved.draws);
+        call_state.actors.clone_from(&saved.actors);
         misrule_interpose::seed(saved.draws.seed);
         self.clients.copy_from(&saved.clients);
         self.enabled.clone_from(&saved.enabled);

@@ -1,7 +1,7 @@
 //! Steps a model along with the system.
 
 use super::bookkeeping::{self, Bookkeeping, ExecutionState};
-use super::{CRASH_POINT, Mapping};
+use super::{CRASH_POINT, LACKS_PROJECTION, Mapping};
 use crate::checker::{Checker, Seen};
 use crate::choice::Choice;
 use crate::predicates::PredicateCoverage;
@@ -271,7 +271,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     /// Rebuilds the model's state from the views. If they do not show enough, stops and returns false.
     fn project(&mut self, seen: &Seen<'_, S>, only: Option<NodeId>) -> bool {
         self.walk.resync(|state| self.mapping.project(seen, state, only));
-        let has_projected = self.mapping.has_projected();
+        let has_projected = !LACKS_PROJECTION.take() && self.mapping.has_projected();
         if has_projected {
             self.load_cells(seen);
         } else {
@@ -297,6 +297,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
             let action = if let Event::Action(action) = event { Some(action) } else { None };
             if let (Some(node), Some(action), Some(state)) = (watched, action, self.walk.state()) {
                 self.coverage.before(self.walk.model(), state, node, action, &mut report.keys);
+                self.lenses.action_keys(state, action, &mut report.keys);
             }
             if let Walked::Refused(refusal) = self.walk.follow(event) {
                 // The walk is lost, so the step ends with a projection.

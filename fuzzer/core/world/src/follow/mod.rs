@@ -7,7 +7,13 @@ use crate::checker::Seen;
 use crate::system::System;
 pub use follower::{Followed, Follower};
 use misrule_models::{Event, Model, NodeId};
+use std::cell::Cell;
 use std::fmt::Debug;
+
+thread_local! {
+    /// How the default of [`Mapping::project`] reports itself. The released method has no result.
+    static LACKS_PROJECTION: Cell<bool> = const { Cell::new(false) };
+}
 
 /// A refinement mapping: translates steps of a system into actions of a model.
 pub trait Mapping<S: System>: 'static {
@@ -33,7 +39,17 @@ pub trait Mapping<S: System>: 'static {
     /// Sets the model's state from the views, after any event but an action or [`Event::Ignored`]. After a
     /// [`CRASH_POINT`], `only` is the restarted node; the model's state of the other nodes is still right and
     /// can stay.
-    fn project(&self, seen: &Seen<'_, S>, state: &mut <Self::Model as Model>::State, only: Option<NodeId>);
+    ///
+    /// Leave it out if the views do not show the model's state. After such an event, the model then follows
+    /// no more of the execution, and the campaign counts a deviation.
+    fn project(
+        &self,
+        _seen: &Seen<'_, S>,
+        _state: &mut <Self::Model as Model>::State,
+        _only: Option<NodeId>,
+    ) {
+        LACKS_PROJECTION.set(true);
+    }
 
     /// Whether the last [projection](Self::project) could read all that the model needs. A node may start
     /// from a snapshot of entries that no step has shown, for example. If not, the model follows no more of

@@ -3,25 +3,28 @@
 use super::builder::{TargetBuilder, system};
 use super::debug_fields;
 use super::enums::{Kinds, Timers};
+use crate::actor_state::{ActorOptions, Notice};
 use crate::context::Context;
 use crate::observe::Datum;
 use crate::system::{BootError, Input, System};
 use crate::target::Control;
 use crate::vocabulary::Vocabulary;
 use misrule_models::{Fields, NodeId};
-use std::any::type_name;
-use std::fmt::{Debug, Display};
-use std::marker::PhantomData;
+use std::any::{Any, type_name};
+use std::fmt::{self, Debug, Display};
 use std::ops::Deref;
+use std::sync::Arc;
 
 /// One node of a protocol: it reacts to messages and timers. [`cluster`] makes a target of it.
 ///
-/// misrule clones the node after each of its steps, for invariants and reports. Implement [`System`] instead
-/// if the node cannot be cloned, or if you need clients, settings, random draws, local steps or a model.
+/// misrule clones the node after each of its steps, for properties and reports. Put state that is large or
+/// not `Clone` into a [`Hidden`](crate::Hidden) field. The [builder](TargetBuilder) adds requests, timers
+/// with delays, connections and membership. Implement [`System`] instead if you need clients that wait for
+/// answers, or local steps.
 pub trait Actor: Clone + Debug + 'static {
-    /// What nodes send: an enum from [`names!`](crate::names!).
+    /// What nodes send: a type from [`names!`](crate::names!).
     type Message: Kinds + Clone + Debug;
-    /// The node's timers: an enum from [`names!`](crate::names!), or `()` for none.
+    /// The node's timers without a delay: an enum from [`names!`](crate::names!), or `()` for none.
     type Timer: Timers;
 
     /// Starts node [`cx.me()`](Context::me), at first and after each crash. Only what it has synced to
@@ -38,6 +41,10 @@ pub trait Actor: Clone + Debug + 'static {
     fn timeout(&mut self, _timer: Self::Timer, _cx: &mut Context<Self::Message>) {
         panic!("`{}` sets a timer, but does not implement `timeout`", type_name::<Self>());
     }
+
+    /// Runs after the start and after each input. Drain the outputs of a sans-IO state machine here, and
+    /// copy what properties need out of [`Hidden`](crate::Hidden) fields.
+    fn after_step(&mut self, _cx: &mut Context<Self::Message>) {}
 
     /// The state as reports show it. By default, these are the fields of its `Debug` text, nested ones too.
     /// To show fewer, call `field("term", &self.term)` for each, or
@@ -60,15 +67,95 @@ pub trait Actor: Clone + Debug + 'static {
 pub fn cluster<A: Actor>(name: &'static str, nodes: NodeId) -> TargetBuilder<Actors<A>> {
     assert!((1..=64).contains(&nodes), "a cluster has 1 to 64 nodes, not {nodes}");
     let vocabulary = Vocabulary::of::<A::Message, A::Timer>(nodes);
-    system(name, move |_| Actors { vocabulary: vocabulary.clone(), node: PhantomData })
-        .controls(&[Control::Disk])
+    let mut builder = system(name, move |setup| Actors {
+        vocabulary: vocabulary.clone(),
+        options: ActorOptions { settings: Arc::new(setup.settings.clone()), ..ActorOptions::default() },
+        requests: Vec::new(),
+        on_timer: None,
+        on_disconnect: None,
+        on_reconnect: None,
+    });
+    builder.nodes = nodes;
+    builder.with_target(|target| target.controls(&[Control::Disk]))
+}
+
+/// A closure that hands a `T` to a node. The bound is on the method, because [`Actors`] has none.
+pub(super) trait Handler<A, T: ?Sized>: Send + Sync {
+    fn call(&self, node: &mut A, input: &T, cx: &mut Context<A::Message>)
+    where
+        A: Actor;
+}
+
+pub(super) fn handler<A: Actor, T: ?Sized>(
+    closure: impl Fn(&mut A, &T, &mut Context<A::Message>) + Send + Sync + 'static,
+) -> Arc<dyn Handler<A, T>> {
+    Arc::new(closure)
+}
+
+impl<A: Actor, T: ?Sized, F: Fn(&mut A, &T, &mut Context<A::Message>) + Send + Sync> Handler<A, T> for F {
+    fn call(&self, node: &mut A, input: &T, cx: &mut Context<A::Message>) {
+        self(node, input, cx);
+    }
+}
+
+/// What an operation of the vocabulary does.
+#[derive(Clone)]
+pub(super) enum Request<A> {
+    Typed(Arc<dyn Handler<A, u32>>),
+    Join,
+    Leave(Arc<dyn Handler<A, ()>>),
 }
 
 /// The [`System`] that [`cluster`] makes.
-#[derive(Debug)]
 pub struct Actors<A> {
-    vocabulary: Vocabulary,
-    node: PhantomData<A>,
+    pub(super) vocabulary: Vocabulary,
+    pub(super) options: ActorOptions,
+    pub(super) requests: Vec<Request<A>>,
+    pub(super) on_timer: Option<Arc<dyn Handler<A, dyn Any>>>,
+    pub(super) on_disconnect: Option<Arc<dyn Handler<A, NodeId>>>,
+    pub(super) on_reconnect: Option<Arc<dyn Handler<A, NodeId>>>,
+}
+
+impl<A> Debug for Actors<A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Actors").field("vocabulary", &self.vocabulary).finish_non_exhaustive()
+    }
+}
+
+impl<A: Actor> Actors<A> {
+    /// A request that does not fit the node's membership does nothing.
+    fn request(&self, node: &mut A, operation: u8, argument: u32, cx: &mut Context<A::Message>) {
+        let me = cx.me();
+        match (&self.requests[usize::from(operation)], cx.call_state.actors().is_absent(me)) {
+            (Request::Typed(handler), false) => handler.call(node, &argument, cx),
+            (Request::Leave(handler), false) if self.options.guests >> me & 1 == 1 => {
+                cx.call_state.actors_mut().absent |= 1 << me;
+                handler.call(node, &(), cx);
+            }
+            (Request::Join, true) => {
+                cx.call_state.actors_mut().absent &= !(1 << me);
+                *node = Self::start(cx);
+            }
+            _ => return,
+        }
+        node.after_step(cx);
+    }
+
+    fn start(cx: &mut Context<A::Message>) -> A {
+        let me = cx.me();
+        let state = cx.call_state.actors_mut();
+        state.starts[usize::from(me)] += u32::from(!state.is_absent(me));
+        cx.call_state.restarts = cx.incarnation() > 1;
+        A::start(cx)
+    }
+
+    fn notify(&self, node: &mut A, cx: &mut Context<A::Message>) {
+        let (peer, handler) = match cx.call_state.actors().notice.expect("an `Actor` has no local steps") {
+            Notice::Ended(peer) => (peer, self.on_disconnect.as_ref()),
+            Notice::Replaced(peer) => (peer, self.on_reconnect.as_ref().or(self.on_disconnect.as_ref())),
+        };
+        handler.expect("`on_disconnect` has turned connections on").call(node, &peer, cx);
+    }
 }
 
 /// A copy of an [`Actor`] after its last step. It dereferences to the node.
@@ -102,22 +189,50 @@ impl<A: Actor> System for Actors<A> {
     type Message = A::Message;
     type View = ActorView<A>;
 
+    const HAS_ACTORS: bool = true;
+
     fn vocabulary(&self) -> &Vocabulary {
         &self.vocabulary
     }
 
-    fn boot(&self, cx: &mut Context<A::Message>) -> Result<A, BootError> {
-        Ok(A::start(cx))
+    fn actor_options(&self) -> Option<ActorOptions> {
+        Some(self.options.clone())
     }
 
-    fn handle(&self, node: &mut A, input: Input<A::Message>, cx: &mut Context<A::Message>) {
-        if let Input::Message { from, message } = input {
-            node.receive(from, message, cx);
-        } else {
-            let timer =
-                input.timer().expect("an `Actor` has no local steps, and sets timers only with `set`");
-            node.timeout(timer, cx);
+    fn boot(&self, cx: &mut Context<A::Message>) -> Result<A, BootError> {
+        let mut node = Self::start(cx);
+        node.after_step(cx);
+        // A node outside the cluster starts only so that properties have a state to look at.
+        if cx.call_state.actors().is_absent(cx.me()) {
+            for (_, number) in cx.call_state.outbox.drain(..) {
+                cx.contents.take(number);
+            }
         }
+        Ok(node)
+    }
+
+    #[inline]
+    fn handle(&self, node: &mut A, input: Input<A::Message>, cx: &mut Context<A::Message>) {
+        let state = cx.call_state.actors();
+        match input {
+            Input::Request { operation, argument, .. } => return self.request(node, operation, argument, cx),
+            _ if state.is_absent(cx.me()) => return,
+            Input::Message { from, message } => {
+                if state.notice.is_some() {
+                    self.notify(node, cx);
+                    // The node may assume that its outputs were drained before the next input.
+                    node.after_step(cx);
+                    cx.call_state.actors_mut().notice = None;
+                }
+                node.receive(from, message, cx);
+            }
+            Input::Local(_) => self.notify(node, cx),
+            Input::Timer(_) => match (cx.call_state.actors_mut().expired.take(), &self.on_timer) {
+                (Some(timer), Some(handler)) => handler.call(node, &*timer, cx),
+                _ => node.timeout(input.timer().expect("an `Actor` sets timers with `set` or `after`"), cx),
+            },
+        }
+        node.after_step(cx);
     }
 
     fn view(&self, node: &A, out: &mut ActorView<A>) {

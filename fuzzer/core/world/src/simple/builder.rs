@@ -1,22 +1,25 @@
 //! A target from a system and closures.
 
-use crate::checker::{Checker, Seen};
-use crate::recovery::Recovers;
-use crate::report::{Report, Violation};
-use crate::setup::Setup;
-use crate::stale::StaleViews;
+use super::abstraction::{Abstraction, Output};
+use super::checks::{Checks, Declared};
+use super::converges::histories;
+use super::hidden::whole_clone;
+use super::transition::{ClosureMapping, Transition};
+use crate::checker::Checker;
+use crate::members::Members;
+use crate::names::kept;
+use crate::setup::{Setup, SetupError};
 use crate::system::System;
-use crate::tally::Tally;
-use crate::target::{Control, Target, target_with};
+use crate::target::{MakeModel, Target, target_with};
 use crate::world::CloneNode;
-use misrule_models::Fields;
-use misrule_models::predicates::Tracker;
-use std::any::{Any, TypeId};
-use std::collections::BTreeSet;
-use std::fmt::Display;
+use misrule_models::{Key, Model, NodeId};
+use std::any::TypeId;
+use std::fmt::Debug;
+use std::hash::Hash;
 use std::sync::Arc;
+use std::time::Duration;
 
-type Holds<S> = dyn Fn(&[<S as System>::View]) -> bool + Send + Sync;
+type Make<S> = dyn Fn(&Setup) -> Result<S, SetupError> + Send + Sync;
 
 /// Starts a target from a function that makes its [`System`]. It needs no checker: a panic of a node is a
 /// failure by itself.
@@ -77,13 +80,14 @@ pub fn system<S: System>(
     make: impl Fn(&Setup) -> S + Send + Sync + 'static,
 ) -> TargetBuilder<S> {
     assert_word(name);
-    let parts = Parts { name, make: Box::new(make), invariants: Vec::new(), clone_node: None, controls: &[] };
-    TargetBuilder { parts, checker: () }
+    let make = Box::new(move |setup: &Setup| Ok(make(setup)));
+    let parts = Parts { name, make, declared: Declared::default(), clone_node: None, changes: Vec::new() };
+    TargetBuilder { parts, checker: (), nodes: 0 }
 }
 
 /// Schedules, flags and file names carry the names of targets and properties.
 #[track_caller]
-fn assert_word(name: &str) {
+pub(super) fn assert_word(name: &str) {
     let is_plain = |sign: char| sign.is_ascii_alphanumeric() || sign == '-' || sign == '_';
     let is_word = name.starts_with(|sign: char| sign.is_ascii_alphanumeric()) && name.chars().all(is_plain);
     assert!(is_word, "`{name}` is not one word of letters, digits, `-` and `_`, such as `one-leader`");
@@ -94,21 +98,23 @@ fn assert_word(name: &str) {
 pub struct TargetBuilder<S: System, C = ()> {
     parts: Parts<S>,
     checker: C,
+    /// The default size of a cluster; 0 for another system.
+    pub(super) nodes: NodeId,
 }
 
 struct Parts<S: System> {
     name: &'static str,
-    make: Box<dyn Fn(&Setup) -> S + Send + Sync>,
-    invariants: Vec<(&'static str, Arc<Holds<S>>)>,
+    make: Box<Make<S>>,
+    declared: Declared<S::View>,
     clone_node: Option<CloneNode<S>>,
-    controls: &'static [Control],
+    changes: Vec<Box<dyn FnOnce(Target) -> Target + Send + Sync>>,
 }
 
 impl<S: System> TargetBuilder<S> {
     /// Adds a checker, for a property that needs memory or more than the nodes' states. Snapshots clone it.
     /// If it counts over all executions in [`Checker::tally`], it needs its own `save` and `load`.
     pub fn checker<C: Checker<S> + Clone + Send + Sync>(self, checker: C) -> TargetBuilder<S, C> {
-        TargetBuilder { parts: self.parts, checker }
+        TargetBuilder { parts: self.parts, checker, nodes: self.nodes }
     }
 }
 
@@ -124,146 +130,218 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         name: &'static str,
         holds: impl Fn(&[S::View]) -> bool + Send + Sync + 'static,
     ) -> Self {
-        assert_word(name);
-        let is_new = self.parts.invariants.iter().all(|(known, _)| *known != name);
-        assert!(is_new, "two invariants have the name `{name}`");
-        self.parts.invariants.push((name, Arc::new(holds)));
+        self.assert_new_property(name);
+        self.parts.declared.invariants.push((name, Arc::new(holds)));
         self
     }
 
+    /// Adds the property that nodes which have seen the same updates have the same value, even at different
+    /// times of an execution.
+    ///
+    /// `updates` returns a node's [`Updates`](crate::Updates), version vector or the like. It returns `None`
+    /// while the node promises nothing, for example while it waits for an earlier update.
+    ///
+    /// # Panics
+    /// Unless `name` is one word, and new.
+    #[track_caller]
+    pub fn converges<K: Ord + Debug + 'static, T: PartialEq + Debug + 'static>(
+        mut self,
+        name: &'static str,
+        updates: impl Fn(&S::View) -> Option<K> + Send + Sync + 'static,
+        value: impl Fn(&S::View) -> T + Send + Sync + 'static,
+    ) -> Self {
+        self.assert_new_property(name);
+        let read = move |view: &S::View| Some((updates(view)?, value(view)));
+        self.parts.declared.converges.push((name, histories(name, read)));
+        self
+    }
+
+    /// Adds a property that must come true once faults and requests have stopped. It need not stay true, and
+    /// the nodes may keep sending forever.
+    ///
+    /// # Panics
+    /// Unless `name` is one word, and new. A target has at most 64 such properties.
+    #[track_caller]
+    pub fn eventually(
+        mut self,
+        name: &'static str,
+        holds: impl Fn(&Members<'_, S::View>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.assert_new_property(name);
+        let properties = &mut self.parts.declared.eventually.properties;
+        assert!(properties.len() < 64, "a target has at most 64 eventual properties");
+        properties.push((name, Arc::new(holds)));
+        self
+    }
+
+    /// Sets how much simulated time [`eventually`](Self::eventually) waits. The default is 10 delays of the
+    /// slowest kind of timer, or 500 of the fastest if that is longer.
+    pub fn within(mut self, time: Duration) -> Self {
+        self.parts.declared.eventually.within = Some(time);
+        self
+    }
+
+    /// Lets up to this many nodes stay unreachable while [`eventually`](Self::eventually) waits, as a failure
+    /// detector expects. They do not count as members. By default all nodes come back.
+    pub fn may_stay_down(mut self, nodes: u8) -> Self {
+        self.parts.declared.eventually.may_stay_down = nodes;
+        self
+    }
+
+    #[track_caller]
+    fn assert_new_property(&self, name: &str) {
+        assert_word(name);
+        let is_new = self.parts.declared.properties().all(|known| known != name);
+        assert!(is_new, "two properties have the name `{name}`");
+    }
+
     /// Lets the search return to a state by cloning the nodes, which is faster than a replay. A clone must
-    /// share nothing that changes with its original, so no `Rc<RefCell<_>>`.
+    /// share nothing that changes with its original, so no `Rc<RefCell<_>>`. This has no effect on a node
+    /// with a [`Hidden`](crate::Hidden) field.
     pub fn snapshots(mut self) -> Self
     where
         S::Node: Clone,
     {
-        self.parts.clone_node = Some(S::Node::clone);
+        self.parts.clone_node = Some(whole_clone);
         self
     }
 
-    pub(super) fn controls(mut self, controls: &'static [Control]) -> Self {
-        self.parts.controls = controls;
+    /// Changes each system that the target makes.
+    pub(super) fn with_system(
+        mut self,
+        change: impl Fn(&mut S, &Setup) -> Result<(), SetupError> + Send + Sync + 'static,
+    ) -> Self {
+        let make = self.parts.make;
+        self.parts.make = Box::new(move |setup| {
+            let mut system = make(setup)?;
+            change(&mut system, setup)?;
+            Ok(system)
+        });
+        self
+    }
+
+    /// Changes the target once it is built.
+    pub(super) fn with_target(
+        mut self,
+        change: impl FnOnce(Target) -> Target + Send + Sync + 'static,
+    ) -> Self {
+        self.parts.changes.push(Box::new(change));
         self
     }
 
     /// Builds the target. The methods of [`Target`] then set the [contract](Target::contract), settings and
     /// more.
+    ///
+    /// # Panics
+    /// If it has [`eventually`](Self::eventually), and its checker has a liveness property too.
+    #[track_caller]
     pub fn target(self) -> Target {
-        let Parts { name, make, invariants, clone_node, controls } = self.parts;
-        let properties: Vec<_> = invariants.iter().map(|(name, _)| (*name, "")).collect();
+        let Parts { name, make, declared, clone_node, changes } = self.parts;
         let checker = self.checker;
-        let make = move |setup: &Setup| {
-            let checks =
-                Checks { invariants: invariants.clone(), own: checker.clone(), stale: StaleViews::default() };
-            Ok((make(setup), checks))
-        };
-        let mut target = target_with(name, make, clone_node).properties(&properties).controls(controls);
+        assert!(
+            declared.eventually.properties.is_empty() || checker.recovers().is_none(),
+            "target {name} has both `eventually` and a checker that `recovers`; a liveness phase checks one"
+        );
+        let properties: Vec<_> = declared.properties().map(|name| (name, "")).collect();
+        let lenses: Vec<_> = declared.abstractions.iter().map(|it| it.name).collect();
+        let with_facet = |facet| declared.abstractions.iter().filter(move |it| it.facet == facet);
+        let guiding = with_facet(STATE).take(1).chain(with_facet(Key::QUANTITY)).map(|it| it.name).collect();
+        let make =
+            move |setup: &Setup| Ok((make(setup)?, Checks::new(declared.clone(), checker.clone(), setup)));
+        let mut target = target_with(name, make, clone_node).properties(&properties).lenses(&lenses);
+        target.default_lenses = guiding;
         target.must_talk = true;
         target.has_no_checker = properties.is_empty() && TypeId::of::<C>() == TypeId::of::<()>();
-        target
+        changes.into_iter().fold(target, |target, change| change(target))
     }
 }
 
-/// The invariants of a target, and its own checker.
-struct Checks<S: System, C> {
-    invariants: Vec<(&'static str, Arc<Holds<S>>)>,
-    own: C,
-    stale: StaleViews,
-}
+/// The facet of abstract states.
+const STATE: u8 = 0;
 
-impl<S: System, C> Checks<S, C> {
-    fn check(&self, views: &[S::View], report: &mut Report) {
-        if let Some((name, _)) = self.invariants.iter().find(|(_, holds)| !holds(views)) {
-            let views: Vec<&dyn Fields> = views.iter().map(|view| view as &dyn Fields).collect();
-            report.violation.get_or_insert(Violation::new("invariant", *name, message(&views)));
-        }
-    }
-}
-
-/// A report shows the steps that wrote the fields which the message names. A closure cannot say which ones
-/// are to blame, so this names all.
-fn message(views: &[&dyn Fields]) -> String {
-    /// Longer states would bury the steps. The failure's page has them.
-    const BYTES_MAX: usize = 240;
-    let mut nodes = Vec::new();
-    let mut states = Vec::new();
-    let mut names = BTreeSet::new();
-    for (number, view) in (1..).zip(views) {
-        let mut fields = Vec::new();
-        view.fields(&mut |name, value| {
-            // The outer name stands for all fields nested in it.
-            names.insert(name.split_once('.').map_or(name, |(outer, _)| outer).to_owned());
-            fields.push(format!("{name}={value}"));
-        });
-        nodes.push(format!("n{number}"));
-        states.push(format!("n{number} ({})", fields.join(" ")));
-    }
-    let states = states.join(", ");
-    if states.len() <= BYTES_MAX {
-        return format!("false for {states}");
-    }
-    format!("false for the fields {} of {}", Vec::from_iter(names).join(", "), nodes.join(", "))
-}
-
-impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
-    fn reset(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
-        self.stale = StaleViews::default();
-        self.check(seen.views, report);
-        self.own.reset(seen, report);
+/// Guidance, and a model. Each abstract state and each quantity is a lens, which `--lens` selects by its name.
+/// By default the first abstract state and all quantities guide. A name must be one word, and new.
+impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
+    /// Adds an abstract state of one node. The search returns to schedules that reach rare values, so leave
+    /// out identities, and cap counters: `|node| (node.role, node.queue.len().min(3))`.
+    #[track_caller]
+    pub fn cover<T: Hash>(self, name: &str, state: impl Fn(&S::View) -> T + Send + Sync + 'static) -> Self {
+        self.lens(name, STATE, move |node, members, out| out.state(&state(&members[node])))
     }
 
-    fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
-        // Only a step of a node changes a view.
-        if seen.node.is_some() && !self.stale.any_after(seen) {
-            self.check(seen.views, report);
-        }
-        self.own.after(seen, report);
+    /// Adds an abstract state of any two nodes, in both orders.
+    #[track_caller]
+    pub fn cover_pairs<T: Hash>(
+        self,
+        name: &str,
+        state: impl Fn(&S::View, &S::View) -> T + Send + Sync + 'static,
+    ) -> Self {
+        self.lens(name, STATE, move |node, members, out| out.pairs(node, members, &state))
     }
 
-    fn recovers(&self) -> Option<&dyn Recovers<S>> {
-        self.own.recovers()
+    /// Adds an abstract state of the whole cluster.
+    #[track_caller]
+    pub fn cover_cluster<T: Hash>(
+        self,
+        name: &str,
+        state: impl Fn(&Members<'_, S::View>) -> T + Send + Sync + 'static,
+    ) -> Self {
+        self.lens(name, STATE, move |_, members, out| out.state(&state(members)))
     }
 
-    fn reads_input(&self) -> bool {
-        self.own.reads_input()
+    /// Adds an integer for the search to push up, such as hops, lag or the length of a queue. `quantity` gets
+    /// the node that has just run, and the cluster.
+    #[track_caller]
+    pub fn maximize<T: TryInto<i64>>(
+        self,
+        name: &str,
+        quantity: impl Fn(&S::View, &Members<'_, S::View>) -> T + Send + Sync + 'static,
+    ) -> Self {
+        self.lens(name, Key::QUANTITY, move |node, members, out| {
+            out.quantity(quantity(&members[node], members).try_into().unwrap_or(i64::MAX));
+        })
     }
 
-    fn reads_io(&self) -> bool {
-        self.own.reads_io()
+    /// Like [`maximize`](Self::maximize), for an integer to push down, such as the copies of a value.
+    #[track_caller]
+    pub fn minimize<T: TryInto<i64>>(
+        self,
+        name: &str,
+        quantity: impl Fn(&S::View, &Members<'_, S::View>) -> T + Send + Sync + 'static,
+    ) -> Self {
+        self.maximize(name, move |node, all| {
+            quantity(node, all).try_into().map_or(i64::MIN, i64::saturating_neg)
+        })
     }
 
-    fn save(&self) -> Option<Box<dyn Any>> {
-        // Prefer the checker's own `save`. Restoring a clone would also roll back its counts over all
-        // executions.
-        let saved = self.own.save().map_or_else(|| Saved::Whole(self.own.clone()), Saved::Own);
-        Some(Box::new((saved, self.stale)))
+    #[track_caller]
+    fn lens(
+        mut self,
+        name: &str,
+        facet: u8,
+        points: impl Fn(NodeId, &Members<'_, S::View>, &mut Output<'_>) + Send + Sync + 'static,
+    ) -> Self {
+        assert_word(name);
+        let name = kept(&format!("{name}@impl"));
+        let abstractions = &mut self.parts.declared.abstractions;
+        assert!(abstractions.iter().all(|known| known.name != name), "two lenses have the name `{name}`");
+        abstractions.push(Abstraction { name, facet, points: Arc::new(points) });
+        self
     }
 
-    fn load(&mut self, saved: &dyn Any) {
-        let (saved, stale) =
-            saved.downcast_ref::<(Saved<C>, StaleViews)>().expect("a snapshot comes from the same target");
-        self.stale = *stale;
-        match saved {
-            Saved::Own(saved) => self.own.load(&**saved),
-            Saved::Whole(saved) => self.own.clone_from(saved),
-        }
+    /// Checks each step against a model. `map` gets the step of a node, and a function to call with each
+    /// action of the model that the step stands for. A refused action and a broken invariant are failures.
+    ///
+    /// `model` is a value, or a function of the setup. For more control, pass a [`Mapping`](crate::Mapping)
+    /// to [`Target::model`].
+    pub fn model<M: Model, Form>(
+        self,
+        model: impl MakeModel<M, Form>,
+        map: impl Fn(&Transition<'_, S>, &mut dyn FnMut(M::Action)) + Send + Sync + 'static,
+    ) -> Self {
+        let map = Arc::new(map);
+        self.with_target(move |target| {
+            target.model_with(model, move || ClosureMapping::<S, M>::new(map.clone()))
+        })
     }
-
-    fn tally(&self) -> Tally {
-        self.own.tally()
-    }
-
-    fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        self.own.model_fields(visit);
-    }
-
-    fn tracker(&self) -> Option<&Tracker> {
-        self.own.tracker()
-    }
-}
-
-/// A checker in a snapshot.
-enum Saved<C> {
-    Own(Box<dyn Any>),
-    Whole(C),
 }

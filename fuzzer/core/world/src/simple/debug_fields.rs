@@ -1,5 +1,6 @@
 //! The fields of a value, taken from its `Debug` text.
 
+use super::hidden::HIDDEN;
 use crate::observe::split_struct;
 use misrule_models::Fields;
 use std::fmt::Display;
@@ -21,6 +22,9 @@ pub(super) fn visit(text: &str, type_name: &str, field: &mut dyn FnMut(&str, &dy
 /// Visits each nested field separately. A report truncates long values, so a change deep inside one would not
 /// show.
 fn visit_nested(path: &str, text: &str, field: &mut dyn FnMut(&str, &dyn Display)) {
+    if text == HIDDEN {
+        return;
+    }
     let Some((name, fields)) = split_struct(text) else { return field(path, &text) };
     // This may be a variant too. The name of a struct never changes, so no step shows it.
     field(path, &name);

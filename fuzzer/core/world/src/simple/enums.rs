@@ -5,9 +5,10 @@ use crate::system::Input;
 use crate::vocabulary::{TIMERS_MAX, Vocabulary};
 use misrule_models::NodeId;
 
-/// A type whose values come in named kinds. [`names!`](crate::names!) implements it for a new enum.
+/// A type whose values come in named kinds. [`names!`](crate::names!) implements it for a new enum, or
+/// for a wrapper around the type of another crate.
 ///
-/// To send the messages of another crate, wrap them:
+/// Implement it yourself if the `Debug` text does not name the kind, or is too slow:
 ///
 /// ```
 /// # mod raft { #[derive(Clone, Debug)] pub enum Message { Vote(u64), Append(u64) } }
@@ -76,11 +77,54 @@ impl Timers for () {
 ///
 /// It derives `Clone` and `Debug`. If no variant has fields, it also derives `Copy`, `PartialEq` and `Eq`,
 /// and the enum can be a [set of timers](Timers).
+///
+/// A struct wraps the messages or timers of another crate. A value's kind is the first of the listed words in
+/// its `Debug` text, so the variants may be private or nested. The last name stands for all other values.
+///
+/// ```
+/// # use misrule_world::{Kinds, names};
+/// # mod swim {
+/// #     #[derive(Clone, Debug)] pub enum Body { Ping(u32), PingReq, Ack }
+/// #     #[derive(Clone, Debug)] pub struct Packet { pub body: Body }
+/// # }
+/// names! { struct Wire(swim::Packet) { Ping, Ack, _ => Other } }
+///
+/// assert_eq!(Wire(swim::Packet { body: swim::Body::Ack }).number(), 1);
+/// assert_eq!(Wire(swim::Packet { body: swim::Body::PingReq }).number(), 2);
+/// ```
 #[macro_export]
 macro_rules! names {
     ($($(#[$attribute:meta])* $visibility:vis enum $name:ident { $($body:tt)* })+) => {
         $($crate::names!(@one $(#[$attribute])* $visibility enum $name { $($body)* });)+
     };
+    ($(#[$attribute:meta])* $visibility:vis enum $name:ident { $($body:tt)* } $($rest:tt)+) => {
+        $crate::names!(@one $(#[$attribute])* $visibility enum $name { $($body)* });
+        $crate::names!($($rest)+);
+    };
+    ($(#[$attribute:meta])* $visibility:vis struct $name:ident($inner:ty) {
+        $($kind:ident,)* _ => $other:ident $(,)?
+    } $($rest:tt)*) => {
+        #[derive(Clone)]
+        $(#[$attribute])*
+        $visibility struct $name($visibility $inner);
+
+        impl ::core::fmt::Debug for $name {
+            fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+                ::core::fmt::Debug::fmt(&self.0, f)
+            }
+        }
+
+        impl $crate::Kinds for $name {
+            const NAMES: &[&str] = &[$(stringify!($kind),)* stringify!($other)];
+
+            fn number(&self) -> u8 {
+                $crate::debug_kind(&self.0, &[$(stringify!($kind)),*])
+            }
+        }
+
+        $crate::names!($($rest)*);
+    };
+    () => {};
     (@one $(#[$attribute:meta])* $visibility:vis enum $name:ident {
         $($(#[$inner:meta])* $variant:ident),+ $(,)?
     }) => {

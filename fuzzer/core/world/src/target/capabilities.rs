@@ -23,6 +23,8 @@ pub struct Capabilities {
     /// Users write the requests as settings. An operation that never succeeds is then a mistake in the
     /// setup, and the campaign is inconclusive.
     pub has_configured_requests: bool,
+    /// Nodes may use random numbers that no choice can change, so executions need different seeds.
+    pub has_own_randomness: bool,
 }
 
 impl Capabilities {
@@ -36,6 +38,7 @@ impl Capabilities {
         announces_goals: false,
         has_cluster_timers: false,
         has_configured_requests: false,
+        has_own_randomness: false,
     };
 
     /// The capabilities that [`Target::processes`](crate::Target::processes) implies.
@@ -45,6 +48,7 @@ impl Capabilities {
         has_snapshots: false,
         is_slow: true,
         announces_goals: true,
+        has_own_randomness: true,
         ..Self::IN_PROCESS
     };
 }

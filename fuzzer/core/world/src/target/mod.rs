@@ -105,6 +105,9 @@ pub struct Target {
     /// Each value of the setting `workload`, with the properties that it checks. For misrule's other crates.
     #[doc(hidden)]
     pub workload_properties: Vec<(&'static str, Vec<&'static str>)>,
+    /// The lenses that guide unless the user names others. If it is empty, misrule picks one. Likewise.
+    #[doc(hidden)]
+    pub default_lenses: Vec<&'static str>,
     /// Whether campaigns run its model in every execution; see [`Target::cheap_model`].
     pub has_cheap_model: bool,
     /// Settings whose default has changed, each with the earlier one; see [`Target::formerly`].
@@ -188,6 +191,7 @@ impl Target {
             must_talk: false,
             has_no_checker: false,
             workload_properties: Vec::new(),
+            default_lenses: Vec::new(),
             has_cheap_model: false,
             has_costly_steps: false,
             has_atomic_steps: false,

@@ -97,18 +97,27 @@ impl Target {
     /// # Panics
     /// If the mapping is for another system than the target's, or the target already has a model.
     #[must_use]
-    pub fn model<S, M, Form>(mut self, model: impl MakeModel<M::Model, Form>, mapping: M) -> Self
+    pub fn model<S, M, Form>(self, model: impl MakeModel<M::Model, Form>, mapping: M) -> Self
     where
         S: System,
         M: Mapping<S> + Clone + Send + Sync,
     {
+        self.model_with(model, move || mapping.clone())
+    }
+
+    /// Like [`model`](Self::model), for a mapping that is not `Send`.
+    pub(crate) fn model_with<S: System, M: Mapping<S> + Clone, Form>(
+        mut self,
+        model: impl MakeModel<M::Model, Form>,
+        mapping: impl Fn() -> M + Send + Sync + 'static,
+    ) -> Self {
         let model = Arc::new(model);
         let alone = Arc::clone(&model);
         self.attach(
             SystemType::of::<S>(),
             Box::new(move |setup| Ok(Box::new(alone.make(setup)?))),
             Box::new(move |setup| {
-                let follower = Follower::new(model.make(setup)?, mapping.clone(), lenses::<M::Model>(setup)?);
+                let follower = Follower::new(model.make(setup)?, mapping(), lenses::<M::Model>(setup)?);
                 let follower = follower.with_predicates(setup)?.cloning();
                 Ok(Box::new(Box::new(follower) as Box<dyn Checker<S>>))
             }),

@@ -8,6 +8,7 @@ use crate::clients::NO_CLIENT;
 use crate::keep::Keep;
 use crate::outcome::DiskOutcome;
 use crate::recovery::Core;
+use crate::shape::Shape;
 use crate::spelling::{ARROWS, plain};
 use crate::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
 use misrule_models::NodeId;
@@ -38,6 +39,7 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
                 return format!("{word} {} ?{operation} {argument}{asks}", number(node));
             };
             let argument = match known.argument {
+                typed if let Some(shape) = typed.shape() => shape.print(argument),
                 Argument::None => String::new(),
                 Argument::Fresh | Argument::Below(_) => format!(" {argument}"),
                 Argument::Peer => format!(" {}", u64::from(argument) + u64::from(number(0))),
@@ -177,7 +179,7 @@ impl<'a> Reader<'_, 'a> {
         })
     }
 
-    fn node(&mut self) -> Result<NodeId, ParseError> {
+    pub(super) fn node(&mut self) -> Result<NodeId, ParseError> {
         let expected = self.node_range();
         let word = self.words.need(&expected)?;
         self.node_in(word)
@@ -284,6 +286,7 @@ impl<'a> Reader<'_, 'a> {
         let operations = &self.vocabulary.operations;
         let operation = self.name("an operation", operations.iter().map(|operation| operation.name))?;
         let argument = match operations[usize::from(operation)].argument {
+            typed if let Some(shape) = typed.shape() => self.fields(shape, node)?,
             Argument::None => 0,
             Argument::Fresh => self.number("a value", u64::from(u32::MAX))?,
             Argument::Below(bound) => self.below("a value", bound)?,
@@ -302,6 +305,23 @@ impl<'a> Reader<'_, 'a> {
         let asks = self.vocabulary.clients > 0 && self.more();
         let client = if asks { self.client()? } else { NO_CLIENT };
         Ok(Choice::Request { node, operation, argument, client })
+    }
+
+    /// `at=3 word="ab"`
+    fn fields(&mut self, shape: &Shape, node: NodeId) -> Result<u32, ParseError> {
+        let mut wrong = *self.words;
+        let expected = match shape.parse(self.words.rest()) {
+            Ok((value, rest)) if shape.takes(value, node, self.vocabulary.nodes) => {
+                self.words.skip_to(rest);
+                return Ok(value);
+            }
+            Ok(_) => format!("{} other than {} in each field of nodes", self.node_range(), node + 1),
+            Err(mismatch) => {
+                wrong.skip_to(mismatch.rest);
+                mismatch.expected
+            }
+        };
+        Err(wrong.need(&expected)?.error(expected))
     }
 
     /// `client=2`, or `session=2` as the early files of format 1 have it.

@@ -4,6 +4,7 @@ use super::choices::Reader;
 use super::format_1::Dialect;
 use super::scan::Words;
 use crate::choice::{Choice, ChoiceKind, MessageId};
+use crate::clients::NO_CLIENT;
 use crate::names::kept;
 use crate::vocabulary::{Argument, DrawName, KeyedValues, Operation, Vocabulary};
 
@@ -42,11 +43,34 @@ pub(super) fn choice(kind: ChoiceKind, words: &mut Words<'_>, wider: &mut Vocabu
         let dialect = &mut Dialect::Counts;
         let hint = &mut None;
         let mut reader = Reader { words: &mut rest, vocabulary: &own, dialect, hint, position: None };
+        if kind == ChoiceKind::Request && wider.operations.iter().any(|it| it.argument.shape().is_some()) {
+            let node = reader.node().ok()?;
+            return typed_request(node, name, words, wider);
+        }
         let read = reader.choice(kind).ok()?;
         rest.comment().ok()?;
         *words = rest;
         renumbered(read, operation, wider)
     })
+}
+
+/// A request whose fields have changed, or whose operation is gone. `words` begin with its node and its name.
+fn typed_request(
+    node: u8,
+    name: &'static str,
+    words: &mut Words<'_>,
+    wider: &mut Vocabulary,
+) -> Option<Choice> {
+    let fields: Vec<&str> = std::iter::from_fn(|| words.next()).skip(2).map(|word| word.text).collect();
+    let known = wider.operations.iter().find(|it| it.name == name).copied();
+    // A renamed variant has the same fields.
+    let reads_all =
+        |kind: &Argument| kind.shape().is_some_and(|it| matches!(it.parse(&fields.join(" ")), Ok((_, ""))));
+    let alike = || wider.operations.iter().map(|it| it.argument).find(reads_all).unwrap_or(Argument::None);
+    let named = known.unwrap_or_else(|| Operation::new(name, alike()));
+    let argument = named.argument.shape().map_or(0, |shape| shape.parse_foreign(&fields));
+    let operation = find_or_insert(&mut wider.operations, named)?;
+    Some(Choice::Request { node, operation, argument, client: NO_CLIENT })
 }
 
 /// The choice with the number that its name has in `wider`.

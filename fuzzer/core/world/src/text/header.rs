@@ -3,7 +3,7 @@
 use super::error::{ParseError, ParseErrorKind};
 use super::format_1::Dialect;
 use super::scan::{Content, Line, Lines, Word, Words, is_digits};
-use super::{FORMAT, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, LIMITS, Limits};
+use super::{FORMAT, FORMAT_WITH_FIELDS, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, LIMITS, Limits};
 use crate::contract::{Contract, ContractError};
 use crate::schedule::{Comment, CommentPlace, Expectation, Header};
 use crate::spelling::plain;
@@ -96,7 +96,7 @@ pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header,
     reader.end(words)?;
     let spec = match format {
         FORMAT_WITH_SPEC => Some(reader.line("spec")?),
-        FORMAT_WITH_SENT => reader.optional("spec"),
+        FORMAT_WITH_SENT.. => reader.optional("spec"),
         _ => None,
     };
     let spec = spec.map(|words| spec_lines(words, &mut reader)).transpose()?;
@@ -136,12 +136,12 @@ fn format_line(words: &mut Words<'_>) -> Result<u64, ParseError> {
     }
     // A number beyond 64 bits counts as a newer format too.
     let number = format.text.parse().unwrap_or(u64::MAX);
-    if number > FORMAT_WITH_SENT {
+    if number > FORMAT_WITH_FIELDS {
         return Err(
-            format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {FORMAT_WITH_SENT}"))
+            format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {FORMAT_WITH_FIELDS}"))
         );
     }
-    format.number(1, FORMAT_WITH_SENT, "a format")
+    format.number(1, FORMAT_WITH_FIELDS, "a format")
 }
 
 /// Reads the rest of `spec`, then `spec-config` and `checkers`, and returns the number of the first line too.

@@ -1,7 +1,7 @@
 //! Writes schedules.
 
 use super::choices::choice_line;
-use super::{FORMAT, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, SpecLines};
+use super::{FORMAT, FORMAT_WITH_FIELDS, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, SpecLines};
 use crate::choice::Choice;
 use crate::keep::Keep;
 use crate::schedule::{Comment, CommentPlace, Expectation, Header, ScheduleFile, Tail};
@@ -21,7 +21,7 @@ pub fn print(file: &ScheduleFile, vocabulary: &Vocabulary) -> String {
 /// without white space at its ends.
 pub fn print_with_spec(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary: &Vocabulary) -> String {
     let mut out = String::new();
-    write_header(&mut out, oldest_format(file, spec), &file.header, spec);
+    write_header(&mut out, oldest_format(file, spec, vocabulary), &file.header, spec);
     let mut comments: Vec<&Comment> = file.comments.iter().collect();
     comments.sort_by_key(|comment| (comment.after, comment.place));
     let mut comments = comments.into_iter().peekable();
@@ -59,11 +59,12 @@ pub fn print_with_spec(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary
 }
 
 /// The oldest format that can hold the file, so that earlier releases read all that they can replay.
-fn oldest_format(file: &ScheduleFile, spec: Option<&SpecLines>) -> u64 {
+fn oldest_format(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary: &Vocabulary) -> u64 {
     let keeps_sent = |choice: &Choice| {
         matches!(choice, Choice::Crash { keep: Keep::SENT, .. } | Choice::CrashAt { keep: Keep::SENT, .. })
     };
     match spec {
+        _ if vocabulary.operations.iter().any(|it| it.argument.shape().is_some()) => FORMAT_WITH_FIELDS,
         _ if file.schedule.choices.iter().any(keeps_sent) => FORMAT_WITH_SENT,
         Some(_) => FORMAT_WITH_SPEC,
         None => FORMAT,

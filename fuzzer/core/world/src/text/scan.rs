@@ -240,6 +240,17 @@ impl<'a> Words<'a> {
         self.line
     }
 
+    /// The text after the last word.
+    pub(super) fn rest(&self) -> &'a str {
+        &self.line.text[self.at..]
+    }
+
+    /// Continues at a suffix of [`rest`](Self::rest).
+    pub(super) fn skip_to(&mut self, suffix: &str) {
+        debug_assert!(self.rest().ends_with(suffix));
+        self.at = self.line.text.len() - suffix.len();
+    }
+
     /// The next word, even if it starts with `#`.
     pub(super) fn next_raw(&mut self) -> Option<Word<'a>> {
         let rest = self.line.text[self.at..].trim_start();

@@ -8,7 +8,9 @@ mod model;
 mod run;
 mod snapshot;
 
+use crate::actor_state::ActorState;
 use crate::checker::{Checker, Seen};
+use crate::choice::Choice;
 use crate::context::{CallState, Context};
 use crate::contract::Contract;
 use crate::environment::{self, Environment, Next, Observing, Outgoing, Threads};
@@ -23,7 +25,7 @@ use misrule_models::NodeId;
 pub(crate) use model::ModelFollower;
 
 /// Copies a node for a snapshot, where the system does not [fork](System::fork) it.
-pub(crate) type CloneNode<S> = fn(&<S as System>::Node) -> <S as System>::Node;
+pub(crate) type CloneNode<S> = fn(&<S as System>::Node) -> Option<<S as System>::Node>;
 
 /// A system and its checker in a simulation. Nothing happens until you step it through [`Run`](crate::Run).
 pub struct World<S: System, J> {
@@ -56,7 +58,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
             nodes.push(None);
             views.push(S::View::default());
         }
-        let cx = Context { contents: Slab::new(), call_state: CallState::new(&env.vocabulary, &contract) };
+        let mut call_state = CallState::new(&env.vocabulary, &contract);
+        call_state.actors = system.actor_options().map(|it| Box::new(ActorState::new(it, env.nodes())));
+        let cx = Context { contents: Slab::new(), call_state };
         Self {
             system,
             checker,
@@ -86,6 +90,19 @@ impl<S: System, J: Checker<S>> World<S, J> {
         self.env.attach(observing, built);
     }
 
+    /// Whether the nodes are actors with clocks, connections or membership.
+    #[inline]
+    fn tends_actors(&self) -> bool {
+        S::HAS_ACTORS && !self.cx.call_state.actors().is_plain()
+    }
+
+    #[inline]
+    fn end_actor_step(&mut self, choice: Choice) {
+        if self.tends_actors() {
+            self.env.end_actor_step(choice, self.cx.call_state.actors_mut(), &mut self.cx.contents);
+        }
+    }
+
     /// Drops the copies that the last step made.
     #[inline]
     fn forget_copies(&mut self) {
@@ -106,6 +123,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
     fn start(&mut self, node: NodeId, report: &mut Report) -> bool {
         let at = usize::from(node);
         self.env.begin_start(node, &mut self.cx.call_state);
+        if self.tends_actors() {
+            self.env.begin_actor_call(None, &mut self.cx.call_state);
+        }
         let result = environment::guard_start(node, &mut || {
             let running = self.nodes[at].insert(self.system.boot(&mut self.cx)?);
             if !self.cx.call_state.has_crashed() {
@@ -123,10 +143,13 @@ impl<S: System, J: Checker<S>> World<S, J> {
         if self.env.keeps_messages || (self.env.watch.keys && self.checker.reads_input()) {
             self.input = Some(input.with(|number| self.cx.contents.get(number).clone()));
         }
+        self.env.begin_handling(node, &input, &mut self.cx.call_state);
+        if self.tends_actors() {
+            self.env.begin_actor_call(Some(&input), &mut self.cx.call_state);
+        }
         let at = usize::from(node);
         let slot = &mut self.nodes[at];
         let view = &mut self.views[at];
-        self.env.begin_handling(node, &input, &mut self.cx.call_state);
         let result = guard(node, || {
             let Some(running) = slot else { return };
             let input = input.with(|number| self.cx.contents.take(number));
@@ -165,9 +188,16 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// Applies the effects of a call. They stand even if the node panicked or crashed afterward.
     #[inline]
     fn end_call(&mut self, node: NodeId, result: Result<(), Box<Unwound>>, report: &mut Report) {
+        let tends_actors = self.tends_actors();
+        if tends_actors {
+            environment::arm_next_timer(&mut self.cx.call_state);
+        }
         let crash = self.env.end_call(node, result, &mut self.cx.call_state, report);
         if !self.cx.call_state.outbox.is_empty() {
             self.flush(node, report);
+        }
+        if tends_actors {
+            self.env.end_actor_call(node, self.cx.call_state.actors_mut(), &mut self.cx.contents);
         }
         if !self.cx.call_state.answers.is_empty() {
             self.env.take_answers(&mut self.cx.call_state);
@@ -186,7 +216,12 @@ impl<S: System, J: Checker<S>> World<S, J> {
             if self.env.keeps_messages {
                 self.sends.push((to, message.clone()));
             }
-            self.env.send(Outgoing { from, to, kind, number }, &mut self.cx.contents, report);
+            let outgoing = Outgoing { from, to, kind, number };
+            let Context { call_state, contents } = &mut self.cx;
+            let has_connections = S::HAS_ACTORS && call_state.actors().options.has_connections;
+            if !has_connections || self.env.connect(at, outgoing, call_state.actors_mut(), contents) {
+                self.env.send(outgoing, contents, report);
+            }
         }
         self.cx.call_state.outbox.clear();
     }

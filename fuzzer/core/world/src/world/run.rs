@@ -6,7 +6,7 @@ use crate::checker::Checker;
 use crate::choice::Choice;
 use crate::disk::CrashStates;
 use crate::enabled::Enabled;
-use crate::environment::{Next, duty, owes};
+use crate::environment::{Next, TimedRounds, duty, owes};
 use crate::links::Messages;
 use crate::recovery::{Direction, Duty, Recovering, Recovery, Standing};
 use crate::report::{Effect, Report, Violation, Watch};
@@ -81,6 +81,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
             }
         };
         self.run_inner_choices(report);
+        self.end_actor_step(choice);
         self.env.end_choice(choice, node, report);
         self.finish(node, false, report);
     }
@@ -123,6 +124,8 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
     fn recover(&mut self, core: u32, report: &mut Report) {
         self.drop_copies();
         self.env.begin_recovery(core, report);
+        self.env.timed_rounds = TimedRounds::default();
+        self.end_actor_step(report.choice);
         self.finish(None, false, report);
     }
 
@@ -154,7 +157,11 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
     }
 
     fn direct(&self) -> Option<Direction> {
-        self.env.direction(&self.recovery_query()?)
+        let query = self.recovery_query()?;
+        let Some(eventually) = self.checker.eventually() else { return self.env.direction(&query) };
+        let members = query.now.member_views();
+        let clocks = self.cx.call_state.actors.as_ref().and_then(|actors| actors.clocks.as_ref());
+        Some(self.env.timed_direction(members.set, clocks, &(eventually, members)))
     }
 
     fn waits(&self) -> Vec<String> {

@@ -64,7 +64,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
         let mut forked = Vec::with_capacity(nodes.len());
         for node in nodes {
             forked.push(match node {
-                Some(running) => Some(self.system.fork(running).or_else(|| Some(self.clone_node?(running)))?),
+                Some(running) => Some(self.system.fork(running).or_else(|| self.clone_node?(running))?),
                 None => None,
             });
         }

@@ -77,6 +77,7 @@ pub(crate) struct Measure {
 
 /// The result of executing a file.
 #[derive(Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, each read alone")]
 pub(crate) struct Measured {
     /// The coverage that it reaches, as pairs of step and point.
     pub(crate) reached: Vec<(u32, Point)>,
@@ -120,7 +121,13 @@ impl Measure {
         let mut how = Self { group, lenses, spec };
         let own = how.own(session, path)?;
         let settings = resolve::settings(target, &own.settings)?;
-        how.lenses = resolve::lenses(&how.attached(target)?, &settings, lens, STRATEGIES[0].name, true)?;
+        how.lenses = resolve::lenses(
+            &how.attached(target)?,
+            &settings,
+            lens,
+            STRATEGIES[0].name,
+            resolve::ModelLenses::Preferred,
+        )?;
         how.open(target, own).map(|_| how)
     }
 

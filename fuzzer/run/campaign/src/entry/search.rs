@@ -274,7 +274,14 @@ impl Search<'_, '_> {
             seeds: [Seed { draws: file.header.seed, script: self.script.clone(), ..Seed::default() }].into(),
             ..misrule_search::Options::default()
         };
-        let lenses = resolve::lenses(target, &setup.settings, None, &options.guidance, false).ok()?;
+        let lenses = resolve::lenses(
+            target,
+            &setup.settings,
+            None,
+            &options.guidance,
+            resolve::ModelLenses::LastResort,
+        )
+        .ok()?;
         let campaign =
             Campaign { target, setup: &Setup { lenses, ..setup.clone() }, options: &options, corpus: &[] };
         let mut tasks = Tasks::new(campaign);

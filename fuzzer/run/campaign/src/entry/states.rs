@@ -109,7 +109,14 @@ impl Recorder {
 }
 
 fn lenses(loaded: &Loaded<'_>, named: Option<&str>) -> Option<Vec<String>> {
-    resolve::lenses(loaded.target, &loaded.setup.settings, named, STRATEGIES[0].name, true).ok()
+    resolve::lenses(
+        loaded.target,
+        &loaded.setup.settings,
+        named,
+        STRATEGIES[0].name,
+        resolve::ModelLenses::Preferred,
+    )
+    .ok()
 }
 
 impl Watcher for States {

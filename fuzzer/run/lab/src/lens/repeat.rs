@@ -71,7 +71,8 @@ pub(super) fn measure(session: &Session<'_>, run: &Path, names: &str, steps: u64
     let options = manifest.options(session)?;
     let target = session.target(&manifest.target)?;
     let settings = resolve::settings(target, &Vec::from_iter(manifest.settings))?;
-    let mut lenses = resolve::lenses(target, &settings, Some(names), "rounds", true)?;
+    let mut lenses =
+        resolve::lenses(target, &settings, Some(names), "rounds", resolve::ModelLenses::Preferred)?;
     lenses.retain(|lens| !is_guided_by(&record.run.lens, lens));
     let contract = resolve::contract(target.contract, Some(&manifest.contract))?;
     let setup = Setup { settings, contract, lenses: manifest.lens };

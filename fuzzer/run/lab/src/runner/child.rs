@@ -387,14 +387,6 @@ fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row:
     let scored = finds.clone().filter(|_| !bug.measure.is_empty());
     let cells = summary["cells"].as_object().into_iter().flatten();
     let coverage = summary["coverage"].as_array().into_iter().flatten();
-    let sample = |sample: &Value| {
-        (
-            number(&sample[0]),
-            number(&sample[1]),
-            sample[2].as_f64().unwrap_or_default() * pace,
-            number(&sample[3]),
-        )
-    };
     let row = Row {
         reason: None,
         end: End::Censored,
@@ -406,7 +398,7 @@ fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row:
         others: Some(failures.iter().filter(|failure| !is_bug(failure)).count() as u64),
         cells: cells.map(|(lens, count)| (lens.clone(), number(count))).collect(),
         failures: scored.filter_map(|failure| failure["fingerprint"].as_str().map(str::to_owned)).collect(),
-        coverage: coverage.map(sample).collect(),
+        coverage: coverage.map(|it| sample(it, pace)).collect(),
         ..row
     };
     let Some(found) = finds.next() else {
@@ -434,4 +426,10 @@ fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row:
         steps_execution: found["steps_execution"].as_u64(),
         ..row
     }
+}
+
+/// A sample of a summary's coverage, with its time multiplied by `pace`.
+fn sample(sample: &Value, pace: f64) -> (u64, u64, f64, u64) {
+    let number = |at: usize| sample[at].as_u64().unwrap_or_default();
+    (number(0), number(1), sample[2].as_f64().unwrap_or_default() * pace, number(3))
 }

@@ -136,7 +136,9 @@ impl Design {
         }
         let settings = resolve::settings(target, &self.set)?;
         let contract = resolve::contract(target.contract, self.contract.as_deref())?;
-        let full = |names: &str| resolve::lenses(target, &settings, Some(names), "rounds", true);
+        let full = |names: &str| {
+            resolve::lenses(target, &settings, Some(names), "rounds", resolve::ModelLenses::Preferred)
+        };
         let open = |lenses: &[String]| {
             let setup = Setup { settings: settings.clone(), contract, lenses: lenses.to_vec() };
             misrule_search::open(target, &setup).map(drop).map_err(|error| Error::Usage(error.to_string()))

@@ -113,6 +113,7 @@ fn simpler_arguments(items: &[Item], operation: u8, argument: u32, operations: &
     let simpler = match operations.get(usize::from(operation)) {
         Some((_, Argument::Keyed { .. })) => Vec::new(),
         Some((_, Argument::Fresh)) => vec![rank],
+        Some((_, kind)) if let Some(shape) = kind.shape() => shape.simpler(argument),
         _ => smaller_numbers(argument.into()).map(|smaller| smaller as u32).collect(),
     };
     simpler.into_iter().filter(|simple| *simple < argument).collect()

@@ -18,7 +18,7 @@ use super::{CompoundAction, DiskStats, Sampler, Tuning, arbitrary, draw_crash_po
 use clients::Clients;
 use messages::Messages;
 use misrule_engine::{ChoiceGenerator, draw_power_loss};
-use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
+use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Recovery, Rng};
 use parameters::Parameters;
 use steering::Stable;
 use timeouts::ClientTimeouts;
@@ -317,7 +317,13 @@ impl Rounds {
         if !partition.hits_fault(fault, generator, rng) {
             return;
         }
-        if majority.hits(rng) {
+        // Each link takes one step to cut and one to heal. If a large cluster were split in half as often as a
+        // small one, its executions would have hardly any other steps.
+        let nodes = u32::from(enabled.nodes);
+        let small = u32::from(Recovery::SMALL_CLUSTER);
+        if !hold && nodes > small && !rng.chance(small.pow(3), nodes.pow(3)) {
+            self.connections.break_around(self.last, enabled, rng);
+        } else if majority.hits(rng) {
             self.connections.majority(self.actor, self.clients.last_server, enabled, rng);
         } else {
             self.connections.break_any(enabled, rng);

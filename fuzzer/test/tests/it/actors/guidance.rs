@@ -1,0 +1,125 @@
+use super::{campaign, failure};
+use misrule::{Actor, Actors, Below, Campaign, Choice, Context, Model, ModelLens, Refusal, Report, Step};
+use misrule::{Target, TargetBuilder, Watch, cluster, fields};
+
+#[derive(serde::Deserialize)]
+enum Request {
+    Guess(Below<4>),
+}
+
+/// A combination lock. A wrong digit starts it over, so chance alone does not open it.
+#[derive(Clone, Debug)]
+struct Lock {
+    depth: u32,
+}
+
+impl Actor for Lock {
+    type Message = ();
+    type Timer = ();
+
+    fn start(_: &mut Context<()>) -> Self {
+        Self { depth: 0 }
+    }
+
+    fn receive(&mut self, _: u8, (): (), _: &mut Context<()>) {}
+}
+
+fn locks() -> TargetBuilder<Actors<Lock>> {
+    cluster::<Lock>("locks", 2).snapshots().on_request(|node, Request::Guess(Below(digit)), cx| {
+        node.depth = if digit == node.depth % 4 { node.depth + 1 } else { 0 };
+        if node.depth == 2 {
+            cx.store(());
+            cx.broadcast(());
+        }
+    })
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_kind_of_closure_guides_to_a_state_that_chance_misses() {
+    let closed = || locks().invariant("closed", |nodes| nodes[0].depth.max(nodes[1].depth) < 14);
+    let opens = |builder: TargetBuilder<_>, strategy| {
+        let campaign = Campaign::new(builder.target()).strategy(strategy).seed(1).steps(400_000);
+        !campaign.minimize(false).run().failures().is_empty()
+    };
+    assert!(!opens(closed(), "rounds") && !opens(closed(), "frontier"));
+    assert!(opens(closed().cover("depth", |node| node.depth), "frontier"));
+    assert!(opens(closed().cover_pairs("depth", |a, b| a.depth.max(b.depth)), "frontier"));
+    assert!(opens(closed().cover_cluster("depth", |all| all.iter().map(|it| it.depth).max()), "frontier"));
+    assert!(opens(closed().maximize("depth", |node, _| node.depth), "frontier"));
+    assert!(opens(closed().minimize("left", |node, _| 14 - node.depth), "frontier"));
+}
+
+/// Allows a lock to announce itself only at this depth.
+#[derive(Clone)]
+struct Announces(u32);
+
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+struct Depths {
+    depths: [u32; 2],
+}
+fields!(Depths { depths });
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum Action {
+    Advance(usize),
+    Reset(usize),
+    Announce(usize),
+}
+
+impl Model for Announces {
+    type State = Depths;
+    type Action = Action;
+
+    fn initial(&self, out: &mut Vec<Depths>) {
+        out.push(Depths::default());
+    }
+
+    fn step(&self, state: &mut Depths, action: &Action) -> Step<Depths> {
+        match *action {
+            Action::Advance(node) => state.depths[node] += 1,
+            Action::Reset(node) => state.depths[node] = 0,
+            Action::Announce(node) if state.depths[node] == self.0 => {}
+            Action::Announce(_) => return Step::Refused(Refusal("wrong depth")),
+        }
+        Step::Taken
+    }
+
+    fn lenses() -> Vec<ModelLens<Depths>> {
+        vec![ModelLens::of_action("moves", |state: &Depths, action: &Action| (state.depths, action.clone()))]
+    }
+}
+
+fn modelled(depth: u32) -> Target {
+    let builder = locks().model(Announces(depth), |step, act| {
+        let node = usize::from(step.node);
+        if step.after.depth > step.before.depth {
+            act(Action::Advance(node));
+        } else if step.started || step.request::<Request>().is_some() {
+            act(Action::Reset(node));
+        }
+        if !step.sent.is_empty() {
+            act(Action::Announce(node));
+        }
+    });
+    builder.target()
+}
+
+#[test]
+fn a_model_without_a_projection_judges_and_survives_crashes_inside_steps() {
+    campaign(modelled(2)).faults("heavy").steps(30_000).run().assert_ok();
+    assert_eq!(failure(campaign(modelled(3))).property, "wrong-depth");
+}
+
+#[test]
+fn a_lens_reads_each_action() {
+    let target = modelled(2);
+    let mut run = target.open(&target.setup(&[], "", &["moves@model"]).unwrap()).unwrap();
+    let mut report = Report::default();
+    run.reset(1, Watch { keys: true, model: true, ..Watch::default() }, &mut report);
+    let keys = [3, 3, 0, 1].map(|argument| {
+        run.step(Choice::Request { node: 0, operation: 0, client: u8::MAX, argument }, &mut report);
+        report.keys.clone()
+    });
+    assert!(keys[0] == keys[1] && keys[1] != keys[2] && keys[3].len() == 2, "{keys:?}");
+}
