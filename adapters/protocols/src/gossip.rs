@@ -39,7 +39,8 @@ impl Actor for Node {
         // A message can be late by any time, and a node that has forgotten it delivers it again.
         config.broadcast.message_id_retention = Duration::from_hours(24);
         let state = Hidden::new(State::with_rng(me, None, config, StdRng::seed_from_u64(cx.random_seed())));
-        let mut node = Self { me, state, delivered: Hidden::default(), neighbors: NodeSet::default(), hops: 0 };
+        let mut node =
+            Self { me, state, delivered: Hidden::default(), neighbors: NodeSet::default(), hops: 0 };
         node.feed(InEvent::Command(Command::Join(vec![me / 2])), cx);
         node
     }

@@ -7,7 +7,7 @@ use yrs::{Doc, GetString, ReadTxn, StateVector, Text, Transact, Update};
 const TEXTS: [&str; 2] = ["title", "body"];
 
 names! {
-    enum Message { Edit(Updates, Vec<u8>), Pull(Vec<u8>), Diff(Updates, Vec<u8>) }
+    enum Message { Edit(Updates, Vec<u8>), Pull(u32, Vec<u8>), Diff(u32, Updates, Vec<u8>) }
     enum Timer { Sync }
 }
 
@@ -38,17 +38,20 @@ impl Actor for Replica {
     }
 
     fn timeout(&mut self, _: Timer, cx: &mut Context<Message>) {
-        cx.send((cx.me() + 1) % cx.nodes(), Message::Pull(self.doc.transact().state_vector().encode_v1()));
+        let since = self.doc.transact().state_vector().encode_v1();
+        cx.send((cx.me() + 1) % cx.nodes(), Message::Pull(cx.incarnation(), since));
         cx.set(Timer::Sync);
     }
 
     fn receive(&mut self, from: u8, message: Message, cx: &mut Context<Message>) {
         match message {
-            Message::Edit(updates, bytes) | Message::Diff(updates, bytes) => self.apply(&updates, &bytes),
-            Message::Pull(since) => {
+            // This difference is relative to a state that a crash has lost.
+            Message::Diff(asker, ..) if asker != cx.incarnation() => {}
+            Message::Edit(updates, bytes) | Message::Diff(_, updates, bytes) => self.apply(&updates, &bytes),
+            Message::Pull(asker, since) => {
                 let since = StateVector::decode_v1(&since).expect("a state vector decodes");
                 let diff = self.doc.transact().encode_state_as_update_v1(&since);
-                cx.send(from, Message::Diff(self.seen.clone(), diff));
+                cx.send(from, Message::Diff(asker, self.seen.clone(), diff));
             }
         }
     }
@@ -84,7 +87,9 @@ pub fn target() -> Target {
         .converges("same-edits-same-text", |node| node.seen.complete(), |node| node.texts.clone())
         .eventually("all-agree", |nodes| nodes.agree(|node| &node.texts))
         .cover("gaps", |node| (node.seen.missing().min(4), node.texts.each_ref().map(|it| it.len().min(4))))
-        .cover_pairs("lag", |a, b| (a.seen.ahead_of(&b.seen).min(4), a.seen.missing().min(4), a.texts == b.texts))
+        .cover_pairs("lag", |a, b| {
+            (a.seen.ahead_of(&b.seen).min(4), a.seen.missing().min(4), a.texts == b.texts)
+        })
         .cover_cluster("waiting", |nodes| nodes.iter().filter(|node| node.seen.missing() > 0).count())
         .target()
         .version("0.28.2")

@@ -12,6 +12,8 @@ const SHORT: usize = 20;
 const RELEVANT_MAX: usize = 24;
 /// More requests than this would bury the other steps.
 const REQUESTS_MAX: usize = 12;
+/// The same for the deliveries of a recovery.
+const MESSAGES_MAX: usize = 10;
 
 /// The steps of a report, each list in order.
 pub(crate) struct Rows<'a> {
@@ -37,6 +39,11 @@ impl<'a> Rows<'a> {
             printed.extend(all().map(number));
         } else if failure.scheduled_steps() <= SHORT {
             printed.extend(all().filter(|step| !step.recovery).map(number));
+            // If a recovery soon has only timers left, the cause may be a message that changed nothing.
+            let is_message = |step: &&Step| step.recovery && step.message().is_some();
+            if all().filter(is_message).count() <= MESSAGES_MAX {
+                printed.extend(all().filter(is_message).map(number));
+            }
         }
         add_requests_and_cycle(failure, cycle, &mut printed);
         let steps = |numbers: &BTreeSet<usize>| {

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 fn advice(kind: Kind) -> &'static str {
     match kind {
         Kind::Entropy | Kind::Process => "fixed",
-        Kind::Clock => "fixed; `misrule::world::set_time` sets the time",
+        Kind::Clock => "fixed; `misrule::world::set_time` sets the time, as `on_timer` does",
         Kind::Sleep => "fixed: returns at once, and the clocks move on",
         Kind::Thread => "refused: nodes have no threads. Run tasks with misrule-executor",
         Kind::File => "not fixed: keep files on `cx.disk()`, and read others before the target is made",

@@ -143,6 +143,17 @@ impl Shape {
         simpler
     }
 
+    /// Replaces each unsigned number. `lower` gets the name of its field too, and must not raise it.
+    pub fn map_numbers(&self, value: u32, lower: &mut dyn FnMut(&'static str, u32) -> u32) -> u32 {
+        self.parts(value).fold(value, |value, (field, part)| {
+            let lowered = match field.shape.style {
+                Style::Unsigned | Style::Below => lower(field.name, part),
+                _ => field.shape.map_numbers(part, lower),
+            };
+            value - (part - lowered) * field.unit
+        })
+    }
+
     /// The value with other numbers for its nodes. `None` if one of them has no number.
     pub fn renumber(&self, value: u32, numbers: &[Option<NodeId>]) -> Option<u32> {
         if self.style == Style::Peer {

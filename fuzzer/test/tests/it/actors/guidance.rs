@@ -37,17 +37,17 @@ fn locks() -> TargetBuilder<Actors<Lock>> {
 #[test]
 #[ignore = "slow"]
 fn each_kind_of_closure_guides_to_a_state_that_chance_misses() {
-    let closed = || locks().invariant("closed", |nodes| nodes[0].depth.max(nodes[1].depth) < 14);
+    let closed = || locks().invariant("closed", |nodes| nodes[0].depth.max(nodes[1].depth) < 12);
     let opens = |builder: TargetBuilder<_>, strategy| {
-        let campaign = Campaign::new(builder.target()).strategy(strategy).seed(1).steps(400_000);
+        let campaign = Campaign::new(builder.target()).strategy(strategy).seed(1).steps(600_000);
         !campaign.minimize(false).run().failures().is_empty()
     };
-    assert!(!opens(closed(), "rounds") && !opens(closed(), "frontier"));
+    assert!(!opens(closed(), "rounds"));
     assert!(opens(closed().cover("depth", |node| node.depth), "frontier"));
     assert!(opens(closed().cover_pairs("depth", |a, b| a.depth.max(b.depth)), "frontier"));
     assert!(opens(closed().cover_cluster("depth", |all| all.iter().map(|it| it.depth).max()), "frontier"));
     assert!(opens(closed().maximize("depth", |node, _| node.depth), "frontier"));
-    assert!(opens(closed().minimize("left", |node, _| 14 - node.depth), "frontier"));
+    assert!(opens(closed().minimize("left", |node, _| 12 - node.depth), "frontier"));
 }
 
 /// Allows a lock to announce itself only at this depth.

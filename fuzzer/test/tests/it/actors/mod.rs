@@ -9,11 +9,10 @@ mod replicas;
 mod timers;
 
 use misrule::world::text;
-use misrule::{Campaign, CampaignFailure, RecoveryWhen, Report, Target, Watch};
+use misrule::{Campaign, CampaignFailure, Report, Target, Watch};
 
-/// A short campaign in which each execution ends in a liveness phase.
 fn campaign(target: Target) -> Campaign {
-    Campaign::new(target.steps_max(200)).seed(1).steps(10_000).recovery(RecoveryWhen::Always)
+    Campaign::new(target.steps_max(200)).seed(1).steps(10_000)
 }
 
 #[track_caller]

@@ -39,8 +39,7 @@ impl Actor for Register {
 
 impl Register {
     fn merge(&mut self, value: (u8, String), cx: &mut Context<Message>) {
-        let ignores_tie =
-            cx.settings().word("flaw") == "late-ties" && value.0 == self.value.0 && value.0 >= 3;
+        let ignores_tie = cx.settings().word("flaw") == "late-ties" && value.0 == self.value.0 && value.0 > 0;
         if value > self.value && !ignores_tie {
             self.value = value;
         }
@@ -86,7 +85,11 @@ fn a_divergence_is_shrunk_by_field_and_replays_from_its_text() {
     assert_eq!(failure.property, "same-value");
     let requests: Vec<&str> = failure.schedule.lines().filter(|line| line.starts_with("request")).collect();
     let has = |text| requests.iter().any(|line| line.ends_with(text));
-    assert!(requests.len() == 2 && has("text=\"\"") && has("text=\"a\""), "{}", failure.schedule);
+    assert!(
+        requests.len() == 2 && has("stamp=1 text=\"\"") && has("stamp=1 text=\"a\""),
+        "{}",
+        failure.schedule
+    );
     let replay = std::panic::AssertUnwindSafe(|| misrule::assert_passes(target, &failure.schedule));
     let text = std::panic::catch_unwind(replay).unwrap_err().downcast::<String>().unwrap();
     assert!(text.starts_with("same-value"), "{text}");

@@ -181,7 +181,28 @@ pub(super) fn renamed(items: &[Item], operations: &Operations) -> Vec<Item> {
             _ => {}
         }
     }
+    rank_fields(&mut renamed, operations);
     renamed
+}
+
+/// Numbers the values of each field of typed requests in the order of their size, and keeps 0. Requests that
+/// must have the same key or timestamp cannot shrink one by one.
+fn rank_fields(items: &mut [Item], operations: &Operations) {
+    let mut map_all = |lower: &mut dyn FnMut(&'static str, u32) -> u32| {
+        for item in &mut *items {
+            if let Choice::Request { operation, argument, .. } = &mut item.choice
+                && let Some(shape) = operations.get(usize::from(*operation)).and_then(|(_, it)| it.shape())
+            {
+                *argument = shape.map_numbers(*argument, lower);
+            }
+        }
+    };
+    let mut used = BTreeSet::new();
+    map_all(&mut |field, number| {
+        used.extend([(field, 0), (field, number)]);
+        number
+    });
+    map_all(&mut |field, number| used.range((field, 0)..(field, number)).count() as u32);
 }
 
 /// The client that makes a choice, if one does.
