@@ -1,5 +1,6 @@
 //! `audit`: which failures appear under which storage contract.
 
+use super::crash_states::headline;
 use super::flags::{BUDGET, OUTPUT, SEARCH, TARGET};
 use super::{word, write_json};
 use crate::clock::Stopwatch;
@@ -240,7 +241,7 @@ impl Summary<'_> {
         writeln!(session.out, "{} schedules under each of {} contracts", grouped(of), self.setups.len())?;
         for (row, failure) in self.audit.rows.iter().zip(self.failures) {
             let text = |field: &str| terminal::clean(failure[field].as_str().unwrap_or_default());
-            writeln!(session.out, "\n{} {}: {}", row.fingerprint, text("property"), text("message"))?;
+            writeln!(session.out, "\n{} {}: {}", row.fingerprint, text("property"), headline(failure))?;
             writeln!(session.out, "  {:<22} {:>9} {:>8}  share of executions", "disk", "found in", "first")?;
             for (at, setup) in self.setups.iter().enumerate() {
                 let interval = wilson(row.executions[at], of);

@@ -9,11 +9,13 @@ use crate::folder::Folder;
 use crate::minimizing::examine;
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
-use crate::{interrupt, numbers};
+use crate::{interrupt, numbers, shown};
 use clap::Args;
 use misrule_engine::{CrashCounts, CrashOptions, CrashReport, crash_states};
 use misrule_files::spec::evaluated;
 use misrule_report::terminal::{self, grouped};
+use misrule_world::text::choice_line;
+use misrule_world::{Choice, whole_core};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -25,8 +27,9 @@ const LINE_EVERY: Duration = Duration::from_secs(5);
 /// leave
 ///
 /// The workload is a schedule that passes. After each restart the rest of it runs and the target's checkers
-/// look for failures. Exits with 0 if every state recovered, 1 if a checker failed, 2 if there were too many
-/// states to try all.
+/// look for failures. A server's workload always ends with a liveness phase, which reads the data back. Exits
+/// with 0 if every state recovered, 1 if a checker failed, 2 if there were too many states to try all or a
+/// liveness phase was inconclusive.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule crash-states kv --schedule put-put.schedule --contract posix-min\n  \
@@ -64,7 +67,8 @@ pub(super) struct Arguments {
     /// Print one JSON object
     ///
     /// `points` counts crash points, `sets` the permitted sets of units, `states` the distinct disk images
-    /// summed over points, and `images` those overall.
+    /// summed over points, and `images` those overall. `inconclusive` counts the states whose liveness phase
+    /// had no verdict.
     #[arg(long, help_heading = OUTPUT)]
     json: bool,
     /// Show no progress
@@ -85,6 +89,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             ))?;
         }
         loaded.reopen(&arguments.set, arguments.contract.as_deref())?;
+    }
+    // A server's checkers see only replies, so without the final reads they would miss every lost write.
+    if loaded.target.capabilities().has_cluster_timers {
+        let recover = missing_recovery(&loaded);
+        loaded.file.schedule.choices.extend(recover);
     }
     if session.program.is_some() {
         interrupt::install();
@@ -109,11 +118,14 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         ("interrupted", INTERRUPTED)
     } else if !failures.is_empty() {
         ("fail", FOUND)
-    } else if explored.counts.complete {
+    } else if explored.counts.complete && explored.counts.inconclusive == 0 {
         ("pass", OK)
     } else {
         ("unknown", UNKNOWN)
     };
+    if failures.is_empty() {
+        unchecked(&loaded, &explored.counts).map_or(Ok(()), |text| session.warn(&text))?;
+    }
     let summary = Summary { loaded: &loaded, counts: &explored.counts, failures: &failures, verdict };
     if arguments.json {
         write_json(session, &summary.as_json(folder.as_ref(), arguments.crashes))?;
@@ -121,6 +133,32 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         summary.write(session)?;
     }
     Ok(code)
+}
+
+/// The liveness phase of all nodes, if the target has one and the workload has none.
+fn missing_recovery(loaded: &Loaded<'_>) -> Option<Choice> {
+    let has_one = matches!(loaded.file.schedule.choices.last(), Some(Choice::Recover { .. }));
+    let core = whole_core(loaded.run.vocabulary().nodes);
+    (loaded.run.recovery().is_some() && !has_one).then_some(Choice::Recover { core })
+}
+
+/// A warning if the liveness phases after the crashes were missing or had no verdict.
+fn unchecked(loaded: &Loaded<'_>, counts: &CrashCounts) -> Option<String> {
+    if counts.inconclusive > 0 {
+        let states = terminal::counted(counts.inconclusive, "state");
+        return Some(format!("the liveness phase was inconclusive for {states}"));
+    }
+    let line = choice_line(loaded.run.vocabulary(), missing_recovery(loaded)?);
+    Some(format!(
+        "only the rest of the workload ran after each restart; to check that the nodes serve again, end it \
+         with `{line}`"
+    ))
+}
+
+/// The first line of a saved failure's message. A node's log may follow it, which `replay` prints.
+pub(super) fn headline(failure: &Value) -> String {
+    let text = |field: &str| failure[field].as_str().unwrap_or_default();
+    terminal::clean(shown::split(text("checker"), text("message")).0)
 }
 
 fn explore(
@@ -219,6 +257,7 @@ impl Summary<'_> {
             "states": counts.states,
             "images": counts.images,
             "failing": counts.failing,
+            "inconclusive": counts.inconclusive,
             "executions": counts.executions,
             "complete": counts.complete,
             "failures": self.failures,
@@ -242,7 +281,7 @@ impl Summary<'_> {
         )?;
         for failure in self.failures {
             let text = |field: &str| terminal::clean(failure[field].as_str().unwrap_or_default());
-            writeln!(session.out, "\nviolation   {}: {}", text("property"), text("message"))?;
+            writeln!(session.out, "\nviolation   {}: {}", text("property"), headline(failure))?;
             writeln!(session.out, "states      {}", failure["count"])?;
             writeln!(session.out, "replay      {} replay {}", session.name, text("path"))?;
         }
@@ -260,5 +299,14 @@ impl Summary<'_> {
             counts.complete
         )?;
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_summary_leaves_out_the_log() {
+        let failure = serde_json::json!({ "checker": "server", "message": "n1 ended: two\none\ntwo" });
+        assert_eq!(super::headline(&failure), "n1 ended: two");
     }
 }

@@ -1,6 +1,7 @@
 //! `crash-states` and `audit`.
 
-use super::Sandbox;
+use super::{Sandbox, like_a_server};
+use crate::toy::toy;
 
 /// The toy's schedule that fails, and the same under the setting that mends it.
 fn workloads(sandbox: &Sandbox) -> String {
@@ -79,4 +80,19 @@ fn an_audit_tells_shares_for_each_contract() {
         let ran = sandbox.run(&format!("audit {line}"));
         assert!(ran.code == 64 && ran.err.contains(says), "{line}: {ran:?}");
     }
+}
+
+#[test]
+fn a_missing_liveness_phase_is_added_for_a_server_and_named_otherwise() {
+    let sandbox = Sandbox::new();
+    let workload = "misrule schedule 2\ntarget toy 1.0.0\nset safe=on\nset promises=on\nset bug=silent\n\
+                    contract reorder+loss\nseed 0\n\ndeliver 1->2 Low 1\ndrop 2->1 Low 1\n";
+    sandbox.write("w.schedule", workload);
+    let line = "crash-states --schedule w.schedule";
+    let ran = sandbox.run(line);
+    assert!(ran.code == 0 && ran.err.contains("end it with `recover 1,2`"), "{ran:?}");
+    let ran = sandbox.run_with(&[like_a_server(toy())], line);
+    assert!(ran.err.contains("recovers-after-heal"), "only the added phase sees the stall: {ran:?}");
+    let sound = sandbox.run_with(&[like_a_server(toy())], &format!("{line} --set bug=none"));
+    assert_eq!((sound.code, sound.err.as_str()), (0, ""));
 }

@@ -48,6 +48,13 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+/// A toy that commands treat as a server.
+fn like_a_server(target: Target) -> Target {
+    let mut capabilities = *target.capabilities();
+    capabilities.has_cluster_timers = true;
+    target.with_capabilities(capabilities)
+}
+
 /// A directory of its own, removed at the end.
 struct Sandbox(PathBuf);
 

@@ -5,7 +5,7 @@
 //! (Mohan et al., OSDI 2018) are for file systems.
 
 use crate::execute::{IfDisabled, Mode, execute_explicit};
-use crate::execution::Execution;
+use crate::execution::{Execution, RecoveryEnd};
 use crate::fingerprint::Fingerprint;
 use misrule_world::{Choice, DiskEvents, Keep, NodeId, Run, Violation, Watch};
 use std::collections::BTreeSet;
@@ -40,6 +40,8 @@ pub struct CrashCounts {
     pub images: u64,
     /// States that broke a checker.
     pub failing: u64,
+    /// States whose liveness phase ended at a limit, without a verdict.
+    pub inconclusive: u64,
     /// Executions: one per crash point, and one per state.
     pub executions: u64,
     /// Whether every permitted state was recovered from.
@@ -214,6 +216,9 @@ impl Explorer<'_> {
         let holds = self.execute(&[choices, &[Choice::Restart { node }], rest].concat());
         self.report.counts.states += 1;
         self.report.counts.failing += u64::from(!holds);
+        let is_open = self.execution.recovery.is_some_and(|it| it.end == RecoveryEnd::Inconclusive);
+        // After a stop, the execution is that of an earlier state.
+        self.report.counts.inconclusive += u64::from(is_open && !self.stopped);
         holds
     }
 
