@@ -49,10 +49,13 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let last = all.len().saturating_sub(1);
     let violates = replay.violation.as_ref().map(|_| last);
     let note = misrule_report::note(&all, loaded.run.vocabulary().nodes);
+    // Causes follow fields and delivered messages, and most steps of a server show neither.
+    let is_opaque = loaded.target.capabilities().has_cluster_timers;
     let steps = match arguments.why {
         Some(step) if step > last => {
             return Err(Error::Usage(format!("--why {step}: the schedule has steps 0 to {last}")));
         }
+        Some(step) if is_opaque => all[..=step].to_vec(),
         Some(step) => causes(&replay.trace, step).iter().map(|at| all[*at].clone()).collect(),
         None => all,
     };
@@ -74,7 +77,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         });
         return write_json(session, &object).map(|()| OK);
     }
-    if let Some(step) = arguments.why {
+    if let Some(step) = arguments.why.filter(|_| is_opaque) {
+        writeln!(session.out, "step {step} may follow from any earlier step: a server's state is hidden\n")?;
+    } else if let Some(step) = arguments.why {
         writeln!(session.out, "step {step} follows directly from {} of {last} steps\n", steps.len() - 1)?;
     }
     if let Some(violation) = &replay.violation {

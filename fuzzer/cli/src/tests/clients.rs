@@ -1,6 +1,6 @@
 //! Targets with clients: what two clients see together is found, minimized, replayed and kept as a history.
 
-use super::{Ran, Sandbox};
+use super::{Ran, Sandbox, like_a_server};
 use crate::toy_register::register;
 
 fn run(sandbox: &Sandbox, line: &str) -> Ran {
@@ -96,4 +96,16 @@ fn what_the_checker_could_not_decide_is_said_and_strict_campaigns_do_not_pass() 
     assert!(ran.err.contains("the checker `linearizable` could not decide in "), "{}", ran.err);
     let strict = run(&sandbox, &format!("{line} --strict --out b"));
     assert_eq!((strict.code, strict.json()["verdict"].as_str()), (2, Some("unknown")));
+}
+
+#[test]
+fn the_steps_of_a_server_show_its_replies_and_hide_no_cause() {
+    let sandbox = Sandbox::new();
+    let header = "misrule schedule 2\ntarget register 1.0.0\ncontract reorder\nseed 0\n";
+    let steps = "request 1 write 7 client=1\ncrash 2\nrequest 1 read client=1\nrestart 2\n";
+    sandbox.write("w.schedule", &format!("{header}\n{steps}"));
+    let run = |line| sandbox.run_with(&[like_a_server(register())], line);
+    let replayed = run("replay w.schedule");
+    assert!(replayed.out.contains("is answered 7"), "{replayed:?}");
+    assert_eq!(run("show w.schedule --why 3").last("shown"), "3");
 }

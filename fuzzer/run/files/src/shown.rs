@@ -43,6 +43,7 @@ pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabula
         recovery: step.recovery,
         is_cut_by_crash: step.is_cut_by_crash,
         from_n0: numbering == Numbering::FromZero,
+        shows_answers: has_cluster_timers,
     }
     .labelled(told.effects.first())
 }

@@ -1,7 +1,6 @@
 //! Text for terminals. Escape sequences are written only with [`Style::Color`]; control characters of the
 //! target never reach the terminal.
 
-use crate::choice::Choice;
 use crate::contrast::contrast;
 use crate::values::{Field, Step};
 use crate::words::{answers, wrap};
@@ -95,8 +94,6 @@ pub fn steps(steps: &[Step], violates: Option<usize>, detail: Detail, style: Sty
         width: widest.min(CHOICE_WIDTH_MAX),
         number_width: largest.to_string().len().max(2),
         violates,
-        shows_answers: detail == Detail::Short
-            && steps.iter().any(|step| matches!(step.typed, Some(Choice::Wait { .. }))),
         detail,
         style,
     };
@@ -147,9 +144,6 @@ struct Table {
     width: usize,
     number_width: usize,
     violates: Option<usize>,
-    /// Whether rows list the replies to clients. Servers need that, because none of their fields shows a
-    /// reply.
-    shows_answers: bool,
     detail: Detail,
     style: Style,
 }
@@ -182,7 +176,8 @@ impl Table {
                 line.item(if at == 0 { 2 } else { 1 }, text, &self.style.paint(CYAN, text));
             }
         }
-        for answer in answers(step).map(|answer| clean(&answer)).filter(|_| self.shows_answers) {
+        let shows_answers = step.shows_answers && self.detail == Detail::Short;
+        for answer in answers(step).map(|answer| clean(&answer)).filter(|_| shows_answers) {
             line.item(2, &answer, &answer);
         }
         if bad {

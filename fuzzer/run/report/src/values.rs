@@ -117,6 +117,7 @@ pub struct Passing {
 
 /// One step of a trace.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, each read alone")]
 pub struct Step {
     /// Its number; 0 is the start.
     pub number: usize,
@@ -150,6 +151,10 @@ pub struct Step {
     /// Whether the first node is called `n0`, and not `n1`.
     #[serde(skip)]
     pub from_n0: bool,
+    /// Whether the step's row lists the replies to clients. Servers need that, because none of their fields
+    /// shows a reply.
+    #[serde(skip)]
+    pub shows_answers: bool,
 }
 
 impl Step {
