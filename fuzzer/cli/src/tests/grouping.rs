@@ -115,3 +115,23 @@ fn one_campaign_reports_a_rare_bug_behind_a_frequent_one() {
         assert!(summary["executions"].as_u64().unwrap() < 3000, "both count for --stop-after");
     }
 }
+
+#[test]
+fn allow_known_excuses_only_known_failures() {
+    let sandbox = Sandbox::new();
+    let run = |line: &str| sandbox.run_with(&[replicas()], line);
+    let first = fuzz(&sandbox, "--seed 1 --set bug=edits");
+    run(&format!("keep {}", first["failures"][0]["path"].as_str().unwrap()));
+    for (flags, expected) in [
+        ("--executions 100 --set bug=edits", (1, "fail", "1", "0")),
+        ("--executions 100 --set bug=edits --allow-known", (0, "pass", "1", "0")),
+        ("--executions 3000 --allow-known", (1, "fail", "2", "1")),
+    ] {
+        let ran = run(&format!("fuzz --strategy random --faults none --seed 2 {flags}"));
+        assert_eq!(
+            (ran.code, ran.last("verdict"), ran.last("failures"), ran.last("new")),
+            expected,
+            "{ran:?}"
+        );
+    }
+}

@@ -77,6 +77,9 @@ pub struct Options {
     /// Whether a campaign that missed something is inconclusive.
     pub strict: bool,
 
+    /// Whether a campaign may pass though it finds known failures.
+    #[serde(skip)]
+    pub allow_known: bool,
     /// Worker processes and their limits.
     #[serde(skip)]
     pub limits: Limits,
@@ -190,6 +193,7 @@ impl Default for Options {
             steps: None,
             time: None,
             strict: false,
+            allow_known: false,
             skip_liveness: false,
             limits: Limits::default(),
             start: Start::New,

@@ -344,7 +344,8 @@ mod tests {
         let unreached =
             Unreached { expected: unreached.map(|(name, _)| *name).collect(), ..Unreached::default() };
         let problems = super::missed(&outcome.summary, faults, &unreached);
-        let (word, code) = Verdict::of(outcome, strict && !problems.is_empty()).word_and_code();
+        let (word, code) = Verdict::of(outcome, !outcome.failures.is_empty(), strict && !problems.is_empty())
+            .word_and_code();
         (problems, word, code)
     }
 

@@ -13,7 +13,7 @@ use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
 use crate::unseeded::{CorpusSize, UnseededResult, search_unseeded};
 use crate::until;
-use crate::verdict::Verdict;
+use crate::verdict::{Verdict, new_failures};
 use crate::watch::{Pages, Server, write_report};
 use crate::watchdog::Watchdog;
 use misrule_files::failures::Saved;
@@ -69,6 +69,11 @@ pub struct Finished<'a> {
 }
 
 impl Finished<'_> {
+    /// The number of failures that are not known.
+    pub fn new_failures(&self) -> usize {
+        new_failures(&self.outcome, &self.saved)
+    }
+
     /// The goal that the campaign concentrated on, and how many executions reached it.
     pub fn goal(&self) -> Option<(&str, u64)> {
         goal(&self.plan, &self.outcome)
@@ -338,7 +343,9 @@ fn conclude<'a>(
         [&traffic].into_iter().chain(steady.iter().map(|it| &it.traffic)).collect();
     problems.extend(problems::never_succeeded(all_traffic.iter().copied()));
     problems.extend(steady.iter().flat_map(SteadyExecution::problems));
-    let may_pass = !outcome.interrupted && outcome.failures.is_empty() && saved.is_empty();
+    let has_found = !outcome.failures.is_empty() || !saved.is_empty();
+    let has_failed = if plan.options.allow_known { new_failures(&outcome, &saved) > 0 } else { has_found };
+    let may_pass = !outcome.interrupted && !has_failed;
     problems.extend(problems::never_drawn(summary, &plan).into_iter().filter(|_| may_pass));
     problems.extend(problems::never_deferred(summary, &plan).filter(|_| may_pass));
     let idle = problems::decided_nothing(summary, &plan, &all_traffic).filter(|_| may_pass);
@@ -354,12 +361,7 @@ fn conclude<'a>(
         || (plan.options.strict && (!problems.is_empty() || silence.is_some()))
         || !ended.inconclusive_reasons.is_empty()
         || (purpose == Purpose::Pull && missing.is_some());
-    let verdict = match Verdict::of(&outcome, is_inconclusive) {
-        Verdict::Pass | Verdict::Unknown if !saved.is_empty() || steady_verdict == Verdict::Fail => {
-            Verdict::Fail
-        }
-        verdict => verdict,
-    };
+    let verdict = Verdict::of(&outcome, has_failed || steady_verdict == Verdict::Fail, is_inconclusive);
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
     problems.extend(problems::lost_snapshots(summary));
     problems.extend(problems::unchecked(&plan.attached).filter(|_| may_pass));

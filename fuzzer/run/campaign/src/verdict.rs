@@ -1,12 +1,13 @@
 //! The verdict of a campaign, as a word and as an exit code.
 
+use misrule_files::failures::Saved;
 use misrule_host::exit;
 use misrule_search::Outcome;
 
 /// The verdict of a campaign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Nothing was found.
+    /// Nothing was found, or only known failures that the campaign allows.
     Pass,
     /// Something was found.
     Fail,
@@ -28,10 +29,10 @@ impl Verdict {
         }
     }
 
-    pub(crate) fn of(outcome: &Outcome, is_inconclusive: bool) -> Self {
+    pub(crate) fn of(outcome: &Outcome, has_failed: bool, is_inconclusive: bool) -> Self {
         if outcome.interrupted {
             Self::Interrupted
-        } else if !outcome.failures.is_empty() {
+        } else if has_failed {
             Self::Fail
         } else if is_inconclusive {
             Self::Unknown
@@ -39,4 +40,11 @@ impl Verdict {
             Self::Pass
         }
     }
+}
+
+/// The number of failures that the corpus does not have. Either list may lack some: a write can fail, and a
+/// resumed campaign can end before a failure that it saved earlier.
+pub(crate) fn new_failures(outcome: &Outcome, saved: &[Saved]) -> usize {
+    let found = outcome.failures.iter().filter(|failure| !failure.known).count();
+    found.max(saved.iter().filter(|saved| !saved.record.known).count())
 }

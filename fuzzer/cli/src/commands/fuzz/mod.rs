@@ -120,6 +120,9 @@ pub(super) struct Arguments {
     /// Exit with 2 instead of 0 if the campaign missed something, e.g. a goal or a fault
     #[arg(long, help_heading = OUTPUT)]
     strict: bool,
+    /// Exit with 1 only for new failures, not for those that the corpus records
+    #[arg(long, help_heading = OUTPUT)]
+    allow_known: bool,
     #[command(flatten)]
     workers: WorkerFlags,
     /// Number of tasks that can run in parallel, which limits the useful workers. Changing it changes the
@@ -254,6 +257,7 @@ impl Arguments {
             steps: self.steps,
             time: self.time,
             strict: self.strict,
+            allow_known: self.allow_known,
             skip_liveness: self.skip_liveness,
             limits: self.workers.limits(),
             start: self.resume.clone().map_or_else(|| start(self.out.clone()), Start::Resume),

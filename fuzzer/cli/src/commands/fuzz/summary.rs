@@ -450,13 +450,14 @@ impl CampaignSummary<'_> {
         let plan = &self.0.plan;
         let summary = &self.0.outcome.summary;
         let failures = self.0.outcome.failures.len().max(self.0.saved.len());
+        let new = self.0.new_failures();
         let inconclusive = match summary.recovery.inconclusive {
             0 => String::new(),
             count => format!(" inconclusive={count}"),
         };
         format!(
             "\ntarget={} verdict={} failures={failures} executions={} steps={} seconds={:.3} seed={} \
-             corpus_digest={} run={} findings={failures}{inconclusive}\n",
+             corpus_digest={} run={} findings={failures}{inconclusive} new={new}\n",
             word(plan.target.name),
             self.0.verdict.word_and_code().0,
             summary.executions,
