@@ -9,7 +9,9 @@ use crate::session::Session;
 use crate::{named, shown};
 use clap::Args;
 use misrule_engine::Fingerprint;
+use misrule_files::listing::schedules_in;
 use misrule_files::spec::Spec;
+use misrule_host::files::read_text;
 use misrule_world::{Comment, CommentPlace, Expectation};
 use serde_json::json;
 use std::path::{Path, PathBuf};
@@ -75,6 +77,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let comment = arguments.comment.clone().or(shown).or(message);
     let text = comment.unwrap_or_else(|| format!("Breaks {property}."));
     loaded.file.comments.insert(0, Comment { after: 0, place: CommentPlace::OwnLine, text });
+    if let Some(copy) = copy_beside(session, &kept, &loaded.text()) {
+        session.warn(&format!("{} already has this schedule; delete one of the two", copy.display()))?;
+    }
     path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
     write(&path, &loaded.text())?;
     if arguments.json {
@@ -93,6 +98,15 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 
 fn in_corpus(loaded: &Loaded<'_>, name: &str) -> PathBuf {
     Path::new("corpus").join(loaded.target.name).join(format!("{name}.schedule"))
+}
+
+/// A schedule in the directory of `kept` that equals `text`, apart from comment lines.
+fn copy_beside(session: &Session<'_>, kept: &Path, text: &str) -> Option<PathBuf> {
+    fn lines(text: &str) -> impl Iterator<Item = &str> {
+        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
+    }
+    let others = schedules_in(session, kept.parent()?).ok()?;
+    others.into_iter().find(|path| read_text(session, path).is_ok_and(|other| lines(&other).eq(lines(text))))
 }
 
 /// The default name, with a number if another schedule has it: two bugs may share a fingerprint.

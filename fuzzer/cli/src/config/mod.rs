@@ -82,7 +82,11 @@ fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> 
     let is_printed = given.get_flag("print_config");
     let Some(result) = matches.subcommand_matches(FUZZ).filter(|_| is_printed) else { return Ok(false) };
     let header = campaign.as_ref().map_or("my-campaign", |campaign| &source.text[campaign.at.clone()]);
+    let count = |matches: &ArgMatches, arg: &Arg| matches.get_raw(arg.get_id().as_str()).map(Iterator::count);
     let origin = |arg: &Arg| match campaign.as_ref().and_then(|campaign| campaign.line(arg)) {
+        Some(line) if is_given(&given, arg) && count(result, arg) > count(&given, arg) => {
+            format!("command line and {}:{line}", source.name)
+        }
         _ if is_given(&given, arg) => "command line".to_owned(),
         Some(line) => format!("{}:{line}", source.name),
         None => "default".to_owned(),

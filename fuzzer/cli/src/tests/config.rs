@@ -68,6 +68,7 @@ fn the_command_line_replaces_single_settings_of_a_table() {
     );
     let ran = sandbox.run("fuzz one --set bound=6 --print-config --json");
     assert_eq!(ran.json()["set"]["value"], json!(["bound=6", "safe=on"]));
+    assert_eq!(ran.json()["set"]["from"], "command line and misrule.toml:3");
     let ran = sandbox.run("fuzz two");
     assert!(ran.code == 65 && ran.err.contains("misrule.toml:8:5") && ran.err.contains("`bound`"), "{ran:?}");
 }

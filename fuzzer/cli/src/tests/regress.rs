@@ -124,6 +124,7 @@ fn keep_copies_a_failure_that_then_behaves_as_recorded() {
     fuzzed(&sandbox, "toy");
     let ran = sandbox.run(&format!("keep {id}"));
     assert_eq!((ran.code, ran.last("property")), (0, "count-bounded"), "{ran:?}");
+    assert_eq!(ran.err, "");
     let text = sandbox.read(ran.last("file"));
     assert!(text.contains("\n# a node counts 5, more than 4\n"), "{text}");
     assert_eq!(sandbox.run("regress").last("fails_as_recorded"), "1");
@@ -133,6 +134,7 @@ fn keep_copies_a_failure_that_then_behaves_as_recorded() {
     assert_eq!(sandbox.read(ran.last("file")), text, "never overwritten");
     let ran = sandbox.run(&format!("keep {id} --name twice --comment Counts_too_far."));
     assert_eq!(ran.last("file"), "corpus/toy/twice.schedule");
+    assert!(ran.err.contains(".schedule already has this schedule"), "{ran:?}");
     assert!(sandbox.read("corpus/toy/twice.schedule").contains("\n# Counts_too_far.\n"));
     let refused = |ran: Ran, text: &str| assert!(ran.code == 64 && ran.err.contains(text), "{ran:?}");
     refused(sandbox.run(&format!("keep {id} --name ../x")), "use letters, digits");
