@@ -6,6 +6,7 @@ mod checkers;
 mod common;
 mod compat;
 mod compat_runs;
+mod console;
 mod crash_points;
 mod cycles;
 mod experiment;

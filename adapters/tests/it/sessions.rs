@@ -1,15 +1,12 @@
 //! Runs the sessions in the Markdown pages: each command behind a `$` in a `console` block must print
 //! what follows it.
 //!
-//! A line `...` stands for any lines, `…` inside a line for any text, and numbers stand for any numbers:
-//! figures and hashes on a page are real, but the next build may show others. White space is not compared,
-//! since columns move with the figures.
-//!
 //! A block with a name, such as `toml misrule.toml`, is a file that the sessions of its page find. So are
 //! `adapters/` and the node of the page about TLA+.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+use crate::console::sessions;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
@@ -21,31 +18,9 @@ fn pages() -> BTreeMap<String, String> {
     let mut pages = crate::tidy::manual();
     pages.retain(|path, _| has_tracer || !needs_tracer.contains(&path.as_str()));
     pages.retain(|_, text| blocks(text, "console").next().is_some());
+    // `adapters/protocols` tests the pages that run its program.
+    pages.retain(|_, text| !text.contains("\n$ protocols "));
     pages
-}
-
-/// A command and the lines that it must print.
-struct Session<'a> {
-    command: &'a str,
-    expected: Vec<&'a str>,
-}
-
-/// The sessions of a page, in their order.
-fn sessions(page: &str) -> Vec<Session<'_>> {
-    let mut sessions: Vec<Session<'_>> = Vec::new();
-    let mut inside = false;
-    for line in page.lines() {
-        if line.starts_with("```") {
-            inside = line == "```console";
-        } else if let Some(command) = line.strip_prefix("$ ").filter(|_| inside) {
-            // The tests' own build of the package stands in for cargo's.
-            let command = command.strip_prefix("cargo run --release -p ").unwrap_or(command);
-            sessions.push(Session { command, expected: Vec::new() });
-        } else if let Some(session) = sessions.last_mut().filter(|_| inside) {
-            session.expected.push(line);
-        }
-    }
-    sessions
 }
 
 /// The files that a page shows, with their names.
@@ -59,50 +34,6 @@ fn files(page: &str) -> impl Iterator<Item = (&str, &str)> {
 /// The text of each block of a page whose fence says `info`.
 pub(crate) fn blocks<'a>(page: &'a str, info: &'a str) -> impl Iterator<Item = &'a str> {
     page.split("\n```").filter_map(move |block| block.strip_prefix(info)?.strip_prefix('\n'))
-}
-
-/// The line with numbers and hashes replaced, and its white space made single.
-fn normal(line: &str) -> String {
-    let mut out = String::new();
-    let mut run = String::new();
-    for c in line.split_whitespace().collect::<Vec<_>>().join(" ").chars().chain(['\n']) {
-        if c.is_ascii_digit() || matches!(c, 'a'..='f' | ',' | '.') {
-            run.push(c);
-            continue;
-        }
-        if run.contains(|c: char| c.is_ascii_digit()) {
-            out.push('#');
-            out.push_str(&run[run.trim_end_matches([',', '.']).len()..]);
-        } else {
-            out.push_str(&run);
-        }
-        run.clear();
-        out.push(c);
-    }
-    out.trim_end().to_owned()
-}
-
-/// Whether `line` fits `pattern`, in which `…` stands for any text.
-fn fits(pattern: &str, line: &str) -> bool {
-    let Some((start, rest)) = pattern.split_once('…') else { return pattern == line };
-    let Some(line) = line.strip_prefix(start) else { return false };
-    (0..=line.len()).filter(|at| line.is_char_boundary(*at)).any(|at| fits(rest, &line[at..]))
-}
-
-/// Whether all of `lines` fit `patterns`, in which `...` stands for any lines.
-fn all_fit(patterns: &[String], lines: &[String]) -> bool {
-    match patterns.split_first() {
-        None => lines.is_empty(),
-        Some((first, rest)) if first == "..." => (0..=lines.len()).any(|at| all_fit(rest, &lines[at..])),
-        Some((first, rest)) => {
-            lines.split_first().is_some_and(|(line, lines)| fits(first, line) && all_fit(rest, lines))
-        }
-    }
-}
-
-/// Normal forms, without blank lines.
-fn normal_lines<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
-    lines.map(normal).filter(|line| !line.is_empty()).collect()
 }
 
 /// A search path on which our programs come first. The examples are packages of their own, which
@@ -132,19 +63,12 @@ fn sessions_print_what_the_pages_show() {
         for (name, text) in files(&text) {
             std::fs::write(folder.join(name), text).unwrap();
         }
-        for Session { command, expected } in sessions {
+        for session in sessions {
             let mut shell = Command::new("sh");
-            let command = command.replacen("demo -- ", "demo ", 1);
+            let command = session.command.replacen("demo -- ", "demo ", 1);
             shell.args(["-c", &command]).env("PATH", search_path()).current_dir(&folder);
             let output = shell.env_remove("CLICOLOR_FORCE").output().unwrap();
-            let printed = String::from_utf8(output.stdout).unwrap();
-            let errors = String::from_utf8_lossy(&output.stderr);
-            if !all_fit(&normal_lines(expected.iter().copied()), &normal_lines(printed.lines())) {
-                let expected = expected.join("\n");
-                problems.push(format!(
-                    "{page}: `{command}` should print\n{expected}\nand printed\n{printed}\n{errors}"
-                ));
-            }
+            problems.extend(session.problem(&output).map(|problem| format!("{page}: {problem}")));
         }
         std::fs::remove_dir_all(&folder).unwrap();
     }
@@ -197,13 +121,4 @@ fn my_target() -> misrule::Target {
 #[ignore = "slow"]
 fn survives_crashes() {
     misrule::Campaign::new(my_target()).set("nodes", "5").seed(1).steps(50_000).run().assert_ok();
-}
-
-#[test]
-fn numbers_and_ellipses_stand_for_others() {
-    assert_eq!(normal("from 4,414 to 29 steps,  run-1f3a."), "from # to # steps, run-#.");
-    assert!(fits("replay misrule … x", "replay misrule replay a/b x") && !fits("a…", "ba"));
-    let lines = |text: &str| normal_lines(text.lines());
-    assert!(all_fit(&lines("a\n...\nc"), &lines("a\nb\n\nb\nc")));
-    assert!(!all_fit(&lines("a\n...\nc"), &lines("a\nb\nc\nd")));
 }
