@@ -31,7 +31,7 @@ pub use misrule_world as world;
 pub use misrule_world::{
     Actor, ActorView, Actors, Answer, Argument, Batches, Below, BootError, Call, Checker, Choice, ChoiceKind,
     ClientEvent, Context, Contract, Control, DiskError, DiskFile, DiskHandle, DiskOperation, DiskOutcome,
-    DrawName, Duty, Follower, Hidden, Input, Keep, Keyed, KeyedValues, Kinds, Mapping, Members, MessageId,
+    DrawName, Duty, Follower, Hidden, Input, Keep, Keyed, KeyedValues, Kinds, LiveNodes, Mapping, MessageId,
     Messages, Operation, Peer, Recovering, Recovers, Recovery, Report, Run, Seen, Setting, Settings, Setup,
     SetupError, System, Tally, Target, TargetBuilder, Timers, Transition, Updates, Violation, Vocabulary,
     Watch, cluster, differ, log, names, system, target,

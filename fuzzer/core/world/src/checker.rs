@@ -5,7 +5,7 @@ use crate::clients::ClientEvent;
 use crate::disk::DiskOperation;
 use crate::eventually::Eventually;
 use crate::links::Messages;
-use crate::members::Members;
+use crate::live_nodes::LiveNodes;
 use crate::recovery::Recovers;
 use crate::report::{Report, Watch};
 use crate::system::{Input, System};
@@ -51,8 +51,8 @@ pub struct Seen<'a, S: System> {
 impl<'a, S: System> Seen<'a, S> {
     /// The nodes that run and belong to the cluster.
     #[inline]
-    pub fn members(&self) -> Members<'a, S::View> {
-        Members { views: self.views, set: self.up & !self.links.links.absent }
+    pub fn members(&self) -> LiveNodes<'a, S::View> {
+        LiveNodes::new(self.views, self.up & !self.links.links.absent)
     }
 }
 

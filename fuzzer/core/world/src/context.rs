@@ -41,6 +41,9 @@ pub(crate) struct CallState {
     ticks: Option<Vec<u32>>,
     /// The timers that this call has set, with their ticks. Empty if the contract has no clock.
     pub(crate) timed: Vec<(u8, u32)>,
+    /// In the recovery of eventual properties: each timer that has started over, by node and kind, and its
+    /// ticks if the node gave them.
+    pub(crate) started_over: Option<Vec<(NodeId, u8, Option<u32>)>>,
     pub(crate) draws: Draws,
     /// Whether a choice stops the node in the middle of this call.
     pub(crate) has_crash_point: bool,
@@ -149,11 +152,13 @@ impl<M> Context<M> {
     /// clock, this is the same as [`Context::set_timer`].
     pub fn set_timer_after(&mut self, timer: u8, ticks: u32) {
         self.call_state.set_timer(timer, Some(ticks));
+        self.call_state.start_over(timer, Some(ticks));
     }
 
     /// Cancels a timer.
     pub fn cancel_timer(&mut self, timer: u8) {
         self.call_state.timers &= !(1 << timer);
+        self.call_state.start_over(timer, None);
     }
 
     /// Enables a local step. It stays enabled until it runs, the node disables it, or the node stops.
@@ -191,6 +196,7 @@ impl CallState {
             armed: 0,
             ticks: contract.clock.within.map(|_| vocabulary.timer_ticks.clone()),
             timed: Vec::new(),
+            started_over: None,
             draws: Draws::new(vocabulary),
             has_crash_point: false,
             restarts: false,
@@ -246,7 +252,15 @@ impl CallState {
         }
     }
 
+    #[inline]
+    fn start_over(&mut self, timer: u8, ticks: Option<u32>) {
+        if let Some(timers) = &mut self.started_over {
+            timers.push((self.me, timer, ticks));
+        }
+    }
+
     fn note_ticks(&mut self, timer: u8, ticks: Option<u32>) {
+        self.start_over(timer, None);
         let default = || self.ticks.as_ref()?.get(usize::from(timer)).copied();
         let ticks = ticks.or_else(default).unwrap_or(1);
         self.timed.push((timer, ticks));

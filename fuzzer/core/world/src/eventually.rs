@@ -1,6 +1,6 @@
 //! The properties that must come true once faults have stopped.
 
-use crate::members::Members;
+use crate::live_nodes::LiveNodes;
 use crate::recovery::{Core, Recovering, Recovers, Recovery};
 use crate::report::Violation;
 use crate::system::System;
@@ -8,7 +8,7 @@ use misrule_models::{Fields, NodeId};
 use std::sync::Arc;
 use std::time::Duration;
 
-type Holds<V> = dyn Fn(&Members<'_, V>) -> bool + Send + Sync;
+type Holds<V> = dyn Fn(&LiveNodes<'_, V>) -> bool + Send + Sync;
 
 /// A check that takes this many steps is inconclusive. In some protocols each node talks to all others.
 pub(crate) fn steps_max(nodes: NodeId) -> u32 {
@@ -21,6 +21,8 @@ pub struct Eventually<V> {
     pub(crate) properties: Vec<(&'static str, Arc<Holds<V>>)>,
     pub(crate) within: Option<Duration>,
     pub(crate) may_stay_down: u8,
+    /// Bit set of the nodes that never stay down.
+    pub(crate) needed: u32,
 }
 
 /// [`Eventually`] without the target's types, applied to the current state.
@@ -34,7 +36,7 @@ pub(crate) trait Pending {
     fn violation(&self, held: u64, waited: Option<Duration>) -> Violation;
 }
 
-impl<V: Fields> Pending for (&Eventually<V>, Members<'_, V>) {
+impl<V: Fields> Pending for (&Eventually<V>, LiveNodes<'_, V>) {
     fn have_held(&self, held: &mut u64) -> bool {
         let (eventually, members) = self;
         for (at, (_, holds)) in eventually.properties.iter().enumerate() {
@@ -49,19 +51,22 @@ impl<V: Fields> Pending for (&Eventually<V>, Members<'_, V>) {
 
     fn violation(&self, held: u64, waited: Option<Duration>) -> Violation {
         let (eventually, members) = self;
-        let (name, _) = eventually.properties[held.trailing_ones() as usize];
+        let (name, holds) = &eventually.properties[held.trailing_ones() as usize];
+        // Only this property may pick the nodes to show.
+        members.shown.set(members.set);
+        holds(members);
         let when = match waited {
             Some(time) => format!("still false {time:?} after faults have stopped"),
             None => "false after faults have stopped, and no message or timer is left".to_owned(),
         };
-        Violation::new("progress", name, format!("{when}: {}", members.describe()))
+        Violation::new("progress", *name, format!("{when}: {}", members.describe()))
     }
 }
 
 impl<'a, S: System> Recovering<'a, S> {
-    pub(crate) fn member_views(&self) -> Members<'a, S::View> {
+    pub(crate) fn member_views(&self) -> LiveNodes<'a, S::View> {
         let core = Core(self.core).members(self.views.len() as NodeId);
-        Members { views: self.views, set: core & !self.links.links.absent }
+        LiveNodes::new(self.views, core & !self.links.links.absent)
     }
 }
 
@@ -70,7 +75,13 @@ impl<S: System> Recovers<S> for Eventually<S::View> {
         // These are often a target's main properties, so they get a third of the steps. The timed rounds
         // enforce their own step limit.
         let steps_max = steps_max(NodeId::MAX);
-        Recovery { may_stay_down: self.may_stay_down, steps_max, sampled: 2, ..Recovery::default() }
+        Recovery {
+            may_stay_down: self.may_stay_down,
+            needed: self.needed,
+            steps_max,
+            sampled: 2,
+            ..Recovery::default()
+        }
     }
 
     fn progressed(&self, now: &Recovering<'_, S>) -> bool {

@@ -31,11 +31,11 @@ mod keep;
 mod kinds;
 mod last_step;
 mod links;
+mod live_nodes;
 mod locals;
 pub mod log;
 #[doc(hidden)]
 pub mod machine;
-mod members;
 mod names;
 mod numbering;
 pub mod observe;
@@ -87,9 +87,9 @@ pub use former::*;
 pub use keep::{Keep, KeepError, KeepShape};
 pub use last_step::LastStep;
 pub use links::{Blocked, Link, Links, Messages};
+pub use live_nodes::LiveNodes;
 #[doc(hidden)]
 pub use locals::Locals;
-pub use members::Members;
 pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::predicates::Tracker;
 pub use misrule_models::{FacetId, Fields, Key, NodeId};

@@ -140,7 +140,9 @@ fn progress_unchecked(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
     if plan.search.recovery == RecoveryWhen::Never || recovery.progressed > 0 || is_stuck(summary) {
         return None;
     }
-    let why = if recovery.executions > 0 {
+    let why = if recovery.executions > 0 && !plan.attached.eventual_properties.is_empty() {
+        "finished; raise the campaign's budget, or give `eventually` a shorter time with `within`".to_owned()
+    } else if recovery.executions > 0 {
         "finished; raise the campaign's budget, or the limits of the target's `Recovery`".to_owned()
     } else {
         let run = plan.open(Combination::default()).ok()?;

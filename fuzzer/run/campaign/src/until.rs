@@ -14,7 +14,10 @@ use misrule_world::{Target, nearest};
 /// Says why no failure of this campaign can have the name.
 fn never_stops(plan: &Plan<'_>, name: &str) -> Option<String> {
     let Plan { attached: target, search, .. } = plan;
-    if target.properties.iter().any(|(own, _)| *own == name) || in_code(plan).iter().any(|own| own == name) {
+    let is_declared = target.properties.iter().any(|(own, _)| *own == name);
+    if is_declared && !target.eventual_properties.contains(&name)
+        || in_code(plan).iter().any(|own| own == name)
+    {
         return None;
     }
     let combinations = || std::iter::once(Combination::default()).chain(vary::probes(&search.varied));
@@ -50,6 +53,7 @@ fn never_stops(plan: &Plan<'_>, name: &str) -> Option<String> {
 fn source(target: &Target, name: &str) -> Option<Source> {
     match PROPERTIES.iter().find(|(checker, properties)| *checker == name || properties.contains(&name)) {
         Some((checker, properties)) => Source::named(checker, properties.first().unwrap_or(&name)),
+        None if target.eventual_properties.contains(&name) => Some(Source::Progress),
         None => target.model_properties().contains(&name).then_some(Source::ModelProperty),
     }
 }

@@ -21,7 +21,8 @@ impl Environment {
         let is_free = self.clock.is_none() && self.recovery.is_none();
         let may_idle = is_free && !matches!(input, Some(Input::Timer(_)));
         let idle = if may_idle { call_state.fixed_draw(IDLE_DRAW) } else { None };
-        let restarts = input.is_none() && call_state.restarts;
+        let may_join = call_state.actors().is_absent(node) && matches!(input, Some(Input::Request { .. }));
+        let restarts = may_join || input.is_none() && call_state.restarts;
         let state = call_state.actors_mut();
         state.notice = input.zip(state.connections.as_mut()).and_then(|(it, all)| self.notice(node, it, all));
         let Some(clocks) = &mut state.clocks else { return };
@@ -32,8 +33,8 @@ impl Environment {
             clock.now = clock.now.saturating_add(clock.gap().unwrap_or(SECOND) / 100 * u64::from(percent));
         }
         // Protocols tell the lives of a node apart by the time of its start.
-        if restarts && self.clock.is_none() {
-            clock.now = clock.now.saturating_add(SECOND);
+        if restarts {
+            clock.now = clock.now.saturating_add(if self.clock.is_none() { SECOND } else { MILLISECOND });
         }
         state.expired = if let Some(Input::Timer(kind)) = input { clock.fire(*kind) } else { None };
         let now = Duration::from_nanos(clock.now);

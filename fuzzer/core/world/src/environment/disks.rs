@@ -35,6 +35,21 @@ impl Environment {
         self.disk(node).map(|disk| disk.crash_states(limit)).unwrap_or_default()
     }
 
+    /// The node's disk as a start without any operation would leave it.
+    pub(crate) fn disk_after_idle_start(&self, node: NodeId) -> Option<Box<Disk>> {
+        let mut disk = self.disks[usize::from(node)].clone()?;
+        disk.recover();
+        disk.faults().clear();
+        disk.start_step(DiskWatch::Nothing);
+        Some(disk)
+    }
+
+    /// Undoes the writes of a start.
+    pub(crate) fn put_disk_back(&mut self, node: NodeId, disk: Box<Disk>) {
+        self.enabled.unsynced[usize::from(node)] = u16::try_from(disk.pending()).unwrap_or(u16::MAX);
+        self.disks[usize::from(node)] = Some(disk);
+    }
+
     /// Sets a crash point in the node's next call.
     pub(super) fn arm_crash(&mut self, node: NodeId, at: u16, keep: Keep) {
         if let Some(disk) = self.disk_mut(node) {

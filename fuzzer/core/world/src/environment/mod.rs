@@ -238,6 +238,7 @@ impl Environment {
         }
         call_state.outbox.clear();
         call_state.answers.clear();
+        call_state.started_over = None;
         call_state.draws.made.clear();
         self.drop_nodes(nodes);
         if let Some(actors) = &mut call_state.actors {

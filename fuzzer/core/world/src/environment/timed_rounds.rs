@@ -8,6 +8,7 @@ use super::violations::checker_violation;
 use crate::actor_state::{Clocks, MILLISECOND, nanoseconds};
 use crate::bit_set::bits;
 use crate::choice::Choice;
+use crate::context::CallState;
 use crate::eventually::{Pending, steps_max};
 use crate::panics::guard;
 use crate::recovery::{Direction, Recovery};
@@ -25,6 +26,10 @@ const USUAL_PERIOD: u64 = ROUNDS_PER_PERIOD * MILLISECOND;
 /// By default a property gets this many periods of the fastest kind of timer, or of the slowest.
 const FAST_PERIODS: u64 = 500;
 const SLOW_PERIODS: u64 = 10;
+/// More fast periods for each node and request. A protocol may repair one update per timer, hop by hop.
+const CATCH_UP_PERIODS: u64 = 20;
+/// A timer without a delay grows to this multiple of its first duration.
+const GROWTH_MAX: u32 = 4;
 /// The messages that the faults left may still break a property, so it counts only once none wait, or after
 /// this many rounds.
 const BACKLOG_ROUNDS: u32 = 32;
@@ -50,6 +55,10 @@ struct State {
     steps: u32,
     /// The timers without a delay, by node and kind.
     undelayed: BTreeMap<(NodeId, u8), Undelayed>,
+    /// How many entries of `CallState::started_over` have been read.
+    started_over: usize,
+    /// The time by which the timers that the faults left have fired. Like messages, they may still do harm.
+    settled: Option<u64>,
     /// Bit set of the properties that have held.
     held: u64,
 }
@@ -58,6 +67,8 @@ struct State {
 struct Undelayed {
     due: Option<u64>,
     fired: u32,
+    /// Its duration in periods, if the node has given one.
+    ticks: Option<u32>,
 }
 
 /// A step that an earlier one of the round may disable.
@@ -82,10 +93,12 @@ impl Environment {
     pub(crate) fn timed_direction(
         &self,
         core: u64,
-        clocks: Option<&Clocks>,
+        call_state: &CallState,
         pending: &dyn Pending,
     ) -> Direction {
+        let clocks = call_state.actors.as_ref().and_then(|actors| actors.clocks.as_ref());
         let mut rounds = Rounds { env: self, clocks, core, state: &mut self.timed_rounds.state.borrow_mut() };
+        rounds.start_over(call_state.started_over.as_deref().unwrap_or_default());
         loop {
             if let Some(choice) = rounds.next_choice() {
                 rounds.state.steps += 1;
@@ -102,6 +115,14 @@ impl Environment {
 }
 
 impl Rounds<'_> {
+    fn start_over(&mut self, timers: &[(NodeId, u8, Option<u32>)]) {
+        for (node, kind, ticks) in &timers[std::mem::replace(&mut self.state.started_over, timers.len())..] {
+            let timer = self.state.undelayed.entry((*node, *kind)).or_default();
+            timer.due = None;
+            timer.ticks = ticks.or(timer.ticks);
+        }
+    }
+
     fn next_choice(&mut self) -> Option<Choice> {
         loop {
             let planned = self.state.plan.pop_front()?;
@@ -111,7 +132,7 @@ impl Rounds<'_> {
         }
     }
 
-    fn choice(&self, planned: Planned) -> Option<Choice> {
+    fn choice(&mut self, planned: Planned) -> Option<Choice> {
         let enabled = &self.env.enabled;
         match planned {
             Planned::Deliver(link) => {
@@ -119,7 +140,12 @@ impl Rounds<'_> {
                 enabled.links.message(from, to, 0).map(Choice::Deliver)
             }
             Planned::Local(node, step) => Some(Choice::Local { node, step }),
-            Planned::Undelayed(node, timer) => Some(Choice::Timer { node, timer }),
+            Planned::Undelayed(node, timer) => {
+                let state = self.state.undelayed.get_mut(&(node, timer))?;
+                state.due.take()?;
+                state.fired += 1;
+                Some(Choice::Timer { node, timer })
+            }
             Planned::Delayed(node) => {
                 let is_due = self.due(node).next()? <= self.env.shared_time();
                 is_due.then_some(Choice::Timer { node, timer: self.armed(node)? })
@@ -139,45 +165,72 @@ impl Rounds<'_> {
     fn next_round(&mut self, pending: &dyn Pending) -> Option<Direction> {
         let enabled = &self.env.enabled;
         let is_busy = enabled.waiting > 0 || bits(self.core).any(|it| enabled.locals[usize::from(it)] != 0);
-        let counts = !is_busy || self.state.rounds >= BACKLOG_ROUNDS;
+        let now = self.env.shared_time();
+        let within = pending.within().map(nanoseconds);
+        let fastest = self.clocks.and_then(Clocks::periods).map_or(USUAL_PERIOD, |(fastest, _)| fastest);
+        // A network that takes a large part of the limit would cause the failure itself.
+        let period = fastest.min(within.unwrap_or(u64::MAX) / ROUNDS_PER_PERIOD).max(ROUNDS_PER_PERIOD);
+        self.schedule_undelayed(period);
+        let limit = within.unwrap_or_else(|| self.usual_limit(period));
+        if self.state.settled.is_none() {
+            let soon = self.deadlines(usize::MAX).filter(|due| due.saturating_sub(now) <= limit / 2);
+            self.state.settled = Some(soon.max().unwrap_or(now));
+        }
+        // One kind of timer may serve a long period and a short timeout, so rounds are short in any case.
+        let round = (period / ROUNDS_PER_PERIOD).min(MILLISECOND);
+        let passes =
+            if is_busy { Some(round) } else { self.deadlines(1).min().map(|it| it.saturating_sub(now)) };
+        let elapsed = passes.map(|passes| self.env.timed_rounds.elapsed().saturating_add(passes));
+        let has_backlog = is_busy && self.state.rounds < BACKLOG_ROUNDS;
+        let is_over = !has_backlog && elapsed.is_none_or(|elapsed| elapsed > limit);
+        let counts = is_over || !has_backlog && Some(now) >= self.state.settled;
         if counts && pending.have_held(&mut self.state.held) {
             return Some(Direction::Progressed);
         }
-        let (fastest, slowest) = self.clocks.and_then(Clocks::periods).unwrap_or((USUAL_PERIOD, 0));
-        let usual = fastest.saturating_mul(FAST_PERIODS).max(slowest.saturating_mul(SLOW_PERIODS));
-        let limit = pending.within().map_or(usual, nanoseconds);
-        // A network that takes a large part of the limit would cause the failure itself.
-        let period = fastest.min(limit / ROUNDS_PER_PERIOD).max(ROUNDS_PER_PERIOD);
-        let next_timer = self.time_to_next_timer(period);
-        let Some(passes) = is_busy.then_some(period / ROUNDS_PER_PERIOD).or(next_timer) else {
-            return Some(Direction::Failed(pending.violation(self.state.held, None)));
-        };
-        let elapsed = self.env.timed_rounds.elapsed().saturating_add(passes);
-        if counts && elapsed > limit {
-            let waited = Some(Duration::from_nanos(limit));
+        let Some(elapsed) = elapsed.filter(|_| !is_over) else {
+            let waited = passes.map(|_| Duration::from_nanos(limit));
             return Some(Direction::Failed(pending.violation(self.state.held, waited)));
-        }
+        };
         self.env.timed_rounds.elapsed.set(elapsed);
         self.plan();
         None
     }
 
-    /// Gives each timer without a delay its deadline. `None` if no timer is set.
-    fn time_to_next_timer(&mut self, period: u64) -> Option<u64> {
+    fn usual_limit(&self, period: u64) -> u64 {
+        let work = self.env.enabled.totals.requests + u64::from(self.env.nodes());
+        let delayed = self.clocks.and_then(Clocks::periods).into_iter().flat_map(<[u64; 2]>::from);
+        let ticks = self.state.undelayed.values().filter_map(|timer| timer.ticks);
+        let periods = delayed.chain(ticks.map(|ticks| period.saturating_mul(ticks.max(1).into())));
+        let fast =
+            periods.clone().min().unwrap_or(period).saturating_mul(FAST_PERIODS + CATCH_UP_PERIODS * work);
+        fast.max(periods.max().unwrap_or(period).saturating_mul(SLOW_PERIODS))
+    }
+
+    /// Gives each timer without a delay its deadline.
+    fn schedule_undelayed(&mut self, period: u64) {
         let now = self.env.shared_time();
+        let have_durations = self.state.undelayed.values().any(|timer| timer.ticks > Some(1));
         for node in bits(self.core) {
             let armed = self.armed(node);
             for kind in bits(self.env.enabled.timers[usize::from(node)]).filter(|it| Some(*it) != armed) {
                 let timer = self.state.undelayed.entry((node, kind)).or_default();
-                // Timeouts differ and grow, so that nodes do not tie or interrupt each other forever.
+                let declared = self.env.vocabulary.timer_ticks.get(usize::from(kind)).copied();
+                let ticks = *timer.ticks.get_or_insert(declared.unwrap_or(1));
+                // Timeouts differ, so that nodes do not tie forever. If none has a duration, they grow, so
+                // that nodes stop interrupting each other.
                 let spread = mix(u64::from(node) << 40 | u64::from(kind) << 32 | u64::from(timer.fired));
-                let least = period.saturating_mul(u64::from(1 + timer.fired / Recovery::FIRED_TO_GROW));
-                timer.due.get_or_insert(now.saturating_add(least).saturating_add(spread % period));
+                let grown = GROWTH_MAX.min(1 + timer.fired / Recovery::FIRED_TO_GROW);
+                let periods = if have_durations { ticks } else { ticks.max(grown) };
+                let duration = period.saturating_mul(periods.into()).saturating_add(spread % period);
+                timer.due.get_or_insert(now.saturating_add(duration));
             }
         }
-        let delayed = bits(self.core).filter_map(|node| self.due(node).next());
-        let undelayed = self.state.undelayed.values().filter_map(|timer| timer.due);
-        Some(delayed.chain(undelayed).min()?.saturating_sub(now))
+    }
+
+    /// The deadlines of all timers without a delay, and of this many others at each node.
+    fn deadlines(&self, each: usize) -> impl Iterator<Item = u64> {
+        let delayed = bits(self.core).flat_map(move |node| self.due(node).take(each));
+        delayed.chain(self.state.undelayed.values().filter_map(|timer| timer.due))
     }
 
     fn plan(&mut self) {
@@ -198,11 +251,8 @@ impl Rounds<'_> {
             self.state.plan.extend(locals.map(|step| Planned::Local(node, step)));
             self.state.plan.extend(std::iter::repeat_n(Planned::Delayed(node), expired));
         }
-        for ((node, kind), timer) in &mut self.state.undelayed {
-            if timer.due.take_if(|due| *due <= now).is_some() {
-                timer.fired += 1;
-                self.state.plan.push_back(Planned::Undelayed(*node, *kind));
-            }
-        }
+        let expired =
+            self.state.undelayed.iter().filter(|(_, timer)| timer.due.is_some_and(|due| due <= now));
+        self.state.plan.extend(expired.map(|((node, kind), _)| Planned::Undelayed(*node, *kind)));
     }
 }

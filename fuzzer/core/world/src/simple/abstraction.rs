@@ -1,14 +1,14 @@
 //! Lenses from closures: abstract states, and quantities to push up or down.
 
 use crate::bit_set::bits;
-use crate::members::Members;
+use crate::live_nodes::LiveNodes;
 use crate::rng::mix;
 use misrule_models::{Key, NodeId};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 /// Reports the codes of the points that a step of the node may have changed.
-type Points<V> = dyn Fn(NodeId, &Members<'_, V>, &mut Output<'_>) + Send + Sync;
+type Points<V> = dyn Fn(NodeId, &LiveNodes<'_, V>, &mut Output<'_>) + Send + Sync;
 
 #[derive(Clone)]
 pub(super) struct Abstraction<V> {
@@ -54,7 +54,12 @@ impl Output<'_> {
 
     /// The states of the pairs that the node is in.
     #[inline]
-    pub(super) fn pairs<V, T: Hash>(&mut self, node: NodeId, all: &Members<'_, V>, of: impl Fn(&V, &V) -> T) {
+    pub(super) fn pairs<V, T: Hash>(
+        &mut self,
+        node: NodeId,
+        all: &LiveNodes<'_, V>,
+        of: impl Fn(&V, &V) -> T,
+    ) {
         for other in bits(all.set & !(1 << node)) {
             self.state(&of(&all[node], &all[other]));
             self.state(&of(&all[other], &all[node]));

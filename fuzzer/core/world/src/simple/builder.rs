@@ -6,7 +6,7 @@ use super::converges::histories;
 use super::hidden::whole_clone;
 use super::transition::{ClosureMapping, Transition};
 use crate::checker::Checker;
-use crate::members::Members;
+use crate::live_nodes::LiveNodes;
 use crate::names::kept;
 use crate::setup::{Setup, SetupError};
 use crate::system::System;
@@ -156,8 +156,8 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self
     }
 
-    /// Adds a property that must come true once faults and requests have stopped. It need not stay true, and
-    /// the nodes may keep sending forever.
+    /// Adds a property that must come true once faults and requests have stopped. The nodes may keep sending
+    /// forever, and the property may be false again for moments.
     ///
     /// # Panics
     /// Unless `name` is one word, and new. A target has at most 64 such properties.
@@ -165,7 +165,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     pub fn eventually(
         mut self,
         name: &'static str,
-        holds: impl Fn(&Members<'_, S::View>) -> bool + Send + Sync + 'static,
+        holds: impl Fn(&LiveNodes<'_, S::View>) -> bool + Send + Sync + 'static,
     ) -> Self {
         self.assert_new_property(name);
         let properties = &mut self.parts.declared.eventually.properties;
@@ -175,7 +175,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     }
 
     /// Sets how much simulated time [`eventually`](Self::eventually) waits. The default is 10 delays of the
-    /// slowest kind of timer, or 500 of the fastest if that is longer.
+    /// slowest kind of timer, or at least 500 of the fastest if that is longer.
     pub fn within(mut self, time: Duration) -> Self {
         self.parts.declared.eventually.within = Some(time);
         self
@@ -203,6 +203,12 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         S::Node: Clone,
     {
         self.parts.clone_node = Some(whole_clone);
+        self
+    }
+
+    /// Keeps this bit set of nodes in each recovery.
+    pub(super) fn needing(mut self, nodes: u32) -> Self {
+        self.parts.declared.eventually.needed = nodes;
         self
     }
 
@@ -244,12 +250,14 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         );
         let properties: Vec<_> = declared.properties().map(|name| (name, "")).collect();
         let lenses: Vec<_> = declared.abstractions.iter().map(|it| it.name).collect();
+        let eventual = declared.eventually.properties.iter().map(|(name, _)| *name).collect();
         let with_facet = |facet| declared.abstractions.iter().filter(move |it| it.facet == facet);
         let guiding = with_facet(STATE).take(1).chain(with_facet(Key::QUANTITY)).map(|it| it.name).collect();
         let make =
             move |setup: &Setup| Ok((make(setup)?, Checks::new(declared.clone(), checker.clone(), setup)));
         let mut target = target_with(name, make, clone_node).properties(&properties).lenses(&lenses);
         target.default_lenses = guiding;
+        target.eventual_properties = eventual;
         target.must_talk = true;
         target.has_no_checker = properties.is_empty() && TypeId::of::<C>() == TypeId::of::<()>();
         changes.into_iter().fold(target, |target, change| change(target))
@@ -284,7 +292,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     pub fn cover_cluster<T: Hash>(
         self,
         name: &str,
-        state: impl Fn(&Members<'_, S::View>) -> T + Send + Sync + 'static,
+        state: impl Fn(&LiveNodes<'_, S::View>) -> T + Send + Sync + 'static,
     ) -> Self {
         self.lens(name, STATE, move |_, members, out| out.state(&state(members)))
     }
@@ -295,7 +303,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     pub fn maximize<T: TryInto<i64>>(
         self,
         name: &str,
-        quantity: impl Fn(&S::View, &Members<'_, S::View>) -> T + Send + Sync + 'static,
+        quantity: impl Fn(&S::View, &LiveNodes<'_, S::View>) -> T + Send + Sync + 'static,
     ) -> Self {
         self.lens(name, Key::QUANTITY, move |node, members, out| {
             out.quantity(quantity(&members[node], members).try_into().unwrap_or(i64::MAX));
@@ -307,7 +315,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     pub fn minimize<T: TryInto<i64>>(
         self,
         name: &str,
-        quantity: impl Fn(&S::View, &Members<'_, S::View>) -> T + Send + Sync + 'static,
+        quantity: impl Fn(&S::View, &LiveNodes<'_, S::View>) -> T + Send + Sync + 'static,
     ) -> Self {
         self.maximize(name, move |node, all| {
             quantity(node, all).try_into().map_or(i64::MIN, i64::saturating_neg)
@@ -319,7 +327,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         mut self,
         name: &str,
         facet: u8,
-        points: impl Fn(NodeId, &Members<'_, S::View>, &mut Output<'_>) + Send + Sync + 'static,
+        points: impl Fn(NodeId, &LiveNodes<'_, S::View>, &mut Output<'_>) + Send + Sync + 'static,
     ) -> Self {
         assert_word(name);
         let name = kept(&format!("{name}@impl"));

@@ -5,7 +5,7 @@ use super::converges::{History, NewHistory};
 use crate::bit_set::bits;
 use crate::checker::{Checker, Seen};
 use crate::eventually::Eventually;
-use crate::members::Members;
+use crate::live_nodes::LiveNodes;
 use crate::names::kept;
 use crate::recovery::Recovers;
 use crate::report::{Report, Violation};
@@ -75,7 +75,7 @@ impl<S: System, C> Checks<S, C> {
 
     fn check(&self, views: &[S::View], report: &mut Report) {
         if let Some((name, _)) = self.declared.invariants.iter().find(|(_, holds)| !holds(views)) {
-            let all = Members { views, set: u64::MAX >> (64 - views.len()) };
+            let all = LiveNodes::new(views, u64::MAX >> (64 - views.len()));
             let text = format!("false for {}", all.describe());
             report.violation.get_or_insert(Violation::new("invariant", *name, text));
         }

@@ -119,7 +119,9 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
         let leave = Request::Leave(handler(move |node, (), cx| leave(node, cx)));
         // Most nodes should be members most of the time.
         let join = Operation { weight: 3, ..Operation::new("join", Argument::None) };
-        self.with_operation(join, Request::Join)
+        // The others need a member to contact.
+        self.needing(u32::from(permanent > 0))
+            .with_operation(join, Request::Join)
             .with_operation(Operation::new("leave", Argument::None), leave)
             .extended(move |actors, _| {
                 actors.options.guests = u64::MAX.unbounded_shl(permanent.into());

@@ -108,6 +108,9 @@ pub struct Target {
     /// The lenses that guide unless the user names others. If it is empty, misrule picks one. Likewise.
     #[doc(hidden)]
     pub default_lenses: Vec<&'static str>,
+    /// Those of its properties that only a recovery checks. Likewise.
+    #[doc(hidden)]
+    pub eventual_properties: Vec<&'static str>,
     /// Whether campaigns run its model in every execution; see [`Target::cheap_model`].
     pub has_cheap_model: bool,
     /// Settings whose default has changed, each with the earlier one; see [`Target::formerly`].
@@ -192,6 +195,7 @@ impl Target {
             has_no_checker: false,
             workload_properties: Vec::new(),
             default_lenses: Vec::new(),
+            eventual_properties: Vec::new(),
             has_cheap_model: false,
             has_costly_steps: false,
             has_atomic_steps: false,

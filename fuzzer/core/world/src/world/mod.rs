@@ -122,6 +122,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
     #[inline(never)]
     fn start(&mut self, node: NodeId, report: &mut Report) -> bool {
         let at = usize::from(node);
+        // The start of a node outside its cluster must leave no trace.
+        let is_absent = S::HAS_ACTORS && self.cx.call_state.actors().is_absent(node);
+        let untouched = if is_absent { self.env.disk_after_idle_start(node) } else { None };
         self.env.begin_start(node, &mut self.cx.call_state);
         if self.tends_actors() {
             self.env.begin_actor_call(None, &mut self.cx.call_state);
@@ -134,6 +137,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
             Ok(())
         });
         self.end_call(node, result, report);
+        if let Some(disk) = untouched {
+            self.env.put_disk_back(node, disk);
+        }
         self.nodes[at].is_some()
     }
 

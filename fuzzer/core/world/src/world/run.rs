@@ -125,6 +125,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
         self.drop_copies();
         self.env.begin_recovery(core, report);
         self.env.timed_rounds = TimedRounds::default();
+        self.cx.call_state.started_over = self.checker.eventually().map(|_| Vec::new());
         self.end_actor_step(report.choice);
         self.finish(None, false, report);
     }
@@ -160,8 +161,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
         let query = self.recovery_query()?;
         let Some(eventually) = self.checker.eventually() else { return self.env.direction(&query) };
         let members = query.now.member_views();
-        let clocks = self.cx.call_state.actors.as_ref().and_then(|actors| actors.clocks.as_ref());
-        Some(self.env.timed_direction(members.set, clocks, &(eventually, members)))
+        Some(self.env.timed_direction(members.set, &self.cx.call_state, &(eventually, members)))
     }
 
     fn waits(&self) -> Vec<String> {

@@ -1,5 +1,6 @@
 use super::{campaign, failure, play};
 use misrule::{Actor, Actors, Context, NodeSet, TargetBuilder, cluster, names};
+use std::time::Duration;
 
 names! { enum Message { Hello(u32), Bye } enum Timer { Greet } }
 
@@ -14,6 +15,10 @@ impl Actor for Member {
     type Timer = Timer;
 
     fn start(cx: &mut Context<Message>) -> Self {
+        let mut lives: Vec<(u32, Duration)> = cx.stored();
+        lives.push((cx.incarnation(), cx.now()));
+        assert!(lives.is_sorted_by(|old, new| old.0 > 0 && old.1 < new.1), "{lives:?}");
+        cx.store((cx.incarnation(), cx.now()));
         let mut node = Self { listed: NodeSet::default() };
         node.timeout(Timer::Greet, cx);
         node
@@ -35,6 +40,7 @@ impl Actor for Member {
 
 fn club() -> TargetBuilder<Actors<Member>> {
     cluster::<Member>("club", 3)
+        .on_timer(|_, (), _| {})
         .members(1, |_, cx| cx.send(0, Message::Bye))
         .eventually("lists-the-members", |nodes| nodes[0].listed == nodes.ids())
 }
@@ -48,7 +54,8 @@ fn a_node_outside_neither_sends_nor_has_timers() {
     }
     let twice =
         play(&target, "request 1 leave; request 2 join; request 2 join; request 2 leave; request 2 join");
-    assert_eq!(twice, "sent 2->1 Hello(1)\nsent 2->1 Bye\nsent 2->1 Hello(2)");
+    let sent: Vec<&str> = twice.lines().filter_map(|line| line.strip_prefix("sent ")).collect();
+    assert_eq!(sent, ["2->1 Hello(1)", "2->1 Bye", "2->1 Hello(2)"]);
 }
 
 #[test]
@@ -56,4 +63,14 @@ fn the_list_is_right_unless_a_goodbye_is_lost() {
     campaign(club().target()).contract("tcp,no-crash").run().assert_ok();
     let schedule = failure(campaign(club().target()).contract("no-crash")).schedule;
     assert!(schedule.contains(" leave\n") && schedule.contains("\ncut "), "{schedule}");
+}
+
+#[test]
+fn each_life_starts_later_and_the_first_node_never_stays_down() {
+    for clock in ["clock=free", "clock=within-10%"] {
+        let builder = cluster::<Member>("lives", 3).on_timer(|_, (), _| {}).members(1, |_, _| {});
+        let target =
+            builder.may_stay_down(2).eventually("has-first", |nodes| nodes.ids().contains(0)).target();
+        campaign(target).contract(clock).steps(4_000).run().assert_ok();
+    }
 }

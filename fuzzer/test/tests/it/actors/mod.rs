@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 mod connections;
+mod eventually;
 mod guidance;
 mod membership;
 mod replicas;

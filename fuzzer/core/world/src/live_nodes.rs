@@ -2,18 +2,26 @@
 
 use crate::bit_set::bits;
 use misrule_models::{Fields, NodeId, NodeSet};
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::ops::Index;
 
 /// The nodes that run and [belong to the cluster](crate::TargetBuilder::members). An index gives the last
 /// state of any node, even of one that is down or has left.
 #[derive(Debug)]
-pub struct Members<'a, V> {
-    pub(crate) views: &'a [V],
+pub struct LiveNodes<'a, V> {
+    views: &'a [V],
     pub(crate) set: u64,
+    /// Bit set of the nodes that a violation shows. A failed comparison narrows it to two.
+    pub(crate) shown: Cell<u64>,
 }
 
-impl<'a, V> Members<'a, V> {
+impl<'a, V> LiveNodes<'a, V> {
+    #[inline]
+    pub(crate) fn new(views: &'a [V], set: u64) -> Self {
+        Self { views, set, shown: Cell::new(set) }
+    }
+
     /// The state of each member.
     pub fn iter(&self) -> impl Iterator<Item = &'a V> + use<'a, V> {
         let views = self.views;
@@ -27,13 +35,21 @@ impl<'a, V> Members<'a, V> {
 
     /// Whether `value` is the same for all members.
     pub fn agree<T: PartialEq>(&self, value: impl Fn(&'a V) -> T) -> bool {
-        let mut values = self.iter().map(value);
-        values.next().is_none_or(|first| values.all(|other| other == first))
+        let mut values = bits(self.set).zip(self.iter().map(value));
+        values.next().is_none_or(|(a, first)| values.all(|(b, other)| self.noted(a, b, other == first)))
     }
 
     /// Whether `holds` is true for any two members, in both orders.
     pub fn all_pairs(&self, holds: impl Fn(&V, &V) -> bool) -> bool {
-        bits(self.set).all(|a| bits(self.set & !(1 << a)).all(|b| holds(&self[a], &self[b])))
+        bits(self.set)
+            .all(|a| bits(self.set & !(1 << a)).all(|b| self.noted(a, b, holds(&self[a], &self[b]))))
+    }
+
+    fn noted(&self, a: NodeId, b: NodeId, holds: bool) -> bool {
+        if !holds {
+            self.shown.set(1 << a | 1 << b);
+        }
+        holds
     }
 
     /// The states as a violation names them.
@@ -41,11 +57,11 @@ impl<'a, V> Members<'a, V> {
     where
         V: Fields,
     {
-        describe(&mut bits(self.set).map(|node| (node, &self[node] as &dyn Fields)))
+        describe(&mut bits(self.shown.get()).map(|node| (node, &self[node] as &dyn Fields)))
     }
 }
 
-impl<V> Index<NodeId> for Members<'_, V> {
+impl<V> Index<NodeId> for LiveNodes<'_, V> {
     type Output = V;
 
     fn index(&self, node: NodeId) -> &V {
