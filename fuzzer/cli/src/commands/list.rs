@@ -6,6 +6,7 @@ use crate::resolve;
 use crate::session::Session;
 use clap::Args;
 use misrule_campaign::goals;
+use misrule_engine::PROPERTIES;
 use misrule_models::presets::FACETS;
 use misrule_search::{SIGNALS, STRATEGIES, VARIANTS};
 use misrule_world::{Contract, Control, SettingKind, Target};
@@ -156,7 +157,15 @@ fn properties_by_workload(target: &Target, out: &mut String) {
     };
     let mut common = properties(target);
     common.retain(|name| is_common(name));
-    let _ = writeln!(out, "\nproperties (--until NAME)\n  {}", common.join(", "));
+    let is_general =
+        |name: &str| PROPERTIES.iter().any(|(checker, all)| *checker == name || all.contains(&name));
+    let is_own = |name: &String| !is_general(name) || target.properties.iter().any(|(own, _)| own == name);
+    let (own, general): (Vec<_>, Vec<_>) = common.into_iter().partition(is_own);
+    out.push_str("\nproperties (--until NAME)\n");
+    if !own.is_empty() {
+        let _ = writeln!(out, "  {}", own.join(", "));
+    }
+    let _ = writeln!(out, "  misrule's own, where they apply: {}", general.join(", "));
     for (workload, names) in workloads {
         let own: Vec<&str> = names.iter().copied().filter(|name| !is_common(name)).collect();
         let _ = writeln!(out, "  with workload={workload}: {}", own.join(", "));

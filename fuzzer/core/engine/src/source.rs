@@ -93,6 +93,9 @@ impl Source {
     /// so the property must match too. That cannot work for the three sources of a model: to be sure of
     /// those, replay without the model, as [`classify`](crate::classify) does.
     pub fn of(violation: &Violation) -> Option<Self> {
+        if violation.checker == Self::Progress.checker() && violation.detail == misrule_world::EVENTUALLY {
+            return Some(Self::Progress);
+        }
         Self::named(violation.checker, &violation.property)
     }
 

@@ -214,7 +214,10 @@ impl TaskRunner<'_> {
         let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
         if let Some(expected) = unmet(&entry.expect, shown.as_deref()) {
             let saw = replay.violation.as_ref().map_or("it passes", |violation| &violation.property);
-            let text = format!("{} records {expected}; now {saw}", entry.name);
+            let text = format!(
+                "{} records {expected}; now {saw}; if that is intended, run `regress --update`",
+                entry.name
+            );
             let mut violation = Violation::new(Source::Regression.checker(), "behaves-as-recorded", text);
             violation.detail.clone_from(&entry.name);
             // The schedule does not list the choices of its tail, so report those that ran.

@@ -8,6 +8,9 @@ use misrule_models::{Fields, NodeId};
 use std::sync::Arc;
 use std::time::Duration;
 
+/// The [`Violation::detail`] of a failed eventual property, whose name only the target knows.
+pub const EVENTUALLY: &str = "eventually";
+
 type Holds<V> = dyn Fn(&LiveNodes<'_, V>) -> bool + Send + Sync;
 
 /// A check that takes this many steps is inconclusive. In some protocols each node talks to all others.
@@ -59,7 +62,8 @@ impl<V: Fields> Pending for (&Eventually<V>, LiveNodes<'_, V>) {
             Some(time) => format!("still false {time:?} after faults have stopped"),
             None => "false after faults have stopped, and no message or timer is left".to_owned(),
         };
-        Violation::new("progress", *name, format!("{when}: {}", members.describe()))
+        let stall = Violation::new("progress", *name, format!("{when}: {}", members.describe()));
+        Violation { detail: EVENTUALLY.to_owned(), ..stall }
     }
 }
 

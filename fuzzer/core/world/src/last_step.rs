@@ -31,3 +31,10 @@ pub struct LastStep {
     #[doc(hidden)]
     pub disk_events: DiskEvents,
 }
+
+/// What the last call into an actor got besides its input.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct LastCall {
+    pub(crate) now: std::time::Duration,
+    pub(crate) disconnected: Option<NodeId>,
+}

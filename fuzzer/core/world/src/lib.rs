@@ -81,6 +81,8 @@ pub use disk::{
     CrashState, CrashStates, DISK_BYTES_MAX, DiskError, DiskFile, DiskHandle, DiskOperation, OPERATIONS_MAX,
 };
 pub use enabled::{Enabled, Totals};
+#[doc(hidden)]
+pub use eventually::EVENTUALLY;
 pub use follow::{CRASH_POINT, Followed, Follower, Mapping, differ};
 #[doc(hidden)]
 pub use former::*;

@@ -1,7 +1,7 @@
 //! The queues of messages between nodes.
 
 use crate::choice::MessageId;
-use crate::last_step::LastStep;
+use crate::last_step::{LastCall, LastStep};
 use crate::slab::Slab;
 use crate::timing::Timing;
 use crate::vocabulary::Argument;
@@ -94,6 +94,8 @@ pub struct Links {
     pub(crate) last_argument: Option<(Argument, u32)>,
     /// For `Seen::members`, likewise: bit set of the nodes that are outside their cluster.
     pub(crate) absent: u64,
+    /// For `Transition`, likewise.
+    pub(crate) last_call: LastCall,
 }
 crate::clone_in_place!(Links {
     nodes,
@@ -106,7 +108,8 @@ crate::clone_in_place!(Links {
     has_processes,
     timing,
     last_argument,
-    absent
+    absent,
+    last_call
 });
 
 impl Links {
@@ -125,6 +128,7 @@ impl Links {
             timing: None,
             last_argument: None,
             absent: 0,
+            last_call: LastCall::default(),
         }
     }
 

@@ -39,6 +39,7 @@ pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabula
         model: told.model.iter().map(|change| field(None, change)).collect(),
         log: told.log.clone(),
         sent: step.sent.iter().copied().map(message).collect(),
+        sent_kinds: step.sent.iter().map_while(|id| vocabulary.kind_name(id.kind)).collect(),
         taken: step.choice.and_then(taken),
         recovery: step.recovery,
         is_cut_by_crash: step.is_cut_by_crash,

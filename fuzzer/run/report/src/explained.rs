@@ -142,7 +142,7 @@ fn effect(step: &Step, failure: &Failure, rows: &Rows<'_>) -> String {
         .filter(|field| is_relevant(without_node(&field.name)))
         .map(|field| change(field))
         .collect();
-    let is_refused = failure.checker == "model" && failure.violates == Some(step.number);
+    let is_refused = matches!(&*failure.checker, "model" | "always") && failure.violates == Some(step.number);
     // Unless the explanation picked the step for a field or a message, any change may be the one that counts.
     let is_picked = rows.relevant.binary_search_by_key(&step.number, |it| it.number).is_ok();
     if parts.is_empty() && (!is_picked || sends(step, &rows.relevant, is_refused).is_empty()) {
@@ -155,18 +155,18 @@ fn effect(step: &Step, failure: &Failure, rows: &Rows<'_>) -> String {
 }
 
 /// The messages that a step sent to other steps that matter: `sends Vote to n1, n3`. Before a late crash
-/// point, and in a step that the model refuses, a message matters even if nobody gets it.
+/// point, and in a step that the model or an `always!` refuses, a message matters even if nobody gets it.
 fn sends(step: &Step, relevant: &[&Step], is_refused: bool) -> Vec<String> {
     let previous = relevant.iter().rfind(|it| it.number < step.number && it.node == step.node);
     let crashes_late =
         previous.is_some_and(|it| matches!(it.typed, Some(Choice::CrashAt { is_late: true, .. })));
     let mut by_kind: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for sent in &step.sent {
+    for (at, sent) in step.sent.iter().enumerate() {
         let receiver =
             relevant.iter().find(|receiver| receiver.taken.is_some_and(|(taken, _)| taken == *sent));
         if receiver.is_some() || crashes_late || is_refused {
-            let kind =
-                receiver.and_then(|receiver| receiver.message()).map_or("a message", |sent| &sent.kind);
+            let unlabeled = step.sent_kinds.get(at).copied().unwrap_or("a message");
+            let kind = receiver.and_then(|receiver| receiver.message()).map_or(unlabeled, |sent| &sent.kind);
             by_kind.entry(kind).or_default().push(step.name_of(sent.to));
         }
     }

@@ -2,6 +2,7 @@
 //!
 //! Traces hold values only as text, so this is a guess. It adds a note, and never rewrites a value.
 
+use crate::choice::Choice;
 use crate::terminal::clean;
 use crate::values::Step;
 use crate::words::without_node;
@@ -28,6 +29,8 @@ pub(crate) fn note_on_indices(steps: &[Step], nodes: u8) -> Option<String> {
             let evidence = fields.entry(without_node(&field.name)).or_default();
             let after = members(&field.after);
             evidence.is_refuted |= after.last().is_some_and(|largest| *largest >= u64::from(nodes));
+            // What requests write is data, however small its numbers are.
+            evidence.is_refuted |= matches!(step.typed, Some(Choice::Request { .. }));
             if let Some(sent) = step.message() {
                 let changed = &members(&field.before) ^ &after;
                 let sender = u64::from(sent.link.from);

@@ -45,6 +45,7 @@ impl<'a> Rows<'a> {
                 printed.extend(all().filter(is_message).map(number));
             }
         }
+        printed.extend(all().filter(|step| matches!(step.typed, Some(Choice::Recover { .. }))).map(number));
         add_requests_and_cycle(failure, cycle, &mut printed);
         let steps = |numbers: &BTreeSet<usize>| {
             failure.steps.iter().filter(|step| numbers.contains(&step.number)).collect()

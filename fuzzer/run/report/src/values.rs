@@ -141,6 +141,9 @@ pub struct Step {
     pub log: Vec<String>,
     /// The messages that it put onto links, in order.
     pub sent: Vec<Message>,
+    /// The kind of each of those.
+    #[serde(skip)]
+    pub sent_kinds: Vec<&'static str>,
     /// The message that the choice was about, and what became of it.
     pub taken: Option<(Message, MessageOutcome)>,
     /// Whether the step belongs to a recovery. Such steps are computed, and have no line in the schedule.

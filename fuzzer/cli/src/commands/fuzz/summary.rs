@@ -91,9 +91,8 @@ fn recovery_words(summary: &Summary) -> String {
         _ => format!(", {} {what}", grouped(count)),
     };
     let inconclusive = unless_zero(recovery.inconclusive, "inconclusive");
-    // In most of these, another property has failed.
     let others = recovery.executions - recovery.progressed - recovery.stalled - recovery.inconclusive;
-    let others = unless_zero(others, "without a verdict");
+    let others = unless_zero(others, "cut short, as by another failure");
     format!(
         "recovery   {}: {} progressed, {} stalled{inconclusive}{others}; {} steps outside the budget\n",
         counted(recovery.executions, "liveness phase"),

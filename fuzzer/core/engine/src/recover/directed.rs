@@ -3,9 +3,9 @@
 //! A process target directs its own recovery, because rounds say nothing about nodes that keep time in
 //! seconds.
 
-use super::{Driver, PROGRESS, Stop};
+use super::{Driver, Stop};
 use crate::draw_clients::draw_argument;
-use misrule_world::{Choice, Direction, Rng, Violation};
+use misrule_world::{Choice, Direction, EVENTUALLY, Rng, Violation};
 
 impl Driver<'_> {
     /// Executes the checker's directions until one ends the recovery.
@@ -26,7 +26,7 @@ impl Driver<'_> {
                 }
                 Direction::Progressed => return Stop::Progressed,
                 Direction::Stalled(time) => return self.stalled(self.stall_for(&time)),
-                Direction::Failed(stall) if stall.checker == PROGRESS => return self.stalled(stall),
+                Direction::Failed(stall) if stall.detail == EVENTUALLY => return self.stalled(stall),
                 Direction::Failed(violation) => return Stop::Failed(violation),
                 _ => return Stop::Inconclusive,
             };

@@ -1,7 +1,7 @@
 //! Keeps the [`ActorState`] of a cluster in step with its calls and faults.
 
 use super::{Contents, Environment};
-use crate::actor_state::{ActorState, IDLE_DRAW, MILLISECOND, SECOND};
+use crate::actor_state::{ActorState, IDLE_DRAW, MILLISECOND, Notice, SECOND};
 use crate::choice::Choice;
 use crate::context::CallState;
 use crate::system::Input;
@@ -25,6 +25,8 @@ impl Environment {
         let restarts = may_join || input.is_none() && call_state.restarts;
         let state = call_state.actors_mut();
         state.notice = input.zip(state.connections.as_mut()).and_then(|(it, all)| self.notice(node, it, all));
+        let peer = |(Notice::Ended(peer) | Notice::Replaced(peer))| peer;
+        self.enabled.links.last_call.disconnected = state.notice.map(peer);
         let Some(clocks) = &mut state.clocks else { return };
         let clock = &mut clocks.nodes[usize::from(node)];
         // A slow clock reaches a deadline later than the world does. In a recovery all clocks are exact.
@@ -38,6 +40,7 @@ impl Environment {
         }
         state.expired = if let Some(Input::Timer(kind)) = input { clock.fire(*kind) } else { None };
         let now = Duration::from_nanos(clock.now);
+        self.enabled.links.last_call.now = now;
         misrule_interpose::set_time(now);
         if let Some(payload) = state.expired.as_ref().filter(|_| self.watch.trace) {
             self.trace_effect(format!("expired {payload:?} at {now:?}"));

@@ -240,7 +240,8 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         self.mapping.recycle(&mut self.events);
         self.mapping.events(seen, &mut self.events);
         // No action of the model describes a partial call, nor a start from the disk that it left.
-        let resumes = self.bookkeeping.resumes(seen.node, seen.died, seen.up);
+        let is_plain_crash = seen.died && self.mapping.crashed_without_effect(seen);
+        let resumes = !is_plain_crash && self.bookkeeping.resumes(seen.node, seen.died, seen.up);
         let died_starting = seen.died && matches!(seen.choice, Choice::Restart { .. });
         if resumes || died_starting {
             self.mapping.recycle(&mut self.events);

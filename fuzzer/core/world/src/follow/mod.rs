@@ -51,6 +51,13 @@ pub trait Mapping<S: System>: 'static {
         LACKS_PROJECTION.set(true);
     }
 
+    /// Whether the crash inside this step equals a crash before it, so that the restart needs no projection.
+    /// For misrule's own use; it may change in any release.
+    #[doc(hidden)]
+    fn crashed_without_effect(&self, _seen: &Seen<'_, S>) -> bool {
+        false
+    }
+
     /// Whether the last [projection](Self::project) could read all that the model needs. A node may start
     /// from a snapshot of entries that no step has shown, for example. If not, the model follows no more of
     /// this execution, and the campaign counts a deviation.

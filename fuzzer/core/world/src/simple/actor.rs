@@ -42,6 +42,9 @@ pub trait Actor: Clone + Debug + 'static {
         panic!("`{}` sets a timer, but does not implement `timeout`", type_name::<Self>());
     }
 
+    /// Runs before each input. Advance the clock of a crate that keeps its own here.
+    fn before_step(&mut self, _cx: &mut Context<Self::Message>) {}
+
     /// Runs after the start and after each input. Drain the outputs of a sans-IO state machine here, and
     /// copy what properties need out of [`Hidden`](crate::Hidden) fields.
     fn after_step(&mut self, _cx: &mut Context<Self::Message>) {}
@@ -131,8 +134,12 @@ impl<A: Actor> Actors<A> {
     fn request(&self, node: &mut A, operation: u8, argument: u32, cx: &mut Context<A::Message>) {
         let me = cx.me();
         match (&self.requests[usize::from(operation)], cx.call_state.actors().is_absent(me)) {
-            (Request::Typed(handler), false) => handler.call(node, &argument, cx),
+            (Request::Typed(handler), false) => {
+                node.before_step(cx);
+                handler.call(node, &argument, cx);
+            }
             (Request::Leave(handler), false) if self.options.guests >> me & 1 == 1 => {
+                node.before_step(cx);
                 cx.call_state.actors_mut().absent |= 1 << me;
                 handler.call(node, &(), cx);
             }
@@ -217,12 +224,16 @@ impl<A: Actor> System for Actors<A> {
 
     #[inline]
     fn handle(&self, node: &mut A, input: Input<A::Message>, cx: &mut Context<A::Message>) {
-        let state = cx.call_state.actors();
+        if let Input::Request { operation, argument, .. } = input {
+            return self.request(node, operation, argument, cx);
+        }
+        if cx.call_state.actors().is_absent(cx.me()) {
+            return;
+        }
+        node.before_step(cx);
         match input {
-            Input::Request { operation, argument, .. } => return self.request(node, operation, argument, cx),
-            _ if state.is_absent(cx.me()) => return,
             Input::Message { from, message } => {
-                if state.notice.is_some() {
+                if cx.call_state.actors().notice.is_some() {
                     self.notify(node, cx);
                     // The node may assume that its outputs were drained before the next input.
                     node.after_step(cx);
@@ -231,7 +242,7 @@ impl<A: Actor> System for Actors<A> {
                 node.receive(from, message, cx);
             }
             Input::Local(_) => self.notify(node, cx),
-            Input::Timer(_) => match (cx.call_state.actors_mut().expired.take(), &self.on_timer) {
+            _ => match (cx.call_state.actors_mut().expired.take(), &self.on_timer) {
                 (Some(timer), Some(handler)) => handler.call(node, &*timer, cx),
                 _ => node.timeout(input.timer().expect("an `Actor` sets timers with `set` or `after`"), cx),
             },

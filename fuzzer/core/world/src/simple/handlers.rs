@@ -49,6 +49,17 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
         self
     }
 
+    /// Sets how often a request is made, relative to the others. Each has the weight 1, but `join` has 3.
+    pub fn weight(self, request: &'static str, weight: u16) -> Self {
+        self.extended(move |actors, _| {
+            let known = actors.vocabulary.operations.iter_mut().find(|it| it.name == request);
+            let known =
+                known.ok_or_else(|| SetupError(format!("`weight` follows no request `{request}`")))?;
+            known.weight = weight;
+            Ok(())
+        })
+    }
+
     /// Gives each node a [clock](Context::now), and handles the timers that it sets with
     /// [`after`](Context::after). `T` comes from [`names!`](crate::names!), and may carry data.
     #[expect(clippy::missing_panics_doc, reason = "the handler gets only timers of its type")]

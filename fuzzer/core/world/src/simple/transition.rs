@@ -7,6 +7,7 @@ use crate::system::{Input, System};
 use misrule_models::{Event, Model, NodeId};
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// One step of one node, as the mapping of [`TargetBuilder::model`](crate::TargetBuilder::model) sees it.
 #[non_exhaustive]
@@ -35,6 +36,16 @@ impl<S: System> Transition<'_, S> {
         let Choice::Request { operation, argument, .. } = self.seen.choice else { return None };
         let operation = self.seen.system.vocabulary().operations[usize::from(operation)];
         operation.argument.shape()?.decode(operation.name, argument).filter(|_| !self.seen.died)
+    }
+
+    /// The peer whose [connection has ended](crate::TargetBuilder::on_disconnect), or was replaced.
+    pub fn disconnected(&self) -> Option<NodeId> {
+        self.seen.links.links.last_call.disconnected.filter(|_| !self.stopped)
+    }
+
+    /// The node's [time](crate::Context::now). It is zero in a crash, and without `on_timer`.
+    pub fn now(&self) -> Duration {
+        self.seen.choice.caller().map_or(Duration::ZERO, |_| self.seen.links.links.last_call.now)
     }
 
     /// The name of the timer that fired.
@@ -71,6 +82,10 @@ impl<S: System, M: Model> Mapping<S> for ClosureMapping<S, M> {
     fn reset(&mut self, seen: &Seen<'_, S>) {
         seen.views.clone_into(&mut self.before);
         self.members = seen.members().set;
+    }
+
+    fn crashed_without_effect(&self, seen: &Seen<'_, S>) -> bool {
+        seen.sends.is_empty() && seen.links.links.last.writes == 0
     }
 
     fn events(&mut self, seen: &Seen<'_, S>, out: &mut Vec<Event<M::Action>>) {

@@ -123,3 +123,18 @@ fn a_lens_reads_each_action() {
     });
     assert!(keys[0] == keys[1] && keys[1] != keys[2] && keys[3].len() == 2, "{keys:?}");
 }
+
+#[test]
+fn a_mapping_sees_notices_and_time_and_goes_on_after_a_crash_without_effect() {
+    let builder = locks().on_timer(|_, (), _| {}).on_disconnect(|_, _, _| {});
+    let target = builder.model(Announces(9), |step, act| {
+        if step.disconnected() == Some(1) && step.now().as_secs() == 1 {
+            act(Action::Announce(0));
+        }
+    });
+    let schedule = "misrule schedule 5;target locks 0.0.0;contract tcp;seed 1;crash 1 at=0;request 1 Guess 3;\
+                    restart 1;crash 2;request 1 Guess 0;request 1 Guess 1;local 1 disconnected;";
+    let replay = || misrule::assert_passes(target.target(), &schedule.replace(';', "\n"));
+    let text = std::panic::catch_unwind(std::panic::AssertUnwindSafe(replay)).unwrap_err();
+    assert!(text.downcast::<String>().unwrap().starts_with("wrong-depth"));
+}

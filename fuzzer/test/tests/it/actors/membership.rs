@@ -61,6 +61,7 @@ fn a_node_outside_neither_sends_nor_has_timers() {
 #[test]
 fn the_list_is_right_unless_a_goodbye_is_lost() {
     campaign(club().target()).contract("tcp,no-crash").run().assert_ok();
+    campaign(club().weight("leave", 0).target()).contract("no-crash").run().assert_ok();
     let schedule = failure(campaign(club().target()).contract("no-crash")).schedule;
     assert!(schedule.contains(" leave\n") && schedule.contains("\ncut "), "{schedule}");
 }

@@ -9,6 +9,7 @@ names! { enum Timer { Beat(Duration), Short(Duration), Slow } }
 struct Beating {
     started: Hidden<(Instant, Duration)>,
     is_warm: bool,
+    ticked: Hidden<Duration>,
 }
 
 const BEAT: Duration = Duration::from_secs(1);
@@ -23,7 +24,11 @@ impl Actor for Beating {
         cx.after(BEAT, Timer::Beat(cx.now() + BEAT));
         cx.after(20 * BEAT, Timer::Slow);
         cx.send((cx.me() + 1) % cx.nodes(), ());
-        Self { started: Hidden::new((Instant::now(), cx.now())), is_warm: false }
+        Self { started: Hidden::new((Instant::now(), cx.now())), is_warm: false, ticked: Hidden::default() }
+    }
+
+    fn before_step(&mut self, cx: &mut Context<()>) {
+        *self.ticked = cx.now();
     }
 
     fn receive(&mut self, _: u8, (): (), cx: &mut Context<()>) {
@@ -33,6 +38,7 @@ impl Actor for Beating {
 
 fn beating(nodes: u8) -> TargetBuilder<Actors<Beating>> {
     cluster::<Beating>("beating", nodes).on_timer(|node, timer, cx| {
+        assert_eq!(*node.ticked, cx.now());
         let (instant, time) = *node.started;
         assert!(instant.elapsed().abs_diff(cx.now().saturating_sub(time)) < SHORT, "the clocks differ");
         let (Timer::Beat(deadline) | Timer::Short(deadline)) = timer else { return node.is_warm = true };
