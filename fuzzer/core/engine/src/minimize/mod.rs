@@ -25,6 +25,7 @@ mod pins;
 mod settings;
 mod simpler;
 mod slow_targets;
+mod unroll;
 
 pub(crate) use settings::{ShrunkSetup, minimize_with_settings};
 
@@ -225,6 +226,7 @@ impl<'a> Search<'a> {
             return None;
         }
         self.begin();
+        self.unroll_recovery();
         let first = self.best.clone();
         let minimal = if let Executor::External(_) = self.executor {
             self.reduce_by_deletion()

@@ -10,7 +10,7 @@ use super::missing::{Effort, is_ready, missing_step};
 use super::pacer::{Pacer, first_delivery, milliseconds};
 use crate::capture::TraceRecorder;
 use crate::execute::start;
-use crate::execution::Execution;
+use crate::execution::{Execution, RecoveryEnd};
 use crate::recover::recover;
 use misrule_world::{Choice, Effect, Enabled, LinkOrder, Report, Run, Violation, bits};
 
@@ -152,6 +152,11 @@ impl ItemRun {
             (Repair::Retime, self.wants_retime),
         ];
         wanted.into_iter().find(|(repair, is_wanted)| *is_wanted && *repair > after).map(|(repair, _)| repair)
+    }
+
+    /// How the last recovery ended.
+    pub(super) fn recovery_end(&self) -> Option<RecoveryEnd> {
+        self.execution.recovery.map(|recovered| recovered.end)
     }
 
     fn is_over(&self) -> bool {
