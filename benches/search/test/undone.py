@@ -6,7 +6,8 @@
     undone.py control [BUG...]          fuzzes each setup of the experiment without its bug
     undone.py screen [BUG...]           looks for the witnesses that are missing
 
-Each takes `--name NAME` for another program than `misrule`. The output does not say how a bug works.
+Each takes `--name NAME` for another program than `misrule`, and `--protocols` for the bugs of ../protocols.
+The output does not say how a bug works.
 """
 
 import argparse
@@ -28,6 +29,7 @@ from registry import package_folders, patch_flag
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
+PROTOCOLS = HERE.parent / "protocols"
 OUT = ROOT / "target/undone"
 PACKAGE = "misrule-undone"
 # Seconds between two looks at a campaign.
@@ -61,10 +63,7 @@ class Bug:
     settings: dict[str, str]
     contract: str
     edits: list[Edit]
-
-    @property
-    def witness(self) -> Path:
-        return HERE / "witnesses" / f"{self.name}.schedule"
+    witness: Path
 
     def setup(self) -> tuple[str, ...]:
         """The arguments of `fuzz`, without the bug itself."""
@@ -90,12 +89,18 @@ def read_crate(file: Path) -> Crate:
     bugs = []
     for bug in plan["bug"]:
         edits = [Edit(**edit) for edit in bug["edits"]]
-        bugs.append(Bug(bug["name"], plan["target"], bug.get("set", {}), bug.get("contract", plan["contract"]), edits))
+        contract = bug.get("contract", plan["contract"])
+        witness = file.parents[1] / "witnesses" / f"{bug['name']}.schedule"
+        bugs.append(Bug(bug["name"], plan["target"], bug.get("set", {}), contract, edits, witness))
     return Crate(file.stem, repairs, bugs)
 
 
-CRATES = [read_crate(file) for file in sorted(HERE.glob("bugs/*.toml"))]
-BUGS = {bug.name: bug for crate in CRATES for bug in crate.bugs}
+def crates(suite: Path) -> list[Crate]:
+    return [read_crate(file) for file in sorted(suite.glob("bugs/*.toml"))]
+
+
+def candidates(suite: Path) -> dict[str, Bug]:
+    return {bug.name: bug for crate in crates(suite) for bug in crate.bugs}
 
 
 def write_if_changed(file: Path, content: bytes) -> None:
@@ -138,7 +143,7 @@ def package_manifest(tree: Path) -> str:
     shipped = tomllib.loads((tree / "adapters/Cargo.toml").read_text())["dependencies"]
     lines = ["[package]", f'name = "{PACKAGE}"', "edition.workspace = true"]
     lines += ["[[bin]]", f'name = "{PACKAGE}"', 'path = "main.rs"', "[dependencies]"]
-    for name, dependency in ({crate.name: {} for crate in CRATES} | shipped).items():
+    for name, dependency in ({crate.name: {} for crate in crates(HERE)} | shipped).items():
         lines.append(f"{name} = {{ workspace = true, features = {json.dumps(dependency.get('features', []))} }}")
     return "\n".join(lines) + "\n"
 
@@ -151,7 +156,8 @@ def link_workspace(tree: Path) -> Path:
     write_if_changed(workspace / "Cargo.toml", manifest.encode())
     write_if_changed(workspace / "Cargo.lock", (tree / "Cargo.lock").read_bytes())
     write_if_changed(workspace / member / "Cargo.toml", package_manifest(tree).encode())
-    write_if_changed(workspace / member / "main.rs", (HERE / "main.rs").read_bytes())
+    for name in ("main.rs", "setting.rs"):
+        write_if_changed(workspace / member / name, (HERE / name).read_bytes())
     for entry in tree.iterdir():
         link = workspace / entry.name
         if entry.name not in (".git", "target") and not link.exists():
@@ -159,15 +165,32 @@ def link_workspace(tree: Path) -> Path:
     return workspace
 
 
-def build(program: Path, tree: Path) -> None:
+def protocols_workspace(examples: Path) -> Path:
+    """The package of the examples with our `main.rs`. It keeps their lock file and profiles."""
+    workspace = OUT / "protocols-workspace"
+    manifest = (examples / "Cargo.toml").read_text().replace('"../../', f'"{examples}/../../')
+    host = json.dumps(str(examples / "../../fuzzer/run/host"))
+    manifest += f"[dependencies.misrule-host]\npath = {host}\n"
+    manifest += f'[[bin]]\nname = "{PACKAGE}"\npath = {json.dumps(str(PROTOCOLS / "main.rs"))}\n'
+    write_if_changed(workspace / "Cargo.toml", manifest.encode())
+    write_if_changed(workspace / "Cargo.lock", (examples / "Cargo.lock").read_bytes())
+    return workspace
+
+
+def build(program: Path, tree: Path, suite: Path) -> None:
+    if suite == PROTOCOLS:
+        tree /= "adapters/protocols"
+        workspace, selection, profile = protocols_workspace(tree), [], "debug"
+    else:
+        workspace, selection, profile = link_workspace(tree), ["--release", f"--package={PACKAGE}"], "release"
     sources = package_folders(tree)
-    flags = [patch_flag(crate.name, copy_crate(crate, sources[crate.name])) for crate in CRATES]
+    flags = [patch_flag(crate.name, copy_crate(crate, sources[crate.name])) for crate in crates(suite)]
     describe = ["git", "describe", "--always", "--dirty", "--abbrev=40", "--exclude=*"]
     commit = subprocess.check_output(describe, cwd=tree, text=True).strip()
     flags += [f'--config=env.UNDONE_COMMIT="{commit}"', f"--target-dir={tree / 'target'}"]
-    subprocess.run(["cargo", "build", "--release", f"--package={PACKAGE}", *flags], cwd=link_workspace(tree), check=True)
+    subprocess.run(["cargo", "build", *selection, *flags], cwd=workspace, check=True)
     program.unlink(missing_ok=True)
-    shutil.copy(tree / "target/release" / PACKAGE, program)
+    shutil.copy(tree / "target" / profile / PACKAGE, program)
 
 
 def verdict(program: Path, schedule: str) -> str:
@@ -188,14 +211,15 @@ def objection(program: Path, bug: Bug, schedule: str) -> str:
     return "" if is_witness else f"{with_bug} with the bug, {without} without it"
 
 
-def check(program: Path) -> None:
-    bugs = [bug for bug in BUGS.values() if bug.witness.exists()]
+def check(program: Path, suite: Path) -> None:
+    known = candidates(suite)
+    bugs = [bug for bug in known.values() if bug.witness.exists()]
     wrong = [f"{bug.name}: {why}" for bug in bugs if (why := objection(program, bug, bug.witness.read_text()))]
-    if tomllib.loads((HERE.parent / "test.toml").read_text())["bug"] != [bug.table() for bug in bugs]:
-        wrong.append("test.toml must list exactly the candidates with a witness, in the order and the setups of bugs/")
+    if tomllib.loads(suite.with_suffix(".toml").read_text())["bug"] != [bug.table() for bug in bugs]:
+        wrong.append(f"{suite.name}.toml must list exactly the candidates with a witness, in the order and setups of bugs/")
     if wrong:
         sys.exit("\n".join(wrong))
-    print(f"{len(bugs)} witnesses fail with their bug and pass without it; {len(BUGS) - len(bugs)} candidates have none")
+    print(f"{len(bugs)} witnesses fail with their bug and pass without it; {len(known) - len(bugs)} candidates have none")
 
 
 def fuzz(program: Path, arguments: list[str], seconds: float) -> str:
@@ -247,26 +271,29 @@ def main() -> None:
     commands.add_parser("check")
     for name in ("control", "screen"):
         command = commands.add_parser(name)
-        command.add_argument("bugs", nargs="*", default=list(BUGS))
+        command.add_argument("bugs", nargs="*")
         command.add_argument("--strategies", default="rounds,mixed")
         command.add_argument("--seconds", type=float, default=10, help="CPU time of a campaign")
         command.add_argument("--seed", type=int, default=1)
     for command in commands.choices.values():
-        command.add_argument("--name", default="misrule")
+        command.add_argument("--name")
+        command.add_argument("--protocols", action="store_true")
     asked = parser.parse_args()
-    program = OUT / asked.name
+    suite = PROTOCOLS if asked.protocols else HERE
+    bugs = candidates(suite)
+    program = OUT / (asked.name or ("protocols" if asked.protocols else "misrule"))
     if asked.command == "build":
-        build(program, asked.tree.resolve())
+        build(program, asked.tree.resolve(), suite)
     elif not program.exists():
         parser.error(f"{program} is not built")
     elif asked.command == "check":
-        check(program)
-    elif unknown := sorted(set(asked.bugs) - BUGS.keys()):
+        check(program, suite)
+    elif unknown := sorted(set(asked.bugs) - bugs.keys()):
         parser.error(f"no such bug: {', '.join(unknown)}")
     else:
         searches = [[f"--strategy={name}", f"--seed={asked.seed}"] for name in asked.strategies.split(",")]
         run = control if asked.command == "control" else screen
-        run(program, [BUGS[name] for name in asked.bugs], searches, asked.seconds)
+        run(program, [bugs[name] for name in asked.bugs or bugs], searches, asked.seconds)
 
 
 if __name__ == "__main__":
