@@ -1,5 +1,6 @@
 //! One topic of iroh-gossip: `HyParView` picks each node's neighbors, and Plumtree broadcasts along them.
 
+use crate::gossip_model;
 use iroh_gossip::proto::Scope;
 use iroh_gossip::proto::topic::{self, Command, Config, Event, InEvent, OutEvent, State};
 use misrule::{Actor, Context, Hidden, NodeSet, Peer, Target, always, cluster, names};
@@ -8,24 +9,24 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 names! {
-    struct Wire(topic::Message<u8>) {
+    pub struct Wire(topic::Message<u8>) {
         Join, ForwardJoin, Neighbor, Disconnect, Shuffle, ShuffleReply, IHave, Graft, Prune, _ => Gossip
     }
     struct Timer(topic::Timer<u8>) { DoShuffle, SendGraft, DispatchLazyPush, EvictCache, _ => NoReply }
 }
 
 #[derive(serde::Deserialize)]
-enum Request {
+pub enum Request {
     Broadcast,
     Contact(Peer),
 }
 
 #[derive(Clone, Debug)]
-struct Node {
+pub struct Node {
     me: u8,
     state: Hidden<State<u8, StdRng>>,
     delivered: Hidden<BTreeSet<Vec<u8>>>,
-    neighbors: NodeSet,
+    pub neighbors: NodeSet,
     hops: u16,
 }
 
@@ -93,6 +94,7 @@ pub fn target() -> Target {
         .cover_pairs("links", |a, b| (a.link(b), b.link(a)))
         .cover_cluster("graph", |nodes| nodes.iter().map(|node| node.neighbors).collect::<Vec<_>>())
         .maximize("hops", |node, _| node.hops)
+        .model(gossip_model::Tree, gossip_model::actions)
         .target()
         .version("0.101.0")
 }

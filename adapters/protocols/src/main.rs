@@ -1,8 +1,19 @@
 //! misrule with targets on published CRDT, gossip and membership crates.
 
+mod broadcast;
+mod broadcast_model;
+mod crdt_map;
 mod gossip;
+mod gossip_model;
+mod swim;
 mod yrs_text;
 
 fn main() -> std::process::ExitCode {
-    misrule::main(vec![gossip::target(), yrs_text::target()])
+    misrule::main(vec![
+        crdt_map::target(),
+        swim::target(),
+        gossip::target(),
+        broadcast::target(),
+        yrs_text::target(),
+    ])
 }

@@ -1,6 +1,6 @@
 //! Replicas of a yrs document with two texts. They broadcast each edit, and pull what they have missed.
 
-use misrule::{Actor, Below, Context, Hidden, Target, Updates, always, cluster, names};
+use misrule::{Actor, Below, Context, Hidden, Setting, Target, Updates, always, cluster, names};
 use yrs::updates::{decoder::Decode, encoder::Encode};
 use yrs::{Doc, GetString, ReadTxn, StateVector, Text, Transact, Update};
 
@@ -31,7 +31,8 @@ impl Actor for Replica {
         let mut node = Self { doc: Hidden::new(Doc::with_client_id(cx.unique().into())), ..Self::default() };
         if let Some((saved, bytes)) = cx.stored::<(Self, Vec<u8>)>().pop() {
             node.apply(&saved.seen, &bytes);
-            always!("loads-what-it-saved", node.texts == saved.texts);
+            let may_postpone = saved.seen.missing() > 0 && !cx.settings().is_on("exact");
+            always!("loads-what-it-saved", may_postpone || node.texts == saved.texts);
         }
         cx.set(Timer::Sync);
         node
@@ -92,6 +93,7 @@ pub fn target() -> Target {
         })
         .cover_cluster("waiting", |nodes| nodes.iter().filter(|node| node.seen.missing() > 0).count())
         .target()
+        .setting(Setting::switch("exact", false, "text behind a gap must load too; yrs does not promise it"))
         .version("0.28.2")
         .contract("reorder+loss+dup")
         .steps_max(500)

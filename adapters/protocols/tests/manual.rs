@@ -7,7 +7,9 @@ use std::process::Command;
 
 #[test]
 fn sessions_print_what_the_tutorials_show() {
-    for page in [include_str!("../../../docs/tutorials/crdt.md"), include_str!("../../../docs/tutorials/gossip.md")] {
+    for page in
+        [include_str!("../../../docs/tutorials/crdt.md"), include_str!("../../../docs/tutorials/gossip.md")]
+    {
         let sessions = console::sessions(page);
         assert!(!sessions.is_empty());
         for session in sessions {

@@ -5,7 +5,7 @@
 
 use super::Environment;
 use super::violations::checker_violation;
-use crate::actor_state::{Clocks, MILLISECOND, nanoseconds};
+use crate::actor_state::{Clocks, Connections, MILLISECOND, nanoseconds};
 use crate::bit_set::bits;
 use crate::choice::Choice;
 use crate::context::CallState;
@@ -84,6 +84,7 @@ enum Planned {
 struct Rounds<'a> {
     env: &'a Environment,
     clocks: Option<&'a Clocks>,
+    connections: Option<&'a Connections>,
     core: u64,
     state: &'a mut State,
 }
@@ -97,7 +98,9 @@ impl Environment {
         pending: &dyn Pending,
     ) -> Direction {
         let clocks = call_state.actors.as_ref().and_then(|actors| actors.clocks.as_ref());
-        let mut rounds = Rounds { env: self, clocks, core, state: &mut self.timed_rounds.state.borrow_mut() };
+        let connections = call_state.actors.as_ref().and_then(|actors| actors.connections.as_ref());
+        let mut rounds =
+            Rounds { env: self, clocks, connections, core, state: &mut self.timed_rounds.state.borrow_mut() };
         rounds.start_over(call_state.started_over.as_deref().unwrap_or_default());
         loop {
             if let Some(choice) = rounds.next_choice() {
@@ -247,7 +250,9 @@ impl Rounds<'_> {
         }
         for node in bits(self.core) {
             let expired = self.due(node).take_while(|due| *due <= now).count();
-            let locals = bits(enabled.locals[usize::from(node)]);
+            // One local step stands for all of a node's notices.
+            let repeats = self.connections.map_or(1, |all| all.ended[usize::from(node)].count_ones());
+            let locals = (0..repeats).flat_map(|_| bits(enabled.locals[usize::from(node)]));
             self.state.plan.extend(locals.map(|step| Planned::Local(node, step)));
             self.state.plan.extend(std::iter::repeat_n(Planned::Delayed(node), expired));
         }
