@@ -14,7 +14,8 @@ fn sessions_print_what_the_tutorials_show() {
         assert!(!sessions.is_empty());
         for session in sessions {
             let mut command = Command::new(env!("CARGO_BIN_EXE_protocols"));
-            command.args(session.command.split(' ').skip(1)).env_remove("CLICOLOR_FORCE");
+            // The limit only ends a campaign that no longer finds its failure.
+            command.args(session.command.split(' ').skip(1)).arg("--time=2m").env_remove("CLICOLOR_FORCE");
             if let Some(problem) = session.problem(&command.output().unwrap()) {
                 panic!("{problem}");
             }
