@@ -63,6 +63,7 @@
 
 mod any_model;
 mod error;
+mod fields_macro;
 #[cfg(test)]
 mod fixtures;
 mod graph;

@@ -1,4 +1,9 @@
 //! When a node may graft: for a message that it lacks, at a peer that announced it, after `ihave_timeout`.
+//! It follows the documentation of the crate's `NodeOptions`.
+//!
+//! # What this model leaves out
+//!
+//! It has no network and no tree, so it does not check whom a node pushes to or prunes.
 
 use crate::broadcast::{Node, Wire};
 use misrule::{Actors, Model, Refusal, Step, Transition, fields};

@@ -1,4 +1,9 @@
-//! Plumtree as each node sees it: whom it pushes to, and what it must ask for. Membership is taken as given.
+//! Plumtree as each node sees it: whom it pushes to, and what it must ask for.
+//! It follows Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees" (2007).
+//!
+//! # What this model leaves out
+//!
+//! It takes membership as given, has no network, and does not say when a node should prune.
 
 use crate::gossip::{Node, Request, Wire};
 use misrule::{Actors, Kinds, Model, NodeSet, Refusal, Step, Transition, fields};

@@ -137,6 +137,8 @@ fn the_history_of_a_failure_is_checked_alone() {
     let misplaced = told["explanation"]["misplaced"]["operation"].as_str().unwrap();
     let message = failure["message"].as_str().unwrap();
     let question = misplaced.split([':', '>']).nth(1).unwrap().trim_matches([' ', '-']);
+    // A history has bare keys, and a report writes them as schedules do.
+    let question = question.replacen(' ', " k", 1);
     assert!(message.contains(&format!("`{question}` returned")), "{misplaced}: {message}");
 
     // What clients do to a ring no specification describes.

@@ -1,6 +1,5 @@
 //! chitchat 0.13.0: a deleted key comes back at a node that joins while another one is cut off, and stays
 //! there.
-
 use chitchat::transport::ChannelTransport;
 use chitchat::{ChitchatConfig, ChitchatHandle, ChitchatId, ProtocolVersion, spawn_chitchat};
 use std::{net::SocketAddr, process::ExitCode, time::Duration};

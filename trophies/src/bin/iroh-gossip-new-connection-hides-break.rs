@@ -1,4 +1,5 @@
-//! iroh-gossip 0.101.0: a node drops a neighbor and still dials it for an `IHave`, so the link stays one-sided.
+//! iroh-gossip 0.101.0: a node drops a neighbor and still dials it for an `IHave`, so the link stays
+//! one-sided.
 
 use iroh_gossip::proto::Scope;
 use iroh_gossip::proto::topic::{Command, Config, Event, InEvent, OutEvent, State, Timer};

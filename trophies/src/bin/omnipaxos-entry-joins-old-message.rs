@@ -54,7 +54,6 @@ fn main() -> ExitCode {
         n1.read_decided_suffix(0),
         n2.read_decided_suffix(0)
     );
-
     let differ = n2.get_decided_idx() >= 2 && format!("{:?}", n1.read(1)) != format!("{:?}", n2.read(1));
     println!("{}", if differ { "Bug: the decided logs differ." } else { "No bug: the logs agree." });
     if differ { ExitCode::SUCCESS } else { ExitCode::FAILURE }

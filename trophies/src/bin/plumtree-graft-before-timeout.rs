@@ -1,4 +1,5 @@
-//! plumtree 0.1.1: a node in the tree answers an announcement with a graft at once, not after `ihave_timeout`.
+//! plumtree 0.1.1: a node in the tree answers an announcement with a graft at once, not after
+//! `ihave_timeout`.
 
 use plumtree::message::{Message, ProtocolMessage};
 use plumtree::{Action, Node, System};

@@ -1,6 +1,5 @@
 //! redb 4.6.0: after a failed sync, redb acknowledges a commit, and a power failure leaves a file that does
 //! not open.
-
 use redb::{Builder, Database, Error, StorageBackend, TableDefinition, backends::InMemoryBackend};
 use std::{io, mem::take, process::ExitCode, sync::Mutex};
 

@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_beyond_the_bits_of_a_core_count_for_no_majority() {
+    fn nodes_beyond_the_bits_of_a_core_must_make_progress_too() {
         let progress = Progress { wanted: Some(1), ..Progress::new(Recovery::default()) };
         let is_made_by = |committed: std::ops::Range<usize>| {
             let mut cluster = Cluster::default();
@@ -224,7 +224,7 @@ mod tests {
             cluster.nodes[committed].iter_mut().for_each(|node| node.replica.commit = 1);
             progress.is_made(&cluster, u32::MAX)
         };
-        assert!(is_made_by(0..21));
-        assert!(!is_made_by(19..40));
+        assert!(is_made_by(0..40));
+        assert!(!is_made_by(0..39));
     }
 }

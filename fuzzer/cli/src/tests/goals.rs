@@ -138,7 +138,7 @@ fn a_false_invariant_is_minimized_replayed_and_named_by_until() {
     assert!(failure["message"].as_str().unwrap().starts_with("`few records` is false at "));
     let replayed = sandbox.run_with(&[diary()], &format!("replay {}", failure["path"].as_str().unwrap()));
     assert_eq!((replayed.code, replayed.last("verdict")), (1, "fail"));
-    assert!(sandbox.run("fuzz toy --until few-records --executions 1").err.contains("does not declare"));
+    assert!(sandbox.run("fuzz toy --until few-records").err.contains("unknown property"));
 }
 
 #[test]

@@ -187,7 +187,8 @@ fn until_notices_names_that_never_stop_it() {
         (toy(), "progress --set promises=on --recovery never --strict", 2, "turns that check off"),
         (modelled(), "stays-small --conformance off --strict", 2, "turns the model off"),
         (toy(), "model --until panic", 0, "--until model cannot stop"),
-        (toy(), "nothing --strict", 2, "does not declare this name"),
+        (toy(), "nothing", 64, "unknown property"),
+        (toy().model(up_to(99), ALL), "nothing --strict", 2, "does not declare this name"),
         (modelled(), "too-hihg --conformance always", 1, "did you mean `too-high`?"),
     ] {
         let line = format!("fuzz --set safe=on --seed 1 --executions 9 --steps-max 50 --until {flags}");

@@ -97,7 +97,7 @@ fn properties_are_listed_under_their_workloads() {
         vec![("sum", vec!["adds-up", "replies"]), ("kv", vec!["linearizable", "replies"])];
     let targets = [target];
     let text = Sandbox::new().run_with(&targets, "list swarm").out;
-    assert!(text.contains("\n  runs, replies, panic, "), "{text}");
+    assert!(text.contains("\n  runs, replies\n  misrule's own, where they apply: panic, "), "{text}");
     assert!(text.contains("\n  with workload=sum: adds-up\n  with workload=kv: linearizable\n"), "{text}");
     let json = Sandbox::new().run_with(&targets, "list swarm --json").json();
     assert_eq!(json["targets"][0]["properties"][1], "adds-up");

@@ -1,7 +1,7 @@
 //! The names that failures of a target can have, and likely typos of them.
 //!
-//! No list has all names of a Rust target: a checker or a model makes up a name when it fails. So only a
-//! likely typo is an error there, and another unknown name gets a warning.
+//! No list has all names of a Rust target: a checker or a model makes up a name when it fails. So if the
+//! target has a model or declares no property, only a likely typo is an error.
 
 use misrule_files::resolve;
 use misrule_host::exit::Error;
@@ -18,8 +18,11 @@ const TYPO_CHARS_MIN: usize = 5;
 /// may have undeclared names, only likely mistakes count.
 pub(crate) fn check_spelling(target: &Target, names: &[String], more: &[String]) -> Result<(), Error> {
     let known = known(target, more);
+    let is_listed = !target.properties.is_empty() && !target.has_model() && !target.has_observer();
     let is_mistake = |name: &str| {
         name.is_empty()
+            || name.contains(char::is_control)
+            || is_listed
             || declares_all(target)
             || (name.chars().all(|it| it.is_ascii_hexdigit())
                 && name.contains(|it: char| it.is_ascii_digit()))

@@ -147,8 +147,8 @@ pub fn usable(target: &Target, settings: &Settings) -> Vec<&'static str> {
     target.lenses.iter().copied().filter(|name| !unfollowed || model_lens_name(name).is_none()).collect()
 }
 
-/// Whether the default lenses read the model. Such a lens runs the model in every guided execution, and a step
-/// that the model refuses ends the execution.
+/// Whether the default lenses read the model. Such a lens runs the model in every guided execution, and a
+/// step that the model refuses ends the execution.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ModelLenses {
     /// They do, if the target has a model.

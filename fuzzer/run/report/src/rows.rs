@@ -12,8 +12,8 @@ const SHORT: usize = 20;
 const RELEVANT_MAX: usize = 24;
 /// More requests than this would bury the other steps.
 const REQUESTS_MAX: usize = 12;
-/// The same for the steps of a recovery other than timers.
-const EVENTS_MAX: usize = 10;
+/// The same for the deliveries of a recovery.
+const MESSAGES_MAX: usize = 10;
 
 /// The steps of a report, each list in order.
 pub(crate) struct Rows<'a> {
@@ -40,11 +40,11 @@ impl<'a> Rows<'a> {
         } else if failure.scheduled_steps() <= SHORT {
             printed.extend(all().filter(|step| !step.recovery).map(number));
             // If a recovery soon has only timers left, the cause may be a message that changed nothing.
-            let is_event = |step: &&Step| {
-                step.recovery && !matches!(step.typed, Some(Choice::Timer { .. } | Choice::Wait { .. }))
-            };
-            if all().filter(is_event).count() <= EVENTS_MAX {
-                printed.extend(all().filter(is_event).map(number));
+            let is_message = |step: &&Step| step.recovery && step.message().is_some();
+            if all().filter(is_message).count() <= MESSAGES_MAX {
+                printed.extend(all().filter(is_message).map(number));
+                let is_restart = |step: &&Step| matches!(step.typed, Some(Choice::Restart { .. }));
+                printed.extend(all().filter(is_restart).filter(|step| !step.sent.is_empty()).map(number));
             }
         }
         printed.extend(all().filter(|step| matches!(step.typed, Some(Choice::Recover { .. }))).map(number));

@@ -267,8 +267,8 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
 /// The facet of abstract states.
 const STATE: u8 = 0;
 
-/// Guidance, and a model. Each abstract state and each quantity is a lens, which `--lens` selects by its name.
-/// By default the first abstract state and all quantities guide. A name must be one word, and new.
+/// Guidance, and a model. Each abstract state and each quantity is a lens, which `--lens` selects by its
+/// name. By default the first abstract state and all quantities guide. A name must be one word, and new.
 impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     /// Adds an abstract state of one node. The search returns to schedules that reach rare values, so leave
     /// out identities, and cap counters: `|node| (node.role, node.queue.len().min(3))`.

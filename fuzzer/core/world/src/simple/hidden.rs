@@ -7,8 +7,8 @@ use std::ops::{Deref, DerefMut};
 /// The `Debug` text of a [`Hidden`]. Reports leave out fields with this value.
 pub(crate) const HIDDEN: &str = "_hidden_";
 
-const IN_COPY: &str = "a copy of a node lacks its `Hidden` fields; in `Actor::after_step`, put what properties \
-                       need into other fields";
+const IN_COPY: &str = "a copy of a node lacks its `Hidden` fields; in `Actor::after_step`, put what \
+                       properties need into other fields";
 
 thread_local!(static WAS_CLONED: Cell<bool> = const { Cell::new(false) });
 

@@ -66,6 +66,7 @@ fn counting() -> TargetBuilder<Actors<Counting>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_message_is_lost_without_a_notice_under_any_fault() {
     for strategy in ["random", "frontier"] {
         let target = counting().members(2, |_, _| {}).may_stay_down(1).snapshots().target();

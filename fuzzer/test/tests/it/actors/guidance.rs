@@ -36,7 +36,7 @@ fn locks() -> TargetBuilder<Actors<Lock>> {
 
 #[test]
 #[ignore = "slow"]
-fn each_kind_of_closure_guides_to_a_state_that_chance_misses() {
+fn nightly_each_kind_of_closure_guides_to_a_state_that_chance_misses() {
     let closed = || locks().invariant("closed", |nodes| nodes[0].depth.max(nodes[1].depth) < 12);
     let opens = |builder: TargetBuilder<_>, strategy| {
         let campaign = Campaign::new(builder.target()).strategy(strategy).seed(1).steps(600_000);

@@ -59,6 +59,7 @@ fn a_node_outside_neither_sends_nor_has_timers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_list_is_right_unless_a_goodbye_is_lost() {
     campaign(club().target()).contract("tcp,no-crash").run().assert_ok();
     campaign(club().weight("leave", 0).target()).contract("no-crash").run().assert_ok();

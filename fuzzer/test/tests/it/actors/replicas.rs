@@ -132,5 +132,5 @@ fn a_divergence_in_a_liveness_phase_is_minimized_to_the_steps_that_it_needs() {
     // Three steps are too few to deliver a write, so only a liveness phase can fail.
     let failure = failure(campaign(with_flaw(registers(), "late-ties")).steps_max(3).steps(50_000));
     let choices = failure.schedule.split_once("\n\n").unwrap().1;
-    assert!(choices.matches("deliver").count() == 2 && !choices.contains("recover"), "{choices}");
+    assert!(choices.matches("deliver").count() == 2 && !choices.contains("\nrecover "), "{choices}");
 }

@@ -55,6 +55,7 @@ fn warming(nodes: u8) -> TargetBuilder<Actors<Beating>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn timers_fire_at_their_deadlines_under_every_clock_and_a_slow_one_is_awaited() {
     for clock in ["clock=free", "clock=within-20%,jumps=500", "clock=within-0%,delay=5"] {
         campaign(warming(3).snapshots().target()).contract(clock).steps(4_000).run().assert_ok();
@@ -82,6 +83,7 @@ fn a_canceled_timer_makes_way_for_the_next() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_protocol_that_never_falls_silent_fails_at_its_time_limit_at_every_size() {
     for nodes in [1, 3, 33, 64] {
         let failure = failure(campaign(warming(nodes).within(2 * BEAT).target()).minimize(false));

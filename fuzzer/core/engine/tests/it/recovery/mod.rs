@@ -210,7 +210,9 @@ fn other_checkers_fail_in_recoveries_too() {
         Failure::examine(&mut *world, MODE.seed, violation, choices.to_vec(), Budget::default(), &mut |_| {
             true
         });
-    assert_eq!(failure.minimized, choices[1..], "clients ask in a recovery too");
+    let spelled_out = replayed(&mut *world, &failure.minimized);
+    assert_eq!(spelled_out.recovery, None);
+    assert_eq!(spelled_out.violation.unwrap().property, "one-outcome");
 }
 
 /// Server 3 promises the ballot of server 5, which stays away. The others elect a leader with a lower ballot

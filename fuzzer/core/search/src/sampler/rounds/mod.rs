@@ -317,8 +317,8 @@ impl Rounds {
         if !partition.hits_fault(fault, generator, rng) {
             return;
         }
-        // Each link takes one step to cut and one to heal. If a large cluster were split in half as often as a
-        // small one, its executions would have hardly any other steps.
+        // Each link takes one step to cut and one to heal. If a large cluster were split in half as often as
+        // a small one, its executions would have hardly any other steps.
         let nodes = u32::from(enabled.nodes);
         let small = u32::from(Recovery::SMALL_CLUSTER);
         if !hold && nodes > small && !rng.chance(small.pow(3), nodes.pow(3)) {

@@ -31,22 +31,22 @@ fn first_lines() {
             "line 1, column 17: expected a format number, found the end of the line",
         ),
         ("misrule schedule one\n", Kind::Syntax, "line 1, column 18: expected a format number, found `one`"),
-        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected a format from 1 to 4, found `0`"),
+        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected a format from 1 to 5, found `0`"),
         (
             "misrule schedule 1 2\n",
             Kind::Syntax,
             "line 1, column 20: expected the end of the line, found `2`",
         ),
         (
-            "misrule schedule 5\nnew stuff",
-            newer(5),
-            "line 1, column 18: format 5 is newer than this build, which reads format 4",
+            "misrule schedule 6\nnew stuff",
+            newer(6),
+            "line 1, column 18: format 6 is newer than this build, which reads format 5",
         ),
         (
             "misrule schedule 99999999999999999999999\n",
             newer(u64::MAX),
             "line 1, column 18: format 99999999999999999999999 is newer than this build, which \
-             reads format 4",
+             reads format 5",
         ),
         (
             "{\"failure\": 1}\n",
