@@ -1,5 +1,5 @@
 //! Plumtree as each node sees it: whom it pushes to, and what it must ask for.
-//! It follows Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees" (2007).
+//! It follows the documentation of the crate's module `proto`.
 //!
 //! # What this model leaves out
 //!
