@@ -1,8 +1,8 @@
 //! The macro that lists the fields of a view or a state.
 
-/// Implements [`Fields`](crate::Fields) for a struct, showing the listed fields as `Debug` prints them. A nested field such
-/// as `node.term` is named `term`. Mark a field that holds node numbers with `as nodes`, so that it
-/// [prints their names](crate::AsNodes).
+/// Implements [`Fields`](crate::Fields) for a struct, showing the listed fields as `Debug` prints them. A
+/// nested field such as `node.term` is named `term`. Mark a field that holds node numbers with `as nodes`, so
+/// that it [prints their names](crate::AsNodes).
 ///
 /// ```
 /// struct Node { term: u64 }
