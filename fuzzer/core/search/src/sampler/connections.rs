@@ -91,6 +91,11 @@ impl Connections {
         }
     }
 
+    /// Bit set of the nodes to which this node's link is not broken.
+    pub(super) fn reached_by(&self, node: NodeId, enabled: &Enabled) -> u64 {
+        (0..enabled.nodes).map(|other| u64::from(!self.broken[enabled.link(node, other)]) << other).sum()
+    }
+
     /// For each link, whether the round delivers nothing from it.
     pub(super) fn broken(&self) -> &[bool] {
         &self.broken

@@ -11,7 +11,7 @@ use misrule_world::{Enabled, NodeId, Rng};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clients {
     /// Bit set of the nodes that acted on their last request.
-    serving: u64,
+    pub(super) serving: u64,
     /// The node that did so most recently.
     pub(super) last_server: NodeId,
     /// One more node to try.

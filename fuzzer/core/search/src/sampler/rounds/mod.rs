@@ -8,6 +8,7 @@ mod clients;
 mod messages;
 mod parameters;
 mod requests;
+mod stable;
 mod steering;
 mod timeouts;
 
@@ -20,7 +21,7 @@ use messages::Messages;
 use misrule_engine::{ChoiceGenerator, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Recovery, Rng};
 use parameters::Parameters;
-use steering::Stable;
+use stable::{Actor, Stable};
 use timeouts::ClientTimeouts;
 
 /// A round gives up on a timer that has fired this often without effect.
@@ -178,7 +179,7 @@ impl Rounds {
         rounds
     }
 
-    /// Updates the clients and the disk statistics after a step.
+    /// Updates the clients, the disk statistics and a failover after a step.
     fn observe(&mut self, enabled: &Enabled, rng: &mut Rng) {
         let was_ignored = self.clients.observe(enabled, rng);
         if was_ignored && matches!(self.stage, Stage::Request) && self.parameters.stop_asking.hits(rng) {
@@ -188,6 +189,7 @@ impl Rounds {
             timeouts.observe(enabled);
         }
         self.disks.observe(enabled);
+        self.observe_failover(enabled, rng);
         self.crash_in_write.take_if(|node| !enabled.is_up(*node));
     }
 
@@ -237,7 +239,7 @@ impl Rounds {
                 self.enter(Stage::Timer(timer, Activity::of(enabled)), FIRES_MAX);
             }
             Stage::Timer(..) => {
-                let settles = self.stable.keeps_actor() || self.parameters.settle.hits(rng);
+                let settles = self.stable.delivers_all() || self.parameters.settle.hits(rng);
                 let deliveries = if settles { DELIVERIES_MAX } else { few(rng) };
                 self.enter(Stage::Deliver, deliveries);
             }
@@ -245,7 +247,7 @@ impl Rounds {
             Stage::Request => {
                 let finishes = self.timeouts.as_ref().is_some_and(|timeouts| timeouts.finishes(rng));
                 let deliveries =
-                    if finishes || self.stable.keeps_actor() { DELIVERIES_MAX } else { few(rng) };
+                    if finishes || self.stable.delivers_all() { DELIVERIES_MAX } else { few(rng) };
                 self.enter(Stage::DeliverMore, deliveries);
             }
             Stage::DeliverMore => {
@@ -290,8 +292,10 @@ impl Rounds {
 
     /// Usually picks another actor, preferring nodes with a timer that can fire.
     fn pick_actor(&mut self, enabled: &Enabled, rng: &mut Rng) {
-        if self.stable.keeps_actor() || self.parameters.same_actor.hits(rng) {
-            return;
+        match self.stable.next_actor() {
+            Actor::OfMajority => return self.pick_actor_of_majority(enabled, rng),
+            Actor::Any if !self.parameters.same_actor.hits(rng) => {}
+            Actor::Any | Actor::Same => return,
         }
         let armed = armed(enabled);
         let candidates = if armed == 0 { enabled.up } else { armed };
@@ -306,7 +310,7 @@ impl Rounds {
             return;
         }
         if self.parameters.stable.hits(rng) {
-            self.stable = Stable { rounds: 1 + small(3, rng), keeps_actor: true };
+            self.stable = Stable { rounds: 1 + small(3, rng), actor: Actor::Same };
         }
         if same_links.hits(rng) {
             return;
@@ -325,6 +329,7 @@ impl Rounds {
             self.connections.break_around(self.last, enabled, rng);
         } else if majority.hits(rng) {
             self.connections.majority(self.actor, self.clients.last_server, enabled, rng);
+            self.draw_failover(enabled, rng);
         } else {
             self.connections.break_any(enabled, rng);
         }

@@ -69,6 +69,8 @@ pub(super) struct Parameters {
     pub(super) hot_key: Chance,
     /// An answer is followed at once by a read at any node, before that node can catch up.
     pub(super) read_back: Chance,
+    /// A partition that gives the actor a majority begins a [failover](super::stable).
+    pub(super) failover: Chance,
 }
 
 /// The weight of a message against a local step, when a round picks what to deliver.
@@ -116,6 +118,7 @@ impl Parameters {
             hot_key: Chance(read(&[0, 60], &[])),
             read_back: Chance(read(&[0, 0, 40], &[])),
             other_timer: Chance(read(&[0, 20], &[])),
+            failover: Chance(read(&[0, 0, 0, 48], &[])),
         }
     }
 

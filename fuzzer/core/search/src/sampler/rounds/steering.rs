@@ -1,23 +1,10 @@
 //! How a branch steers `rounds` in the middle of an execution.
 
+use super::stable::{Actor, Stable};
 use super::{Rounds, Stage, few};
 use crate::sampler::CompoundAction;
 use misrule_engine::ChoiceGenerator;
 use misrule_world::{ChoiceKind, Enabled, NodeId, Rng};
-
-/// Rounds in which the links stay as they are and no node crashes.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Stable {
-    pub(super) rounds: u32,
-    /// Whether the actor stays too, and its exchanges are delivered whole.
-    pub(super) keeps_actor: bool,
-}
-
-impl Stable {
-    pub(super) fn keeps_actor(self) -> bool {
-        self.rounds > 0 && self.keeps_actor
-    }
-}
 
 impl Rounds {
     pub(super) fn follow(
@@ -55,7 +42,7 @@ impl Rounds {
     /// Ends the round, and makes `node` the actor of the next few, often with a bare majority.
     fn promote(&mut self, node: NodeId, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) {
         self.actor = node;
-        self.stable = Stable { rounds: 1 + rng.below(3), keeps_actor: true };
+        self.stable = Stable { rounds: 1 + rng.below(3), actor: Actor::Same };
         self.connections.open(true, enabled);
         if generator.faults().draws(ChoiceKind::Clog) && rng.chance(1, 2) {
             let server = self.clients.last_server;
@@ -76,7 +63,8 @@ impl Rounds {
         let has_clock = enabled.contract.clock.within.is_some();
         let rounds = if has_clock { 8 + rng.below(64) } else { rng.below(6) };
         self.actor = actor;
-        self.stable = Stable { rounds, keeps_actor: !has_clock && rng.chance(1, 2) };
+        let stays = !has_clock && rng.chance(1, 2);
+        self.stable = Stable { rounds, actor: if stays { Actor::Same } else { Actor::Any } };
         let holds = may_hold && (!may_cut || rng.chance(3, 4));
         self.connections.open(holds, enabled);
         self.connections.majority(actor, node, enabled, rng);
