@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs a target for 15 CPU minutes with varied settings, and prints a row for each failure.
 
-    soak.py TARGET PROGRAM DIRECTORY [--minutes N] [--arm NAME] > results/TARGET.csv
+    soak.py TARGET PROGRAM DIRECTORY [--minutes N] [--arm NAME] [--nodes N...] > results/TARGET.csv
 
 PROGRAM is a release build of misrule, or of a project in adapters/examples. Half of the time varies
 everything. A known bug can hide a false failure of the same fingerprint, so the other half avoids the known bugs,
@@ -80,11 +80,14 @@ def main() -> None:
     parser.add_argument("directory", type=Path)
     parser.add_argument("--minutes", type=float, default=15)
     parser.add_argument("--arm", choices=["avoiding", "all"], help="run only this half")
+    parser.add_argument("--nodes", type=int, nargs="+", help="divide the time among these sizes, and vary nothing")
     asked = parser.parse_args()
     adopt_orphans()
     asked.directory.mkdir(parents=True, exist_ok=True)
     arms = {"avoiding": AVOIDING[asked.target]} if asked.target in AVOIDING else {}
     arms["all"] = "--vary all"
+    if asked.nodes:
+        arms = {f"{nodes}-nodes": f"--set nodes={nodes}" for nodes in asked.nodes}
     out = csv.writer(sys.stdout, lineterminator="\n")
     out.writerow(["arm", "cpu_seconds", "steps", "failure", "count", "settings", "cause"])
     for arm, flags in arms.items():
