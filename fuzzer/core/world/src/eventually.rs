@@ -23,6 +23,8 @@ pub(crate) fn steps_max(nodes: NodeId) -> u32 {
 pub struct Eventually<V> {
     pub(crate) properties: Vec<(&'static str, Arc<Holds<V>>)>,
     pub(crate) within: Option<Duration>,
+    pub(crate) within_per_node: Option<Duration>,
+    pub(crate) stays_for: Duration,
     pub(crate) may_stay_down: u8,
     /// Bit set of the nodes that never stay down.
     pub(crate) needed: u32,
@@ -33,7 +35,10 @@ pub(crate) trait Pending {
     /// Adds the properties that hold now to the bit set. Returns whether it has all.
     fn have_held(&self, held: &mut u64) -> bool;
 
-    fn within(&self) -> Option<Duration>;
+    /// The target's own time limit for a cluster of this size.
+    fn within(&self, nodes: NodeId) -> Option<Duration>;
+
+    fn stays_for(&self) -> Duration;
 
     /// The failure of the first property that has not held. `waited` is `None` if no step is left.
     fn violation(&self, held: u64, waited: Option<Duration>) -> Violation;
@@ -48,8 +53,13 @@ impl<V: Fields> Pending for (&Eventually<V>, LiveNodes<'_, V>) {
         held.count_ones() as usize == eventually.properties.len()
     }
 
-    fn within(&self) -> Option<Duration> {
-        self.0.within
+    fn within(&self, nodes: NodeId) -> Option<Duration> {
+        let by_size = self.0.within_per_node.map(|time| time.saturating_mul(nodes.into()));
+        self.0.within.into_iter().chain(by_size).reduce(Duration::saturating_add)
+    }
+
+    fn stays_for(&self) -> Duration {
+        self.0.stays_for
     }
 
     fn violation(&self, held: u64, waited: Option<Duration>) -> Violation {
@@ -59,6 +69,12 @@ impl<V: Fields> Pending for (&Eventually<V>, LiveNodes<'_, V>) {
         members.shown.set(members.set);
         holds(members);
         let when = match waited {
+            Some(time) if !eventually.stays_for.is_zero() => {
+                format!(
+                    "did not stay true for {:?} within {time:?} after faults stopped",
+                    eventually.stays_for
+                )
+            }
             Some(time) => format!("still false {time:?} after faults have stopped"),
             None => "false after faults have stopped, and no message or timer is left".to_owned(),
         };

@@ -61,6 +61,8 @@ struct State {
     settled: Option<u64>,
     /// Bit set of the properties that have held.
     held: u64,
+    /// The time since which all properties hold.
+    held_since: Option<u64>,
 }
 
 #[derive(Default)]
@@ -169,7 +171,7 @@ impl Rounds<'_> {
         let enabled = &self.env.enabled;
         let is_busy = enabled.waiting > 0 || bits(self.core).any(|it| enabled.locals[usize::from(it)] != 0);
         let now = self.env.shared_time();
-        let within = pending.within().map(nanoseconds);
+        let within = pending.within(self.env.nodes()).map(nanoseconds);
         let fastest = self.clocks.and_then(Clocks::periods).map_or(USUAL_PERIOD, |(fastest, _)| fastest);
         // A network that takes a large part of the limit would cause the failure itself.
         let period = fastest.min(within.unwrap_or(u64::MAX) / ROUNDS_PER_PERIOD).max(ROUNDS_PER_PERIOD);
@@ -187,16 +189,31 @@ impl Rounds<'_> {
         let has_backlog = is_busy && self.state.rounds < BACKLOG_ROUNDS;
         let is_over = !has_backlog && elapsed.is_none_or(|elapsed| elapsed > limit);
         let counts = is_over || !has_backlog && Some(now) >= self.state.settled;
-        if counts && pending.have_held(&mut self.state.held) {
+        if counts && self.has_held_long_enough(pending, passes) {
             return Some(Direction::Progressed);
         }
-        let Some(elapsed) = elapsed.filter(|_| !is_over) else {
+        let Some(elapsed) = elapsed.filter(|_| !is_over || self.state.held_since.is_some()) else {
             let waited = passes.map(|_| Duration::from_nanos(limit));
             return Some(Direction::Failed(pending.violation(self.state.held, waited)));
         };
         self.env.timed_rounds.elapsed.set(elapsed);
         self.plan();
         None
+    }
+
+    /// Checks the properties in a state that `lasts` for this long, or forever.
+    fn has_held_long_enough(&mut self, pending: &dyn Pending, lasts: Option<u64>) -> bool {
+        let wanted = nanoseconds(pending.stays_for());
+        if wanted > 0 {
+            self.state.held = 0;
+        }
+        if !pending.have_held(&mut self.state.held) {
+            self.state.held_since = None;
+            return false;
+        }
+        let now = self.env.timed_rounds.elapsed();
+        let so_far = now - *self.state.held_since.get_or_insert(now);
+        lasts.is_none_or(|lasts| so_far.saturating_add(lasts) >= wanted)
     }
 
     fn usual_limit(&self, period: u64) -> u64 {

@@ -181,6 +181,19 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self
     }
 
+    /// Like [`within`](Self::within), but for each node of the cluster. If both are set, they add up.
+    pub fn within_per_node(mut self, time: Duration) -> Self {
+        self.parts.declared.eventually.within_per_node = Some(time);
+        self
+    }
+
+    /// Requires all [eventual properties](Self::eventually) to stay true together for this long, so that a
+    /// protocol that flaps fails. The period only has to begin within the time limit.
+    pub fn stays_for(mut self, time: Duration) -> Self {
+        self.parts.declared.eventually.stays_for = time;
+        self
+    }
+
     /// Lets up to this many nodes stay unreachable while [`eventually`](Self::eventually) waits, as a failure
     /// detector expects. They do not count as members. By default all nodes come back.
     pub fn may_stay_down(mut self, nodes: u8) -> Self {

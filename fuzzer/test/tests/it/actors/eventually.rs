@@ -79,3 +79,37 @@ fn a_timeout_that_starts_over_never_fires_while_a_long_backlog_is_worked_off() {
 fn a_property_that_a_pending_timer_breaks_does_not_pass() {
     recover(probers(|cx| cx.after(Duration::from_secs(3), Delayed::Wake { is_probe: false }), 0), 1);
 }
+
+/// Counts seconds. The property holds in the last three of every ten.
+fn flapping(per_node: u64, stays_for: u64) -> Target {
+    let wait =
+        |cx: &mut Context<Message>| cx.after(Duration::from_secs(1), Delayed::Wake { is_probe: false });
+    cluster::<Prober>("probers", 2)
+        .on_request(move |_, Request::Start, cx| wait(cx))
+        .on_timer(move |node, _: Delayed, cx| {
+            node.replies += 1;
+            wait(cx);
+        })
+        .eventually("late", |nodes| nodes[0].replies % 10 >= 7)
+        .within(Duration::from_secs(2))
+        .within_per_node(Duration::from_secs(per_node))
+        .stays_for(Duration::from_secs(stays_for))
+        .target()
+}
+
+#[test]
+fn a_stable_period_may_end_after_the_limit() {
+    recover(flapping(3, 3), 1);
+}
+
+#[test]
+#[should_panic(expected = "still false 6s")]
+fn the_limit_counts_each_node() {
+    recover(flapping(2, 0), 1);
+}
+
+#[test]
+#[should_panic(expected = "did not stay true for 4s")]
+fn a_property_that_flaps_does_not_stay_true() {
+    recover(flapping(20, 4), 1);
+}
