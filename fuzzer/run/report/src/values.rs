@@ -236,7 +236,7 @@ impl Failure {
         let steps = self.scheduled_steps();
         let size = if steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
         match self.steps.iter().rfind(|step| step.recovery) {
-            Some(last) => format!("{size}, then {} of recovery", last.number - steps),
+            Some(last) => format!("{size} and {} of recovery", last.number - steps),
             None => size,
         }
     }
