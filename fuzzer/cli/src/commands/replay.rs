@@ -11,6 +11,7 @@ use misrule_campaign::Limits;
 use misrule_campaign::regress::{Outcome, Tested, replay_all};
 use misrule_engine::Recovered;
 use misrule_files::commands;
+use misrule_host::numbers;
 use misrule_report::terminal::{self, Detail};
 use misrule_report::{self as report, Step};
 use misrule_world::observe::error_of;
@@ -50,6 +51,9 @@ pub(super) struct Arguments {
     /// Print every step in full, with messages and disk operations
     #[arg(long)]
     full: bool,
+    /// Setting of the target, e.g. `bug=none`; overrides the schedule's, and can be repeated
+    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
+    set: Vec<(String, String)>,
     #[command(flatten)]
     spec: SpecFlags,
     /// Print one JSON object
@@ -71,7 +75,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let mut all = Vec::new();
     let spec = arguments.spec.read(session)?;
     for path in &arguments.files {
-        all.push(schedules::load_with(session, path, None, spec.as_ref())?);
+        let loaded = schedules::load_with(session, path, None, spec.as_ref())?;
+        all.push(with_settings(loaded, &arguments.set)?);
     }
     let several = all.len() > 1;
     let keep = arguments.json || !arguments.no_trace && (!several || arguments.want_steps());
@@ -140,6 +145,20 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         (0, _, _) => DIVERGED,
         _ => FOUND,
     })
+}
+
+/// Applies `--set`.
+fn with_settings<'a>(mut loaded: Loaded<'a>, set: &[(String, String)]) -> Result<Loaded<'a>, Error> {
+    if set.is_empty() {
+        return Ok(loaded);
+    }
+    // Another process replays such a schedule, and reads its settings from the file.
+    if loaded.ends_process() {
+        let text = format!("--set: {} ends its process; edit the `set` lines of a copy instead", loaded.path);
+        return Err(Error::Usage(text));
+    }
+    loaded.reopen(set, None)?;
+    Ok(loaded)
 }
 
 /// Returns the replay's error, if any. With `--log` it prints the log first, which shows why a node made an
@@ -227,8 +246,12 @@ fn trace(
 ) -> Result<(), Error> {
     let replay = &checked.replay;
     if !arguments.want_steps()
-        && let Some(failure) = shown::failure(loaded, replay, &session.name)
+        && let Some(mut failure) = shown::failure(loaded, replay, &session.name)
     {
+        if !arguments.set.is_empty() {
+            // They would run with the schedule's own settings.
+            failure.commands.clear();
+        }
         session.out.styled(&report::failure(&failure, session.style))?;
         writeln!(session.out)?;
         return Ok(());

@@ -26,6 +26,15 @@ fn replay_has_the_documented_fields_and_one_hash() {
 }
 
 #[test]
+fn a_replay_takes_other_settings() {
+    let sandbox = Sandbox::new();
+    let path = sandbox.found();
+    let with = |setting| sandbox.run(&format!("replay {path} --set {setting}"));
+    assert_eq!(["safe=on", "safe=off", "save=on"].map(|setting| with(setting).code), [0, 1, 64]);
+    assert!(!with("safe=off").out.contains(" show "));
+}
+
+#[test]
 fn verdicts_follow_the_header() {
     let sandbox = Sandbox::new();
     let text = sandbox.read(&sandbox.found());

@@ -212,7 +212,12 @@ impl Loaded<'_> {
         self.setup = Setup { settings, contract, lenses: Vec::new() };
         // The trace hash was recorded with another setup.
         self.file.header.trace_hash = None;
+        let written = print_file(&*self.run, &self.file, None);
         self.run = self.attached.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
+        // Other settings may number the same names differently.
+        if let Ok(file) = text::parse(&written, self.run.vocabulary()) {
+            self.file.schedule = file.schedule;
+        }
         Ok(())
     }
 
