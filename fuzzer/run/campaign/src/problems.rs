@@ -141,7 +141,8 @@ fn progress_unchecked(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
         return None;
     }
     let why = if recovery.executions > 0 && !plan.attached.eventual_properties.is_empty() {
-        "finished; raise the campaign's budget, or give `eventually` a shorter time with `within`".to_owned()
+        "finished; raise the campaign's budget, or give `eventually` a shorter `within` or `stays_for`"
+            .to_owned()
     } else if recovery.executions > 0 {
         "finished; raise the campaign's budget, or the limits of the target's `Recovery`".to_owned()
     } else {

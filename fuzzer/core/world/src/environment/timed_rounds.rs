@@ -188,7 +188,8 @@ impl Rounds<'_> {
         let elapsed = passes.map(|passes| self.env.timed_rounds.elapsed().saturating_add(passes));
         let has_backlog = is_busy && self.state.rounds < BACKLOG_ROUNDS;
         let is_over = !has_backlog && elapsed.is_none_or(|elapsed| elapsed > limit);
-        let counts = is_over || !has_backlog && Some(now) >= self.state.settled;
+        let counts =
+            is_over || self.state.held_since.is_some() || !has_backlog && Some(now) >= self.state.settled;
         if counts && self.has_held_long_enough(pending, passes) {
             return Some(Direction::Progressed);
         }

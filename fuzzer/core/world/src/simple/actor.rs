@@ -7,7 +7,7 @@ use crate::actor_state::{ActorOptions, Notice};
 use crate::context::Context;
 use crate::observe::Datum;
 use crate::system::{BootError, Input, System};
-use crate::target::Control;
+use crate::target::{Capabilities, Control};
 use crate::vocabulary::Vocabulary;
 use misrule_models::{Fields, NodeId};
 use std::any::{Any, type_name};
@@ -79,7 +79,9 @@ pub fn cluster<A: Actor>(name: &'static str, nodes: NodeId) -> TargetBuilder<Act
         on_reconnect: None,
     });
     builder.nodes = nodes;
-    builder.with_target(|target| target.controls(&[Control::Disk]))
+    // A node may have a random generator of its own, which only the seed can change.
+    let capabilities = Capabilities { has_own_randomness: true, ..Capabilities::IN_PROCESS };
+    builder.with_target(move |target| target.controls(&[Control::Disk]).with_capabilities(capabilities))
 }
 
 /// A closure that hands a `T` to a node. The bound is on the method, because [`Actors`] has none.

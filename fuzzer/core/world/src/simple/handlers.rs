@@ -6,9 +6,9 @@ use super::enums::Kinds;
 use crate::checker::Checker;
 use crate::context::Context;
 use crate::settings::Setting;
-use crate::setup::{Setup, SetupError};
+use crate::setup::SetupError;
 use crate::shape::operations_of;
-use crate::target::{Capabilities, Control};
+use crate::target::Control;
 use crate::vocabulary::{Argument, DrawName, Operation, TIMERS_MAX};
 use misrule_models::NodeId;
 use serde::de::DeserializeOwned;
@@ -51,7 +51,7 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
 
     /// Sets how often a request is made, relative to the others. Each has the weight 1, but `join` has 3.
     pub fn weight(self, request: &'static str, weight: u16) -> Self {
-        self.extended(move |actors, _| {
+        self.with_system(move |actors, _| {
             let known = actors.vocabulary.operations.iter_mut().find(|it| it.name == request);
             let known =
                 known.ok_or_else(|| SetupError(format!("`weight` follows no request `{request}`")))?;
@@ -70,7 +70,7 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
         let handle = handler::<A, dyn Any>(move |node, timer, cx| {
             handle(node, timer.downcast_ref::<T>().expect("`after` has checked the type").clone(), cx);
         });
-        self.with_target(|target| target.controls(&[Control::Draws])).extended(move |actors, _| {
+        self.with_target(|target| target.controls(&[Control::Draws])).with_system(move |actors, _| {
             require(actors.on_timer.replace(handle.clone()).is_none(), "a cluster has one `on_timer`")?;
             let timers = &mut actors.vocabulary.timers;
             let are_new = T::NAMES.iter().all(|name| !timers.contains(name));
@@ -94,7 +94,7 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
         handle: impl Fn(&mut A, NodeId, &mut Context<A::Message>) + Send + Sync + 'static,
     ) -> Self {
         let handle = handler(move |node, peer, cx| handle(node, *peer, cx));
-        self.with_target(|target| target.contract("tcp")).extended(move |actors, setup| {
+        self.with_target(|target| target.contract("tcp")).with_system(move |actors, setup| {
             require(setup.contract.connections, "`on_disconnect` needs `tcp` in the fault model")?;
             actors.on_disconnect = Some(handle.clone());
             actors.vocabulary.locals = vec!["disconnected"];
@@ -111,7 +111,7 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
         handle: impl Fn(&mut A, NodeId, &mut Context<A::Message>) + Send + Sync + 'static,
     ) -> Self {
         let handle = handler(move |node, peer, cx| handle(node, *peer, cx));
-        self.extended(move |actors, _| {
+        self.with_system(move |actors, _| {
             actors.on_reconnect = Some(handle.clone());
             require(actors.options.has_connections, "call `on_disconnect` before `on_reconnect`")
         })
@@ -134,7 +134,7 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
         self.needing(u32::from(permanent > 0))
             .with_operation(join, Request::Join)
             .with_operation(Operation::new("leave", Argument::None), leave)
-            .extended(move |actors, _| {
+            .with_system(move |actors, _| {
                 actors.options.guests = u64::MAX.unbounded_shl(permanent.into());
                 Ok(())
             })
@@ -152,14 +152,14 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
         assert!([1, min, default, max, 64].is_sorted(), "sizes lie within 1..=64, and include {default}");
         let setting =
             Setting::integer("nodes", min.into(), max.into(), default.into(), "the number of nodes");
-        self.with_target(|target| target.setting(setting)).extended(|actors, setup| {
+        self.with_target(|target| target.setting(setting)).with_system(|actors, setup| {
             actors.vocabulary.nodes = setup.settings.integer("nodes") as NodeId;
             Ok(())
         })
     }
 
     fn with_operation(self, operation: Operation, request: Request<A>) -> Self {
-        self.extended(move |actors, _| {
+        self.with_system(move |actors, _| {
             let operations = &mut actors.vocabulary.operations;
             let name = operation.name;
             let is_new = operations.iter().all(|known| known.name != name);
@@ -169,15 +169,6 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
             actors.requests.push(request.clone());
             Ok(())
         })
-    }
-
-    /// Such nodes often wrap a crate with a random generator of its own, which only the seed can change.
-    fn extended(
-        self,
-        change: impl Fn(&mut Actors<A>, &Setup) -> Result<(), SetupError> + Send + Sync + 'static,
-    ) -> Self {
-        let capabilities = Capabilities { has_own_randomness: true, ..Capabilities::IN_PROCESS };
-        self.with_system(change).with_target(move |target| target.with_capabilities(capabilities))
     }
 }
 

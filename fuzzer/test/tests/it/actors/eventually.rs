@@ -113,3 +113,18 @@ fn the_limit_counts_each_node() {
 fn a_property_that_flaps_does_not_stay_true() {
     recover(flapping(20, 4), 1);
 }
+
+#[test]
+#[should_panic(expected = "did not stay true")]
+fn a_property_must_also_stay_true_while_messages_wait() {
+    let wait = |cx: &mut Context<Message>| cx.after(Duration::from_secs(1), Delayed::Wake { is_probe: true });
+    let probers = cluster::<Prober>("probers", 2)
+        .on_request(move |_, Request::Start, cx| wait(cx))
+        .on_timer(move |node, _: Delayed, cx| {
+            node.replies = 0;
+            cx.send(1, Message::Ping);
+            wait(cx);
+        })
+        .eventually("answered", |nodes| nodes[0].replies > 0);
+    recover(probers.within(Duration::from_secs(20)).stays_for(Duration::from_secs(2)).target(), 1);
+}
