@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs a target for 15 CPU minutes with varied settings, and prints a row for each failure.
 
-    soak.py TARGET PROGRAM DIRECTORY [--minutes N] [--arm NAME] [--nodes N...] > results/TARGET.csv
+    soak.py TARGET PROGRAM DIRECTORY [--minutes N] [--arm NAME | --nodes N...] > results/TARGET.csv
 
 PROGRAM is a release build of misrule, or of a project in adapters/examples. Half of the time varies
 everything. A known bug can hide a false failure of the same fingerprint, so the other half avoids the known bugs,
@@ -79,8 +79,9 @@ def main() -> None:
     parser.add_argument("program", type=Path)
     parser.add_argument("directory", type=Path)
     parser.add_argument("--minutes", type=float, default=15)
-    parser.add_argument("--arm", choices=["avoiding", "all"], help="run only this half")
-    parser.add_argument("--nodes", type=int, nargs="+", help="divide the time among these sizes, and vary nothing")
+    which = parser.add_mutually_exclusive_group()
+    which.add_argument("--arm", choices=["avoiding", "all"], help="run only this half")
+    which.add_argument("--nodes", type=int, nargs="+", help="divide the time among these sizes, and vary nothing")
     asked = parser.parse_args()
     adopt_orphans()
     asked.directory.mkdir(parents=True, exist_ok=True)

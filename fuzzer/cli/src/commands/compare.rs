@@ -1,7 +1,7 @@
 //! `compare`: where two traces diverge.
 
 use super::{word, write_json};
-use crate::exit::{Error, OK};
+use crate::exit::{Error, OK, UNKNOWN};
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use crate::{numbers, shown};
@@ -128,6 +128,7 @@ fn read<'a>(
         Some(violation) => {
             format!("fails in step {last}: {}: {}", violation.property, shown::headline(violation))
         }
+        None if checked.code == UNKNOWN => format!("has no verdict after {last} steps"),
         None => format!("passes, {last} steps"),
     };
     Ok(Side { path: loaded.path, target: Some(loaded.target), steps, end, verdict: checked.verdict })

@@ -21,6 +21,7 @@ pub mod lenses;
 pub mod listing;
 pub mod named;
 pub mod progress;
+mod renumber;
 pub mod resolve;
 pub mod schedules;
 pub mod shown;

@@ -2,6 +2,7 @@
 
 use crate::folder;
 use crate::named;
+use crate::renumber::renumber;
 use crate::resolve;
 use crate::spec::{self, Spec};
 use crate::upgrade::{Origin, Upgraded, add_former_settings, former_settings, upgrade};
@@ -212,13 +213,12 @@ impl Loaded<'_> {
         self.setup = Setup { settings, contract, lenses: Vec::new() };
         // The trace hash was recorded with another setup.
         self.file.header.trace_hash = None;
-        let written = print_file(&*self.run, &self.file, None);
+        self.file.header.settings = given;
+        let before = self.run.vocabulary().clone();
         self.run = self.attached.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
-        // Other settings may number the same names differently.
-        if let Ok(file) = text::parse(&written, self.run.vocabulary()) {
-            self.file.schedule = file.schedule;
-        }
-        Ok(())
+        renumber(&mut self.file, &before, self.run.vocabulary()).map_err(|error| {
+            Error::Usage(format!("{} does not fit these settings: expected {}", self.path, error.expected))
+        })
     }
 
     /// The text of the file, with the specification that follows it now.
