@@ -53,7 +53,8 @@ pub(super) struct Checks<S: System, C> {
 #[derive(Default)]
 struct Execution<V> {
     stale: StaleViews,
-    recent: Recent,
+    /// One for each lens. If they shared one, a lens that only measures would change the search.
+    recent: Vec<Recent>,
     /// For each convergence, its history and whether its goal is reached.
     histories: Vec<(Box<dyn History<V>>, bool)>,
 }
@@ -104,8 +105,8 @@ impl<S: System, C> Checks<S, C> {
             self.compare(node, seen, report);
         }
         if seen.watch.keys {
-            let recent = &mut self.execution.recent;
-            for (lens, Abstraction { facet, points, .. }) in &self.lenses {
+            let lenses = self.lenses.iter().zip(&mut self.execution.recent);
+            for ((lens, Abstraction { facet, points, .. }), recent) in lenses {
                 points(
                     node,
                     &members,
@@ -119,7 +120,8 @@ impl<S: System, C> Checks<S, C> {
 impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
     fn reset(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
         let histories = self.declared.converges.iter().map(|(_, new)| (new(), false)).collect();
-        self.execution = Execution { histories, ..Execution::default() };
+        let recent = vec![Recent::default(); self.lenses.len()];
+        self.execution = Execution { recent, histories, ..Execution::default() };
         self.check(seen.views, report);
         bits(seen.up).for_each(|node| self.observe(node, seen, report));
         self.own.reset(seen, report);

@@ -50,6 +50,25 @@ fn nightly_each_kind_of_closure_guides_to_a_state_that_chance_misses() {
     assert!(opens(closed().minimize("left", |node, _| 12 - node.depth), "frontier"));
 }
 
+#[test]
+fn the_points_of_a_lens_do_not_depend_on_the_other_lenses() {
+    let target = locks().cover("few", |node| node.depth % 3).cover("many", |node| node.depth).target();
+    let points = |lenses: &[&str]| {
+        let mut run = target.open(&target.setup(&[], "", lenses).unwrap()).unwrap();
+        let mut report = Report::default();
+        let mut points = Vec::new();
+        run.reset(1, Watch { keys: true, ..Watch::default() }, &mut report);
+        for step in 0..400 {
+            run.step(Choice::Request { node: 0, operation: 0, argument: step % 4, client: 0 }, &mut report);
+            points.extend(report.keys.iter().map(|key| (key.lens, step)));
+        }
+        points
+    };
+    let (few, many): (Vec<_>, Vec<_>) =
+        points(&["few@impl", "many@impl"]).into_iter().partition(|it| it.0 == 0);
+    assert_eq!((few, many.len()), (points(&["few@impl"]), 400));
+}
+
 /// Allows a lock to announce itself only at this depth.
 #[derive(Clone)]
 struct Announces(u32);
