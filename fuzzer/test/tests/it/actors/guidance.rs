@@ -59,7 +59,10 @@ fn the_points_of_a_lens_do_not_depend_on_the_other_lenses() {
         let mut points = Vec::new();
         run.reset(1, Watch { keys: true, ..Watch::default() }, &mut report);
         for step in 0..400 {
-            run.step(Choice::Request { node: 0, operation: 0, argument: step % 4, client: 0 }, &mut report);
+            run.step(
+                Choice::Request { node: 0, operation: 0, argument: step % 4, client: u8::MAX },
+                &mut report,
+            );
             points.extend(report.keys.iter().map(|key| (key.lens, step)));
         }
         points
