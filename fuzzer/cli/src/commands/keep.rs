@@ -16,7 +16,7 @@ use misrule_world::{Comment, CommentPlace, Expectation};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
-/// Copies a failure into the corpus, where every campaign and `regress` replay it
+/// Copies a failure into the corpus, where campaigns and `regress` replay it
 ///
 /// The schedule gets a comment that says what it shows. Say there why it happens, as soon as you know.
 #[derive(Debug, Args)]
