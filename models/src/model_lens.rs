@@ -87,15 +87,23 @@ pub(crate) struct WholeState;
 const EXACT: u64 = 4;
 /// Large numbers after this many count as equal.
 const RANKED_MAX: usize = 64;
+const BUFFERED_MAX: usize = 256;
 
 impl<State: Fields> Lens<State> for WholeState {
     fn keys(&self, state: &State, _touched: u64, out: &mut Vec<Key>) {
-        let mut shape =
-            Shape { text: StableHasher::default(), number: None, large: [0; RANKED_MAX], count: 0 };
+        let mut shape = Shape {
+            text: StableHasher::default(),
+            buffer: [0; BUFFERED_MAX],
+            buffered: 0,
+            number: None,
+            large: [0; RANKED_MAX],
+            count: 0,
+        };
         state.fields(&mut |name, value| {
             // `Shape` never fails, and a value that fails to print has hashed what it printed.
             let _ = writeln!(shape, "{name}={value}");
         });
+        shape.flush();
         let large = &shape.large[..shape.count];
         for number in large {
             shape.text.write_usize(large.iter().filter(|other| *other < number).count());
@@ -107,10 +115,29 @@ impl<State: Fields> Lens<State> for WholeState {
 /// Hashes text and sets its large numbers aside.
 struct Shape {
     text: StableHasher,
+    /// A call of the hasher for each byte would cost as much as printing the state.
+    buffer: [u8; BUFFERED_MAX],
+    buffered: usize,
     /// The digits read so far.
     number: Option<u64>,
     large: [u64; RANKED_MAX],
     count: usize,
+}
+
+impl Shape {
+    #[inline]
+    fn push(&mut self, byte: u8) {
+        if self.buffered == BUFFERED_MAX {
+            self.flush();
+        }
+        self.buffer[self.buffered] = byte;
+        self.buffered += 1;
+    }
+
+    fn flush(&mut self) {
+        self.text.write(&self.buffer[..self.buffered]);
+        self.buffered = 0;
+    }
 }
 
 impl Write for Shape {
@@ -122,13 +149,13 @@ impl Write for Shape {
                 continue;
             }
             if let Some(number) = self.number.take() {
-                self.text.write_u8(b'0' + number.min(EXACT) as u8);
+                self.push(b'0' + number.min(EXACT) as u8);
                 if number >= EXACT && self.count < RANKED_MAX {
                     self.large[self.count] = number;
                     self.count += 1;
                 }
             }
-            self.text.write_u8(byte);
+            self.push(byte);
         }
         Ok(())
     }
@@ -165,6 +192,13 @@ mod tests {
         // Both small, one small, and less, equal or greater.
         assert_eq!(states.collect::<BTreeSet<_>>().len(), 16 + 2 * 4 + 3);
         assert_eq!(code(&WholeState, true, &[9; 100]), code(&WholeState, true, &[u64::MAX; 100]));
+    }
+
+    #[test]
+    fn the_default_lens_reads_all_of_a_long_state() {
+        let with_one = |at| (0..200).map(|other| u64::from(other == at)).collect::<Vec<_>>();
+        let states = (0..200).map(|at| code(&WholeState, true, &with_one(at)));
+        assert_eq!(states.collect::<BTreeSet<_>>().len(), 200);
     }
 
     #[test]

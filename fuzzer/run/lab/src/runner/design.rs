@@ -26,6 +26,9 @@ const BUDGET_ENOUGH: Duration = Duration::from_secs(3);
 const BUDGET_MIN: Duration = Duration::from_millis(100);
 /// Two arms are compared by a third granularity. This signal stands in if the target has none.
 const NEUTRAL: &str = "happens-before";
+/// A model's default lens prints the whole state at each step. Measuring every arm with it can take ten
+/// times as long as the campaigns, so it measures only if the target has too few other lenses.
+const WHOLE_STATE: &str = "state@model";
 
 /// The flags that describe an experiment without a file.
 #[derive(Debug, Default, PartialEq, Args)]
@@ -171,6 +174,9 @@ impl Design {
             return Err(Error::Usage("--lens names no lens to compare with unguided search".to_owned()));
         }
         guiding.chunks(1).try_for_each(open)?;
+        if own.len() > 2 {
+            own.retain(|lens| lens != WHOLE_STATE);
+        }
         if own.len() < 3 {
             own.push(NEUTRAL.to_owned());
         }
