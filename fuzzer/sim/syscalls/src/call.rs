@@ -7,6 +7,9 @@ use std::io;
 use std::ops::Deref;
 use syscalls::Sysno;
 
+/// An address in the caller's memory.
+pub(crate) type Address = u64;
+
 #[derive(Debug)]
 pub(crate) enum Error {
     /// It fails with this `errno`.
@@ -54,9 +57,9 @@ impl Deref for Call<'_> {
 }
 
 impl Call<'_> {
-    /// The argument at this position, which is an `int`.
-    pub(crate) fn int(&self, at: usize) -> c_int {
-        self.arguments[at] as c_int
+    /// Leaves the call to the tracer if that has rules for it, and else to Linux.
+    pub(crate) fn leave(&self) -> Result {
+        Ok(if self.tracee.is_known() { Outcome::Unhandled } else { Outcome::Pass })
     }
 
     /// Makes a real call in the thread.
@@ -74,19 +77,20 @@ impl Call<'_> {
         self.real(self.name, &arguments)
     }
 
-    pub(crate) fn bytes(&self, address: u64, length: usize) -> Result<Vec<u8>> {
+    pub(crate) fn bytes(&self, address: Address, length: usize) -> Result<Vec<u8>> {
         self.memory.bytes(address, length).ok_or(Error::Code(EFAULT))
     }
 
-    pub(crate) fn array<const N: usize>(&self, address: u64) -> Result<[u8; N]> {
+    pub(crate) fn array<const N: usize>(&self, address: Address) -> Result<[u8; N]> {
         self.memory.array(address).ok_or(Error::Code(EFAULT))
     }
 
-    pub(crate) fn words(&self, address: u64, count: usize) -> Result<Vec<u64>> {
-        Ok(self.bytes(address, 8 * count)?.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect())
+    /// The bytes of a struct, for `field!`.
+    pub(crate) fn record<T>(&self, address: Address) -> Result<Vec<u8>> {
+        self.bytes(address, size_of::<T>())
     }
 
-    pub(crate) fn write(&self, address: u64, bytes: &[u8]) -> Result<()> {
+    pub(crate) fn write(&self, address: Address, bytes: &[u8]) -> Result<()> {
         self.memory.write(address, bytes).ok_or(Error::Code(EFAULT))
     }
 
@@ -96,7 +100,7 @@ impl Call<'_> {
     }
 
     /// Fills a buffer whose size is at `length`, and leaves the whole size of the value there.
-    pub(crate) fn write_sized(&self, address: u64, length: u64, value: &[u8]) -> Result<()> {
+    pub(crate) fn write_sized(&self, address: Address, length: u64, value: &[u8]) -> Result<()> {
         if address == 0 {
             return Ok(());
         }

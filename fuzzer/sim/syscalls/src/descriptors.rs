@@ -1,57 +1,70 @@
 //! Closing, copying and the flags of descriptors.
 
-use crate::call::{Call, DONE, Error, Result, count, fail};
+use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{O_NONBLOCK, c_int};
-use misrule_abi::{self as abi, Fd, OnDescriptor, OnSocket};
+use misrule_abi::{Fd, OnDescriptor};
 use misrule_tracer::Outcome;
-use syscalls::Sysno as S;
 
-/// `FIONREAD` counts up to this many bytes.
-const UNREAD_MAX: usize = 64 << 10;
+/// The second byte of the requests of `ioctl` that concern the network.
+const SOCK_IOC_TYPE: u32 = 0x89;
 
 impl SimulatedSyscalls {
-    pub(crate) fn on_descriptor(&mut self, call: &mut Call<'_>) -> Result {
-        let [first, second, third] = [0, 1, 2].map(|at| call.int(at));
-        match (call.name, self.find(call, first)) {
-            (S::close_range, _) if third as u32 & libc::CLOSE_RANGE_CLOEXEC == 0 => {
-                self.forget(call.process, |number| (first as u32..=second as u32).contains(&(number as u32)));
-                Ok(Outcome::Unhandled)
-            }
-            (S::dup2 | S::dup3, None) if self.find(call, second).is_some() => {
+    pub(crate) fn close(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
+        if self.find(call, number).is_none() {
+            return Ok(Outcome::Unhandled);
+        }
+        self.forget(call.process, |closed| closed == number);
+        Ok(Outcome::Pass)
+    }
+
+    pub(crate) fn close_range(&mut self, call: &mut Call<'_>, first: u32, last: u32, flags: u32) -> Result {
+        if flags & libc::CLOSE_RANGE_CLOEXEC == 0 {
+            self.forget(call.process, |number| (first..=last).contains(&(number as u32)));
+        }
+        Ok(Outcome::Unhandled)
+    }
+
+    pub(crate) fn dup(&mut self, call: &mut Call<'_>, old: c_int) -> Result {
+        let Some((fd, _)) = self.find(call, old) else { return Ok(Outcome::Pass) };
+        self.duplicate(call, fd)
+    }
+
+    pub(crate) fn dup2(&mut self, call: &mut Call<'_>, old: c_int, new: c_int) -> Result {
+        match (self.find(call, old), self.find(call, new)) {
+            (Some((fd, _)), _) => self.duplicate(call, fd),
+            (None, Some(_)) => {
                 let number = call.real_with(&[])?;
-                self.forget(call.process, |closed| closed == second);
+                self.forget(call.process, |closed| closed == new);
                 Ok(count(number))
             }
-            (S::fcntl, None) if matches!(second, libc::F_SETLKW | libc::F_OFD_SETLKW | libc::F_SETOWN) => {
-                Ok(Outcome::Unhandled)
-            }
-            // Any socket can ask for the real machine's network devices.
-            (S::ioctl, _) if second >> 8 == 0x89 => fail(libc::ENODEV),
-            (S::dup | S::fcntl | S::ioctl, None) => Ok(Outcome::Pass),
-            (S::close_range, _) | (_, None) => Ok(Outcome::Unhandled),
-            (S::close, _) => {
-                self.forget(call.process, |number| number == first);
-                Ok(Outcome::Pass)
-            }
-            (S::ioctl, Some((fd, kind))) => self.control_device(call, fd, kind),
-            (S::fcntl, Some((fd, _))) if !matches!(second, libc::F_DUPFD | libc::F_DUPFD_CLOEXEC) => {
-                self.control(call, fd)
-            }
-            (_, Some((fd, _))) => {
-                let number = call.real_with(&[])?;
-                self.copy(call.process, number as c_int, fd);
-                // It may have replaced a pipe.
-                call.tracee.notify_change();
-                Ok(count(number))
-            }
+            (None, None) => Ok(Outcome::Unhandled),
         }
     }
 
-    fn control(&mut self, call: &Call<'_>, fd: Fd) -> Result {
-        let command = call.int(1);
-        let value = call.int(2);
+    /// Lets Linux copy the stand-in, with the caller's own call.
+    fn duplicate(&mut self, call: &mut Call<'_>, fd: Fd) -> Result {
+        let number = call.real_with(&[])?;
+        self.copy(call.process, number as c_int, fd);
+        // It may have replaced a pipe.
+        call.tracee.notify_change();
+        Ok(count(number))
+    }
+
+    pub(crate) fn fcntl(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        command: c_int,
+        argument: u64,
+    ) -> Result {
+        let Some((fd, _)) = self.find(call, number) else {
+            let is_for_tracer = matches!(command, libc::F_SETLKW | libc::F_OFD_SETLKW | libc::F_SETOWN);
+            return Ok(if is_for_tracer { Outcome::Unhandled } else { Outcome::Pass });
+        };
+        let value = argument as c_int;
         match command {
+            libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => self.duplicate(call, fd),
             libc::F_GETFL => {
                 let flags = self.on(fd, OnDescriptor::Control { command, value })? as c_int & !O_NONBLOCK;
                 Ok(Outcome::Return((flags | if self.opened(fd).blocks { 0 } else { O_NONBLOCK }).into()))
@@ -62,30 +75,31 @@ impl SimulatedSyscalls {
                 self.on(fd, OnDescriptor::Control { command, value: value | O_NONBLOCK }).map(count)
             }
             libc::F_GETLK..=libc::F_SETLKW | libc::F_OFD_GETLK..=libc::F_OFD_SETLKW => {
-                self.lock_range(call, fd)
+                self.lock_range(call, fd, command, argument)
             }
             _ => Ok(Outcome::Pass),
         }
     }
 
-    fn control_device(&mut self, call: &Call<'_>, fd: Fd, kind: Kind) -> Result {
-        match (call.int(1) as libc::Ioctl, kind) {
-            (libc::FIONBIO, _) => self.opened(fd).blocks = call.array(call.arguments[2])? == [0; 4],
-            (libc::FIONREAD, Kind::Socket) => {
-                let has_error = self.events_of(fd, 0)? & libc::POLLERR != 0;
-                let peek = OnSocket::Receive {
-                    out: &mut vec![0; UNREAD_MAX],
-                    from: &mut None,
-                    flags: libc::MSG_PEEK,
-                };
-                // Peeking would take the error.
-                let unread =
-                    if has_error { 0 } else { self.kernel(abi::Call::Socket(fd, peek)).unwrap_or(0) };
-                call.write(call.arguments[2], &(unread as u32).to_le_bytes())?;
-            }
-            (libc::FIOCLEX | libc::FIONCLEX, _) => return Ok(Outcome::Pass),
-            _ => return fail(libc::ENOTTY),
+    pub(crate) fn ioctl(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        request: u32,
+        argument: Address,
+    ) -> Result {
+        if request >> 8 == SOCK_IOC_TYPE {
+            return self.control_network(call, number, request, argument);
         }
-        DONE
+        let Some((fd, kind)) = self.find(call, number) else { return Ok(Outcome::Pass) };
+        match (request.into(), kind) {
+            (libc::FIONBIO, _) => {
+                self.opened(fd).blocks = call.array(argument)? == [0; 4];
+                DONE
+            }
+            (libc::FIOCLEX | libc::FIONCLEX, _) => Ok(Outcome::Pass),
+            (_, Kind::Socket) => self.control_socket(call, fd, request, argument),
+            _ => fail(libc::ENOTTY),
+        }
     }
 }

@@ -1,9 +1,10 @@
 //! Calls on open files and directories, other than reads and writes.
 
-use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::layout;
+use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::layout::field;
 use crate::locks::Owner;
-use crate::state::{Kind, SimulatedSyscalls};
+use crate::state::{Kind, Listing, SimulatedSyscalls};
+use crate::status;
 use libc::{EAGAIN, EINVAL, c_int};
 use misrule_abi::{Fd, OnDescriptor};
 use misrule_kernel::State;
@@ -13,39 +14,57 @@ use misrule_world::DISK_BYTES_MAX;
 use syscalls::Sysno as S;
 
 impl SimulatedSyscalls {
-    pub(crate) fn on_file(&mut self, call: &mut Call<'_>) -> Result {
-        let [_, second, third, fourth, ..] = call.arguments;
-        let Some((fd, _)) = self.find(call, call.int(0)) else {
-            return match call.name {
-                S::fchmod | S::fchown => fail(libc::EROFS),
-                // All nodes of all workers read the same real file.
-                S::flock => DONE,
-                _ => Ok(Outcome::Pass),
-            };
-        };
-        let plain = match call.name {
-            S::lseek => {
-                if call.int(2) == libc::SEEK_SET {
-                    self.opened(fd).listing.1 = second as usize;
-                }
-                OnDescriptor::Seek { by: second as i64, from: call.int(2) }
-            }
-            S::fsync | S::fdatasync => match self.stall(call) {
-                Some(wait) => return Ok(wait),
-                None => OnDescriptor::Sync { with_metadata: call.name == S::fsync },
-            },
-            S::ftruncate if (second as i64) < 0 => return fail(EINVAL),
-            S::ftruncate => OnDescriptor::SetLen(second),
-            S::fallocate if call.int(1) == 0 => OnDescriptor::Extend(third.saturating_add(fourth)),
-            S::fallocate if call.int(1) != libc::FALLOC_FL_KEEP_SIZE => return fail(libc::EOPNOTSUPP),
-            S::flock => return self.lock(call, fd, call.int(1)),
-            S::fstat => return call.write(second, &layout::stat(self.status_of(fd)?)).and(DONE),
-            S::fstatfs => return call.write(second, &layout::statfs()).and(DONE),
-            S::getdents64 => return self.list(call, fd),
-            // Hints and permissions. `sync_file_range` makes nothing durable either.
-            _ => return DONE,
-        };
-        self.on(fd, plain).map(count)
+    pub(crate) fn lseek(&mut self, call: &mut Call<'_>, number: c_int, by: i64, from: c_int) -> Result {
+        let Some((fd, kind)) = self.find(call, number) else { return Ok(Outcome::Pass) };
+        if from == libc::SEEK_SET {
+            self.opened(fd).listing.position = by as usize;
+        }
+        if kind == Kind::Synthetic {
+            return Ok(count(self.opened(fd).listing.position));
+        }
+        self.on(fd, OnDescriptor::Seek { by, from }).map(count)
+    }
+
+    pub(crate) fn fsync(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
+        let Some((fd, _)) = self.find(call, number) else { return Ok(Outcome::Pass) };
+        self.stall(call).map_or_else(|| self.on(fd, OnDescriptor::Sync { with_metadata: true }).and(DONE), Ok)
+    }
+
+    pub(crate) fn fdatasync(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
+        let Some((fd, _)) = self.find(call, number) else { return Ok(Outcome::Pass) };
+        self.stall(call)
+            .map_or_else(|| self.on(fd, OnDescriptor::Sync { with_metadata: false }).and(DONE), Ok)
+    }
+
+    pub(crate) fn ftruncate(&mut self, call: &mut Call<'_>, number: c_int, length: i64) -> Result {
+        let Some((fd, _)) = self.find(call, number) else { return Ok(Outcome::Pass) };
+        self.on(fd, OnDescriptor::SetLen(length.try_into().or(fail(EINVAL))?)).and(DONE)
+    }
+
+    pub(crate) fn fallocate(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        mode: c_int,
+        start: u64,
+        length: u64,
+    ) -> Result {
+        let Some((fd, _)) = self.find(call, number) else { return Ok(Outcome::Pass) };
+        match mode {
+            0 => self.on(fd, OnDescriptor::Extend(start.saturating_add(length))).and(DONE),
+            libc::FALLOC_FL_KEEP_SIZE => DONE,
+            _ => fail(libc::EOPNOTSUPP),
+        }
+    }
+
+    pub(crate) fn flock(&mut self, call: &mut Call<'_>, number: c_int, operation: c_int) -> Result {
+        // All nodes of all workers read the same real file.
+        self.find(call, number).map_or(DONE, |(fd, _)| self.lock(call, fd, operation))
+    }
+
+    /// A hint has no effect. `sync_file_range` makes nothing durable either.
+    pub(crate) fn advise(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
+        self.find(call, number).map_or(Ok(Outcome::Pass), |_| DONE)
     }
 
     /// Blocks a sync while the disk is stalled. `None` if it is not stalled.
@@ -53,34 +72,41 @@ impl SimulatedSyscalls {
         (call.now < self.stalled_until).then_some(Outcome::Wait(Some(self.stalled_until), OnSignal::Restarts))
     }
 
-    pub(crate) fn sync_all(&self, call: &Call<'_>) -> Result {
+    pub(crate) fn sync(&mut self, call: &mut Call<'_>) -> Result {
         self.stall(call).map_or_else(
             || self.machine.with(State::sync_all).map_or_else(|error| fail(error.0), |()| DONE),
             Ok,
         )
     }
 
-    fn list(&mut self, call: &Call<'_>, fd: Fd) -> Result {
-        if self.opened(fd).listing.1 == 0 {
+    pub(crate) fn getdents64(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        out: Address,
+        room: u32,
+    ) -> Result {
+        let Some((fd, kind)) = self.find(call, number) else { return Ok(Outcome::Pass) };
+        if self.opened(fd).listing.position == 0 && kind != Kind::Synthetic {
             let mut entries = Vec::new();
             self.on(fd, OnDescriptor::List(&mut entries))?;
             let own = self.status_of(fd)?;
             debug_assert!(is_directory(own));
             entries.splice(..0, [(b".".to_vec(), own), (b"..".to_vec(), own)]);
-            self.opened(fd).listing.0 = entries;
+            self.opened(fd).listing.entries = entries;
         }
-        let (entries, position) = &mut self.opened(fd).listing;
+        let Listing { entries, position, .. } = &mut self.opened(fd).listing;
         let mut bytes = Vec::new();
         while let Some((name, status)) = entries.get(*position) {
-            let entry = layout::entry(name, *status, *position + 1);
-            match (bytes.len() + entry.len() > call.int(2) as usize, bytes.is_empty()) {
+            let entry = status::entry(name, *status, *position + 1);
+            match (bytes.len() + entry.len() > room as usize, bytes.is_empty()) {
                 (true, true) => return fail(EINVAL),
                 (true, false) => break,
                 _ => bytes.extend(entry),
             }
             *position += 1;
         }
-        call.write(call.arguments[1], &bytes).map(|()| count(bytes.len()))
+        call.write(out, &bytes).map(|()| count(bytes.len()))
     }
 
     fn lock(&self, call: &Call<'_>, fd: Fd, operation: c_int) -> Result {
@@ -94,24 +120,22 @@ impl SimulatedSyscalls {
 
     /// The locks of `fcntl`. Locks of one process never conflict, and an open file description lock on a
     /// whole file acts like `flock`.
-    pub(crate) fn lock_range(&mut self, call: &Call<'_>, fd: Fd) -> Result {
-        let lock = call.words(call.arguments[2], 3)?;
-        let operation = match c_int::from(lock[0] as u16) {
+    pub(crate) fn lock_range(&mut self, call: &Call<'_>, fd: Fd, command: c_int, address: Address) -> Result {
+        let lock = call.record::<libc::flock>(address)?;
+        let operation = match c_int::from(field!(lock, libc::flock, l_type)) {
             libc::F_RDLCK => libc::LOCK_SH,
             libc::F_WRLCK => libc::LOCK_EX,
             _ => libc::LOCK_UN,
         };
         let inode = self.status_of(fd)?.inode;
-        let mut owners = self.locks.owners();
+        let owners = &mut self.node.shared().locks;
         let other_owner = owners.get(&inode).copied().filter(|owner| owner.process != call.process);
         let is_alone = other_owner.is_none();
         let conflicts = other_owner.is_some_and(|owner| owner.has_all);
-        match (call.int(1), &lock[1..]) {
+        match (command, [field!(lock, libc::flock, l_start), field!(lock, libc::flock, l_len)]) {
             (libc::F_OFD_SETLK, [0, 0]) => self.lock(call, fd, operation | libc::LOCK_NB),
             (libc::F_OFD_SETLKW, [0, 0]) => self.lock(call, fd, operation),
-            (libc::F_GETLK, _) if is_alone => {
-                call.write(call.arguments[2], &[libc::F_UNLCK as u8, 0]).and(DONE)
-            }
+            (libc::F_GETLK, _) if is_alone => call.write(address, &[libc::F_UNLCK as u8, 0]).and(DONE),
             (libc::F_SETLK | libc::F_SETLKW, [0, 0]) if is_alone && operation == libc::LOCK_UN => {
                 owners.remove(&inode);
                 DONE
@@ -133,27 +157,35 @@ impl SimulatedSyscalls {
     }
 
     /// The program maps the kernel's copy of the file.
-    pub(crate) fn map(&mut self, call: &mut Call<'_>) -> Result {
-        let Some((fd, Kind::File)) = self.find(call, call.int(4)) else { return Ok(Outcome::Pass) };
-        let is_writable = call.int(2) & libc::PROT_WRITE != 0 && call.int(3) & libc::MAP_SHARED != 0;
+    pub(crate) fn mmap(
+        &mut self,
+        call: &mut Call<'_>,
+        address: Address,
+        length: u64,
+        access: c_int,
+        flags: c_int,
+        number: c_int,
+        offset: u64,
+    ) -> Result {
+        let Some((fd, Kind::File)) = self.find(call, number) else { return Ok(Outcome::Pass) };
+        let is_writable = access & libc::PROT_WRITE != 0 && flags & libc::MAP_SHARED != 0;
         if is_writable && self.status_of(fd)?.len > DISK_BYTES_MAX as u64 {
             return Err(Error::Unsupported("a writable mapping of a file of over 64 MiB"));
         }
         let copy = self.on(fd, OnDescriptor::Map { is_writable })?;
         let number =
             call.open_ours(copy as c_int, if is_writable { libc::O_RDWR } else { libc::O_RDONLY })? as u64;
-        let mapped = call.real_with(&[(4, number)]);
+        let mapped = call.real(S::mmap, &[address, length, access as u64, flags as u64, number, offset]);
         call.real(S::close, &[number]).and(mapped).map(count)
     }
 
-    pub(crate) fn sync_mapping(&self, call: &Call<'_>) -> Result {
-        if call.int(2) & libc::MS_SYNC == 0 {
+    pub(crate) fn msync(&mut self, call: &mut Call<'_>, start: usize, length: usize, flags: c_int) -> Result {
+        if flags & libc::MS_SYNC == 0 {
             return DONE;
         }
         if let Some(wait) = self.stall(call) {
             return Ok(wait);
         }
-        let [start, length, ..] = call.arguments.map(|argument| argument as usize);
         let copies = memory_files_at(&call.memory.entry("maps"), &(start..start.saturating_add(length)));
         self.machine.with(|state| state.sync_mappings(copies)).map_or_else(|error| fail(error.0), |()| DONE)
     }

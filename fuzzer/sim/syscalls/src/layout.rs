@@ -1,91 +1,115 @@
-//! The structs of Linux on x86-64, as bytes.
+//! Reads and writes the structs of Linux on x86-64 as bytes, by the names of their fields.
 
 use crate::call::{Result, fail};
-use misrule_abi::Status;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 /// The user and the group of every program and file. Some servers refuse to run as root.
 pub(crate) const NOBODY: u32 = 65_534;
-/// The timestamp of every file: the start of 2030, the earliest date that a clock starts at.
-const CHANGED: u64 = 1_893_456_000;
-/// No real device has this number.
-const DEVICE: (u32, u32) = (240, 1);
-const BLOCK: u32 = 4_096;
 
-/// A struct of this size that is zero but for these fields, each with its offset and size.
-pub(crate) fn record(size: usize, fields: &[(usize, usize, u64)]) -> Vec<u8> {
-    let mut bytes = vec![0; size];
-    for (offset, size, value) in fields {
-        bytes[*offset..][..*size].copy_from_slice(&value.to_le_bytes()[..*size]);
-    }
-    bytes
+/// The type of a field.
+pub(crate) trait Field {
+    /// The same type, but an address for a pointer.
+    type Value;
+
+    fn read(bytes: &[u8]) -> Self::Value;
 }
 
+macro_rules! integers {
+    ($($type:ty),*) => {$(
+        impl Field for $type {
+            type Value = Self;
+
+            fn read(bytes: &[u8]) -> Self {
+                Self::from_le_bytes(*bytes.first_chunk().expect("the bytes hold the whole struct"))
+            }
+        }
+    )*};
+}
+
+integers!(u8, i16, u16, i32, u32, i64, u64, usize);
+
+impl<T> Field for *mut T {
+    type Value = u64;
+
+    fn read(bytes: &[u8]) -> u64 {
+        u64::read(bytes)
+    }
+}
+
+/// The closure only tells the type of the field, here and in [`write_field`].
+pub(crate) fn read_field<T, F: Field>(bytes: &[u8], _: fn(&T) -> F) -> F::Value {
+    F::read(bytes)
+}
+
+pub(crate) fn write_field<T, F: Field>(bytes: &mut [u8], _: fn(&T) -> F, value: i128) {
+    bytes[..size_of::<F>()].copy_from_slice(&value.to_le_bytes()[..size_of::<F>()]);
+}
+
+/// `field!(bytes, libc::flock, l_type)` reads a field from the bytes of a struct.
+macro_rules! field {
+    ($bytes:expr, $type:ty, $($name:ident).+) => {
+        $crate::layout::read_field(
+            &$bytes[std::mem::offset_of!($type, $($name).+)..],
+            |it: &$type| it.$($name).+,
+        )
+    };
+}
+
+/// `record!(libc::timespec { tv_sec: 1 })` gives the bytes of a struct whose other fields are zero.
+macro_rules! record {
+    ($type:ty { $($($name:ident).+: $value:expr),+ $(,)? }) => {{
+        let mut bytes = vec![0_u8; size_of::<$type>()];
+        $($crate::layout::write_field(
+            &mut bytes[std::mem::offset_of!($type, $($name).+)..],
+            |it: &$type| it.$($name).+,
+            i128::try_from($value).expect("it has at most 64 bits"),
+        );)+
+        bytes
+    }};
+}
+
+/// `address_of!(header, libc::msghdr, msg_flags)` is the address of a field of the struct at `header`.
+macro_rules! address_of {
+    ($start:expr, $type:ty, $($name:ident).+) => {
+        $start + std::mem::offset_of!($type, $($name).+) as u64
+    };
+}
+
+pub(crate) use {address_of, field, record};
+
+const IPV4_AT: usize = std::mem::offset_of!(libc::sockaddr_in, sin_addr);
+const IPV6_AT: usize = std::mem::offset_of!(libc::sockaddr_in6, sin6_addr);
+
+/// Reads a `sockaddr_in` or a `sockaddr_in6`. Both start with the family and the port.
 pub(crate) fn address(bytes: &[u8]) -> Result<SocketAddr> {
-    let Some((&[family, 0, high, low], rest)) = bytes.split_first_chunk() else { return fail(libc::EINVAL) };
-    let ip = match family.into() {
-        libc::AF_INET => rest.first_chunk::<4>().copied().map(IpAddr::from),
-        libc::AF_INET6 => rest.get(4..).and_then(<[u8]>::first_chunk::<16>).copied().map(IpAddr::from),
+    if bytes.len() < IPV4_AT {
+        return fail(libc::EINVAL);
+    }
+    let from = |offset| bytes.get(offset..).unwrap_or_default();
+    let ip = match field!(bytes, libc::sockaddr_in, sin_family).into() {
+        libc::AF_INET => from(IPV4_AT).first_chunk::<4>().map(|octets| Ipv4Addr::from(*octets).into()),
+        libc::AF_INET6 => from(IPV6_AT).first_chunk::<16>().map(|octets| Ipv6Addr::from(*octets).into()),
         _ => return fail(libc::EAFNOSUPPORT),
     };
-    ip.map_or(fail(libc::EINVAL), |ip| Ok(SocketAddr::new(ip, u16::from_be_bytes([high, low]))))
+    let port = u16::from_be(field!(bytes, libc::sockaddr_in, sin_port));
+    ip.map_or(fail(libc::EINVAL), |ip| Ok(SocketAddr::new(ip, port)))
 }
 
 pub(crate) fn of_address(address: Option<SocketAddr>) -> Vec<u8> {
-    let Some(address) = address else { return Vec::new() };
-    let port = address.port().to_be_bytes();
-    match address.ip() {
-        IpAddr::V4(ip) => [&[libc::AF_INET as u8, 0][..], &port, &ip.octets(), &[0; 8]].concat(),
-        IpAddr::V6(ip) => [&[libc::AF_INET6 as u8, 0][..], &port, &[0; 4], &ip.octets(), &[0; 4]].concat(),
+    match address {
+        None => Vec::new(),
+        Some(SocketAddr::V4(address)) => record!(libc::sockaddr_in {
+            sin_family: libc::AF_INET,
+            sin_port: address.port().to_be(),
+            sin_addr.s_addr: address.ip().to_bits().to_be(),
+        }),
+        Some(SocketAddr::V6(address)) => {
+            let mut bytes = record!(libc::sockaddr_in6 {
+                sin6_family: libc::AF_INET6,
+                sin6_port: address.port().to_be()
+            });
+            bytes[IPV6_AT..][..size_of::<libc::in6_addr>()].copy_from_slice(&address.ip().octets());
+            bytes
+        }
     }
-}
-
-/// Only the owner has permissions, since some servers insist on that.
-fn mode(status: Status) -> u64 {
-    (status.mode & !0o077).into()
-}
-
-pub(crate) fn stat(status: Status) -> Vec<u8> {
-    #[rustfmt::skip]
-    let fields = [
-        (0, 8, libc::makedev(DEVICE.0, DEVICE.1)), (8, 8, status.inode), (16, 8, status.links.into()),
-        (24, 4, mode(status)), (28, 4, NOBODY.into()), (32, 4, NOBODY.into()), (48, 8, status.len),
-        (56, 8, BLOCK.into()), (64, 8, status.len.div_ceil(512)), (72, 8, CHANGED), (88, 8, CHANGED),
-        (104, 8, CHANGED),
-    ];
-    record(size_of::<libc::stat>(), &fields)
-}
-
-pub(crate) fn statx(status: Status) -> Vec<u8> {
-    /// `STATX_BASIC_STATS` and `STATX_BTIME`
-    const KNOWN: u64 = 0xfff;
-    #[rustfmt::skip]
-    let fields = [
-        (0, 4, KNOWN), (4, 4, BLOCK.into()), (16, 4, status.links.into()), (20, 4, NOBODY.into()),
-        (24, 4, NOBODY.into()), (28, 2, mode(status)), (32, 8, status.inode), (40, 8, status.len),
-        (48, 8, status.len.div_ceil(512)), (64, 8, CHANGED), (80, 8, CHANGED), (96, 8, CHANGED),
-        (112, 8, CHANGED), (136, 4, DEVICE.0.into()), (140, 4, DEVICE.1.into()),
-    ];
-    record(256, &fields)
-}
-
-/// An ext4 of 64 GiB that is three quarters free.
-pub(crate) fn statfs() -> Vec<u8> {
-    #[rustfmt::skip]
-    let fields = [
-        (0, 8, 0xef53), (8, 8, BLOCK.into()), (16, 8, 4 << 22), (24, 8, 3 << 22), (32, 8, 3 << 22),
-        (40, 8, 4 << 20), (48, 8, 3 << 20), (64, 8, 255), (72, 8, BLOCK.into()),
-    ];
-    record(size_of::<libc::statfs>(), &fields)
-}
-
-/// A `linux_dirent64`, with the position of the next.
-pub(crate) fn entry(name: &[u8], status: Status, next: usize) -> Vec<u8> {
-    const NAME: usize = 19;
-    let size = (NAME + name.len() + 1).next_multiple_of(8);
-    let fields =
-        [(0, 8, status.inode), (8, 8, next as u64), (16, 2, size as u64), (18, 1, mode(status) >> 12)];
-    let mut bytes = record(size, &fields);
-    bytes[NAME..][..name.len()].copy_from_slice(name);
-    bytes
 }

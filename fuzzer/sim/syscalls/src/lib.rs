@@ -11,22 +11,36 @@
     clippy::cast_possible_wrap,
     reason = "registers hold C's integers of either sign"
 )]
+#![allow(
+    clippy::unused_self,
+    clippy::unnecessary_wraps,
+    clippy::too_many_arguments,
+    reason = "the method of each call has the form that the dispatch needs, and the arguments of Linux"
+)]
 
+mod arguments;
+mod attributes;
+mod buffer;
 mod call;
 mod descriptors;
 mod dispatch;
+mod entry;
 mod files;
+mod handler;
 mod layout;
 mod locks;
+mod lookup;
 mod netlink;
+mod node;
 mod paths;
 mod polls;
 mod segments;
 mod sockets;
 mod state;
+mod status;
 mod synthetic;
 mod transfer;
 mod unix;
 
-pub use locks::Locks;
+pub use node::{NodeState, NodeState as Locks};
 pub use state::{DATA, SimulatedSyscalls};

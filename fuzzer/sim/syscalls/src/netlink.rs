@@ -1,24 +1,24 @@
 //! Enough of rtnetlink(7) to list a node's two interfaces. A netlink socket is a simulated UDP socket that
 //! sends the answers to itself.
 
-use crate::call::{Call, DONE, Result, count, fail};
-use crate::layout::record;
+use crate::call::{Call, Result, count, fail};
+use crate::layout::{field, record};
 use crate::state::{Kind, SimulatedSyscalls};
 use misrule_abi::{self as abi, Fd, OnSocket};
 use misrule_kernel::net::Family;
 use std::net::{IpAddr, Ipv4Addr};
-use syscalls::Sysno as S;
 
-/// The size of a `nlmsghdr`.
-const HEADER: usize = 16;
+const HEADER: usize = size_of::<libc::nlmsghdr>();
 
 /// A `sockaddr_nl`. The kernel's has the port 0.
 pub(crate) fn address(port: u32) -> Vec<u8> {
-    record(12, &[(0, 2, libc::AF_NETLINK as u64), (4, 4, port.into())])
+    record!(libc::sockaddr_nl { nl_family: libc::AF_NETLINK, nl_pid: port })
 }
 
 fn attribute(kind: u16, value: &[u8]) -> Vec<u8> {
-    let mut bytes = [&record(4, &[(0, 2, 4 + value.len() as u64), (2, 2, kind.into())]), value].concat();
+    let mut bytes =
+        record!(libc::nlattr { nla_len: size_of::<libc::nlattr>() + value.len(), nla_type: kind });
+    bytes.extend(value);
     bytes.resize(bytes.len().next_multiple_of(4), 0);
     bytes
 }
@@ -31,10 +31,11 @@ fn interface(ip: Ipv4Addr) -> [Vec<u8>; 2] {
         (2, b"eth0\0", libc::ARPHRD_ETHER, libc::IFF_BROADCAST, 24, libc::RT_SCOPE_UNIVERSE)
     };
     let link = [
-        record(
-            16,
-            &[(2, 2, kind.into()), (4, 4, index), (8, 4, (libc::IFF_UP | libc::IFF_RUNNING | flag) as u64)],
-        ),
+        record!(libc::ifinfomsg {
+            ifi_type: kind,
+            ifi_index: index,
+            ifi_flags: libc::IFF_UP | libc::IFF_RUNNING | flag
+        }),
         attribute(libc::IFLA_IFNAME, name),
         attribute(libc::IFLA_MTU, &1_500_u32.to_le_bytes()),
         attribute(
@@ -43,7 +44,12 @@ fn interface(ip: Ipv4Addr) -> [Vec<u8>; 2] {
         ),
     ];
     let own = [
-        record(8, &[(0, 1, libc::AF_INET as u64), (1, 1, prefix), (3, 1, scope.into()), (4, 4, index)]),
+        record!(libc::ifaddrmsg {
+            ifa_family: libc::AF_INET,
+            ifa_prefixlen: prefix,
+            ifa_scope: scope,
+            ifa_index: index
+        }),
         attribute(libc::IFA_ADDRESS, &ip.octets()),
         attribute(libc::IFA_LOCAL, &ip.octets()),
         attribute(libc::IFA_LABEL, name),
@@ -52,35 +58,25 @@ fn interface(ip: Ipv4Addr) -> [Vec<u8>; 2] {
 }
 
 impl SimulatedSyscalls {
-    pub(crate) fn new_netlink(&mut self, call: &mut Call<'_>) -> Result {
+    pub(crate) fn new_netlink(&mut self, call: &mut Call<'_>, flags: libc::c_int) -> Result {
         let kind = libc::SOCK_DGRAM | libc::SOCK_NONBLOCK;
         let fd = self.kernel(abi::Call::NewSocket { domain: libc::AF_INET, kind, protocol: 0 })?;
-        self.socket(fd as Fd, OnSocket::Bind((Ipv4Addr::LOCALHOST, 0).into()))?;
-        self.add(call, fd, Kind::Netlink, call.int(1)).map(count)
-    }
-
-    pub(crate) fn on_netlink(&mut self, call: &mut Call<'_>) -> Result {
-        match call.name {
-            S::bind | S::connect | S::setsockopt => DONE,
-            S::getsockname => {
-                call.write_sized(call.arguments[1], call.arguments[2], &address(call.process)).and(DONE)
-            }
-            S::sendto | S::sendmsg | S::recvfrom | S::recvmsg => self.transfer(call),
-            _ => fail(libc::EOPNOTSUPP),
-        }
+        self.on_socket(fd as Fd, OnSocket::Bind((Ipv4Addr::LOCALHOST, 0).into()))?;
+        self.add(call, fd, Kind::Netlink, flags).map(count)
     }
 
     /// Answers a request for the list of links or addresses. Any other list, such as that of routes, is
     /// empty.
     pub(crate) fn answer_netlink(&self, call: &Call<'_>, fd: Fd, request: &[u8]) -> Result<usize> {
-        let Some(&[_, _, _, _, kind, _, _, _, a, b, c, d, _, _, _, _, family]) = request.first_chunk() else {
+        // The body of each request starts with a family.
+        let Some(&family) = request.get(HEADER) else {
             return fail(libc::EINVAL);
         };
         let IpAddr::V4(own) = self.machine.with(|state| state.own_address(Family::V4)) else {
             return fail(libc::EINVAL);
         };
         let answers = [Ipv4Addr::LOCALHOST, own].map(interface).into_iter().filter_map(|[link, address]| {
-            match kind.into() {
+            match field!(request, libc::nlmsghdr, nlmsg_type) {
                 libc::RTM_GETLINK => Some((libc::RTM_NEWLINK, link)),
                 libc::RTM_GETADDR if i32::from(family) != libc::AF_INET6 => {
                     Some((libc::RTM_NEWADDR, address))
@@ -89,18 +85,17 @@ impl SimulatedSyscalls {
             }
         });
         let mut to = None;
-        self.socket(fd, OnSocket::Local(&mut to))?;
+        self.on_socket(fd, OnSocket::Local(&mut to))?;
         for (kind, body) in answers.chain([(libc::NLMSG_DONE as u16, vec![0; 4])]) {
-            let start = record(
-                8,
-                &[
-                    (0, 4, (HEADER + body.len()) as u64),
-                    (4, 2, kind.into()),
-                    (6, 2, libc::NLM_F_MULTI as u64),
-                ],
-            );
-            let bytes = &[&start[..], &[a, b, c, d], &call.process.to_le_bytes(), &body].concat();
-            self.socket(fd, OnSocket::Send { bytes, to, flags: 0 })?;
+            let header = record!(libc::nlmsghdr {
+                nlmsg_len: HEADER + body.len(),
+                nlmsg_type: kind,
+                nlmsg_flags: libc::NLM_F_MULTI,
+                nlmsg_seq: field!(request, libc::nlmsghdr, nlmsg_seq),
+                nlmsg_pid: call.process
+            });
+            let bytes = &[header, body].concat();
+            self.on_socket(fd, OnSocket::Send { bytes, to, flags: 0 })?;
         }
         Ok(request.len())
     }

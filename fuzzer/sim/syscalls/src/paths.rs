@@ -1,222 +1,85 @@
-//! Calls that take a path, which leads to the node's disk or to the real machine.
+//! Calls that open, make, remove and rename files.
 
-use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::layout;
-use crate::state::{DATA, Kind, SimulatedSyscalls};
-use libc::{ENOENT, EROFS, O_ACCMODE, O_CREAT, O_TRUNC, O_WRONLY, c_int};
-use misrule_abi::{self as abi, Fd, OnDescriptor, OnPath, Place, Status};
-use misrule_kernel::files::is_directory;
+use crate::arguments::PathArgument;
+use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::entry::Entry;
+use crate::lookup::{Found, Intent, descriptor_at, place, plain};
+use crate::state::{Kind, Listing, SimulatedSyscalls};
+use crate::status;
+use libc::{AT_FDCWD, ENOENT, EROFS, O_ACCMODE, O_CREAT, O_TRUNC, O_WRONLY, c_int};
+use misrule_abi::{self as abi, Fd, OnDescriptor, OnPath, Status};
+use misrule_kernel::files::{is_directory, memory_file};
 use misrule_tracer::Outcome;
-use std::ffi::OsString;
 use std::fs;
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
-use std::path::{Component, Path, PathBuf};
+use std::io::Write;
+use std::os::fd::AsRawFd;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
 use syscalls::Sysno as S;
 
-/// All of these are the node's `/tmp`.
-const TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
 /// Writing there changes nothing on the machine.
 const SINKS: [&str; 4] = ["/dev/null", "/dev/zero", "/dev/urandom", "/proc/self/coredump_filter"];
 
-/// Where a path leads.
-enum Found {
-    Own(PathBuf),
-    /// The path is empty, and means this descriptor.
-    Open(Fd),
-    /// With `is_rewritten`, Linux would not find it by the path as given.
-    Real {
-        path: PathBuf,
-        is_rewritten: bool,
-    },
-}
-
-/// Without `.` and `..`. A node's disk has no links that could make this wrong.
-pub(crate) fn plain(path: &Path) -> PathBuf {
-    let mut plain = PathBuf::new();
-    for part in path.components() {
-        if part == Component::ParentDir { _ = plain.pop() } else { plain.push(part) }
-    }
-    plain
-}
-
-fn place(path: &Path) -> Place<'_> {
-    Place { at: None, path: path.as_os_str().as_bytes() }
-}
-
-/// The flags of a call that opens a file, whose path is at this position.
-fn open_flags(call: &Call<'_>, at: usize) -> c_int {
-    if call.name == S::creat { O_CREAT | O_WRONLY | O_TRUNC } else { call.int(at + 1) }
-}
-
-/// The descriptor that a path such as `/dev/stdout` names.
-fn descriptor_at(path: &Path) -> Option<c_int> {
-    let path = path.to_str()?;
-    let standard = (0..).zip(["/dev/stdin", "/dev/stdout", "/dev/stderr"]).find(|(_, known)| *known == path);
-    standard
-        .map(|(number, _)| number)
-        .or_else(|| path.strip_prefix("/dev/fd/").or(path.strip_prefix("/proc/self/fd/"))?.parse().ok())
-}
-
-fn only_reads(call: &Call<'_>, at: usize) -> bool {
-    match call.name {
-        S::open | S::openat => open_flags(call, at) & (O_ACCMODE | O_CREAT | O_TRUNC) == 0,
-        S::access | S::faccessat | S::faccessat2 => call.int(at + 1) & libc::W_OK == 0,
-        S::stat | S::lstat | S::newfstatat | S::statx | S::statfs | S::readlink | S::readlinkat => true,
-        other => matches!(other, S::chdir | S::fchdir | S::execve | S::execveat),
-    }
-}
-
 impl SimulatedSyscalls {
-    pub(crate) fn at(&self, path: &Path, call: OnPath<'_>) -> Result<usize> {
-        self.kernel(abi::Call::Path(place(path), call))
+    pub(crate) fn open(&mut self, call: &mut Call<'_>, path: PathArgument, flags: c_int) -> Result {
+        self.openat(call, AT_FDCWD, path, flags)
     }
 
-    pub(crate) fn status_at(&self, path: &Path) -> Result<Status> {
-        let mut status = Status::default();
-        self.at(path, OnPath::Status(&mut status)).map(|_| status)
+    pub(crate) fn creat(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        self.openat(call, AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC)
     }
 
-    /// The path on the node's disk, or `None` for a real path. A project may lie in the real `/tmp`, so files
-    /// that exist only there can be read.
-    pub(crate) fn own(&self, path: &Path, only_reads: bool) -> Option<PathBuf> {
-        if path.starts_with(DATA) {
-            return Some(path.to_owned());
-        }
-        let rest = TEMPORARY.iter().find_map(|start| path.strip_prefix(start).ok())?;
-        let own = Path::new(TEMPORARY[0]).join(rest);
-        (!only_reads || self.status_at(&own).is_ok() || !path.exists()).then_some(own)
-    }
-
-    /// Follows the path at this position. With `has_start`, the argument before it is a directory.
-    fn follow(&mut self, call: &Call<'_>, at: usize, has_start: bool) -> Result<Found> {
-        let is_empty = call.name == S::fchdir || has_start && call.arguments[at] == 0;
-        let text = if is_empty { Some(Vec::new()) } else { call.memory.text(call.arguments[at]) };
-        let given = PathBuf::from(OsString::from_vec(text.ok_or(Error::Code(libc::EFAULT))?));
-        let number = if has_start { call.int(at - 1) } else { libc::AT_FDCWD };
-        let is_empty = given.as_os_str().is_empty();
-        let start = match self.find(call, number) {
-            _ if given.is_absolute() => PathBuf::new(),
-            _ if is_empty && number == libc::AT_FDCWD => return fail(ENOENT),
-            _ if number == libc::AT_FDCWD => self.process(call.process).directory.clone(),
-            Some((fd, _)) if is_empty && call.name != S::fchdir => return Ok(Found::Open(fd)),
-            Some((fd, _)) => {
-                let mut path = Vec::new();
-                self.kernel(abi::Call::Path(
-                    Place { at: Some(fd), path: b"." },
-                    OnPath::Absolute(&mut path),
-                ))?;
-                OsString::from_vec(path).into()
+    pub(crate) fn openat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        flags: c_int,
+    ) -> Result {
+        let only_reads = flags & (O_ACCMODE | O_CREAT | O_TRUNC) == 0;
+        match self.follow(call, at, path, if only_reads { Intent::Read } else { Intent::Change })? {
+            Found::Own(path) => {
+                self.add(call, self.at(&path, OnPath::Open(flags))?, Kind::File, flags).map(count)
             }
-            None if is_empty && call.name != S::fchdir => {
-                return Ok(Found::Real { path: given, is_rewritten: false });
-            }
-            None => fs::read_link(call.memory.entry(format_args!("fd/{number}"))).or(fail(libc::EBADF))?,
-        };
-        let path = plain(&start.join(&given));
-        Ok(match self.own(&path, only_reads(call, at)) {
-            Some(own) if given.as_os_str().as_bytes().ends_with(b"/") => Found::Own(own.join("")),
-            Some(own) => Found::Own(own),
-            None => Found::Real {
-                path,
-                is_rewritten: self.own(&start, true).is_some() || given.starts_with(DATA),
+            Found::Open(_) => fail(ENOENT),
+            Found::Synthetic(path, entry) => self.open_synthetic(call, path, entry, flags).map(count),
+            Found::Real(real) => match descriptor_at(&real.path) {
+                Some(number) => self.reopen(call, number, flags),
+                None if only_reads || SINKS.iter().any(|sink| real.path == **sink) => real.leave(call),
+                None => fail(EROFS),
             },
-        })
+        }
     }
 
-    /// The path is the argument at this position.
-    pub(crate) fn on_path(&mut self, call: &mut Call<'_>, at: usize) -> Result {
-        let next = call.arguments[at + 1];
-        let path = match self.follow(call, at, at == 1)? {
-            Found::Own(path) => path,
-            Found::Open(fd) => return Self::describe(call, at, self.status_of(fd)?),
-            Found::Real { path, is_rewritten } => return self.on_real_path(call, at, path, is_rewritten),
-        };
-        match call.name {
-            S::open | S::openat | S::creat => {
-                let flags = open_flags(call, at);
-                let fd = self.at(&path, OnPath::Open(flags))?;
-                self.add(call, fd, Kind::File, flags)
+    fn open_synthetic(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathBuf,
+        entry: Entry,
+        flags: c_int,
+    ) -> Result<usize> {
+        match entry {
+            Entry::File(content) => {
+                let mut file = memory_file().map_err(Error::Lost)?;
+                file.write_all(&content).map_err(Error::Lost)?;
+                call.open_ours(file.as_raw_fd(), flags & libc::O_CLOEXEC)
             }
-            S::mkdir | S::mkdirat => self.at(&path, OnPath::MakeDirectory),
-            S::unlink | S::rmdir => self.at(&path, OnPath::Remove { is_directory: call.name == S::rmdir }),
-            S::unlinkat => {
-                self.at(&path, OnPath::Remove { is_directory: call.int(2) & libc::AT_REMOVEDIR != 0 })
+            Entry::Directory(children) => {
+                let dots = [".", ".."].map(|name| (name, libc::S_IFDIR));
+                let children = children.iter().map(|child| (child.name.as_str(), child.file_type));
+                let entries = dots
+                    .into_iter()
+                    .chain(children)
+                    .map(|(name, file_type)| {
+                        (name.into(), status::synthetic(&plain(&path.join(name)), file_type))
+                    })
+                    .collect();
+                let fd = self.kernel(abi::Call::NewCounter { count: 0, flags: libc::EFD_NONBLOCK })?;
+                let number = self.add(call, fd, Kind::Synthetic, flags)?;
+                self.opened(fd as Fd).listing = Listing { entries, position: 0, path };
+                Ok(number)
             }
-            S::rename | S::renameat | S::renameat2 => {
-                let flags = if call.name == S::renameat2 { call.int(4) as u32 } else { 0 };
-                match self.follow(call, 2 * at + 1, at == 1)? {
-                    _ if flags & !libc::RENAME_NOREPLACE != 0 => fail(libc::EINVAL),
-                    Found::Own(to) => self.at(&path, OnPath::Rename { to: place(&to), replaces: flags == 0 }),
-                    _ => fail(libc::EXDEV),
-                }
-            }
-            S::truncate => {
-                let fd = self.at(&path, OnPath::Open(O_WRONLY))? as Fd;
-                self.on(fd, OnDescriptor::SetLen(next)).and(self.on(fd, OnDescriptor::Close))
-            }
-            S::chdir | S::fchdir if !is_directory(self.status_at(&path)?) => fail(libc::ENOTDIR),
-            S::chdir | S::fchdir => {
-                self.process(call.process).directory = plain(&path);
-                Ok(0)
-            }
-            _ => return Self::describe(call, at, self.status_at(&path)?),
-        }
-        .map(count)
-    }
-
-    /// A call that needs only the status of a file.
-    fn describe(call: &Call<'_>, at: usize, status: Status) -> Result {
-        match call.name {
-            S::stat | S::lstat | S::newfstatat => {
-                call.write(call.arguments[at + 1], &layout::stat(status))?;
-            }
-            S::statx => call.write(call.arguments[4], &layout::statx(status))?,
-            S::statfs => call.write(call.arguments[1], &layout::statfs())?,
-            S::readlink | S::readlinkat => return fail(libc::EINVAL),
-            S::execve | S::execveat => {
-                return Err(Error::Unsupported("programs on a node's own disk; start a script with `sh`"));
-            }
-            S::openat | S::mkdirat | S::unlinkat | S::renameat | S::renameat2 => return fail(ENOENT),
-            _ => {}
-        }
-        DONE
-    }
-
-    fn on_real_path(&mut self, call: &mut Call<'_>, at: usize, path: PathBuf, is_rewritten: bool) -> Result {
-        if let (S::open | S::openat | S::creat, Some(number)) = (call.name, descriptor_at(&path)) {
-            return self.reopen(call, number, open_flags(call, at));
-        }
-        let is_sink =
-            matches!(call.name, S::open | S::openat | S::creat) && SINKS.iter().any(|sink| path == **sink);
-        if !only_reads(call, at) && !is_sink {
-            return match (call.name, path.exists()) {
-                (S::mkdir | S::mkdirat, true) => fail(libc::EEXIST),
-                (S::unlink | S::unlinkat, false) => fail(ENOENT),
-                _ => fail(EROFS),
-            };
-        }
-        if matches!(call.name, S::open | S::openat)
-            && let Some(opened) = self.open_synthetic(call, &path, open_flags(call, at))
-        {
-            return opened;
-        }
-        let changes =
-            if is_rewritten { vec![(at, call.put(path.as_os_str().as_bytes())?)] } else { Vec::new() };
-        match call.name {
-            S::statfs if !path.starts_with("/proc") && !path.starts_with("/sys") && path.exists() => {
-                Self::describe(call, at, Status::default())
-            }
-            S::chdir | S::fchdir => {
-                call.real_with(&changes)?;
-                self.process(call.process).directory =
-                    fs::read_link(call.memory.entry("cwd")).unwrap_or(path);
-                DONE
-            }
-            // A directory on the node's disk is `/` to Linux, so `..` mostly leads to the same file.
-            S::execve | S::execveat => Ok(Outcome::Pass),
-            _ if is_rewritten => call.real_with(&changes).map(count),
-            _ if call.tracee.is_known() => Ok(Outcome::Unhandled),
-            _ => Ok(Outcome::Pass),
+            Entry::Link(_) | Entry::Real | Entry::RealAt(_) => fail(libc::ELOOP),
         }
     }
 
@@ -231,11 +94,143 @@ impl SimulatedSyscalls {
         Ok(count(copy))
     }
 
-    pub(crate) fn getcwd(&mut self, call: &Call<'_>) -> Result {
-        let path = [self.process(call.process).directory.as_os_str().as_bytes(), &[0]].concat();
-        if path.len() as u64 > call.arguments[1] {
+    /// Makes the file of a Unix socket for `bind`, whose errors it returns. The path is as the caller gave it.
+    /// The device and the inode of the result identify the socket on its node.
+    pub(crate) fn make_socket_file(&mut self, call: &Call<'_>, path: &Path) -> Result<Status> {
+        let path = plain(&self.working_directory(call.process).join(path));
+        let own = self.own(&path, false).ok_or(Error::Code(EROFS))?;
+        let fd = self.at(&own, OnPath::Open(O_CREAT))?;
+        self.on(fd as Fd, OnDescriptor::Close)?;
+        self.status_at(&own)
+    }
+
+    /// Finds the file of a Unix socket for `connect` or `sendto`, whose errors it returns.
+    pub(crate) fn find_socket_file(&mut self, call: &Call<'_>, path: &Path) -> Result<Status> {
+        let path = plain(&self.working_directory(call.process).join(path));
+        self.status_at(&self.own(&path, false).ok_or(Error::Code(ENOENT))?)
+    }
+
+    pub(crate) fn mkdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        self.mkdirat(call, AT_FDCWD, path)
+    }
+
+    pub(crate) fn mkdirat(&mut self, call: &mut Call<'_>, at: c_int, path: PathArgument) -> Result {
+        match self.follow(call, at, path, Intent::Change)? {
+            Found::Own(path) => self.at(&path, OnPath::MakeDirectory).and(DONE),
+            Found::Open(_) => fail(ENOENT),
+            Found::Real(real) if real.path.exists() => fail(libc::EEXIST),
+            _ => fail(EROFS),
+        }
+    }
+
+    pub(crate) fn rmdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        self.unlinkat(call, AT_FDCWD, path, libc::AT_REMOVEDIR)
+    }
+
+    pub(crate) fn unlink(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        self.unlinkat(call, AT_FDCWD, path, 0)
+    }
+
+    pub(crate) fn unlinkat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        flags: c_int,
+    ) -> Result {
+        let is_directory = flags & libc::AT_REMOVEDIR != 0;
+        match self.follow(call, at, path, Intent::Change)? {
+            Found::Own(path) => self.at(&path, OnPath::Remove { is_directory }).and(DONE),
+            Found::Real(real) if real.path.exists() => fail(EROFS),
+            _ => fail(ENOENT),
+        }
+    }
+
+    pub(crate) fn rename(&mut self, call: &mut Call<'_>, from: PathArgument, to: PathArgument) -> Result {
+        self.renameat2(call, AT_FDCWD, from, AT_FDCWD, to, 0)
+    }
+
+    pub(crate) fn renameat(
+        &mut self,
+        call: &mut Call<'_>,
+        from_at: c_int,
+        from: PathArgument,
+        to_at: c_int,
+        to: PathArgument,
+    ) -> Result {
+        self.renameat2(call, from_at, from, to_at, to, 0)
+    }
+
+    pub(crate) fn renameat2(
+        &mut self,
+        call: &mut Call<'_>,
+        from_at: c_int,
+        from: PathArgument,
+        to_at: c_int,
+        to: PathArgument,
+        flags: u32,
+    ) -> Result {
+        let Found::Own(from) = self.follow(call, from_at, from, Intent::Change)? else { return fail(EROFS) };
+        match self.follow(call, to_at, to, Intent::Change)? {
+            _ if flags & !libc::RENAME_NOREPLACE != 0 => fail(libc::EINVAL),
+            Found::Own(to) => {
+                self.at(&from, OnPath::Rename { to: place(&to), replaces: flags == 0 }).and(DONE)
+            }
+            _ => fail(libc::EXDEV),
+        }
+    }
+
+    pub(crate) fn link(&mut self, _: &mut Call<'_>) -> Result {
+        Err(Error::Unsupported("links"))
+    }
+
+    pub(crate) fn truncate(&mut self, call: &mut Call<'_>, path: PathArgument, length: u64) -> Result {
+        let Found::Own(path) = self.follow(call, AT_FDCWD, path, Intent::Change)? else { return fail(EROFS) };
+        let fd = self.at(&path, OnPath::Open(O_WRONLY))? as Fd;
+        self.on(fd, OnDescriptor::SetLen(length)).and(self.on(fd, OnDescriptor::Close)).and(DONE)
+    }
+
+    pub(crate) fn chdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        self.process(call.process).directory = match self.follow(call, AT_FDCWD, path, Intent::Inspect)? {
+            Found::Own(path) if is_directory(self.status_at(&path)?) => plain(&path),
+            Found::Synthetic(path, Entry::Directory(_)) => path,
+            Found::Real(real) => {
+                real.call(call)?;
+                fs::read_link(call.memory.entry("cwd")).unwrap_or(real.path)
+            }
+            _ => return fail(libc::ENOTDIR),
+        };
+        DONE
+    }
+
+    pub(crate) fn fchdir(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
+        if self.find(call, number).is_none() {
+            call.real_with(&[])?;
+        }
+        self.process(call.process).directory = self.directory_of(call, number)?;
+        DONE
+    }
+
+    pub(crate) fn getcwd(&mut self, call: &mut Call<'_>, out: Address, room: usize) -> Result {
+        let path = [self.working_directory(call.process).as_os_str().as_bytes(), &[0]].concat();
+        if path.len() > room {
             return fail(libc::ERANGE);
         }
-        call.write(call.arguments[0], &path).map(|()| count(path.len()))
+        call.write(out, &path).map(|()| count(path.len()))
+    }
+
+    pub(crate) fn execve(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        self.execveat(call, AT_FDCWD, path)
+    }
+
+    pub(crate) fn execveat(&mut self, call: &mut Call<'_>, at: c_int, path: PathArgument) -> Result {
+        let refusal = Err(Error::Unsupported("programs on a node's own disk; start a script with `sh`"));
+        match self.follow(call, at, path, Intent::Inspect)? {
+            Found::Own(path) => self.status_at(&path).and(refusal),
+            Found::Open(_) => refusal,
+            Found::Synthetic(..) => fail(libc::EACCES),
+            // A directory on the node's disk is `/` to Linux, so `..` mostly leads to the same file.
+            Found::Real(_) => Ok(Outcome::Pass),
+        }
     }
 }

@@ -2,8 +2,8 @@
 //! timeout, and only if the tracer has seen a change since it last had nothing: most waits then cost one
 //! stop.
 
-use crate::call::{Call, Error, Result, count, fail};
-use crate::layout::record;
+use crate::call::{Address, Call, Error, Result, count, fail};
+use crate::layout::{field, record};
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EINVAL, POLLERR, POLLHUP, POLLIN, POLLOUT, POLLPRI, c_int};
 use misrule_abi::{self as abi, Event, Fd, Polled};
@@ -11,39 +11,63 @@ use misrule_tracer::{OnSignal, Outcome};
 use std::time::Duration;
 use syscalls::Sysno as S;
 
-/// The size of an `epoll_event`.
-const EVENT: usize = 12;
+const EVENT: usize = size_of::<libc::epoll_event>();
+const POLLED: usize = size_of::<libc::pollfd>();
 /// How many descriptors one real `poll` checks.
 const CHUNK: usize = 256;
 const DESCRIPTORS_MAX: u32 = 1 << 20;
 /// For each set of `select`: the event that it asks for, and the other events that count as ready.
 const SETS: [(i16, i16); 3] = [(POLLIN, POLLHUP | POLLERR), (POLLOUT, POLLERR), (POLLPRI, 0)];
 
-/// When the call gives up.
-fn deadline(call: &Call<'_>) -> Result<Option<Duration>> {
-    // The position of the timeout; if that is a struct, the nanoseconds in a unit of its fraction.
-    let (at, unit) = match call.name {
-        S::poll => (2, None),
-        S::ppoll => (2, Some(1)),
-        S::epoll_pwait2 => (3, Some(1)),
-        S::select => (4, Some(1_000)),
-        S::pselect6 => (4, Some(1)),
-        _ => (3, None),
-    };
-    let timeout = match unit {
-        None => u64::try_from(call.int(at)).ok().map(Duration::from_millis),
-        Some(_) if call.arguments[at] == 0 => None,
-        Some(unit) => {
-            let time = call.words(call.arguments[at], 2)?;
-            Some(Duration::from_secs(time[0]).saturating_add(Duration::from_nanos(time[1]) * unit))
+/// The timeout of a call. A negative number or the address 0 stands for none.
+#[derive(Clone, Copy)]
+enum Timeout {
+    Milliseconds(c_int),
+    Timeval(Address),
+    Timespec(Address),
+}
+
+impl Timeout {
+    /// When the call gives up.
+    fn deadline(self, call: &Call<'_>) -> Result<Option<Duration>> {
+        let timeout = match self {
+            Self::Milliseconds(..0) | Self::Timeval(0) | Self::Timespec(0) => return Ok(None),
+            Self::Milliseconds(count) => Duration::from_millis(count as u64),
+            Self::Timeval(address) => {
+                let time = call.record::<libc::timeval>(address)?;
+                let fraction = Duration::from_micros(field!(time, libc::timeval, tv_usec) as u64);
+                Duration::from_secs(field!(time, libc::timeval, tv_sec) as u64).saturating_add(fraction)
+            }
+            Self::Timespec(address) => {
+                let time = call.record::<libc::timespec>(address)?;
+                let fraction = Duration::from_nanos(field!(time, libc::timespec, tv_nsec) as u64);
+                Duration::from_secs(field!(time, libc::timespec, tv_sec) as u64).saturating_add(fraction)
+            }
+        };
+        Ok(Some(call.since.unwrap_or(call.now).saturating_add(timeout)))
+    }
+
+    /// Leaves the remaining time in the struct.
+    fn update(self, call: &Call<'_>) -> Result<()> {
+        let Some(until) = self.deadline(call)? else { return Ok(()) };
+        let left = until.saturating_sub(call.now);
+        match self {
+            Self::Milliseconds(_) => Ok(()),
+            Self::Timeval(address) => call.write(
+                address,
+                &record!(libc::timeval { tv_sec: left.as_secs(), tv_usec: left.subsec_micros() }),
+            ),
+            Self::Timespec(address) => call.write(
+                address,
+                &record!(libc::timespec { tv_sec: left.as_secs(), tv_nsec: left.subsec_nanos() }),
+            ),
         }
-    };
-    Ok(timeout.map(|timeout| call.since.unwrap_or(call.now).saturating_add(timeout)))
+    }
 }
 
 /// The outcome of a call that has found `ready` descriptors ready.
-fn outcome(call: &Call<'_>, ready: usize) -> Result {
-    Ok(match deadline(call)? {
+fn outcome(call: &Call<'_>, timeout: Timeout, ready: usize) -> Result {
+    Ok(match timeout.deadline(call)? {
         _ if ready > 0 => count(ready),
         Some(until) if until <= call.now && call.since.is_some() => count(0),
         Some(until) if until <= call.now => Outcome::NoProgress(0),
@@ -54,44 +78,91 @@ fn outcome(call: &Call<'_>, ready: usize) -> Result {
 impl SimulatedSyscalls {
     /// Whether a real descriptor may have become ready since the call last checked. Fails with `EINTR` if the
     /// call's own signal mask unblocks a pending signal.
-    fn may_have_real_events(&mut self, call: &mut Call<'_>) -> Result<bool> {
+    fn may_have_real_events(&mut self, call: &mut Call<'_>, mask: Address) -> Result<bool> {
         if self.polled_at.insert(call.thread, call.changes) == Some(call.changes) && call.since.is_some() {
             return Ok(false);
         }
-        let mask = match (call.name, call.arguments) {
-            (S::ppoll, [_, _, _, mask, ..]) | (S::epoll_pwait | S::epoll_pwait2, [.., mask, _]) => mask,
-            (S::pselect6, [.., both]) if both != 0 => call.words(both, 1)?[0],
-            _ => 0,
-        };
         if mask != 0 && call.real(S::ppoll, &[0, 0, call.put(&[0; 16])?, mask, 8]).is_err() {
             return fail(libc::EINTR);
         }
         Ok(true)
     }
 
-    pub(crate) fn epoll(&mut self, call: &mut Call<'_>) -> Result {
-        if matches!(call.name, S::epoll_create | S::epoll_create1) {
-            let flags = if call.name == S::epoll_create1 { call.int(0) } else { 0 };
-            return self.add(call, self.kernel(abi::Call::NewEpoll)?, Kind::Epoll, flags).map(count);
-        }
-        let Some((epoll, Kind::Epoll)) = self.find(call, call.int(0)) else { return Ok(Outcome::Unhandled) };
-        if call.name != S::epoll_ctl {
-            return self.events(call, epoll);
-        }
-        let Some((fd, _)) = self.find(call, call.int(2)) else { return Ok(Outcome::Unhandled) };
-        let operation = call.int(1);
-        let [a, b, c, d, data @ ..] =
-            if operation == libc::EPOLL_CTL_DEL { [0; EVENT] } else { call.array(call.arguments[3])? };
-        let event = Event { events: u32::from_le_bytes([a, b, c, d]), data: u64::from_le_bytes(data) };
+    pub(crate) fn epoll_create(&mut self, call: &mut Call<'_>) -> Result {
+        self.epoll_create1(call, 0)
+    }
+
+    pub(crate) fn epoll_create1(&mut self, call: &mut Call<'_>, flags: c_int) -> Result {
+        self.add(call, self.kernel(abi::Call::NewEpoll)?, Kind::Epoll, flags).map(count)
+    }
+
+    pub(crate) fn epoll_ctl(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        operation: c_int,
+        watched: c_int,
+        event: Address,
+    ) -> Result {
+        let Some((epoll, Kind::Epoll)) = self.find(call, number) else { return Ok(Outcome::Unhandled) };
+        let Some((fd, _)) = self.find(call, watched) else { return Ok(Outcome::Unhandled) };
+        let event = if operation == libc::EPOLL_CTL_DEL { [0; EVENT] } else { call.array(event)? };
+        let event = Event {
+            events: field!(event, libc::epoll_event, events),
+            data: field!(event, libc::epoll_event, u64),
+        };
         self.kernel(abi::Call::Watch { epoll, operation, fd, event }).map(count)
     }
 
-    fn events(&mut self, call: &mut Call<'_>, epoll: Fd) -> Result {
-        let [number, buffer, ..] = call.arguments;
-        let room = usize::try_from(call.int(2)).ok().filter(|room| *room > 0).ok_or(Error::Code(EINVAL))?;
+    pub(crate) fn epoll_wait(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        buffer: Address,
+        room: c_int,
+        timeout: c_int,
+    ) -> Result {
+        self.events(call, number, buffer, room, Timeout::Milliseconds(timeout), 0)
+    }
+
+    pub(crate) fn epoll_pwait(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        buffer: Address,
+        room: c_int,
+        timeout: c_int,
+        mask: Address,
+    ) -> Result {
+        self.events(call, number, buffer, room, Timeout::Milliseconds(timeout), mask)
+    }
+
+    pub(crate) fn epoll_pwait2(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        buffer: Address,
+        room: c_int,
+        timeout: Address,
+        mask: Address,
+    ) -> Result {
+        self.events(call, number, buffer, room, Timeout::Timespec(timeout), mask)
+    }
+
+    fn events(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        buffer: Address,
+        room: c_int,
+        timeout: Timeout,
+        mask: Address,
+    ) -> Result {
+        let Some((epoll, Kind::Epoll)) = self.find(call, number) else { return Ok(Outcome::Unhandled) };
+        let room = usize::try_from(room).ok().filter(|room| *room > 0).ok_or(Error::Code(EINVAL))?;
         let mut real = 0;
-        if self.may_have_real_events(call)? && self.opened(epoll).quiet_at != Some(call.changes) {
-            real = call.real(S::epoll_wait, &[number, buffer, room as u64, 0])?;
+        if self.may_have_real_events(call, mask)? && self.opened(epoll).quiet_at != Some(call.changes) {
+            real = call.real(S::epoll_wait, &[number as u64, buffer, room as u64, 0])?;
             self.opened(epoll).quiet_at = (real == 0).then_some(call.changes);
         }
         let mut out = Vec::new();
@@ -104,10 +175,10 @@ impl SimulatedSyscalls {
         if !out.is_empty() {
             let bytes = out
                 .iter()
-                .flat_map(|event| record(EVENT, &[(0, 4, event.events.into()), (4, 8, event.data)]));
+                .flat_map(|event| record!(libc::epoll_event { events: event.events, u64: event.data }));
             call.write(buffer + (real * EVENT) as u64, &bytes.collect::<Vec<_>>())?;
         }
-        outcome(call, real + out.len())
+        outcome(call, timeout, real + out.len())
     }
 
     pub(crate) fn events_of(&self, fd: Fd, wanted: i16) -> Result<i16> {
@@ -120,11 +191,11 @@ impl SimulatedSyscalls {
     }
 
     /// Fills in what is ready. Returns false if all descriptors are real.
-    fn find_ready(&mut self, call: &mut Call<'_>, files: &mut [Polled]) -> Result<bool> {
+    fn find_ready(&mut self, call: &mut Call<'_>, files: &mut [Polled], mask: Address) -> Result<bool> {
         if files.iter().all(|file| self.find(call, file.fd).is_none()) {
             return Ok(false);
         }
-        let may_have_real_events = self.may_have_real_events(call)?;
+        let may_have_real_events = self.may_have_real_events(call, mask)?;
         let mut real = Vec::new();
         for file in files {
             let own = self.find(call, file.fd);
@@ -137,34 +208,88 @@ impl SimulatedSyscalls {
             let address = call.put(&chunk.iter().flat_map(|file| bytes_of(**file)).collect::<Vec<_>>())?;
             // A pending signal makes it fail only if nothing is ready.
             _ = call.real(S::poll, &[address, chunk.len() as u64, 0]);
-            for (word, file) in call.words(address, chunk.len())?.into_iter().zip(chunk) {
-                file.found |= polled(word).found;
+            for (bytes, file) in call.bytes(address, chunk.len() * POLLED)?.chunks(POLLED).zip(chunk) {
+                file.found |= polled(bytes).found;
             }
         }
         Ok(true)
     }
 
-    pub(crate) fn poll(&mut self, call: &mut Call<'_>) -> Result {
-        let words = call.words(call.arguments[0], DESCRIPTORS_MAX.min(call.int(1) as u32) as usize)?;
-        let mut files: Vec<Polled> = words.into_iter().map(polled).collect();
-        if !self.find_ready(call, &mut files)? {
-            return Ok(Outcome::Unhandled);
-        }
-        call.write(call.arguments[0], &files.iter().copied().flat_map(bytes_of).collect::<Vec<_>>())?;
-        outcome(call, files.iter().filter(|file| file.found != 0).count())
+    pub(crate) fn poll(&mut self, call: &mut Call<'_>, list: Address, length: u32, timeout: c_int) -> Result {
+        self.poll_list(call, list, length, Timeout::Milliseconds(timeout), 0)
     }
 
-    pub(crate) fn select(&mut self, call: &mut Call<'_>) -> Result {
-        let bound = DESCRIPTORS_MAX.min(call.int(0) as u32) as usize;
-        let sets: Vec<_> =
-            call.arguments[1..].iter().copied().zip(SETS).filter(|(address, _)| *address != 0).collect();
+    pub(crate) fn ppoll(
+        &mut self,
+        call: &mut Call<'_>,
+        list: Address,
+        length: u32,
+        timeout: Address,
+        mask: Address,
+    ) -> Result {
+        self.poll_list(call, list, length, Timeout::Timespec(timeout), mask)
+    }
+
+    fn poll_list(
+        &mut self,
+        call: &mut Call<'_>,
+        list: Address,
+        length: u32,
+        timeout: Timeout,
+        mask: Address,
+    ) -> Result {
+        let bytes = call.bytes(list, DESCRIPTORS_MAX.min(length) as usize * POLLED)?;
+        let mut files: Vec<Polled> = bytes.chunks(POLLED).map(polled).collect();
+        if !self.find_ready(call, &mut files, mask)? {
+            return Ok(Outcome::Unhandled);
+        }
+        call.write(list, &files.iter().copied().flat_map(bytes_of).collect::<Vec<_>>())?;
+        outcome(call, timeout, files.iter().filter(|file| file.found != 0).count())
+    }
+
+    pub(crate) fn select(
+        &mut self,
+        call: &mut Call<'_>,
+        bound: u32,
+        readable: Address,
+        writable: Address,
+        exceptional: Address,
+        timeout: Address,
+    ) -> Result {
+        self.poll_sets(call, bound, [readable, writable, exceptional], Timeout::Timeval(timeout), 0)
+    }
+
+    pub(crate) fn pselect6(
+        &mut self,
+        call: &mut Call<'_>,
+        bound: u32,
+        readable: Address,
+        writable: Address,
+        exceptional: Address,
+        timeout: Address,
+        mask_at: Address,
+    ) -> Result {
+        let mask = if mask_at == 0 { 0 } else { Address::from_le_bytes(call.array(mask_at)?) };
+        self.poll_sets(call, bound, [readable, writable, exceptional], Timeout::Timespec(timeout), mask)
+    }
+
+    fn poll_sets(
+        &mut self,
+        call: &mut Call<'_>,
+        bound: u32,
+        sets: [Address; 3],
+        timeout: Timeout,
+        mask: Address,
+    ) -> Result {
+        let bound = DESCRIPTORS_MAX.min(bound) as usize;
+        let sets: Vec<_> = sets.into_iter().zip(SETS).filter(|(address, _)| *address != 0).collect();
         let mut files = Vec::new();
         for (address, (wanted, _)) in &sets {
             let bits = call.bytes(*address, bound.div_ceil(8))?;
             let numbers = (0..bound).filter(|number| bits[number / 8] >> (number % 8) & 1 != 0);
             files.extend(numbers.map(|number| Polled { fd: number as c_int, wanted: *wanted, found: 0 }));
         }
-        if !self.find_ready(call, &mut files)? {
+        if !self.find_ready(call, &mut files, mask)? {
             return Ok(Outcome::Unhandled);
         }
         if files.iter().any(|file| file.found & libc::POLLNVAL != 0) {
@@ -173,7 +298,7 @@ impl SimulatedSyscalls {
         files.retain(|file| {
             SETS.iter().any(|(wanted, more)| file.wanted == *wanted && file.found & (wanted | more) != 0)
         });
-        if let wait @ Outcome::Wait(..) = outcome(call, files.len())? {
+        if let wait @ Outcome::Wait(..) = outcome(call, timeout, files.len())? {
             return Ok(wait);
         }
         for (address, (wanted, _)) in sets {
@@ -183,20 +308,20 @@ impl SimulatedSyscalls {
             }
             call.write(address, &bits)?;
         }
-        if let Some(left) = deadline(call)?.map(|until| until.saturating_sub(call.now)) {
-            let fraction = if call.name == S::select { left.subsec_micros() } else { left.subsec_nanos() };
-            _ = call
-                .write(call.arguments[4], &record(16, &[(0, 8, left.as_secs()), (8, 8, fraction.into())]));
-        }
+        _ = timeout.update(call);
         // The sets are overwritten, so the call cannot be retried, as `Outcome::NoProgress` would require.
         Ok(count(files.len()))
     }
 }
 
-fn polled(word: u64) -> Polled {
-    Polled { fd: word as c_int, wanted: (word >> 32) as i16, found: (word >> 48) as i16 }
+fn polled(bytes: &[u8]) -> Polled {
+    Polled {
+        fd: field!(bytes, libc::pollfd, fd),
+        wanted: field!(bytes, libc::pollfd, events),
+        found: field!(bytes, libc::pollfd, revents),
+    }
 }
 
 fn bytes_of(file: Polled) -> Vec<u8> {
-    record(8, &[(0, 4, file.fd as u64), (4, 2, file.wanted as u64), (6, 2, file.found as u64)])
+    record!(libc::pollfd { fd: file.fd, events: file.wanted, revents: file.found })
 }

@@ -1,7 +1,7 @@
 //! The state of one program on a node: its processes, and their simulated descriptors.
 
-use crate::call::{Call, Result};
-use crate::locks::Locks;
+use crate::call::{Call, Result, fail};
+use crate::node::NodeState;
 use libc::c_int;
 use misrule_abi::{self as abi, Fd, OnDescriptor, Status};
 use misrule_kernel::Machine;
@@ -22,8 +22,19 @@ pub(crate) enum Kind {
     Socket,
     Netlink,
     File,
+    /// A synthetic directory. Its descriptor in the kernel only gives it a number.
+    Synthetic,
     /// Its stand-in is a real epoll instance, which watches the real descriptors.
     Epoll,
+}
+
+/// A directory that is being read.
+#[derive(Default)]
+pub(crate) struct Listing {
+    pub(crate) entries: Vec<(Vec<u8>, Status)>,
+    pub(crate) position: usize,
+    /// The path of a synthetic directory.
+    pub(crate) path: PathBuf,
 }
 
 /// An open file description, which the duplicates of a descriptor share.
@@ -32,8 +43,7 @@ pub(crate) struct Open {
     copies: u32,
     /// Whether the program sees it as blocking. In the simulated kernel, all its sockets are nonblocking.
     pub(crate) blocks: bool,
-    /// The entries of a directory that is being read, and the position among them.
-    pub(crate) listing: (Vec<(Vec<u8>, Status)>, usize),
+    pub(crate) listing: Listing,
     /// The tracer's count of changes when a real epoll instance last had no event.
     pub(crate) quiet_at: Option<u64>,
 }
@@ -63,7 +73,7 @@ pub struct SimulatedSyscalls {
     pub(crate) progress: BTreeMap<u32, (u64, usize)>,
     /// For each thread that waits in a poll: the tracer's count of changes when it last asked Linux.
     pub(crate) polled_at: BTreeMap<u32, u64>,
-    pub(crate) locks: Locks,
+    pub(crate) node: NodeState,
     pub(crate) segments: Vec<Segment>,
     /// Keeps its Unix sockets apart from all others on the machine.
     pub(crate) prefix: String,
@@ -89,7 +99,7 @@ impl fmt::Debug for SimulatedSyscalls {
 
 impl SimulatedSyscalls {
     /// A program that has yet to start.
-    pub fn new(machine: Arc<Machine>, locks: Locks) -> Self {
+    pub fn new(machine: Arc<Machine>, node: NodeState) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         Self {
             machine,
@@ -97,7 +107,7 @@ impl SimulatedSyscalls {
             open: BTreeMap::new(),
             progress: BTreeMap::new(),
             polled_at: BTreeMap::new(),
-            locks,
+            node,
             segments: Vec::new(),
             prefix: format!(
                 "\0misrule{:06x}{:08x}",
@@ -117,6 +127,21 @@ impl SimulatedSyscalls {
     pub fn close_all(&mut self) {
         while let Some(process) = self.processes.keys().next().copied() {
             self.end(process);
+        }
+    }
+
+    /// Fails a call that Linux has, and keeps its name in case the program needs it.
+    pub(crate) fn fail_as_unavailable<T>(&mut self, call: String, code: c_int) -> Result<T> {
+        self.unavailable.insert(call);
+        fail(code)
+    }
+
+    /// Gives a new process the working directory and the descriptors of its parent.
+    pub(crate) fn inherit(&mut self, parent: u32, child: u32) {
+        let parent = self.process(parent).clone();
+        self.process(child).directory = parent.directory;
+        for (number, fd) in parent.descriptors {
+            self.copy(child, number, fd);
         }
     }
 
@@ -161,11 +186,13 @@ impl SimulatedSyscalls {
         let closes = (flags & libc::O_CLOEXEC) as u64;
         let made = match kind {
             Kind::Epoll => call.real(Sysno::epoll_create1, &[closes]),
-            Kind::Socket | Kind::Netlink | Kind::File => call.real(Sysno::eventfd2, &[0, closes]),
+            Kind::Socket | Kind::Netlink | Kind::File | Kind::Synthetic => {
+                call.real(Sysno::eventfd2, &[0, closes])
+            }
         };
         let number = made.inspect_err(|_| _ = self.on(fd, OnDescriptor::Close))?;
         let blocks = flags & libc::O_NONBLOCK == 0;
-        self.open.insert(fd, Open { kind, copies: 0, blocks, listing: (Vec::new(), 0), quiet_at: None });
+        self.open.insert(fd, Open { kind, copies: 0, blocks, listing: Listing::default(), quiet_at: None });
         self.copy(call.process, number as c_int, fd);
         Ok(number)
     }
@@ -183,7 +210,7 @@ impl SimulatedSyscalls {
         for (_, fd) in all.extract_if(.., |number, _| is_closed(*number)).collect::<Vec<_>>() {
             // Closing any descriptor of a file gives up the locks of the process.
             let is_closed = |inode| self.status_of(fd).is_ok_and(|status| status.inode == inode);
-            self.locks.owners().retain(|inode, owner| owner.process != process || !is_closed(*inode));
+            self.node.shared().locks.retain(|inode, owner| owner.process != process || !is_closed(*inode));
             self.release(fd);
         }
     }

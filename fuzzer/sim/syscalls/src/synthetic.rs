@@ -1,18 +1,16 @@
 //! Synthetic information about the machine: names, limits, and the parts of `/proc` that would differ between
 //! runs.
 
-use crate::call::{Call, DONE, Error, Result, count, fail};
+use crate::call::{Address, Call, DONE, Result, count, fail};
+use crate::entry::{Entry, Purpose};
+use crate::layout::{NOBODY, record};
 use crate::state::SimulatedSyscalls;
-use libc::c_int;
 use misrule_abi as abi;
-use misrule_kernel::files::memory_file;
 use misrule_tracer::Outcome;
 use misrule_world::mix;
 use std::fmt::Write as _;
-use std::io::Write;
-use std::os::fd::AsRawFd;
+use std::mem::offset_of;
 use std::path::Path;
-use syscalls::Sysno as S;
 
 /// Below these directories, only the synthetic files exist.
 const HIDDEN: [&str; 7] =
@@ -51,23 +49,6 @@ fn of_process(path: &str) -> Option<&str> {
     let rest =
         rest.strip_prefix("task/").and_then(|rest| rest.split_once('/')).map_or(rest, |(_, rest)| rest);
     rest.split('/').next().filter(|_| who.ends_with("self") || who.parse::<u32>().is_ok())
-}
-
-/// Servers size their tables by the limits on descriptors and processes, so those are the same on all
-/// machines.
-pub(crate) fn limit(call: &Call<'_>) -> Result {
-    let (resource, old) = match (call.name, call.arguments) {
-        (S::getrlimit, [resource, old, ..]) | (S::prlimit64, [_, resource, _, old, ..]) => (resource, old),
-        (_, [resource, ..]) => (resource, 0),
-    };
-    match (resource as _, old) {
-        (libc::RLIMIT_NOFILE | libc::RLIMIT_NPROC | libc::RLIMIT_CORE, 0) => DONE,
-        (libc::RLIMIT_NOFILE | libc::RLIMIT_NPROC, _) => {
-            call.write(old, &16_384_u64.to_le_bytes().repeat(2)).and(DONE)
-        }
-        (libc::RLIMIT_CORE, _) => call.write(old, &[0; 16]).and(DONE),
-        _ => Ok(Outcome::Unhandled),
-    }
 }
 
 impl SimulatedSyscalls {
@@ -111,25 +92,81 @@ impl SimulatedSyscalls {
         })
     }
 
-    /// Opens a synthetic file, or fails for a hidden one. `None` if the program may open the real file.
-    pub(crate) fn open_synthetic(&self, call: &mut Call<'_>, path: &Path, flags: c_int) -> Option<Result> {
-        let text = path.to_str()?;
-        let Some(content) = self.content(call, text) else {
-            let is_real = of_process(text).is_some_and(|name| REAL_ENTRIES.contains(&name));
-            return (!is_real && HIDDEN.iter().any(|start| path.starts_with(start)))
-                .then_some(fail(libc::ENOENT));
-        };
-        let file = memory_file().and_then(|mut file| file.write_all(content.as_bytes()).map(|()| file));
-        let opened = file
-            .map_err(Error::Lost)
-            .and_then(|file| call.open_ours(file.as_raw_fd(), flags & libc::O_CLOEXEC));
-        Some(opened.map(count))
+    /// What is at a path outside the node's own files, such as one below `/proc` or `/sys`. Each call on such
+    /// a path asks here. The path is absolute, and has no `.` or `..`.
+    pub(crate) fn entry_at(&mut self, call: &Call<'_>, path: &Path, purpose: Purpose) -> Result<Entry> {
+        let (Some(text), Purpose::Open) = (path.to_str(), purpose) else { return Ok(Entry::Real) };
+        if let Some(content) = self.content(call, text) {
+            return Ok(Entry::File(content.into_bytes()));
+        }
+        let is_real = of_process(text).is_some_and(|name| REAL_ENTRIES.contains(&name));
+        let is_hidden = !is_real && HIDDEN.iter().any(|start| path.starts_with(start));
+        if is_hidden { fail(libc::ENOENT) } else { Ok(Entry::Real) }
     }
 
-    /// `uname`
-    pub(crate) fn uname(&self, call: &Call<'_>) -> Result {
-        let fields = ["Linux", &self.host_name(), "6.1.0", "#1 SMP", "x86_64", "(none)"];
-        call.write(call.arguments[0], fields.map(|field| format!("{field:\0<65}")).concat().as_bytes())
+    pub(crate) fn uname(&mut self, call: &mut Call<'_>, out: Address) -> Result {
+        let mut bytes = vec![0; size_of::<libc::utsname>()];
+        for (offset, text) in [
+            (offset_of!(libc::utsname, sysname), "Linux"),
+            (offset_of!(libc::utsname, nodename), &self.host_name()),
+            (offset_of!(libc::utsname, release), "6.1.0"),
+            (offset_of!(libc::utsname, version), "#1 SMP"),
+            (offset_of!(libc::utsname, machine), "x86_64"),
+            (offset_of!(libc::utsname, domainname), "(none)"),
+        ] {
+            bytes[offset..][..text.len()].copy_from_slice(text.as_bytes());
+        }
+        call.write(out, &bytes).and(DONE)
+    }
+
+    pub(crate) fn getrlimit(&mut self, call: &mut Call<'_>, resource: u32, old: Address) -> Result {
+        self.prlimit64(call, 0, resource, 0, old)
+    }
+
+    pub(crate) fn setrlimit(&mut self, call: &mut Call<'_>, resource: u32, new: Address) -> Result {
+        self.prlimit64(call, 0, resource, new, 0)
+    }
+
+    /// Servers size their tables by the limits on descriptors and processes, so those are the same on all
+    /// machines.
+    pub(crate) fn prlimit64(
+        &mut self,
+        call: &mut Call<'_>,
+        _process: u32,
+        resource: u32,
+        _new: Address,
+        old: Address,
+    ) -> Result {
+        let limit = match resource {
+            libc::RLIMIT_NOFILE | libc::RLIMIT_NPROC => 16_384,
+            libc::RLIMIT_CORE => 0,
+            _ => return Ok(Outcome::Unhandled),
+        };
+        if old != 0 {
+            call.write(old, &record!(libc::rlimit { rlim_cur: limit, rlim_max: limit }))?;
+        }
+        DONE
+    }
+
+    pub(crate) fn getuid(&mut self, _: &mut Call<'_>) -> Result {
+        Ok(count(NOBODY as usize))
+    }
+
+    pub(crate) fn getresuid(
+        &mut self,
+        call: &mut Call<'_>,
+        real: Address,
+        effective: Address,
+        saved: Address,
+    ) -> Result {
+        [real, effective, saved]
+            .into_iter()
+            .try_for_each(|out| call.write(out, &NOBODY.to_le_bytes()))
             .and(DONE)
+    }
+
+    /// The user has no further groups.
+    pub(crate) fn getgroups(&mut self, _: &mut Call<'_>) -> Result {
+        Ok(count(0))
     }
 }

@@ -1,0 +1,62 @@
+//! Turns the registers of a call into the arguments of the function that answers it.
+
+use crate::call::{Address, Call, Result};
+use crate::state::SimulatedSyscalls;
+
+/// A path in the caller's memory.
+#[derive(Clone, Copy)]
+pub(crate) struct PathArgument {
+    pub(crate) address: Address,
+    /// Which argument it is, so that a real call can get another path.
+    pub(crate) position: usize,
+}
+
+trait Argument {
+    fn decode(register: u64, position: usize) -> Self;
+}
+
+impl Argument for PathArgument {
+    fn decode(address: u64, position: usize) -> Self {
+        Self { address, position }
+    }
+}
+
+macro_rules! integers {
+    ($($type:ty),*) => {$(
+        impl Argument for $type {
+            fn decode(register: u64, _: usize) -> Self {
+                register as Self
+            }
+        }
+    )*};
+}
+
+integers!(i32, u32, i64, u64, usize);
+
+/// A method that takes the call, and then its arguments in the order of the man page. It may leave out the
+/// last ones.
+pub(crate) trait Function<Arguments> {
+    fn apply(self, program: &mut SimulatedSyscalls, call: &mut Call<'_>) -> Result;
+}
+
+macro_rules! function {
+    ($($type:ident $position:literal),*) => {
+        impl<T, $($type: Argument),*> Function<($($type,)*)> for T
+        where
+            T: FnOnce(&mut SimulatedSyscalls, &mut Call<'_>, $($type),*) -> Result,
+        {
+            fn apply(self, program: &mut SimulatedSyscalls, call: &mut Call<'_>) -> Result {
+                let _registers = call.arguments;
+                self(program, call, $($type::decode(_registers[$position], $position)),*)
+            }
+        }
+    };
+}
+
+function!();
+function!(A 0);
+function!(A 0, B 1);
+function!(A 0, B 1, C 2);
+function!(A 0, B 1, C 2, D 3);
+function!(A 0, B 1, C 2, D 3, E 4);
+function!(A 0, B 1, C 2, D 3, E 4, F 5);

@@ -1,0 +1,77 @@
+//! Takes the calls and the events of a program from the tracer.
+
+use crate::call::{Call, Error};
+use crate::state::SimulatedSyscalls;
+use libc::c_int;
+use misrule_tracer::{Memory, Outcome, StoppedThread, SyscallHandler};
+use misrule_world::DiskHandle;
+use std::any::Any;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::{fs, io};
+use syscalls::Sysno as S;
+
+/// The signals of a program's own faults.
+const FAULTS: [c_int; 5] = [libc::SIGSEGV, libc::SIGBUS, libc::SIGABRT, libc::SIGILL, libc::SIGFPE];
+
+impl SyscallHandler for SimulatedSyscalls {
+    fn swap_locals(&mut self) {
+        self.machine.swap_locals();
+    }
+
+    fn call(&mut self, tracee: &mut dyn StoppedThread) -> io::Result<Outcome> {
+        let syscall = tracee.syscall();
+        let Some(name) = S::new(syscall.number as usize) else {
+            return Ok(Outcome::Return((-libc::ENOSYS).into()));
+        };
+        // A disk unwinds at the end of a step's budget.
+        let answer = catch_unwind(AssertUnwindSafe(|| self.answer(&mut Call { name, syscall, tracee })));
+        let unwound = |payload: Box<dyn Any + Send>| {
+            let is_panic = payload.is::<String>() || payload.is::<&str>();
+            Err(Error::Unsupported(if is_panic {
+                "it with these arguments: it has panicked, so please report that"
+            } else {
+                "over 100,000 file calls or 64 MiB of writes without a pause"
+            }))
+        };
+        Ok(match answer.unwrap_or_else(unwound) {
+            Err(Error::Lost(error)) => return Err(error),
+            _ if !self.outlives_disk && DiskHandle::default().has_crashed() => Outcome::Halt,
+            Ok(outcome) => outcome,
+            Err(Error::Code(libc::EAGAIN)) => Outcome::NoProgress((-libc::EAGAIN).into()),
+            Err(Error::Code(code)) => Outcome::Return((-code).into()),
+            Err(Error::Unsupported(what)) => {
+                let program = fs::read_to_string(syscall.memory.entry("comm")).unwrap_or_default();
+                let [first, second, third, ..] = syscall.arguments;
+                self.machine.refuse(format!(
+                    "`{}` called {name}({first:#x}, {second:#x}, {third:#x}, ...), \
+                     and misrule does not simulate {what}",
+                    program.trim()
+                ));
+                Outcome::Halt
+            }
+        })
+    }
+
+    fn changes(&self) -> u64 {
+        self.machine.with(|state| state.changes())
+    }
+
+    fn forked(&mut self, parent: u32, child: u32) {
+        self.inherit(parent, child);
+    }
+
+    fn loaded(&mut self, process: u32, memory: Memory) {
+        self.first.get_or_insert(process);
+        self.forget(process, |number| fs::read_link(memory.entry(format_args!("fd/{number}"))).is_err());
+    }
+
+    fn ended(&mut self, process: u32, status: c_int) {
+        self.end(process);
+        if self.first.is_none_or(|first| first == process) {
+            self.status = Some(status);
+        }
+        if libc::WIFSIGNALED(status) && FAULTS.contains(&libc::WTERMSIG(status)) {
+            self.crashed.get_or_insert(status);
+        }
+    }
+}
