@@ -8,7 +8,8 @@
 //! - The clock functions, in the vDSO, read a page that the program shares with the [`Clock`].
 //! - Random bytes, process IDs, addresses, the date and the processor's counters follow from a seed.
 //! - An [`Image`] copies a program that has started.
-//! - A `SyscallHandler` can answer calls in place of Linux.
+//! - A `SyscallHandler` can answer calls in place of Linux. A program with one is called a *server* here. It
+//!   shares a `Namespace` with the other programs of its node, and inherits nothing from the real machine.
 //!
 //! This needs Linux on x86-64, and permission to trace child processes. [`is_available`] checks both.
 
@@ -20,7 +21,9 @@ mod linux;
 mod step;
 
 pub use linux::*;
-pub use step::{BYTES_MAX, Cause, End, Identity, Inexact, POLL_INTERVAL, Reading, Step, Stepped};
+pub use step::{
+    BYTES_MAX, Cause, End, Identity, Incidents, Inexact, POLL_INTERVAL, Reading, Step, Stepped, Switch,
+};
 
 use std::ffi::OsStr;
 use std::io;

@@ -1,11 +1,13 @@
 //! The parameters and the result of one step of a traced program.
 
+use std::collections::BTreeSet;
 use std::process::ExitStatus;
 use std::time::Duration;
 
 /// A thread that polls is woken at most this often.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// The most bytes that a program may write in one step. Any more on standard error are dropped.
+/// The most bytes that a program may write in one step. Any more on standard error are dropped, except for a
+/// server, whose two streams count together.
 pub const BYTES_MAX: usize = 64 << 20;
 
 /// What makes one start of a program differ from another.
@@ -80,7 +82,7 @@ impl Step {
 pub enum End {
     /// It has closed its standard output. This is how its first process has ended, if it has.
     Closed(Option<ExitStatus>),
-    /// It keeps running without reading its input.
+    /// It keeps running without reading its input, or is a server that never comes to rest.
     Busy,
     /// It has written more than [`BYTES_MAX`].
     Flood,
@@ -111,6 +113,31 @@ impl Inexact {
     }
 }
 
+/// A moment at which a program turned from standard error to standard output. Since the previous one, it has
+/// written first to standard output and then to standard error.
+#[derive(Clone, Copy, Debug)]
+pub struct Switch {
+    /// The length of [`Stepped::output`] then.
+    pub output: usize,
+    /// The length of [`Stepped::log`] then.
+    pub log: usize,
+}
+
+/// The events of a step that help to explain why a server fails.
+#[derive(Clone, Debug, Default)]
+pub struct Incidents {
+    /// A signal that the real machine has sent, such as that of its OOM killer.
+    pub outside_signal: Option<i32>,
+    /// The signals from other programs of the node.
+    pub signals: BTreeSet<i32>,
+    /// A resource of which the real machine has given the program less than its limits promise.
+    pub shortage: Option<&'static str>,
+    /// The calls that the tracer has failed, although Linux has them.
+    pub unavailable: BTreeSet<String>,
+    /// The stack of the first thread that has crashed, with a line for each frame.
+    pub stack: Vec<String>,
+}
+
 /// The output of a step, and the program's state after it.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is independent of the others")]
@@ -119,6 +146,10 @@ pub struct Stepped {
     pub output: Vec<u8>,
     /// The bytes written to standard error.
     pub log: Vec<u8>,
+    /// The order of the bytes of those two streams.
+    pub switches: Vec<Switch>,
+    /// Empty unless the program is a server.
+    pub incidents: Incidents,
     /// A line for each call that the kernel has answered, with its result, if that is
     /// [wanted](Identity::lists_calls).
     pub calls: Vec<String>,

@@ -206,3 +206,24 @@ fn a_program_that_cannot_be_copied_goes_on_as_it_would() {
         assert_eq!(asked, unasked, "{how}");
     }
 }
+
+#[test]
+fn a_core_file_has_the_memory_and_changes_nothing() {
+    let program = built("copied", "dumped", &[]);
+    let [dumped, plain] = [true, false].map(|dumps| {
+        let mut command = misrule_tracer::command(&program);
+        command.env("MARK", "on the stack");
+        let clock = Clock::new(1).unwrap();
+        story(Traced::start(command, &clock, Identity::default()).unwrap(), &clock, None, |traced| {
+            if dumps {
+                let [core] = &traced.cores().unwrap()[..] else { panic!("it has one process") };
+                assert_eq!(
+                    object::Object::kind(&object::File::parse(&*core.bytes).unwrap()),
+                    object::ObjectKind::Core
+                );
+                assert!(String::from_utf8_lossy(&core.bytes).contains("MARK=on the stack"));
+            }
+        })
+    });
+    assert_eq!(dumped, plain);
+}

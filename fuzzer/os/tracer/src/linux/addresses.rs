@@ -16,6 +16,8 @@ const PLACES: u64 = 1 << 13;
 const PAGE: u64 = 4_096;
 /// glibc aligns the heap of each thread to this.
 const ARENA: u64 = 64 << 20;
+/// The number of different offsets for those heaps in a server, which is enough to tell all nodes apart.
+const ARENA_PLACES: u64 = 16;
 const UNUSED: u64 = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE) as u64;
 
 /// The addresses of a line of `/proc/PID/maps`.
@@ -49,8 +51,7 @@ impl Tracer {
         let tid = self.thread(id).tid;
         let place = u64::from(id) % PLACES;
         self.move_program(id, place, &mut vector)?;
-        let stride = if getrlimit(Resource::As).current.is_none() { ARENA + PAGE } else { PAGE };
-        self.inject(id, libc::SYS_mmap, &[0, place * stride, libc::PROT_NONE as u64, UNUSED, u64::MAX])?;
+        self.shift_mappings(id, place)?;
         let heap = succeeded(self.inject(id, libc::SYS_brk, &[])?)?;
         self.inject(id, libc::SYS_brk, &[heap + place * PAGE])?;
         // The stack has a count, the arguments and the variables, each list with a zero at its end, and the
@@ -64,12 +65,29 @@ impl Tracer {
         let mut lists = vec![0; 8 * (last as usize + 1)];
         tid.read_into(entry.rsp, &mut lists)?;
         lists.extend(vector.as_flattened().iter().flat_map(|word| word.to_le_bytes()));
+        self.process_of(id).vector = vector;
         // Rounded, so that the size of the environment seldom matters.
         let lower = (entry.rsp - lists.len() as u64) / (16 * PAGE) * (16 * PAGE) - 16 * place;
         // Only the process itself can make its stack grow.
         let rsp = if self.inject(id, libc::SYS_sigaltstack, &[0, lower])? == 0 { lower } else { entry.rsp };
         tid.write(rsp, &lists)?;
         tid.set_registers(&Registers { rsp, ..entry })
+    }
+
+    /// Reserves the addresses at which Linux would put the next mappings.
+    fn shift_mappings(&mut self, id: Id, place: u64) -> io::Result<()> {
+        let is_server = self.server.is_some();
+        let mut reserve = |address, length| {
+            self.inject(id, libc::SYS_mmap, &[address, length, libc::PROT_NONE as u64, UNUSED, u64::MAX])
+        };
+        if !is_server {
+            let stride = if getrlimit(Resource::As).current.is_none() { ARENA + PAGE } else { PAGE };
+            return reserve(0, place * stride).map(drop);
+        }
+        // A server's addresses must not depend on `ulimit -v`. Single pages keep an arena out as well as a
+        // huge reservation does, and fit under any limit.
+        let top = succeeded(reserve(0, (place + 1) * PAGE)?)?;
+        (1..=place % ARENA_PLACES).try_for_each(|count| reserve(top - count * ARENA, PAGE).map(drop))
     }
 
     /// Nothing is relocated yet, so only the vector and the registers know where the program is.

@@ -2,18 +2,17 @@
 //! tracer keeps them all, and Linux never sees them. A timerfd is really an eventfd, to which the tracer
 //! writes.
 
-use super::clock::SCRATCH;
+use super::attempt::POLL;
+use super::clock::{Jump, SCRATCH};
 use super::sys::{Registers, SignalInfo, number, with_arguments};
 use super::thread::{Awaited, Id, Next, State};
 use super::timeouts::Unit;
-use super::tracer::{Signals, TimerId, TimerSignal, Tracer};
-use libc::{EINVAL, c_int};
+use super::timers::{Timer, TimerId, TimerSignal};
+use super::tracer::{Signals, Tracer};
+use libc::{EINVAL, c_int, sigevent};
 use std::io;
+use std::mem::offset_of;
 use std::time::Duration;
-
-/// The shortest timer. Without this bound, time would hardly pass for a program that keeps setting short
-/// timers.
-const SHORTEST: Duration = Duration::from_millis(1);
 
 /// The arguments of a call that sets or reads a timer.
 struct Access {
@@ -28,16 +27,21 @@ struct Access {
 impl Access {
     fn of(call: &Registers) -> Option<Self> {
         let Registers { rdi, rsi, rdx, r10, .. } = *call;
+        let interval = match rdi as c_int {
+            libc::ITIMER_VIRTUAL => TimerId::Cpu(libc::SIGVTALRM),
+            libc::ITIMER_PROF => TimerId::Cpu(libc::SIGPROF),
+            _ => TimerId::Alarm,
+        };
         let (source, new, old) = match number(call) {
-            libc::SYS_setitimer => (TimerId::Alarm, rsi, rdx),
-            libc::SYS_getitimer => (TimerId::Alarm, 0, rsi),
+            libc::SYS_setitimer => (interval, rsi, rdx),
+            libc::SYS_getitimer => (interval, 0, rsi),
             libc::SYS_timerfd_settime => (TimerId::File(rdi as c_int), rdx, r10),
             libc::SYS_timerfd_gettime => (TimerId::File(rdi as c_int), 0, rsi),
             libc::SYS_timer_settime => (TimerId::Posix(rdi as c_int), rdx, r10),
             libc::SYS_timer_gettime => (TimerId::Posix(rdi as c_int), 0, rsi),
             _ => return None,
         };
-        let is_alarm = source == TimerId::Alarm;
+        let is_alarm = matches!(source, TimerId::Alarm | TimerId::Cpu(_));
         let unit = if is_alarm { Unit::Microseconds } else { Unit::Nanoseconds };
         Some(Self {
             source,
@@ -53,25 +57,33 @@ impl Tracer {
     /// Returns false if the call has nothing to do with these timers.
     pub(super) fn set_alarm(&mut self, id: Id) -> io::Result<bool> {
         let call = self.thread(id).call;
+        let now = self.clock.now();
+        let counts_cpu = call.rdi as c_int != libc::ITIMER_REAL;
         let result = match number(&call) {
             libc::SYS_alarm => {
                 let seconds = Duration::from_secs((call.rdi as u32).into());
-                let deadline = (!seconds.is_zero()).then(|| self.clock.now() + seconds);
-                let (left, _) = self.replace_timer(id, TimerId::Alarm, Some((deadline, Duration::ZERO)));
+                let timer = Timer { deadline: now + seconds, period: Duration::ZERO, is_dated: false };
+                let timers = &mut self.process_of(id).timers;
+                let (left, _) = timers.setting(TimerId::Alarm, now);
+                timers.set(TimerId::Alarm, (!seconds.is_zero()).then_some(timer), now);
                 left.as_nanos().div_ceil(1_000_000_000) as i64
             }
-            // Timers of CPU time are for profilers, and never fire.
-            libc::SYS_setitimer | libc::SYS_getitimer if call.rdi as c_int != libc::ITIMER_REAL => 0,
+            // Stored schedules of programs other than servers rely on timers of CPU time that never fire.
+            libc::SYS_setitimer | libc::SYS_getitimer if counts_cpu && self.server.is_none() => 0,
+            libc::SYS_setitimer | libc::SYS_getitimer if call.rdi as u32 > libc::ITIMER_PROF as u32 => {
+                -i64::from(EINVAL)
+            }
+            libc::SYS_getitimer if counts_cpu && !self.may_idle(id, POLL) => return Ok(true),
             libc::SYS_timerfd_create => {
                 let event = Registers { orig_rax: libc::SYS_eventfd2 as u64, rdi: 0, ..call };
                 self.make(id, &event, false)?
             }
             libc::SYS_timer_create => self.create_timer(id).map_or(-i64::from(libc::EFAULT), |()| 0),
             libc::SYS_timer_delete => {
-                let process = self.process_of(id);
-                process.timers.remove(&TimerId::Posix(call.rdi as c_int));
-                process
-                    .timer_signals
+                let timers = &mut self.process_of(id).timers;
+                timers.set(TimerId::Posix(call.rdi as c_int), None, now);
+                timers
+                    .signals
                     .get_mut(call.rdi as u32 as usize)
                     .and_then(Option::take)
                     .map_or(-i64::from(EINVAL), |_| 0)
@@ -90,16 +102,17 @@ impl Tracer {
         let thread = self.thread(id);
         let Registers { rsi, rdx, .. } = thread.call;
         let tid = thread.tid;
-        let timer_signals = &mut self.process_of(id).timer_signals;
+        let timer_signals = &mut self.process_of(id).timers.signals;
         let own = timer_signals.iter().position(Option::is_none).unwrap_or(timer_signals.len());
         let mut timer_signal = TimerSignal { signal: libc::SIGALRM, value: own as u64, thread: None };
         if rsi != 0 {
-            // A `sigevent`.
-            let int = |offset| tid.read(rsi + offset).ok().map(c_int::from_le_bytes);
+            let int = |offset: usize| tid.read(rsi + offset as u64).ok().map(c_int::from_le_bytes);
+            let how = int(offset_of!(sigevent, sigev_notify))?;
+            let thread = int(offset_of!(sigevent, sigev_notify_thread_id))?.cast_unsigned();
             timer_signal = TimerSignal {
-                value: u64::from_le_bytes(tid.read(rsi).ok()?),
-                signal: if int(12)? == libc::SIGEV_NONE { 0 } else { int(8)? },
-                thread: (int(12)? == libc::SIGEV_THREAD_ID).then_some(int(16)?.cast_unsigned()),
+                value: u64::from_le_bytes(tid.read(rsi + offset_of!(sigevent, sigev_value) as u64).ok()?),
+                signal: if how == libc::SIGEV_NONE { 0 } else { int(offset_of!(sigevent, sigev_signo))? },
+                thread: (how == libc::SIGEV_THREAD_ID).then_some(thread),
             };
         }
         tid.write(rdx, &(own as u32).to_le_bytes()).ok()?;
@@ -116,15 +129,17 @@ impl Tracer {
         let thread = self.thread(id);
         let call = thread.call;
         let tid = thread.tid;
+        let now = self.clock.now();
         let mut setting = None;
         if new != 0 {
-            // The period comes first.
-            let (Some(period), Some(time)) = (unit.read(tid, new), unit.read(tid, new + 16)) else {
+            let value = new + offset_of!(libc::itimerspec, it_value) as u64;
+            let (Some(period), Some(time)) = (unit.read(tid, new), unit.read(tid, value)) else {
                 return Ok(-i64::from(EINVAL));
             };
-            let deadline =
-                if is_absolute { self.clock.when(time) } else { self.clock.now().saturating_add(time) };
-            setting = Some(((!time.is_zero()).then_some(deadline), period));
+            let start = self.process_of(id).timers.time_of(source, now);
+            let deadline = if is_absolute { self.clock.when(time) } else { start.saturating_add(time) };
+            let is_dated = is_absolute && self.clock.is_dated(time);
+            setting = Some((!time.is_zero()).then_some(Timer { deadline, period, is_dated }));
         }
         if let (TimerId::File(_), Some(_)) = (source, setting) {
             // Setting a timerfd discards its unread expirations.
@@ -136,27 +151,30 @@ impl Tracer {
                 return Ok(-i64::from(libc::EBADF));
             }
         }
-        let (left, period) = self.replace_timer(id, source, setting);
+        let timers = &mut self.process_of(id).timers;
+        let (left, period) = timers.setting(source, now);
+        if let Some(timer) = setting {
+            timers.set(source, timer, now);
+        }
         let is_written = old == 0 || tid.write(old, &[unit.bytes(period), unit.bytes(left)].concat()).is_ok();
         Ok(if is_written { 0 } else { -i64::from(libc::EFAULT) })
     }
 
-    /// A setting is a deadline, unless the timer is off, and a period. Returns the time that was left, and
-    /// the old period.
-    fn replace_timer(
-        &mut self,
-        id: Id,
-        source: TimerId,
-        setting: Option<(Option<Duration>, Duration)>,
-    ) -> (Duration, Duration) {
-        let now = self.clock.now();
-        let timers = &mut self.process_of(id).timers;
-        let old = match setting {
-            Some((Some(deadline), period)) => timers.insert(source, (deadline.max(now + SHORTEST), period)),
-            Some((None, _)) => timers.remove(&source),
-            None => timers.get(&source).copied(),
-        };
-        old.map(|(deadline, period)| (deadline.saturating_sub(now), period)).unwrap_or_default()
+    /// Moves the deadlines that are times of day, if the clock has jumped since the last step.
+    pub(super) fn follow_date(&mut self) {
+        let jump = Jump { from: self.wakeups.date, to: self.clock.date() };
+        if jump.from == jump.to {
+            return;
+        }
+        self.wakeups.date = jump.to;
+        self.tasks.processes.values_mut().for_each(|process| process.timers.follow(jump));
+        for thread in self.tasks.threads.values_mut() {
+            if let State::Waiting(wait) = &mut thread.state
+                && let Some(timeout) = wait.timeout.as_mut().filter(|timeout| timeout.is_dated)
+            {
+                timeout.deadline = jump.moved(timeout.deadline);
+            }
+        }
     }
 
     /// Cancels the timerfds that the thread's call closes.
@@ -171,48 +189,41 @@ impl Tracer {
             _ => return,
         };
         let timers = &mut self.process_of(id).timers;
-        timers.retain(
-            |source, _| !matches!(source, TimerId::File(file) if closed.contains(&file.cast_unsigned())),
+        timers.cancel_if(
+            |source| matches!(source, TimerId::File(file) if closed.contains(&file.cast_unsigned())),
         );
     }
 
     pub(super) fn next_alarm(&self) -> Option<Duration> {
-        self.processes
-            .values()
-            .flat_map(|process| process.timers.values())
-            .map(|(deadline, _)| *deadline)
-            .min()
+        self.tasks.processes.values().filter_map(|process| process.timers.due()).min()
     }
 
     pub(super) fn fire_alarms(&mut self, now: Duration) -> io::Result<()> {
         let mut expired = Vec::new();
-        for (id, process) in &mut self.processes {
-            process.timers.retain(|source, (deadline, period)| {
-                if *deadline > now {
-                    return true;
-                }
-                let missed = now.saturating_sub(*deadline).as_nanos().checked_div(period.as_nanos());
-                let count = u32::try_from(missed.unwrap_or(0) + 1).unwrap_or(u32::MAX);
-                expired.push((*id, *source, count));
-                *deadline = deadline.saturating_add(period.saturating_mul(count)).max(now + SHORTEST);
-                missed.is_some()
-            });
+        for (id, process) in &mut self.tasks.processes {
+            process.timers.expire(now, |source, count| expired.push((*id, source, count)));
         }
         expired.into_iter().try_for_each(|(process, source, count)| self.fire(process, source, count))
     }
 
     fn fire(&mut self, id: Id, source: TimerId, count: u32) -> io::Result<()> {
         self.notify_change();
-        let process = &self.processes[&id];
+        let process = &self.tasks.processes[&id];
         match source {
             TimerId::Alarm => process.tid.kill(libc::SIGALRM),
+            TimerId::Cpu(signal) => process.tid.kill(signal),
             TimerId::Posix(timer) => {
-                let Some(Some(timer_signal)) = process.timer_signals.get(timer.cast_unsigned() as usize)
+                let Some(Some(timer_signal)) = process.timers.signals.get(timer.cast_unsigned() as usize)
                 else {
                     return Ok(());
                 };
-                let thread =
-                    timer_signal.thread.and_then(|thread| self.threads.get(&thread)).map(|thread| thread.tid);
+                if let (Some(server), libc::SIGKILL) = (&mut self.server, timer_signal.signal) {
+                    server.kills.arranged.insert(id);
+                }
+                let thread = timer_signal
+                    .thread
+                    .and_then(|thread| self.tasks.threads.get(&thread))
+                    .map(|thread| thread.tid);
                 process
                     .tid
                     .queue(thread, &SignalInfo::of_timer(timer_signal.signal, timer, timer_signal.value));
@@ -222,7 +233,7 @@ impl Tracer {
                     State::Waiting(wait) => !matches!(wait.awaited, Awaited::Child(_)),
                     State::Ready(next) => matches!(next, Next::Call),
                 };
-                let mut own = self.threads.iter().filter(|(_, thread)| thread.process == id);
+                let mut own = self.tasks.threads.iter().filter(|(_, thread)| thread.process == id);
                 let Some((writer, thread)) = own.find(|(_, thread)| is_free(thread.state)) else {
                     return Ok(());
                 };
@@ -230,7 +241,7 @@ impl Tracer {
                 return self.inject(*writer, libc::SYS_write, &[file as u64, SCRATCH, 8]).map(drop);
             }
         }
-        self.signals = Signals::Unknown;
+        self.wakeups.signals = Signals::Unknown;
         Ok(())
     }
 }

@@ -8,6 +8,8 @@ use super::thread::{Awaited, Id, State, Thread, Wait};
 use super::timeouts::Timeout;
 use super::tracer::Tracer;
 use crate::step::POLL_INTERVAL;
+use rand_xoshiro::Xoshiro256PlusPlus;
+use rand_xoshiro::rand_core::{Rng, SeedableRng};
 use std::io;
 
 /// The idleness that a yield or a poll adds to a thread. Reading the time of day adds 1.
@@ -17,6 +19,10 @@ const IDLENESS_MAX: u32 = 20 * POLL;
 /// A thread that is paused `BUSY.0` times in a row never blocks by itself. Without new input, it then gets
 /// only `BUSY.1` polls before the next pause.
 const BUSY: (u32, u32) = (20, 3);
+
+fn reads_clock(call: &Registers) -> bool {
+    matches!(number(call), libc::SYS_clock_gettime | libc::SYS_gettimeofday | libc::SYS_time)
+}
 
 impl Tracer {
     /// Makes this call in place of the thread's own, and returns its result. The thread stays stopped.
@@ -79,14 +85,20 @@ impl Tracer {
         if thread.activity.pauses >= BUSY.0 {
             thread.activity.idleness = IDLENESS_MAX - BUSY.1 * POLL;
         }
+        // Time leaps at a pause. A loop that waits for two readings in a row to differ, as MariaDB's does,
+        // would never see that if each pause came at the same place in the loop.
+        if reads_clock(&thread.call) && self.server.is_some() {
+            let shift = Xoshiro256PlusPlus::seed_from_u64(self.pacing.ticket()).next_u32() % POLL;
+            self.clock.skip_readings(shift);
+            self.thread(id).activity.idleness += shift;
+        }
         self.wake(id);
     }
 
     /// Counts a call that may get nothing done. Returns false if the thread is paused instead of making it.
     pub(super) fn may_idle(&mut self, id: Id, idleness: u32) -> bool {
         let Thread { activity, call, .. } = self.thread(id);
-        activity.has_polled |=
-            !matches!(number(call), libc::SYS_clock_gettime | libc::SYS_gettimeofday | libc::SYS_time);
+        activity.has_polled |= !reads_clock(call);
         activity.idleness += idleness;
         let may = activity.idleness <= IDLENESS_MAX;
         if !may {

@@ -1,13 +1,14 @@
 //! What the tracer does with each call that the [filter](super::filter) stops.
 
 use super::attempt::POLL;
+use super::descriptors::File;
 use super::files::wants_all;
 use super::filter::PREVENTS_SNAPSHOT;
 use super::streams::Stream;
 use super::sys::{is_interruption, number};
 use super::thread::{Awaited, Id};
 use super::timeouts::Timeout;
-use super::tracer::{File, Tracer};
+use super::tracer::Tracer;
 use crate::step::Inexact;
 use std::io;
 use std::time::Duration;
@@ -21,6 +22,7 @@ impl Tracer {
         let thread = self.thread(id);
         let call = thread.call;
         let tid = thread.tid;
+        debug_assert!(thread.is_at_call, "a handler that has made a call answers the thread's own");
         match number(&call) {
             libc::SYS_futex => self.futex(id),
             libc::SYS_read | libc::SYS_readv => self.read(id)?,
@@ -34,7 +36,7 @@ impl Tracer {
             | libc::SYS_epoll_pwait
             | libc::SYS_epoll_pwait2 => self.poll(id)?,
             libc::SYS_epoll_ctl => {
-                let file = self.file(tid, call.rdx);
+                let file = self.file(id, call.rdx);
                 self.streams.is_input_polled |= file == File::Own(Stream::Input);
                 self.notify_change();
                 self.pass(id);
@@ -44,7 +46,7 @@ impl Tracer {
             | libc::SYS_dup2
             | libc::SYS_dup3
             | libc::SYS_shutdown => {
-                self.files.clear();
+                self.descriptors.forget_kinds();
                 self.forget_timer_files(id);
                 self.notify_change();
                 self.pass(id);
@@ -54,26 +56,14 @@ impl Tracer {
                 if matches!(other, libc::SYS_eventfd2 | libc::SYS_prctl)
                     || PREVENTS_SNAPSHOT.contains(&other) =>
             {
-                self.has_side_effects = true;
+                self.findings.has_side_effects = true;
                 self.pass(id);
             }
-            libc::SYS_connect => {
-                let result = self.make(id, &call, false)?;
-                if result == 0 || result == -i64::from(libc::EINPROGRESS) || is_interruption(result) {
-                    self.note(Inexact::Connect);
-                    self.has_side_effects = true;
-                }
-                if is_interruption(result) {
-                    self.pause(id, true);
-                } else {
-                    self.answer(id, result);
-                }
-                self.notify_change();
-            }
+            libc::SYS_connect => self.connect(id)?,
             libc::SYS_clock_gettime if !self.may_idle(id, POLL) => {}
             libc::SYS_gettimeofday | libc::SYS_time if !self.may_idle(id, 1) => {}
             libc::SYS_exit => {
-                self.files.retain(|(thread, _), _| *thread != id);
+                self.descriptors.forget_thread(id);
                 self.exit(id)?;
             }
             libc::SYS_rt_sigaction => self.note_fault_handler(id),
@@ -85,6 +75,22 @@ impl Tracer {
             libc::SYS_recvfrom if wants_all(tid, &call) => self.transfer_all(id)?,
             _ => self.transfer(id)?,
         }
+        Ok(())
+    }
+
+    fn connect(&mut self, id: Id) -> io::Result<()> {
+        let call = self.thread(id).call;
+        let result = self.make(id, &call, false)?;
+        if result == 0 || result == -i64::from(libc::EINPROGRESS) || is_interruption(result) {
+            self.findings.note(Inexact::Connect);
+            self.findings.has_side_effects = true;
+        }
+        if is_interruption(result) {
+            self.pause(id, true);
+        } else {
+            self.answer(id, result);
+        }
+        self.notify_change();
         Ok(())
     }
 

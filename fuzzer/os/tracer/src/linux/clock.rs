@@ -1,6 +1,5 @@
 //! The clock: two pages that every traced process maps, one of code and one of data.
 
-use super::filter;
 use super::sys::{Words, own_path};
 use crate::step::Reading;
 use rustix::fs::{MemfdFlags, memfd_create};
@@ -21,8 +20,6 @@ const LENGTH: u64 = 0x2000;
 pub(super) const GET_TIME: u64 = START;
 /// The instruction `syscall`.
 pub(super) const SYSCALL: u64 = START + 0x100;
-/// The argument of `seccomp`: length and address of the instructions, which follow it.
-pub(super) const FILTER: u64 = START + 0x300;
 /// Nanoseconds that the caller has let pass.
 const PASSED: u64 = START + 0x1000;
 /// Nanoseconds that readings have added.
@@ -31,6 +28,8 @@ const TICKS: u64 = PASSED + 8;
 const ORIGINS: u64 = TICKS + 8;
 /// Room for the arguments of one call. Only one thread runs at a time.
 pub(super) const SCRATCH: u64 = PASSED + 0x100;
+pub(super) const SCRATCH_BYTES: usize = (START + LENGTH - SCRATCH) as usize;
+const _: () = assert!(ORIGINS + 8 * CLOCKS as u64 <= SCRATCH);
 
 /// The nanoseconds that each reading adds, about its real cost. So no two readings are equal, and a busy wait
 /// for a deadline ends.
@@ -40,6 +39,8 @@ const TICK: u8 = 32;
 const READINGS: u64 = 256;
 /// The value of monotonic clocks at the start. It is not 0, because programs subtract from it.
 const UPTIME: Duration = Duration::from_hours(24);
+/// Their value after a reboot. It is lower, so that readings from before the reboot lie in the future.
+const UPTIME_AFTER_REBOOT: Duration = Duration::from_hours(1);
 /// The earliest date, 2030-01-01. Programs count from dates of their own, which must lie in the past.
 const DATE: Duration = Duration::from_hours(525_960);
 const YEAR_SECONDS: u64 = 365 * 86_400;
@@ -57,6 +58,22 @@ struct Pages {
     words: Words,
     /// The wall-clock time at the start, in nanoseconds.
     date: AtomicU64,
+    /// What monotonic clocks add to the time, in nanoseconds. It wraps if the machine has booted late.
+    uptime: u64,
+}
+
+/// A change of the time of day.
+#[derive(Clone, Copy)]
+pub(super) struct Jump {
+    pub(super) from: Duration,
+    pub(super) to: Duration,
+}
+
+impl Jump {
+    /// When the clock now shows the time of day that it would have shown at `deadline`.
+    pub(super) fn moved(self, deadline: Duration) -> Duration {
+        deadline.saturating_add(self.from).saturating_sub(self.to)
+    }
 }
 
 impl Clock {
@@ -65,30 +82,49 @@ impl Clock {
     /// # Errors
     /// The system has no memory or file descriptor for it.
     pub fn new(seed: u64) -> io::Result<Self> {
+        Self::with_uptime(seed, nanoseconds(UPTIME))
+    }
+
+    /// The clock of a machine that boots again at the time `now`. Its monotonic clocks start over.
+    ///
+    /// # Errors
+    /// As for [`new`](Self::new).
+    pub fn rebooted(seed: u64, now: Duration) -> io::Result<Self> {
+        let clock = Self::with_uptime(seed, nanoseconds(UPTIME_AFTER_REBOOT).wrapping_sub(nanoseconds(now)))?;
+        clock.advance_to(now);
+        Ok(clock)
+    }
+
+    fn with_uptime(seed: u64, uptime: u64) -> io::Result<Self> {
         let date = DATE + Duration::from_secs(seed % YEAR_SECONDS);
         let file = File::from(memfd_create("misrule-clock", MemfdFlags::CLOEXEC)?);
         file.set_len(LENGTH)?;
         let words = Words::map(&file, PASSED - START)?;
-        let clock = Self(Arc::new(Pages { file, words, date: nanoseconds(date).into() }));
-        for (address, bytes) in
-            [(GET_TIME, get_time()), (SYSCALL, vec![0x0f, 0x05]), (FILTER, filter::program(FILTER))]
-        {
+        let clock = Self(Arc::new(Pages { file, words, date: nanoseconds(date).into(), uptime }));
+        for (address, bytes) in [(GET_TIME, get_time()), (SYSCALL, vec![0x0f, 0x05])] {
             clock.0.file.write_all_at(&bytes, address - START)?;
         }
         clock.shift_date(0).map(|()| clock)
     }
 
-    /// Moves the wall clock forward by `by` nanoseconds. The deadlines of sleeps stay the same.
+    /// Moves the wall clock forward by `by` nanoseconds. Sleeps until a time of day follow in their next
+    /// step.
     ///
     /// # Errors
     /// The system has no memory for it.
     pub fn shift_date(&self, by: i64) -> io::Result<()> {
         self.0.date.fetch_add(by as u64, Relaxed);
-        let origins = (0..CLOCKS.into()).flat_map(|id| nanoseconds(self.origin(id)).to_le_bytes());
+        let origins = (0..CLOCKS.into()).flat_map(|id| self.origin(id).to_le_bytes());
         self.0.file.write_all_at(&origins.collect::<Vec<_>>(), ORIGINS - START)
     }
 
-    fn date(&self) -> Duration {
+    /// What monotonic clocks show.
+    pub fn uptime(&self) -> Duration {
+        self.shown(libc::CLOCK_MONOTONIC, self.now())
+    }
+
+    /// The wall-clock time at the start, with all jumps since.
+    pub fn date(&self) -> Duration {
         Duration::from_nanos(self.0.date.load(Relaxed))
     }
 
@@ -109,20 +145,26 @@ impl Clock {
         Reading { words: self.0.words.get().each_ref().map(|word| word.load(Relaxed)), date: self.date() }
     }
 
+    /// Counts readings that nobody has made, so that another one is the next to stop.
+    pub(super) fn skip_readings(&self, count: u32) {
+        let [_, ticks] = self.0.words.get();
+        ticks.fetch_add(u64::from(count) * u64::from(TICK), Relaxed);
+    }
+
     pub(super) fn set(&self, reading: Reading) {
         debug_assert_eq!(reading.date, self.date());
         self.0.words.get().iter().zip(reading.words).for_each(|(word, value)| word.store(value, Relaxed));
     }
 
-    /// What the clock with this ID shows at the start. Clocks of CPU time show the time since then.
-    fn origin(&self, id: i32) -> Duration {
+    /// The nanoseconds that a clock shows at the start. Clocks of CPU time show the time since then.
+    fn origin(&self, id: i32) -> u64 {
         match id {
             libc::CLOCK_REALTIME
             | libc::CLOCK_REALTIME_COARSE
             | libc::CLOCK_REALTIME_ALARM
-            | libc::CLOCK_TAI => self.date(),
-            ..0 | libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => Duration::ZERO,
-            _ => UPTIME,
+            | libc::CLOCK_TAI => nanoseconds(self.date()),
+            ..0 | libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => 0,
+            _ => self.0.uptime,
         }
     }
 
@@ -130,13 +172,24 @@ impl Clock {
     pub(super) fn read(&self, id: i32) -> Duration {
         let now = self.now() + Duration::from_nanos(TICK.into());
         self.advance_to(now);
-        self.origin(id) + now
+        self.shown(id, now)
     }
 
-    /// The time since the start at which a program's clock shows `shown`. A large value is taken for
-    /// wall-clock time, and a small one for monotonic time.
+    fn shown(&self, id: i32, time: Duration) -> Duration {
+        Duration::from_nanos(self.origin(id).wrapping_add(nanoseconds(time)))
+    }
+
+    /// Whether a program's deadline is a time of day. Monotonic time is always far smaller.
+    pub(super) fn is_dated(&self, shown: Duration) -> bool {
+        shown > self.date() / 2
+    }
+
+    /// The time since the start at which a program's clock shows `shown`.
     pub(super) fn when(&self, shown: Duration) -> Duration {
-        shown.saturating_sub(if shown > self.date() / 2 { self.date() } else { UPTIME })
+        if self.is_dated(shown) {
+            return shown.saturating_sub(self.date());
+        }
+        (shown + self.now()).saturating_sub(self.uptime())
     }
 
     /// Where another process can open the pages.

@@ -31,7 +31,7 @@ impl Tracer {
         let Some(file) = fs::metadata(&path).ok().filter(|file| file.file_type().is_fifo()) else { return };
         let name = (file.dev(), file.ino());
         self.thread(id).fifo = Some(Fifo { name, writes, both_ends: None });
-        let all = self.threads.values_mut().filter_map(|thread| thread.fifo.as_mut());
+        let all = self.tasks.threads.values_mut().filter_map(|thread| thread.fifo.as_mut());
         let same: Vec<_> = all.filter(|fifo| fifo.name == name).collect();
         if same.iter().any(|fifo| fifo.writes != writes) {
             let both_ends = File::options().read(true).write(true).open(path).ok().map(Rc::new);

@@ -1,26 +1,29 @@
 //! Reads and writes.
 
 use super::attempt::POLL;
+use super::descriptors::{File, Socket};
 use super::streams::Stream;
 use super::sys::{Registers, Tid, number};
 use super::thread::{Awaited, Id, Next};
-use super::tracer::{File, Socket, Tracer};
-use rustix::fs::{FileType, getxattr, makedev, stat};
+use super::tracer::Tracer;
+use rustix::fs::{getxattr, stat};
 use std::io;
+use std::mem::offset_of;
 
 /// `IOV_MAX`
 const PARTS_MAX: u64 = 1_024;
 
 /// The address and the length of each part of the buffer of a read or a write.
 fn parts(tid: Tid, call: &Registers) -> Option<Vec<(u64, u64)>> {
-    let word = |offset| tid.read(call.rsi.wrapping_add(offset)).ok().map(u64::from_le_bytes);
+    let word = |offset: usize| tid.read(call.rsi.wrapping_add(offset as u64)).ok().map(u64::from_le_bytes);
     let (list, count) = match number(call) {
         libc::SYS_readv | libc::SYS_writev => (call.rsi, call.rdx),
-        // A `msghdr`.
-        libc::SYS_sendmsg => (word(16)?, word(24)?),
+        libc::SYS_sendmsg => {
+            (word(offset_of!(libc::msghdr, msg_iov))?, word(offset_of!(libc::msghdr, msg_iovlen))?)
+        }
         _ => return Some(vec![(call.rsi, call.rdx)]),
     };
-    let mut bytes = vec![0; 16 * count.min(PARTS_MAX) as usize];
+    let mut bytes = vec![0; size_of::<libc::iovec>() * count.min(PARTS_MAX) as usize];
     tid.read_into(list, &mut bytes).ok()?;
     let pairs = bytes.as_chunks().0.iter().map(|pair| u128::from_le_bytes(*pair));
     Some(pairs.map(|pair| (pair as u64, (pair >> 64) as u64)).collect())
@@ -52,24 +55,9 @@ pub(super) fn wants_all(tid: Tid, call: &Registers) -> bool {
 }
 
 impl Tracer {
-    pub(super) fn file(&mut self, tid: Tid, descriptor: u64) -> File {
-        let key = (self.ids.get(&tid).copied().unwrap_or_default(), descriptor as u32);
-        if let Some(known) = self.files.get(&key) {
-            return *known;
-        }
-        let Ok(file) = stat(tid.path_of(descriptor)) else { return File::Plain };
-        let kind = match (self.streams.which(&file), FileType::from_raw_mode(file.st_mode)) {
-            (Some(stream), _) => File::Own(stream),
-            (_, FileType::CharacterDevice) if [makedev(1, 8), makedev(1, 9)].contains(&file.st_rdev) => {
-                File::Random
-            }
-            (_, FileType::CharacterDevice | FileType::BlockDevice | FileType::Directory) => File::Plain,
-            // Some kernels show an eventfd as a file, but not on a disk.
-            (_, FileType::RegularFile) if file.st_size > 0 || !is_anonymous(tid, descriptor) => File::Plain,
-            _ => File::Channel,
-        };
-        self.files.insert(key, kind);
-        kind
+    pub(super) fn file(&mut self, id: Id, descriptor: u64) -> File {
+        let tid = self.thread(id).tid;
+        self.descriptors.kind(id, tid, descriptor, &self.streams)
     }
 
     /// Notes which sockets belong together, which Linux does not show.
@@ -82,7 +70,7 @@ impl Tracer {
             && let [Ok(one), Ok(other)] = tid.read_pair(call.r10)?.map(|end| stat(tid.path_of(end)))
         {
             let socket = Socket { pair: one.st_ino, kind: call.rsi };
-            self.sockets.extend([(one.st_ino, socket), (other.st_ino, socket)]);
+            self.descriptors.sockets.extend([(one.st_ino, socket), (other.st_ino, socket)]);
         }
         self.answer(id, result);
         Ok(())
@@ -92,7 +80,7 @@ impl Tracer {
         let thread = self.thread(id);
         let call = thread.call;
         let tid = thread.tid;
-        match self.file(tid, call.rdi) {
+        match self.file(id, call.rdi) {
             File::Own(Stream::Input) if self.streams.has_input() => {
                 self.thread(id).activity.idleness = 0;
                 self.pass(id);
@@ -122,10 +110,10 @@ impl Tracer {
         let thread = self.thread(id);
         let call = thread.call;
         let tid = thread.tid;
-        match self.file(tid, call.rdi) {
+        match self.file(id, call.rdi) {
             File::Own(stream @ (Stream::Output | Stream::Log)) => {
                 if stream == Stream::Output {
-                    self.active = self.clock.now();
+                    self.pacing.active = self.clock.now();
                 }
                 let taken = parts(tid, &call).and_then(|parts| self.take(tid, stream, &parts));
                 self.answer(id, taken.unwrap_or(-i64::from(libc::EFAULT)));
@@ -176,8 +164,4 @@ impl Tracer {
         }
         Ok(())
     }
-}
-
-fn is_anonymous(tid: Tid, descriptor: u64) -> bool {
-    std::fs::read_link(tid.path_of(descriptor)).is_ok_and(|name| name.is_relative())
 }

@@ -1,6 +1,9 @@
 //! The seccomp filter: which system calls stop for the tracer, and which fail.
 
-use libc::{BPF_ABS, BPF_JEQ, BPF_JMP, BPF_JSET, BPF_LD, BPF_RET, BPF_W, c_int, c_long};
+use super::bpf::Action::{Allow, Fail, Stop};
+use super::bpf::Rules;
+use super::bpf::When::{Always, Equals, Has};
+use libc::c_long;
 
 #[rustfmt::skip]
 const STOPPED: &[c_long] = &[
@@ -44,8 +47,7 @@ pub(super) const PREVENTS_SNAPSHOT: &[c_long] = &[
     libc::SYS_fchownat, libc::SYS_utimensat, libc::SYS_setxattr, libc::SYS_fsetxattr,
 ];
 
-/// A handler never sees these calls, unless the first filter stops them: they concern only the process
-/// itself.
+/// These calls of a server do not stop, with few exceptions: they concern only the process itself.
 #[rustfmt::skip]
 const PROCESS_LOCAL: &[c_long] = &[
     libc::SYS_brk, libc::SYS_munmap, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_madvise,
@@ -55,112 +57,68 @@ const PROCESS_LOCAL: &[c_long] = &[
     libc::SYS_signalfd4, libc::SYS_restart_syscall, libc::SYS_clone, libc::SYS_fork, libc::SYS_vfork,
     libc::SYS_exit_group, libc::SYS_set_robust_list, libc::SYS_get_robust_list, libc::SYS_arch_prctl,
     libc::SYS_prctl, libc::SYS_pipe, libc::SYS_pipe2, libc::SYS_eventfd, libc::SYS_eventfd2,
-    libc::SYS_memfd_create, libc::SYS_umask, libc::SYS_clock_getres, libc::SYS_capget,
-    libc::SYS_sched_get_priority_max, libc::SYS_sched_get_priority_min, libc::SYS_ioprio_get,
+    libc::SYS_memfd_create, libc::SYS_umask, libc::SYS_clock_getres,
+    libc::SYS_sched_get_priority_max, libc::SYS_sched_get_priority_min,
 ];
 
-/// Advice for `madvise` that would keep memory out of an image, and the error that it gets. V8 gives the
-/// first only for speed.
-const ADVICE: [(c_int, c_int); 2] = [(libc::MADV_DONTFORK, 0), (libc::MADV_WIPEONFORK, libc::EINVAL)];
+/// These fail as on an older kernel. Only C libraries call them, and always fall back.
+const OPTIONAL: &[c_long] = &[libc::SYS_rseq, libc::SYS_clone3];
 
-/// These stop if the argument at this position has one of these values.
-const STOPPED_FOR: [(c_long, u32, &[c_int]); 3] = [
-    (libc::SYS_fcntl, 1, &[libc::F_SETLKW, libc::F_OFD_SETLKW, libc::F_SETOWN]),
-    (libc::SYS_prctl, 0, &[libc::PR_SET_CHILD_SUBREAPER]),
-    (libc::SYS_rt_sigaction, 0, &[libc::SIGSEGV]),
+/// The tracer cannot tell what these wait for. They fail too, unless a handler can answer them.
+#[rustfmt::skip]
+const LEFT_TO_HANDLER: &[c_long] = &[
+    libc::SYS_io_uring_setup, libc::SYS_futex_waitv, libc::SYS_splice, libc::SYS_vmsplice, libc::SYS_tee,
+    libc::SYS_sendfile, libc::SYS_preadv2, libc::SYS_pwritev2,
 ];
 
-/// These fail as on an older kernel, and libraries then use calls that the tracer knows.
-const MISSING: [c_long; 10] = [
-    libc::SYS_io_uring_setup,
-    libc::SYS_rseq,
-    libc::SYS_clone3,
-    libc::SYS_futex_waitv,
-    libc::SYS_splice,
-    libc::SYS_vmsplice,
-    libc::SYS_tee,
-    libc::SYS_sendfile,
-    libc::SYS_preadv2,
-    libc::SYS_pwritev2,
+/// The tracer has rules for these calls only if a server makes them.
+#[rustfmt::skip]
+const OF_SERVERS: &[c_long] = &[
+    libc::SYS_getrlimit, libc::SYS_setrlimit, libc::SYS_prlimit64, libc::SYS_adjtimex,
+    libc::SYS_clock_adjtime, libc::SYS_settimeofday, libc::SYS_clock_settime, libc::SYS_capget,
+    libc::SYS_capset, libc::SYS_ioprio_get,
 ];
-
-/// `AUDIT_ARCH_X86_64`
-const ARCHITECTURE: u32 = 0xc000_003e;
-
-/// A `sock_filter`. A jump skips `yes` or `no` instructions.
-fn instruction(code: u32, value: u32, yes: u8, no: u8) -> [u8; 8] {
-    (u64::from(code) | u64::from(yes) << 16 | u64::from(no) << 24 | u64::from(value) << 32).to_le_bytes()
-}
-
-/// Offsets are those of `seccomp_data`: the call's number, the architecture, the instruction pointer, the
-/// arguments.
-fn load(offset: u32) -> [u8; 8] {
-    instruction(BPF_LD | BPF_W | BPF_ABS, offset, 0, 0)
-}
-
-fn load_argument(at: u32) -> [u8; 8] {
-    load(16 + 8 * at)
-}
-
-fn equals(value: u32, yes: u8, no: u8) -> [u8; 8] {
-    instruction(BPF_JMP | BPF_JEQ, value, yes, no)
-}
-
-/// The instructions that stop a call, and that allow it.
-fn verdicts() -> [[u8; 8]; 2] {
-    [libc::SECCOMP_RET_TRACE, libc::SECCOMP_RET_ALLOW].map(|verdict| instruction(BPF_RET, verdict, 0, 0))
-}
 
 /// Whether the tracer has rules for the call.
-pub(super) fn is_stopped(call: c_long) -> bool {
-    STOPPED.contains(&call) || PROCESS_LOCAL.contains(&call)
+pub(super) fn is_known(call: c_long) -> bool {
+    STOPPED.contains(&call) || PROCESS_LOCAL.contains(&call) || OF_SERVERS.contains(&call)
 }
 
-/// A second filter, which stops all calls but the [`PROCESS_LOCAL`] ones.
-pub(super) fn for_handler(address: u64) -> Vec<u8> {
-    let [stop, allow] = verdicts();
-    let mut all = vec![load(0)];
-    all.extend(PROCESS_LOCAL.iter().flat_map(|call| [equals(*call as u32, 0, 1), allow]));
-    let is_anonymous = instruction(BPF_JMP | BPF_JSET, libc::MAP_ANONYMOUS as u32, 0, 1);
-    all.extend([equals(libc::SYS_mmap as u32, 0, 3), load_argument(3), is_anonymous, allow, stop]);
-    placed(all, address)
+fn common() -> Rules {
+    let mut rules = Rules::default();
+    rules.add(OPTIONAL, Always, Fail(libc::ENOSYS));
+    rules.add(&[libc::SYS_rt_sigaction], Equals { argument: 0, value: libc::SIGSEGV }, Stop);
+    rules
 }
 
-/// The filter of every program.
-pub(super) fn program(address: u64) -> Vec<u8> {
-    let [stop, allow] = verdicts();
-    let fail = |error: c_int| instruction(BPF_RET, libc::SECCOMP_RET_ERRNO | error as u32, 0, 0);
-    let mut all = vec![load(4), equals(ARCHITECTURE, 1, 0), allow, load(0)];
-    let mut add = |call: c_long, test: &[[u8; 8]]| {
-        all.push(equals(call as u32, 0, test.len() as u8));
-        all.extend(test);
-    };
-    for call in STOPPED.iter().chain(PREVENTS_SNAPSHOT) {
-        add(*call, &[stop]);
+/// The filter of a server, which stops nearly all calls. It is to lie at `address`.
+pub(super) fn for_server(address: u64, stops_allocations: bool) -> Vec<u8> {
+    let mut rules = common();
+    rules.add(&[libc::SYS_prctl], Equals { argument: 0, value: libc::PR_SET_PDEATHSIG }, Stop);
+    rules.add(PROCESS_LOCAL, Always, Allow);
+    if !stops_allocations {
+        rules.add(&[libc::SYS_mmap], Has { argument: 3, flag: libc::MAP_ANONYMOUS }, Allow);
     }
-    for call in MISSING {
-        add(call, &[fail(libc::ENOSYS)]);
+    rules.compile(Stop, address)
+}
+
+/// The filter of a program whose files and sockets are real.
+pub(super) fn for_program(address: u64) -> Vec<u8> {
+    let mut rules = common();
+    rules.add(STOPPED, Always, Stop);
+    rules.add(PREVENTS_SNAPSHOT, Always, Stop);
+    rules.add(LEFT_TO_HANDLER, Always, Fail(libc::ENOSYS));
+    for value in [libc::F_SETLKW, libc::F_OFD_SETLKW, libc::F_SETOWN] {
+        rules.add(&[libc::SYS_fcntl], Equals { argument: 1, value }, Stop);
     }
-    for (call, at, values) in STOPPED_FOR {
-        let tests = values.iter().flat_map(|value| [equals(*value as u32, 0, 1), stop]);
-        add(call, &[load_argument(at)].into_iter().chain(tests).chain([allow]).collect::<Vec<_>>());
-    }
+    rules.add(&[libc::SYS_prctl], Equals { argument: 0, value: libc::PR_SET_CHILD_SUBREAPER }, Stop);
     // Only the limits of another process need its ID.
-    add(libc::SYS_prlimit64, &[load_argument(0), equals(0, 1, 0), stop, allow]);
+    rules.add(&[libc::SYS_prlimit64], Equals { argument: 0, value: 0 }, Allow);
+    rules.add(&[libc::SYS_prlimit64], Always, Stop);
     // Older kernels do not show that an eventfd is a semaphore.
-    let is_semaphore = instruction(BPF_JMP | BPF_JSET, libc::EFD_SEMAPHORE as u32, 0, 1);
-    add(libc::SYS_eventfd2, &[load_argument(1), is_semaphore, stop, allow]);
-    let tests = ADVICE.map(|(advice, error)| [equals(advice as u32, 0, 1), fail(error)]);
-    add(libc::SYS_madvise, &[&[load_argument(2)], tests.as_flattened(), &[allow]].concat());
-    all.push(allow);
-    placed(all, address)
-}
-
-/// A `sock_fprog` that lies at `address`, with its instructions behind it.
-fn placed(all: Vec<[u8; 8]>, address: u64) -> Vec<u8> {
-    [(all.len() as u64).to_le_bytes(), (address + 16).to_le_bytes()]
-        .into_iter()
-        .chain(all)
-        .flatten()
-        .collect()
+    rules.add(&[libc::SYS_eventfd2], Has { argument: 1, flag: libc::EFD_SEMAPHORE }, Stop);
+    // This advice would keep memory out of an image. V8 gives the first only for speed, so it is skipped.
+    rules.add(&[libc::SYS_madvise], Equals { argument: 2, value: libc::MADV_DONTFORK }, Fail(0));
+    rules.add(&[libc::SYS_madvise], Equals { argument: 2, value: libc::MADV_WIPEONFORK }, Fail(libc::EINVAL));
+    rules.compile(Allow, address)
 }

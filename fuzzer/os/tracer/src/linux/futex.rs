@@ -31,19 +31,25 @@ impl Tracer {
             libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => {
                 let is_requeue = matches!(operation, libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE);
                 let most = if is_requeue { u32::MAX } else { (rdx as u32).max(1) };
-                if rsi as c_int & libc::FUTEX_PRIVATE_FLAG == 0 && self.processes.len() > 1 {
-                    self.wake_in_others(process, address);
+                if rsi as c_int & libc::FUTEX_PRIVATE_FLAG == 0 {
+                    self.wake_in_others(Some(process), address);
+                    self.wake_in_other_programs(address);
                 }
                 self.wake_futex(process, address, bits, most)
             }
-            _ => -ENOSYS,
+            _ => {
+                if let Some(server) = &mut self.server {
+                    server.incidents.unavailable.insert(format!("futex(_, {operation})"));
+                }
+                -ENOSYS
+            }
         };
         self.answer(id, result.into());
     }
 
     /// Wakes up to `most` waiters, oldest first, and returns their number.
     pub(super) fn wake_futex(&mut self, process: Id, at: u64, wanted: u32, most: u32) -> c_int {
-        let own = self.threads.iter().filter(|(_, thread)| thread.process == process);
+        let own = self.tasks.threads.iter().filter(|(_, thread)| thread.process == process);
         let waits = own.filter_map(|(id, thread)| Some((thread.wait()?, *id))).filter(|(wait, _)| {
             matches!(wait.awaited, Awaited::Futex { address, bits } if address == at && bits & wanted != 0)
         });
@@ -58,9 +64,9 @@ impl Tracer {
 
     /// Wakes the waiters of other processes at the same offset in a page, since those may map the page at any
     /// address.
-    fn wake_in_others(&mut self, process: Id, at: u64) {
+    pub(super) fn wake_in_others(&mut self, waker: Option<Id>, at: u64) {
         self.wake_where(|thread| {
-            thread.process != process
+            Some(thread.process) != waker
                 && matches!(thread.awaited(), Some(Awaited::Futex { address, .. })
                     if address % 4_096 == at % 4_096)
         });

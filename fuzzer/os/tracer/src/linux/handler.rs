@@ -97,8 +97,18 @@ pub trait StoppedThread {
     /// The thread is gone.
     fn make(&mut self, number: c_long, arguments: &[u64]) -> io::Result<i64>;
 
+    /// Like [`make`](Self::make), for a call that may block: then it has no effect, and this returns `None`.
+    /// The handler must not have made another call before it.
+    ///
+    /// # Errors
+    /// The thread is gone.
+    fn attempt(&mut self, number: c_long, arguments: &[u64]) -> io::Result<Option<i64>>;
+
     /// Reports that a real descriptor may have become ready.
     fn notify_change(&mut self);
+
+    /// Sends the thread a signal, which it gets when its call returns.
+    fn raise(&mut self, signal: c_int);
 
     /// Whether the tracer has rules of its own for the call.
     fn is_known(&self) -> bool;

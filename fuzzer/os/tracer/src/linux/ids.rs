@@ -1,15 +1,17 @@
 //! The IDs of threads and processes. The program sees virtual IDs, which needs no namespace and no privilege.
 
 use super::clock::SCRATCH;
-use super::sys::{Registers, Tid, argument, number};
+use super::sys::{Registers, SignalInfo, Tid, argument, number};
+use super::tasks::{CALLER, INIT, OUTER_GROUP};
 use super::thread::Id;
-use super::tracer::{CALLER, OUTER_GROUP, Signals, Tracer};
+use super::tracer::{Signals, Tracer};
 use libc::{c_int, c_long};
 use rustix::process::{Pid, getpgid};
 use std::io;
+use std::mem::offset_of;
 
 /// The calls that send a signal.
-const SENDS: [c_long; 6] = [
+pub(super) const SENDS: [c_long; 6] = [
     libc::SYS_kill,
     libc::SYS_tkill,
     libc::SYS_tgkill,
@@ -46,16 +48,14 @@ fn ids_of(call: c_long) -> Option<(&'static [usize], bool)> {
 }
 
 impl Tracer {
-    pub(super) fn id_of(&self, real: c_int) -> Option<c_int> {
-        self.ids.get(&Tid(real)).map(|id| id.cast_signed())
-    }
-
     fn real(&self, id: Id) -> Option<Tid> {
         match id {
-            CALLER if self.handler.is_some() => None,
+            CALLER if self.server.is_some() => None,
             CALLER => Some(Tid(std::process::id().cast_signed())),
-            OUTER_GROUP => getpgid(Pid::from_raw(self.root.0)).ok().map(|group| Tid(group.as_raw_pid())),
-            _ => self.ids.iter().find(|(_, known)| **known == id).map(|(tid, _)| *tid),
+            OUTER_GROUP => {
+                getpgid(Pid::from_raw(self.tasks.root.0)).ok().map(|group| Tid(group.as_raw_pid()))
+            }
+            _ => self.tasks.tid_of(id).or_else(|| self.server.as_ref()?.namespace.tid_of(id)),
         }
     }
 
@@ -69,7 +69,7 @@ impl Tracer {
             libc::SYS_getpid => process,
             libc::SYS_getppid => {
                 let parent = self.process_of(id).parent;
-                if parent == CALLER || self.processes.contains_key(&parent) { parent } else { 1 }
+                if parent == CALLER || self.tasks.processes.contains_key(&parent) { parent } else { INIT }
             }
             libc::SYS_fcntl if call.rsi as c_int == libc::F_SETOWN => {
                 return self.translated(id, &[2], false).map(|()| true);
@@ -93,15 +93,18 @@ impl Tracer {
         if number(&call) == libc::SYS_set_tid_address {
             thread.clear_child_tid = call.rdi;
         }
-        self.has_side_effects |=
+        self.findings.has_side_effects |=
             matches!(number(&call), libc::SYS_setsid | libc::SYS_setpgid | libc::SYS_fcntl);
         for place in places {
             // A negative ID names a process group.
             let given = *argument(&mut call, *place) as c_int;
             if let Some(real) = self.real(given.unsigned_abs()) {
                 *argument(&mut call, *place) = i64::from(real.0 * given.signum()) as u64;
-            } else if self.handler.is_some() && given != 0 && SENDS.contains(&number(&call)) {
-                // A server knows no other process.
+            } else if self.server.is_some()
+                && given != 0
+                && !matches!(number(&call), libc::SYS_wait4 | libc::SYS_waitid)
+            {
+                // A server knows no process outside its node.
                 self.answer(id, -i64::from(libc::ESRCH));
                 return Ok(());
             }
@@ -111,14 +114,16 @@ impl Tracer {
         }
         let Some(result) = self.attempt(id, &call)? else { return Ok(()) };
         if returns_id && result > 0 {
-            self.answer(id, self.id_of(result as c_int).map_or(OUTER_GROUP.into(), i64::from));
+            let of_node = || self.server.as_ref()?.namespace.id_of(Tid(result as c_int));
+            let known = self.tasks.ids.get(&Tid(result as c_int)).copied().or_else(of_node);
+            self.answer(id, known.unwrap_or(OUTER_GROUP).into());
         }
-        // The child's ID is the fifth `int` of a `siginfo_t`.
+        let place = call.rdx + offset_of!(SignalInfo, sender) as u64;
         if number(&call) == libc::SYS_waitid
             && let Some(child) =
-                tid.read(call.rdx + 16).ok().and_then(|real| self.id_of(c_int::from_le_bytes(real)))
+                tid.read(place).ok().and_then(|real| self.tasks.id_of(c_int::from_le_bytes(real)))
         {
-            _ = tid.write(call.rdx + 16, &child.to_le_bytes());
+            _ = tid.write(place, &child.to_le_bytes());
         }
         Ok(())
     }
@@ -130,15 +135,20 @@ impl Tracer {
         let kills = if has_two_ids { call.rdx } else { call.rsi } as c_int == libc::SIGKILL;
         match self.make(id, call, false) {
             Ok(result) => self.answer(id, result),
-            Err(_) if kills && !self.threads.contains_key(&id) => {}
+            Err(_) if kills && !self.tasks.threads.contains_key(&id) => {}
             Err(error) => return Err(error),
         }
-        let threads = self.threads.values().filter(|thread| kills && thread.tid.is_killed());
+        let threads = self.tasks.threads.values().filter(|thread| kills && thread.tid.is_killed());
         let victims: Vec<Id> = threads.map(|thread| thread.process).collect();
         victims.into_iter().try_for_each(|process| self.await_end(process))?;
-        self.signals = Signals::Unknown;
-        self.notify_change_if(|thread| number(&thread.call) != libc::SYS_wait4);
+        self.notify_signal();
         Ok(())
+    }
+
+    /// Notes that a signal may be pending.
+    pub(super) fn notify_signal(&mut self) {
+        self.wakeups.signals = Signals::Unknown;
+        self.notify_change_if(|thread| number(&thread.call) != libc::SYS_wait4);
     }
 
     /// Handles a call whose argument at `place` is a path. Virtual IDs in a path below `/proc` are
@@ -152,7 +162,7 @@ impl Tracer {
         if number(&call) != libc::SYS_readlink
             && flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0
         {
-            self.has_side_effects |= !path.as_deref().is_some_and(is_harmless);
+            self.findings.has_side_effects |= !path.as_deref().is_some_and(is_harmless);
         }
         let Some(path) = path.filter(|path| path.starts_with("/proc/") && path.len() < 256) else {
             self.pass(id);

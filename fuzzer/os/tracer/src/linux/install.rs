@@ -3,6 +3,7 @@
 use super::addresses::range_of;
 use super::clock;
 use super::filter;
+use super::server_state::NOBODY;
 use super::sys::{SET_CPUID, Tid, succeeded};
 use super::thread::Id;
 use super::tracer::Tracer;
@@ -17,8 +18,7 @@ use std::sync::OnceLock;
 const LONG_MODE: u64 = 0x33;
 
 impl Tracer {
-    /// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The
-    /// thread stays stopped.
+    /// Maps the clock and redirects the vDSO. The thread stays stopped.
     pub(super) fn install(&mut self, id: Id) -> io::Result<()> {
         // Leave `execve` first, since its return would overwrite the registers.
         self.finish_call(id)?;
@@ -33,34 +33,33 @@ impl Tracer {
         tid.patch(entry.rip, first)?;
         let vector = fs::read(format!("/proc/{}/auxv", tid.0))?;
         let pairs = vector.as_chunks().0.iter().map(|pair| u128::from_le_bytes(*pair));
-        let vector: Vec<_> = pairs.map(|pair| [pair as u64, (pair >> 64) as u64]).collect();
-        for pair in &vector {
+        let mut vector: Vec<_> = pairs.map(|pair| [pair as u64, (pair >> 64) as u64]).collect();
+        for pair in &mut vector {
             match *pair {
                 [libc::AT_SYSINFO_EHDR, start] => redirect(tid, start)?,
                 [libc::AT_RANDOM, address] => _ = self.fill_randomly(tid, address, 16),
+                [libc::AT_UID..=libc::AT_EGID, _] if self.server.is_some() => pair[1] = NOBODY.into(),
                 _ => {}
             }
         }
         self.shift_addresses(id, vector)?;
-        if !std::mem::replace(&mut self.has_filter, true) {
-            succeeded(self.inject(id, libc::SYS_prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?)?;
-            succeeded(self.inject(
-                id,
-                libc::SYS_seccomp,
-                &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, clock::FILTER],
-            )?)?;
-            if self.handler.is_some() {
-                tid.write(clock::SCRATCH, &filter::for_handler(clock::SCRATCH))?;
-                succeeded(self.inject(
-                    id,
-                    libc::SYS_seccomp,
-                    &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, clock::SCRATCH],
-                )?)?;
-            }
-            self.inject(id, libc::SYS_prctl, &[libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64])?;
-        }
         // Not every processor can trap `cpuid`, so the result is ignored.
         self.inject(id, libc::SYS_arch_prctl, &[SET_CPUID, 0]).map(drop)
+    }
+
+    /// Installs the filter and the trap for `rdtsc` in the first process. All others inherit them.
+    pub(super) fn confine(&mut self, id: Id) -> io::Result<()> {
+        let filter = match &self.server {
+            Some(server) => filter::for_server(clock::SCRATCH, server.watches_allocations),
+            None => filter::for_program(clock::SCRATCH),
+        };
+        assert!(filter.len() <= clock::SCRATCH_BYTES, "the filter fits in the scratch memory");
+        self.reset_inherited(id)?;
+        self.thread(id).tid.write(clock::SCRATCH, &filter)?;
+        succeeded(self.inject(id, libc::SYS_prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?)?;
+        let mode = libc::SECCOMP_SET_MODE_FILTER.into();
+        succeeded(self.inject(id, libc::SYS_seccomp, &[mode, 0, clock::SCRATCH])?)?;
+        self.inject(id, libc::SYS_prctl, &[libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64]).map(drop)
     }
 
     fn map_clock(&mut self, id: Id, entry: u64, stack: u64) -> io::Result<()> {

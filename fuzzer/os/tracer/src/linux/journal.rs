@@ -4,8 +4,10 @@ use super::sys::{Registers, Tid, argument, number};
 use super::thread::Id;
 use super::tracer::Tracer;
 use libc::c_long;
+use rustix::fs::Statx;
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::mem::offset_of;
 
 /// What a call is about: the file with this descriptor, or the path at this argument.
 #[derive(Clone, Copy)]
@@ -21,9 +23,26 @@ enum Fills {
     Nothing,
     /// As many bytes as it returns.
     Bytes(usize),
-    /// A struct, from and to these offsets.
-    Part(usize, u64, u64),
+    /// Some fields of a struct.
+    Part(usize, Fields),
 }
+
+/// A range of offsets.
+#[derive(Clone, Copy)]
+struct Fields {
+    from: usize,
+    to: usize,
+}
+
+const MODIFIED: Fields =
+    Fields { from: offset_of!(libc::stat, st_mtime), to: offset_of!(libc::stat, st_ctime) };
+const MODIFIED_X: Fields = Fields {
+    from: offset_of!(Statx, stx_mtime),
+    to: offset_of!(Statx, stx_mtime.tv_nsec) + size_of::<u32>(),
+};
+const COUNTS: Fields =
+    Fields { from: offset_of!(libc::statfs, f_blocks), to: offset_of!(libc::statfs, f_fsid) };
+const ADDRESS: Fields = Fields { from: 0, to: offset_of!(libc::sockaddr_in, sin_zero) };
 
 /// The calls whose results most often depend on the machine. Of a file's status, only the modification time
 /// is hashed: inodes differ in every run, and few programs use them.
@@ -35,13 +54,13 @@ const KNOWN: [(c_long, &str, About, Fills); 18] = [
     (libc::SYS_getcwd, "getcwd", About::Nothing, Fills::Bytes(0)),
     (libc::SYS_readlink, "readlink", About::Path(0), Fills::Bytes(1)),
     (libc::SYS_readlinkat, "readlinkat", About::Path(1), Fills::Bytes(2)),
-    (libc::SYS_fstat, "fstat", About::Descriptor, Fills::Part(1, 88, 104)),
-    (libc::SYS_stat, "stat", About::Path(0), Fills::Part(1, 88, 104)),
-    (libc::SYS_lstat, "lstat", About::Path(0), Fills::Part(1, 88, 104)),
-    (libc::SYS_newfstatat, "newfstatat", About::Path(1), Fills::Part(2, 88, 104)),
-    (libc::SYS_statx, "statx", About::Path(1), Fills::Part(4, 112, 124)),
-    (libc::SYS_statfs, "statfs", About::Path(0), Fills::Part(1, 16, 56)),
-    (libc::SYS_getsockname, "getsockname", About::Nothing, Fills::Part(1, 0, 8)),
+    (libc::SYS_fstat, "fstat", About::Descriptor, Fills::Part(1, MODIFIED)),
+    (libc::SYS_stat, "stat", About::Path(0), Fills::Part(1, MODIFIED)),
+    (libc::SYS_lstat, "lstat", About::Path(0), Fills::Part(1, MODIFIED)),
+    (libc::SYS_newfstatat, "newfstatat", About::Path(1), Fills::Part(2, MODIFIED)),
+    (libc::SYS_statx, "statx", About::Path(1), Fills::Part(4, MODIFIED_X)),
+    (libc::SYS_statfs, "statfs", About::Path(0), Fills::Part(1, COUNTS)),
+    (libc::SYS_getsockname, "getsockname", About::Nothing, Fills::Part(1, ADDRESS)),
     (libc::SYS_open, "open", About::Path(0), Fills::Nothing),
     (libc::SYS_openat, "openat", About::Path(1), Fills::Nothing),
     (libc::SYS_mmap, "mmap", About::Nothing, Fills::Nothing),
@@ -67,14 +86,16 @@ impl Tracer {
     /// Logs a call that has returned, if the journal is on.
     pub(super) fn record(&mut self, id: Id, call: &Registers, result: i64) {
         let tid = self.thread(id).tid;
-        let Some(lines) = self.journal.as_mut() else { return };
+        let Some(lines) = self.findings.journal.as_mut() else { return };
         let Some(&(_, name, about, fills)) = KNOWN.iter().find(|(known, ..)| *known == number(call)) else {
             return lines.push(format!("call {} = {result}", number(call)));
         };
         let file = name_of(tid, about, call);
         let (at, from, to) = match fills {
             Fills::Bytes(at) if result > 0 => (at, 0, result as u64),
-            Fills::Part(at, from, to) if result == 0 && file.is_some() => (at, from, to),
+            Fills::Part(at, Fields { from, to }) if result == 0 && file.is_some() => {
+                (at, from as u64, to as u64)
+            }
             _ => (0, 0, 0),
         };
         let mut bytes = vec![0; (to - from) as usize];

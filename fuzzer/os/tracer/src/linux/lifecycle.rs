@@ -2,8 +2,9 @@
 
 use super::handler::Memory;
 use super::sys::{Tid, number};
+use super::tasks::Process;
 use super::thread::{Awaited, Id, Next, State, Thread};
-use super::tracer::{Process, Signals, Tracer};
+use super::tracer::{Signals, Tracer};
 use libc::c_int;
 use std::io;
 
@@ -20,13 +21,10 @@ impl Tracer {
             libc::SYS_vfork => libc::CLONE_VFORK,
             _ => 0,
         };
-        if !self.early.contains(&tid) {
+        if !self.tasks.early.contains(&tid) {
             self.take_stops(|_, other, _| other == tid)?;
         }
-        self.early.remove(&tid);
-        let child = self.next_id;
-        self.next_id += 1;
-        self.ids.insert(tid, child);
+        let child = self.tasks.register(tid);
         if flags & libc::CLONE_PARENT_SETTID != 0 && flags & libc::CLONE_PIDFD == 0 {
             _ = self.thread(id).tid.write(call.rdx, &child.to_le_bytes());
         }
@@ -35,14 +33,16 @@ impl Tracer {
         }
         let mut process = self.thread(id).process;
         if flags & libc::CLONE_THREAD == 0 {
-            let on_fault = self.process_of(id).on_fault;
-            self.processes.insert(child, Process { on_fault, ..Process::new(tid, process) });
+            let forked = self.process_of(id).child(tid, process);
+            self.tasks.processes.insert(child, forked);
             self.with_handler(|handler| handler.forked(process, child));
             process = child;
         }
         let clear_child_tid = if flags & libc::CLONE_CHILD_CLEARTID == 0 { 0 } else { call.r10 };
-        let thread = Thread { clear_child_tid, ..Thread::new(tid, process, call, self.ticket()) };
-        self.threads.insert(child, thread);
+        let thread = Thread { clear_child_tid, ..Thread::new(tid, process, call, self.pacing.ticket()) };
+        let replaced = self.tasks.threads.insert(child, thread);
+        assert!(replaced.is_none(), "no virtual ID is used twice");
+        self.publish(process);
         if flags & libc::CLONE_VFORK == 0 {
             self.thread(id).state = State::Ready(Next::Cloned(child));
         } else {
@@ -57,9 +57,10 @@ impl Tracer {
         let own = self.process_of(id);
         *own = Process::new(own.tid, own.parent);
         let tid = own.tid;
-        self.threads.retain(|_, thread| thread.process != process);
-        self.threads.insert(process, Thread::new(tid, process, call, ticket));
+        self.tasks.threads.retain(|_, thread| thread.process != process);
+        self.tasks.threads.insert(process, Thread::new(tid, process, call, ticket));
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(process)));
+        self.publish(process);
         // `execve` has closed the descriptors with `O_CLOEXEC`.
         self.with_handler(|handler| handler.loaded(process, Memory(tid)));
         self.notify_change();
@@ -69,7 +70,7 @@ impl Tracer {
     /// The thread is about to end by itself.
     pub(super) fn exit(&mut self, id: Id) -> io::Result<()> {
         let Thread { tid, process, .. } = *self.thread(id);
-        if id != process || self.threads.values().filter(|thread| thread.process == process).count() == 1 {
+        if id != process || self.tasks.threads_of(process).count() == 1 {
             self.pass(id);
             return Ok(());
         }
@@ -83,24 +84,29 @@ impl Tracer {
     }
 
     fn forget(&mut self, id: Id) {
-        if let Some(Thread { process, clear_child_tid: address @ 1.., .. }) = self.threads.remove(&id) {
-            self.wake_futex(process, address, u32::MAX, 1);
+        let Some(Thread { process, clear_child_tid, .. }) = self.tasks.threads.remove(&id) else { return };
+        if clear_child_tid != 0 {
+            self.wake_futex(process, clear_child_tid, u32::MAX, 1);
         }
+        self.publish(process);
     }
 
     pub(super) fn ended(&mut self, tid: Tid, status: c_int) {
-        self.status = self.status.or((tid == self.root).then_some(status));
-        self.early.remove(&tid);
-        let Some(id) = self.ids.get(&tid).copied() else { return };
+        self.tasks.status = self.tasks.status.or((tid == self.tasks.root).then_some(status));
+        self.tasks.early.remove(&tid);
+        let Some(id) = self.tasks.ids.get(&tid).copied() else { return };
         self.forget(id);
-        if self.processes.remove(&id).is_none() {
-            self.ids.remove(&tid);
+        if self.tasks.processes.remove(&id).is_none() {
+            self.tasks.ids.remove(&tid);
             return;
         }
-        self.threads.retain(|_, thread| thread.process != id);
+        self.tasks.threads.retain(|_, thread| thread.process != id);
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(id)));
+        if let Some(server) = &mut self.server {
+            server.ended(id, status);
+        }
         self.with_handler(|handler| handler.ended(id, status));
-        self.signals = Signals::Unknown;
+        self.wakeups.signals = Signals::Unknown;
         self.notify_change();
     }
 }

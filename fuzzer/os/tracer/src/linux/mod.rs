@@ -5,8 +5,12 @@
 mod addresses;
 mod alarms;
 mod attempt;
+mod bpf;
 mod calls;
 mod clock;
+mod debug;
+mod descriptors;
+mod effort;
 mod fifos;
 mod files;
 mod filter;
@@ -16,29 +20,43 @@ mod ids;
 mod image;
 mod install;
 mod journal;
+mod layout;
 mod lifecycle;
+mod limits;
+mod namespace;
 mod nondeterminism;
 mod offer;
+mod pacing;
+mod processor;
 mod running;
 mod scheduler;
+mod server;
+mod server_state;
 mod signals;
 mod streams;
 mod sys;
+mod tasks;
 mod thread;
 mod timeouts;
+mod timers;
 mod tracer;
 mod tracer_thread;
 mod watch;
 
 pub use clock::Clock;
+pub use debug::Core;
 pub use handler::{Memory, OnSignal, Outcome, StoppedThread, Syscall, SyscallHandler};
+pub use limits::Limits;
+pub use namespace::{Life, Member, Namespace};
+pub use processor::processor_features;
+pub use server_state::Node;
 pub use tracer_thread::Series;
 
 use crate::step::{Cause, Identity, Reading, Step, Stepped};
 use std::io;
 use std::process::Command;
 use std::rc::Rc;
-use std::sync::{Arc, Mutex};
+use std::sync::mpsc::channel;
 use tracer_thread::{Request, TracerThread};
 
 /// The first step of a program.
@@ -81,8 +99,8 @@ impl Traced {
         Self::start_with(command, clock, identity, None)
     }
 
-    /// Like [`start`](Self::start), with a handler that may answer system calls. Such a program may close its
-    /// output, and has no image.
+    /// Like [`start`](Self::start), for a program on a simulated node. It may close its output, and has no
+    /// image.
     ///
     /// # Errors
     /// As for [`start`](Self::start).
@@ -90,11 +108,11 @@ impl Traced {
         command: Command,
         clock: &Clock,
         identity: Identity,
-        handler: Option<Arc<Mutex<dyn SyscallHandler>>>,
+        node: Option<Node>,
     ) -> io::Result<Self> {
         let tracer_thread = Rc::new(TracerThread::new()?);
         let id = tracer_thread
-            .request(Request::Start(command.into(), clock.clone(), identity, handler))?
+            .request(Request::Start(command.into(), clock.clone(), identity, node))?
             .0
             .cast_unsigned();
         Ok(Self { id, tracer_thread, clock: clock.clone(), identity, progress: Progress::New })
@@ -103,6 +121,21 @@ impl Traced {
     /// The real ID of its first process.
     pub fn id(&self) -> u32 {
         self.id
+    }
+
+    /// The ID of its first process, as programs see it.
+    pub fn virtual_id(&self) -> u32 {
+        tasks::first_id(self.identity.number)
+    }
+
+    /// A core file of each process. The program notices nothing.
+    ///
+    /// # Errors
+    /// A process was killed, or is too large.
+    pub fn cores(&self) -> io::Result<Vec<Core>> {
+        let (sender, cores) = channel();
+        self.tracer_thread.request(Request::Dump(sender))?;
+        Ok(cores.try_iter().collect())
     }
 
     /// Runs the program until all its threads are blocked. During a long step, this polls `is_canceled`.

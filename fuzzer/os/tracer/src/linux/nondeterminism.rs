@@ -1,16 +1,16 @@
 //! Deterministic results for random bytes, clocks, counters, and the processor that a thread is on.
 
 use super::clock::SCRATCH;
+use super::layout::bytes_of;
+use super::processor;
 use super::signals::Masks;
-use super::sys::{Registers, Tid, allow_cpuid, number};
+use super::sys::{Registers, Tid, number};
 use super::thread::Id;
 use super::timeouts::Unit;
 use super::tracer::Tracer;
 use rand_xoshiro::rand_core::Rng;
-use std::arch::x86_64::{__cpuid_count, CpuidResult};
-use std::collections::BTreeMap;
+use std::arch::x86_64::CpuidResult;
 use std::io;
-use std::sync::{Mutex, PoisonError};
 
 /// Linux gives at most this many random bytes in one call.
 const RANDOM_MAX: u64 = (32 << 20) - 1;
@@ -18,36 +18,11 @@ const RANDOM_MAX: u64 = (32 << 20) - 1;
 const PROCESSORS: u64 = 0b11;
 const MEMORY: u64 = 16 << 30;
 
-/// Makes `cpuid` trap on the tracer's thread too. Linux writes a register at each switch between threads that
-/// differ in this, and under a hypervisor that takes four times as long as the rest of a stop.
-pub(super) fn trap_cpuid() {
-    // The standard library caches the result of `cpuid`. Fill that cache while the instruction still works.
-    std::hint::black_box(is_x86_feature_detected!("tbm"));
-    allow_cpuid(false);
-}
-
-/// The result of `cpuid`, without the processor's ID and without the features `rdrand`, `rdseed` and `rdpid`.
-fn cpuid(leaf: u32, part: u32) -> CpuidResult {
-    // Cached, because `cpuid` is slow under a hypervisor.
-    static KNOWN: Mutex<BTreeMap<(u32, u32), CpuidResult>> = Mutex::new(BTreeMap::new());
-    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-    let real = *known.entry((leaf, part)).or_insert_with(|| {
-        allow_cpuid(true);
-        let real = __cpuid_count(leaf, part);
-        trap_cpuid();
-        real
-    });
-    match (leaf, part) {
-        (1, _) => CpuidResult { ebx: real.ebx & 0x00ff_ffff, ecx: real.ecx & !(1 << 30), ..real },
-        (7, 0) => CpuidResult { ebx: real.ebx & !(1 << 18), ecx: real.ecx & !(1 << 22), ..real },
-        (0xb | 0x1f, _) => CpuidResult { edx: 0, ..real },
-        _ => real,
-    }
-}
-
-fn words(words: &[u64]) -> Vec<u8> {
-    words.iter().flat_map(|word| word.to_le_bytes()).collect()
-}
+/// The instructions that trap. `rdtscp` has a third byte.
+const RDTSC: [u8; 2] = [0x0f, 0x31];
+const RDTSCP_START: [u8; 2] = [0x0f, 0x01];
+const RDTSCP_END: [u8; 1] = [0xf9];
+const CPUID: [u8; 2] = [0x0f, 0xa2];
 
 impl Tracer {
     pub(super) fn fill_randomly(&mut self, tid: Tid, address: u64, length: u64) -> Option<i64> {
@@ -69,22 +44,34 @@ impl Tracer {
             libc::SYS_clock_gettime => put(rsi, &Unit::Nanoseconds.bytes(self.clock.read(rdi as i32))),
             // The second argument is the time zone, which is obsolete.
             libc::SYS_gettimeofday => {
-                put(rdi, &Unit::Microseconds.bytes(self.clock.read(0))).and(put(rsi, &[0; 8]))
+                put(rdi, &Unit::Microseconds.bytes(self.clock.read(libc::CLOCK_REALTIME)))
+                    .and(put(rsi, &[0; 8]))
             }
             libc::SYS_time => {
-                let seconds = self.clock.read(0).as_secs();
+                let seconds = self.clock.read(libc::CLOCK_REALTIME).as_secs();
                 put(rdi, &seconds.to_le_bytes()).and(Some(seconds.cast_signed()))
             }
             libc::SYS_times => {
                 let ticks = self.clock.now().as_millis() as u64 / 10;
-                put(rdi, &words(&[ticks, 0, 0, 0])).and(Some(ticks.cast_signed()))
+                put(rdi, &bytes_of!(libc::tms { tms_utime: ticks })).and(Some(ticks.cast_signed()))
             }
             libc::SYS_getrusage => {
-                put(rsi, &[&Unit::Microseconds.bytes(self.clock.now())[..], &[0; 128]].concat())
+                let used = self.clock.now();
+                let usage = bytes_of!(libc::rusage {
+                    ru_utime.tv_sec: used.as_secs(),
+                    ru_utime.tv_usec: used.subsec_micros(),
+                });
+                put(rsi, &usage)
             }
             libc::SYS_sysinfo => {
-                let uptime = self.clock.read(libc::CLOCK_BOOTTIME).as_secs();
-                put(rdi, &words(&[uptime, 0, 0, 0, MEMORY, MEMORY / 2, 0, 0, 0, 0, 1, 0, 0, 1]))
+                let machine = bytes_of!(libc::sysinfo {
+                    uptime: self.clock.read(libc::CLOCK_BOOTTIME).as_secs(),
+                    totalram: MEMORY,
+                    freeram: MEMORY / 2,
+                    procs: 1,
+                    mem_unit: 1
+                });
+                put(rdi, &machine)
             }
             libc::SYS_getcpu => put(rdi, &[0; 4]).and(put(rsi, &[0; 4])),
             libc::SYS_sched_getaffinity => put(rdx, &PROCESSORS.to_le_bytes()).and(Some(8)),
@@ -109,9 +96,10 @@ impl Tracer {
             Registers { rax: count & 0xffff_ffff, rdx: count >> 32, rcx, rip: own.rip + length, ..own }
         };
         tid.set_registers(&match code {
-            [0x0f, 0x31] => counter(2, own.rcx),
-            [0x0f, 0x01] if tid.read(own.rip + 2).is_ok_and(|last| last == [0xf9]) => counter(3, 0),
-            [0x0f, 0xa2] => {
+            RDTSC => counter(2, own.rcx),
+            RDTSCP_START if tid.read(own.rip + 2).is_ok_and(|last| last == RDTSCP_END) => counter(3, 0),
+            CPUID => {
+                let cpuid = if self.server.is_some() { processor::fixed } else { processor::masked };
                 let CpuidResult { eax, ebx, ecx, edx } = cpuid(own.rax as u32, own.rcx as u32);
                 Registers {
                     rax: eax.into(),

@@ -4,7 +4,7 @@ use super::attempt::POLL;
 use super::filter;
 use super::handler::{Memory, OnSignal, Outcome, StoppedThread, Syscall, lock};
 use super::signals::{RESTART, RESTART_ALWAYS, RESTART_UNLESS_HANDLED};
-use super::sys::{Registers, number, with_arguments};
+use super::sys::{Registers, is_interruption, number, with_arguments};
 use super::thread::{Awaited, Id};
 use super::tracer::Tracer;
 use crate::step::End;
@@ -24,20 +24,36 @@ impl StoppedThread for Offer<'_> {
     fn make(&mut self, number: c_long, arguments: &[u64]) -> io::Result<i64> {
         let id = self.syscall.thread;
         let thread = self.tracer.thread(id);
-        if !thread.is_at_call {
-            return self.tracer.inject(id, number, arguments);
-        }
+        let result = if thread.is_at_call {
+            let call = with_arguments(Registers { orig_rax: number as u64, ..thread.call }, arguments);
+            self.tracer.make(id, &call, false)?
+        } else {
+            self.tracer.inject(id, number, arguments)?
+        };
+        self.tracer.note_shortage(id, result);
+        Ok(result)
+    }
+
+    fn attempt(&mut self, number: c_long, arguments: &[u64]) -> io::Result<Option<i64>> {
+        let id = self.syscall.thread;
+        let thread = self.tracer.thread(id);
+        assert!(thread.is_at_call, "a call that may block is the handler's first");
         let call = with_arguments(Registers { orig_rax: number as u64, ..thread.call }, arguments);
-        self.tracer.make(id, &call, false)
+        let result = self.tracer.make(id, &call, true)?;
+        Ok((!is_interruption(result)).then_some(result))
     }
 
     fn notify_change(&mut self) {
-        self.tracer.files.clear();
+        self.tracer.descriptors.forget_kinds();
         self.tracer.notify_change();
     }
 
+    fn raise(&mut self, signal: libc::c_int) {
+        self.syscall.memory.0.signal(signal);
+    }
+
     fn is_known(&self) -> bool {
-        filter::is_stopped(self.syscall.number)
+        filter::is_known(self.syscall.number)
     }
 }
 
@@ -46,8 +62,10 @@ impl Tracer {
     pub(super) fn offer(&mut self, id: Id) -> io::Result<bool> {
         // Taken out, because a process may end during the handler's call, and reporting that would lock the
         // handler again.
-        let Some(handler) = self.handler.take() else { return Ok(false) };
-        let thread = &self.threads[&id];
+        let Some(handler) = self.server.as_mut().and_then(|server| server.handler.take()) else {
+            return Ok(false);
+        };
+        let thread = &self.tasks.threads[&id];
         let Registers { rdi, rsi, rdx, r10, r8, r9, rsp, .. } = thread.call;
         let syscall = Syscall {
             number: number(&thread.call),
@@ -57,12 +75,12 @@ impl Tracer {
             memory: Memory(thread.tid),
             now: self.clock.now(),
             since: thread.earlier.filter(|(_, place)| *place == rsp).map(|(wait, _)| wait.begun),
-            changes: self.changes,
+            changes: self.wakeups.changes,
         };
         let outcome = lock(&handler).call(&mut Offer { tracer: self, syscall });
-        self.handler = Some(handler);
+        self.server().handler = Some(handler);
         match outcome? {
-            Outcome::Unhandled => return Ok(false),
+            Outcome::Unhandled => return self.call_of_server(id),
             Outcome::Pass => self.pass(id),
             Outcome::Return(result) => {
                 self.thread(id).activity.idleness = 0;
@@ -91,8 +109,9 @@ impl Tracer {
 
     /// After a change in the handler, makes the threads that it has blocked retry their calls.
     pub(super) fn poll_handler(&mut self) {
-        let Some(changes) = self.handler.as_ref().map(|handler| lock(handler).changes()) else { return };
-        if std::mem::replace(&mut self.handler_changes, changes) != changes {
+        let Some(server) = &mut self.server else { return };
+        let changes = lock(server.handler.as_ref().expect("no call is on offer")).changes();
+        if std::mem::replace(&mut server.handler_changes, changes) != changes {
             self.mark_stale(|thread| thread.wait().is_some_and(|wait| wait.is_in_handler));
         }
     }

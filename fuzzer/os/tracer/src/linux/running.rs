@@ -48,7 +48,7 @@ impl Tracer {
         let mut signal = if let Next::Go(signal) = next { signal } else { 0 };
         loop {
             let given = std::mem::take(&mut signal);
-            let is_listed = self.journal.as_ref().is_some_and(|lines| lines.len() < LINES_MAX);
+            let is_listed = self.findings.journal.as_ref().is_some_and(|lines| lines.len() < LINES_MAX);
             if is_listed { tid.resume_to_call(given) } else { tid.resume(given) }?;
             match self.stop_of(id)? {
                 Stop::Call => {
@@ -60,15 +60,19 @@ impl Tracer {
                     }
                 }
                 Stop::Filtered => {
+                    let call = tid.registers()?;
+                    if self.watch_allocation(id, &call)? {
+                        continue;
+                    }
                     let thread = self.thread(id);
-                    thread.call = tid.registers()?;
+                    thread.call = call;
                     thread.is_at_call = true;
                     thread.state = State::Ready(Next::Call);
                     return Ok(());
                 }
                 Stop::Cloned => return self.cloned(id),
                 Stop::Exec => {
-                    self.files.clear();
+                    self.descriptors.forget_kinds();
                     return self.loaded(id);
                 }
                 Stop::Ended(_) => return Ok(()),
@@ -93,8 +97,8 @@ impl Tracer {
             tid.set_registers(&again(&registers))?;
             self.wait_for_fifo(id, &registers);
         } else if self.watch.lock().end != Some(End::Canceled) {
-            self.spins += 1;
-            self.note(Inexact::Spin);
+            self.pacing.spins += 1;
+            self.findings.note(Inexact::Spin);
         }
         self.pause(id, false);
         Ok(())
@@ -108,6 +112,7 @@ impl Tracer {
         let process = thread.process;
         let ends_alone = thread.call.orig_rax == libc::SYS_exit as u64;
         let mut watched = self.watch.lock();
+        debug_assert_eq!(watched.running, None, "one thread runs at a time");
         watched.running = Some(tid);
         watched.turns += 1;
         drop(watched);
@@ -115,7 +120,7 @@ impl Tracer {
         let stop = self.take_stops(|_, other, stop| other == tid || stop == Stop::Exec);
         self.watch.lock().running = None;
         if matches!(stop, Ok(Stop::Ended(_)))
-            && !(ends_alone && self.threads.values().any(|it| it.process == process))
+            && !(ends_alone && self.tasks.threads.values().any(|it| it.process == process))
         {
             self.await_end(process)?;
         }
@@ -123,8 +128,8 @@ impl Tracer {
     }
 
     pub(super) fn await_end(&mut self, process: Id) -> io::Result<()> {
-        if self.processes.contains_key(&process) {
-            self.take_stops(|tracer, _, _| !tracer.processes.contains_key(&process))?;
+        if self.tasks.processes.contains_key(&process) {
+            self.take_stops(|tracer, _, _| !tracer.tasks.processes.contains_key(&process))?;
         }
         Ok(())
     }
@@ -136,8 +141,8 @@ impl Tracer {
             let (tid, stop) = next_stop()?;
             match stop {
                 Stop::Ended(status) => self.ended(tid, status),
-                Stop::Other if !self.threads.values().any(|thread| thread.tid == tid) => {
-                    self.early.insert(tid);
+                Stop::Other if !self.tasks.threads.values().any(|thread| thread.tid == tid) => {
+                    self.tasks.early.insert(tid);
                 }
                 _ => {}
             }
@@ -165,10 +170,10 @@ impl Tracer {
     /// After the first step, takes all waiting threads out of their calls. The threads of a copy start in
     /// that state, and the original must be scheduled in the same way.
     pub(super) fn leave_first_calls(&mut self) -> io::Result<()> {
-        if std::mem::replace(&mut self.has_stepped, true) {
+        if std::mem::replace(&mut self.pacing.has_stepped, true) {
             return Ok(());
         }
-        let waiting = self.threads.iter().filter(|(_, thread)| thread.wait().is_some());
+        let waiting = self.tasks.threads.iter().filter(|(_, thread)| thread.wait().is_some());
         let ids: Vec<Id> = waiting.map(|(id, _)| *id).collect();
         ids.into_iter().try_for_each(|id| self.leave_call(id))
     }
@@ -214,7 +219,9 @@ impl Tracer {
     /// The thread is about to get a signal.
     fn signalled(&mut self, id: Id, signal: c_int) -> io::Result<()> {
         let is_answered = signal == libc::SIGSEGV && self.answer_instruction(id)?;
-        if !is_answered {
+        if !is_answered && self.server.is_some() {
+            self.signal_to_server(id)?;
+        } else if !is_answered {
             self.translate_sender(id)?;
         }
         self.thread(id).state = State::Ready(Next::Go(if is_answered { 0 } else { signal }));

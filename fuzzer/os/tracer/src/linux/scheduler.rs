@@ -38,7 +38,9 @@ impl RandomOrder {
 }
 
 fn can_run(thread: &Thread) -> bool {
-    !thread.is_held && matches!(thread.awaited(), None | Some(Awaited::Kernel { is_stale: true, .. }))
+    !thread.is_held
+        && !thread.is_stopped
+        && matches!(thread.awaited(), None | Some(Awaited::Kernel { is_stale: true, .. }))
 }
 
 /// Counts down to the point at which the step holds a thread. Returns whether this thread is held here.
@@ -51,42 +53,49 @@ fn holds(thread: &mut Thread, hold: &mut Option<u32>) -> bool {
 
 impl Tracer {
     pub(in crate::linux) fn step(&mut self, step: Step) -> io::Result<Stepped> {
-        self.has_paused = false;
+        self.pacing.has_paused = false;
         let end = match self.run(step).and_then(|end| self.leave_first_calls().map(|()| end)) {
             Ok(end) => end,
             // Another process has killed the program.
             Err(error) if error.raw_os_error() == Some(libc::ESRCH) => {
-                self.kill();
+                if let Some(server) = &mut self.server {
+                    server.incidents.outside_signal = Some(libc::SIGKILL);
+                }
+                self.tasks.kill();
                 None
             }
             Err(error) => return Err(error),
         };
-        let is_closed = self.streams.drain() && self.handler.is_none() || self.threads.is_empty();
-        for thread in self.threads.values_mut() {
+        let is_closed = self.streams.drain() && self.server.is_none() || self.tasks.threads.is_empty();
+        for thread in self.tasks.threads.values_mut() {
             thread.activity.naps = 0;
             thread.activity.calls = 0;
             if let State::Waiting(wait) = &mut thread.state {
                 wait.is_new = false;
             }
         }
+        self.tasks.assert_consistent();
         Ok(Stepped {
+            incidents: self.end_server_step(),
+            switches: take(&mut self.streams.switches),
             output: take(&mut self.streams.written),
             log: take(&mut self.streams.logged),
-            calls: self.journal.as_mut().map(take).unwrap_or_default(),
+            calls: self.findings.journal.as_mut().map(take).unwrap_or_default(),
             due: self.due(),
             has_input: self.streams.has_input(),
-            threads: self.threads.len(),
-            is_held: self.threads.values().any(|thread| thread.is_held),
-            has_spun: take(&mut self.spins) > 0,
-            has_side_effects: self.has_side_effects,
-            inexact: self.inexact,
-            end: end.or(is_closed.then(|| End::Closed(self.status.map(ExitStatus::from_raw)))),
+            threads: self.tasks.threads.len(),
+            is_held: self.tasks.threads.values().any(|thread| thread.is_held),
+            has_spun: take(&mut self.pacing.spins) > 0,
+            has_side_effects: self.findings.has_side_effects,
+            inexact: self.findings.inexact,
+            end: end.or(is_closed.then(|| End::Closed(self.tasks.status.map(ExitStatus::from_raw)))),
         })
     }
 
     fn due(&self) -> Option<Duration> {
         let never = self.clock.now() + SLEEP_MAX;
-        self.threads
+        self.tasks
+            .threads
             .values()
             .filter_map(Thread::due)
             .chain(self.next_alarm())
@@ -99,13 +108,15 @@ impl Tracer {
         let mut hold = step.hold;
         let deadline = self.clock.now() + step.busy_max;
         if step.is_urgent || matches!(step.cause, Cause::Input(_)) {
-            self.active = self.clock.now();
+            self.pacing.active = self.clock.now();
         }
+        self.follow_date();
+        self.begin_server_step()?;
         match step.cause {
             Cause::Input(bytes) => _ = self.feed(&bytes)?,
             Cause::Time => self.expire()?,
             Cause::Release => {
-                self.threads.values_mut().for_each(|thread| thread.is_held = false);
+                self.tasks.threads.values_mut().for_each(|thread| thread.is_held = false);
                 self.wake_where(|thread| matches!(thread.awaited(), Some(Awaited::Paused { .. })));
             }
         }
@@ -113,17 +124,18 @@ impl Tracer {
         let mut last = None;
         loop {
             let end = self.watch.lock().end;
-            if let Some(end) = end.or((self.streams.written.len() > BYTES_MAX).then_some(End::Flood)) {
+            if let Some(end) = end.or_else(|| self.exceeded_limit()) {
                 return Ok(Some(end));
             }
+            self.await_arranged_kills()?;
             self.poll_handler();
             last = self.interrupted()?.or_else(|| self.pick(last, &mut order));
             match last {
                 Some(id) => self.turn(id, &mut hold)?,
                 None if self.feed(&[])? || (naps.next().is_some() && self.end_naps()) => {}
-                None if !self.has_paused || !self.is_input_due() => return Ok(None),
+                None if !self.pacing.has_paused || !self.is_input_due() => return Ok(None),
                 // The watchdog limits a thread that spins, by its CPU time.
-                None if self.clock.now() > deadline + POLL_INTERVAL * self.spins => {
+                None if self.clock.now() > deadline + POLL_INTERVAL * self.pacing.spins => {
                     return Ok(Some(End::Busy));
                 }
                 // The thread that reads may need a timer to get its turn, or the program hangs.
@@ -136,18 +148,27 @@ impl Tracer {
         }
     }
 
+    fn exceeded_limit(&self) -> Option<End> {
+        // Only a server's standard error is checked for patterns, so only there must no line get lost.
+        let logged = if self.server.is_some() { self.streams.logged.len() } else { 0 };
+        if self.streams.written.len() + logged > BYTES_MAX {
+            return Some(End::Flood);
+        }
+        self.server.as_ref().is_some_and(|server| server.effort.is_endless()).then_some(End::Busy)
+    }
+
     fn is_input_due(&self) -> bool {
-        self.streams.has_input() && self.threads.values().all(|thread| !thread.is_held)
+        self.streams.has_input() && self.tasks.threads.values().all(|thread| !thread.is_held)
     }
 
     /// Picks the next thread. Without a random order, it prefers the same thread, then woken threads, and
     /// then threads whose calls are worth retrying.
     fn pick(&self, last: Option<Id>, order: &mut Option<RandomOrder>) -> Option<Id> {
-        let mut all = self.threads.iter().filter(|(_, thread)| can_run(thread));
+        let mut all = self.tasks.threads.iter().filter(|(_, thread)| can_run(thread));
         let Some(RandomOrder { random, switch_every }) = order else {
             return all.min_by_key(|(_, thread)| (thread.wait().is_some(), thread.ticket)).map(|(id, _)| *id);
         };
-        let same = last.filter(|id| self.threads.get(id).is_some_and(can_run));
+        let same = last.filter(|id| self.tasks.threads.get(id).is_some_and(can_run));
         same.filter(|_| random.next_u64() % *switch_every != 0).or_else(|| {
             let place = random.next_u64().checked_rem(all.clone().count() as u64)?;
             all.nth(place as usize).map(|(id, _)| *id)
@@ -167,7 +188,7 @@ impl Tracer {
             if !self.offer(id)? {
                 self.call(id)?;
             }
-            if let Some(thread) = self.threads.get_mut(&id) {
+            if let Some(thread) = self.tasks.threads.get_mut(&id) {
                 thread.earlier = None;
                 // A thread that this call has woken may run first.
                 if number(&thread.call) == libc::SYS_futex
@@ -178,7 +199,7 @@ impl Tracer {
                 }
             }
         }
-        match self.threads.get(&id).map(|thread| thread.state) {
+        match self.tasks.threads.get(&id).filter(|thread| !thread.is_stopped).map(|thread| thread.state) {
             Some(State::Ready(next)) => self.resume(id, next),
             _ => Ok(()),
         }
@@ -186,10 +207,15 @@ impl Tracer {
 
     /// Returns false if the thread has stopped so often that it is paused.
     pub(super) fn count_stop(&mut self, id: Id, is_in_call: bool) -> bool {
+        let tid = self.thread(id).tid;
+        if let Some(server) = &mut self.server {
+            server.effort.count_stop(tid);
+        }
         let activity = &mut self.thread(id).activity;
         activity.calls += 1;
         let calls = activity.calls;
         let most = CALLS_MAX.0 >> activity.pauses.min(CALLS_MAX.1);
+        activity.is_exhausted = calls >= CALLS_MAX.0;
         if calls >= most {
             self.pause(id, is_in_call);
         } else if calls.is_multiple_of(TURN) {
@@ -201,7 +227,7 @@ impl Tracer {
     /// Lets all other runnable threads run before this thread's next call.
     pub(super) fn yield_turn(&mut self, id: Id) {
         self.wake_where(|thread| matches!(thread.awaited(), Some(Awaited::Kernel { is_stale: true, .. })));
-        self.thread(id).ticket = self.ticket();
+        self.thread(id).ticket = self.pacing.ticket();
     }
 
     /// Ends a wait for another reason than its timeout.
@@ -223,7 +249,7 @@ impl Tracer {
 
     pub(super) fn wake_where(&mut self, is_woken: impl Fn(&Thread) -> bool) {
         let woken: Vec<Id> =
-            self.threads.iter().filter(|(_, thread)| is_woken(thread)).map(|(id, _)| *id).collect();
+            self.tasks.threads.iter().filter(|(_, thread)| is_woken(thread)).map(|(id, _)| *id).collect();
         for id in woken {
             self.wake(id);
         }
@@ -264,11 +290,11 @@ impl Tracer {
     /// Fires the timers that have expired.
     fn expire(&mut self) -> io::Result<()> {
         let now = self.clock.now();
-        if self.inexact == Some(Inexact::Connect) {
+        if self.findings.inexact == Some(Inexact::Connect) {
             self.notify_change();
         }
         self.fire_alarms(now)?;
-        let all = self.threads.iter().filter_map(|(id, thread)| Some((thread.due()?, *id)));
+        let all = self.tasks.threads.iter().filter_map(|(id, thread)| Some((thread.due()?, *id)));
         let mut expired: Vec<_> = all.filter(|(due, _)| *due <= now).collect();
         expired.sort_unstable();
         for (_, id) in expired {
@@ -281,7 +307,7 @@ impl Tracer {
     /// While input is unread, the naps of pollers count too. Returns whether there was such a nap.
     fn end_naps(&mut self) -> bool {
         let mut first = None;
-        for (id, thread) in &mut self.threads {
+        for (id, thread) in &mut self.tasks.threads {
             let Some(deadline) = thread.nap() else { continue };
             thread.activity.is_poller |= thread.activity.naps == NAPS_MAX;
             let is_new = thread.wait().is_some_and(|wait| wait.is_new) && !thread.activity.is_poller;

@@ -13,12 +13,12 @@ pub(super) const RESTART_UNLESS_HANDLED: i64 = -514;
 /// `ERESTART_RESTARTBLOCK`. With it, Linux would continue the call without passing the filter.
 const CONTINUE: i64 = -516;
 
-const fn bit(signal: libc::c_int) -> u64 {
+pub(super) const fn bit(signal: libc::c_int) -> u64 {
     1 << (signal - 1)
 }
 
 /// Without a handler, these do nothing. The tracer swallows `SIGSTOP`.
-const HARMLESS: u64 =
+pub(super) const HARMLESS: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGURG) | bit(libc::SIGWINCH) | bit(libc::SIGCONT) | bit(libc::SIGSTOP);
 
 /// The signal masks of a thread.
@@ -29,6 +29,7 @@ pub(super) struct Masks {
     pub(super) has_any: bool,
     blocked: u64,
     pub(super) caught: u64,
+    pub(super) ignored: u64,
 }
 
 impl Masks {
@@ -41,8 +42,9 @@ impl Masks {
         };
         let caught = mask("SigCgt:");
         let all = mask("SigPnd:") | mask("ShdPnd:");
-        let pending = all & !mask("SigIgn:") & (caught | !HARMLESS);
-        Ok(Self { pending, has_any: all != 0, blocked: mask("SigBlk:"), caught })
+        let ignored = mask("SigIgn:");
+        let pending = all & !ignored & (caught | !HARMLESS);
+        Ok(Self { pending, has_any: all != 0, blocked: mask("SigBlk:"), caught, ignored })
     }
 }
 
@@ -50,12 +52,12 @@ impl Tracer {
     /// Finds and wakes a thread whose wait a signal interrupts. It must run next, before another thread takes
     /// the signal.
     pub(super) fn interrupted(&mut self) -> io::Result<Option<Id>> {
-        if self.signals != Signals::Unknown {
+        if self.wakeups.signals != Signals::Unknown {
             return Ok(None);
         }
         let mut pending = 0;
         let mut found = None;
-        for (id, thread) in &self.threads {
+        for (id, thread) in self.tasks.threads.iter().filter(|(_, thread)| !thread.is_stopped) {
             let masks = Masks::of(thread.tid)?;
             pending |= masks.pending;
             // A thread that is about to retry its call still counts as waiting.
@@ -67,7 +69,7 @@ impl Tracer {
             }
         }
         let Some((id, wait)) = found else {
-            self.signals = if pending == 0 { Signals::None } else { Signals::Blocked };
+            self.wakeups.signals = if pending == 0 { Signals::None } else { Signals::Blocked };
             return Ok(None);
         };
         let now = self.clock.now();
@@ -98,7 +100,7 @@ impl Tracer {
         let mut info = tid.signal_info()?;
         let has_sender = info.code <= 0 && info.code != libc::SI_TIMER || info.signal == libc::SIGCHLD;
         if has_sender {
-            info.sender = self.id_of(info.sender).unwrap_or(1);
+            info.sender = self.tasks.id_of(info.sender).unwrap_or(1);
             tid.set_signal_info(&info)?;
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! The three pipes of a program.
 
 use super::sys::own_path;
-use crate::step::BYTES_MAX;
+use crate::step::{BYTES_MAX, Switch};
 use rustix::fs::{OFlags, Stat, fcntl_getfl, fcntl_setfl, fstat};
 use rustix::io::ioctl_fionread;
 use std::cell::Cell;
@@ -33,6 +33,7 @@ pub(super) struct Streams {
     names: [((u64, u64), Stream); 3],
     pub(super) written: Vec<u8>,
     pub(super) logged: Vec<u8>,
+    pub(super) switches: Vec<Switch>,
     /// Whether the input was ever added to an epoll instance.
     pub(super) is_input_polled: bool,
 }
@@ -75,6 +76,7 @@ impl Streams {
             log: log.into(),
             written: Vec::new(),
             logged: Vec::new(),
+            switches: Vec::new(),
             is_input_polled: false,
         })
     }
@@ -127,6 +129,10 @@ impl Streams {
 
     /// Where the next bytes of a stream go, and how many of them are kept.
     pub(super) fn room(&mut self, stream: Stream) -> (&mut Vec<u8>, usize) {
+        let noted = self.switches.last().map_or(0, |switch| switch.log);
+        if stream == Stream::Output && self.logged.len() > noted {
+            self.switches.push(Switch { output: self.written.len(), log: self.logged.len() });
+        }
         let buffer = if stream == Stream::Log { &mut self.logged } else { &mut self.written };
         let room = (BYTES_MAX + 1).saturating_sub(buffer.len());
         (buffer, room)

@@ -15,6 +15,7 @@ pub(super) const NO_CALL: u64 = u64::MAX;
 
 /// For `arch_prctl`.
 pub(super) const SET_CPUID: u64 = 0x1012;
+const GET_CPUID: u64 = 0x1011;
 
 /// `NT_X86_XSTATE`, and an upper bound on the size of that register set.
 const VECTORS: (u64, usize) = (0x202, 1 << 15);
@@ -24,7 +25,7 @@ pub(super) type Processors = [u64; 16];
 
 /// A `siginfo_t`.
 #[repr(C)]
-#[derive(Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct SignalInfo {
     pub(super) signal: c_int,
     error: c_int,
@@ -32,23 +33,46 @@ pub(super) struct SignalInfo {
     padding: c_int,
     /// For a timer, its number.
     pub(super) sender: c_int,
-    user: c_int,
-    rest: [u64; 13],
+    pub(super) user: u32,
+    pub(super) value: u64,
+    /// For `SIGCHLD`, the CPU time of the child in its own code and in the kernel.
+    pub(super) times: [u64; 2],
+    rest: [u64; 10],
 }
 
 const _: () = assert!(size_of::<SignalInfo>() == size_of::<libc::siginfo_t>());
 
 impl SignalInfo {
     pub(super) fn of_timer(signal: c_int, timer: c_int, value: u64) -> Self {
-        let mut info = Self { signal, code: libc::SI_TIMER, sender: timer, ..Self::default() };
-        info.rest[0] = value;
-        info
+        Self { signal, code: libc::SI_TIMER, sender: timer, value, ..Self::default() }
+    }
+
+    pub(super) fn from_bytes(bytes: [u8; size_of::<Self>()]) -> Self {
+        // SAFETY: the struct consists of integers.
+        unsafe { std::mem::transmute(bytes) }
+    }
+
+    pub(super) fn into_bytes(self) -> [u8; size_of::<Self>()] {
+        // SAFETY: its only padding is a field.
+        unsafe { std::mem::transmute(self) }
+    }
+
+    pub(super) fn queued(signal: c_int, sender: c_int, user: u32, value: u64) -> Self {
+        Self { signal, code: libc::SI_QUEUE, sender, user, value, ..Self::default() }
     }
 }
 
 /// A traced thread. Only the thread that has seized it may make requests of `ptrace`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Tid(pub(super) pid_t);
+
+/// The first fields of `/proc/PID/stat`.
+pub(super) struct Status {
+    pub(super) state: u8,
+    pub(super) parent: Tid,
+    pub(super) group: Tid,
+    pub(super) session: Tid,
+}
 
 /// The address of the first two words of a file's page. All who map the page share them.
 #[derive(Debug)]
@@ -128,10 +152,15 @@ pub(super) fn processor() -> Option<usize> {
     unsafe { libc::sched_getcpu() }.try_into().ok()
 }
 
-/// Sets whether `cpuid` works or traps on the calling thread. Not every processor can trap it.
-pub(super) fn allow_cpuid(is_allowed: bool) {
+/// Sets whether `cpuid` works or traps on the calling thread. Returns false if the processor cannot trap it.
+pub(super) fn allow_cpuid(is_allowed: bool) -> bool {
     // SAFETY: it takes two numbers.
-    unsafe { libc::syscall(libc::SYS_arch_prctl, SET_CPUID, u64::from(is_allowed)) };
+    unsafe { libc::syscall(libc::SYS_arch_prctl, SET_CPUID, u64::from(is_allowed)) == 0 }
+}
+
+pub(super) fn is_cpuid_allowed() -> bool {
+    // SAFETY: it takes two numbers.
+    unsafe { libc::syscall(libc::SYS_arch_prctl, GET_CPUID, 0) != 0 }
 }
 
 /// Where another process can open a file of this one.
@@ -334,8 +363,16 @@ impl Tid {
 
     /// The thread's state, as the letter that `ps` shows.
     pub(super) fn state(self) -> Option<u8> {
+        self.status().map(|status| status.state)
+    }
+
+    pub(super) fn status(self) -> Option<Status> {
         let stat = std::fs::read(format!("/proc/{0}/task/{0}/stat", self.0)).ok()?;
-        stat.get(stat.iter().rposition(|byte| *byte == b')')? + 2).copied()
+        let after_name = stat.rsplit(|byte| *byte == b')').next()?;
+        let mut fields = str::from_utf8(after_name).ok()?.split_whitespace();
+        let state = fields.next()?.bytes().next()?;
+        let mut id = || fields.next()?.parse().ok().map(Self);
+        Some(Status { state, parent: id()?, group: id()?, session: id()? })
     }
 
     /// Whether `SIGKILL` has taken it out of its stop.

@@ -107,6 +107,8 @@ pub(super) struct Thread {
     /// Orders the ready threads: the lowest runs first.
     pub(super) ticket: u64,
     pub(super) is_held: bool,
+    /// Whether its process has got `SIGSTOP`, and no `SIGCONT` since.
+    pub(super) is_stopped: bool,
     pub(super) activity: Activity,
 }
 
@@ -122,6 +124,8 @@ pub(super) struct Activity {
     /// How often in a row it was paused after polling. It stays 0 for a thread that only computes, which must
     /// not be slowed down.
     pub(super) pauses: u32,
+    /// Whether it is paused because it has made the most calls that a step allows.
+    pub(super) is_exhausted: bool,
     pub(super) naps: u8,
     /// Whether it has ever used up the naps of a step, as a thread does that sleeps in a loop.
     pub(super) is_poller: bool,
@@ -141,6 +145,7 @@ impl Thread {
             clear_child_tid: 0,
             ticket,
             is_held: false,
+            is_stopped: false,
             activity: Activity::default(),
         }
     }

@@ -53,6 +53,8 @@ enum Expiry {
 pub(super) struct Timeout {
     pub(super) deadline: Duration,
     pub(super) is_zero: bool,
+    /// Whether the program has given the deadline as a time of day.
+    pub(super) is_dated: bool,
     expiry: Expiry,
     /// Its position among the arguments.
     place: usize,
@@ -88,7 +90,8 @@ impl Timeout {
         };
         let time = unit.read(tid, *argument(&mut { *call }, place))?;
         let deadline = if is_absolute { clock.when(time) } else { clock.now().saturating_add(time) };
-        Some(Self { deadline, is_zero: time.is_zero(), expiry, place, unit, left })
+        let is_dated = is_absolute && clock.is_dated(time);
+        Some(Self { deadline, is_zero: time.is_zero(), is_dated, expiry, place, unit, left })
     }
 
     /// The same call without a timeout.

@@ -2,9 +2,11 @@
 //! program and its image share one.
 
 use super::clock::Clock;
-use super::handler::{Shared, SyscallHandler};
+use super::debug::Core;
+use super::handler::SyscallHandler;
 use super::image::Frozen;
-use super::nondeterminism::trap_cpuid;
+use super::processor::trap_cpuid;
+use super::server_state::Node;
 use super::sys::{Processors, Tid, allow_cpuid, processor};
 use super::tracer::Tracer;
 use super::watch::{Watch, Watchdog, Watched};
@@ -22,11 +24,13 @@ use std::time::Duration;
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) enum Request {
-    Start(Box<Command>, Clock, Identity, Option<Shared>),
+    Start(Box<Command>, Clock, Identity, Option<Node>),
     Step(Step),
     Freeze,
     /// Starts a copy of the image.
     Copy(Clock),
+    /// Sends a core file of each process.
+    Dump(Sender<Core>),
     Kill,
 }
 
@@ -63,7 +67,7 @@ impl Programs {
     /// longer than most stops.
     fn follow(&mut self, processor: Option<usize>) {
         if std::mem::replace(&mut self.processor, processor) != processor {
-            let threads = self.running.iter().flat_map(|tracer| tracer.threads.values());
+            let threads = self.running.iter().flat_map(|tracer| tracer.tasks.threads.values());
             threads.map(|thread| thread.tid).chain([Tid::OWN]).for_each(|tid| tid.pin_to(processor));
         }
     }
@@ -71,9 +75,8 @@ impl Programs {
     fn handle(&mut self, request: Request) -> Answer {
         let mut stepped = Stepped::default();
         match (request, &mut self.running) {
-            (Request::Start(command, clock, identity, handler), None) => {
-                self.running =
-                    Some(Tracer::start(*command, clock, identity, handler, Arc::clone(&self.watch))?);
+            (Request::Start(command, clock, identity, node), None) => {
+                self.running = Some(Tracer::start(*command, clock, identity, node, Arc::clone(&self.watch))?);
                 trap_cpuid();
             }
             (Request::Copy(clock), None) => {
@@ -88,10 +91,15 @@ impl Programs {
                 stepped = result?;
             }
             (Request::Freeze, Some(tracer)) => self.frozen = Some(Frozen::of(tracer)?),
-            (Request::Kill, running) => running.take().iter_mut().for_each(Tracer::kill),
+            (Request::Dump(cores), Some(tracer)) => {
+                for process in tracer.tasks.processes.keys() {
+                    _ = cores.send(Core::of(&tracer.tasks, *process)?);
+                }
+            }
+            (Request::Kill, running) => running.take().iter_mut().for_each(|tracer| tracer.tasks.kill()),
             _ => return Err(ErrorKind::ResourceBusy.into()),
         }
-        Ok((self.running.as_ref().map_or(Tid::OWN, |tracer| tracer.root), stepped))
+        Ok((self.running.as_ref().map_or(Tid::OWN, |tracer| tracer.tasks.root), stepped))
     }
 }
 

@@ -76,7 +76,8 @@ impl<'a> Watchdog<'a> {
     }
 }
 
-fn usage(tid: Tid) -> Option<(Duration, bool)> {
+/// The CPU time of a thread, and whether it sleeps.
+pub(super) fn usage(tid: Tid) -> Option<(Duration, bool)> {
     let read = |name| fs::read_to_string(format!("/proc/{0}/task/{0}/{name}", tid.0)).ok();
     let nanoseconds = read("schedstat")?.split(' ').next()?.parse().ok()?;
     Some((Duration::from_nanos(nanoseconds), tid.state() == Some(b'S')))

@@ -143,7 +143,7 @@ impl Descriptors {
 
     fn add(&mut self, process: &Injector, number: u64, tracer: &Tracer) -> io::Result<()> {
         // Read the original's `fdinfo`, since a fork loses locks.
-        let text = fs::read_to_string(format!("/proc/{}/fdinfo/{number}", tracer.root.0))?;
+        let text = fs::read_to_string(format!("/proc/{}/fdinfo/{number}", tracer.tasks.root.0))?;
         let flags = field(&text, "flags:", 8)?;
         require(number <= NUMBER_MAX && flags & libc::O_ASYNC as u64 == 0 && !text.contains("lock:"))?;
         let kind = self.kind(process, number, &text, tracer)?;
@@ -185,7 +185,8 @@ impl Descriptors {
                 }
             }
             (_, _, FileType::Socket) => {
-                let socket = tracer.sockets.get(&file.st_ino).ok_or(io::ErrorKind::Unsupported)?;
+                let socket =
+                    tracer.descriptors.sockets.get(&file.st_ino).ok_or(io::ErrorKind::Unsupported)?;
                 require(readiness(process, number)? == libc::POLLOUT)?;
                 self.pairs.insert(socket.pair, Pair::Sockets { kind: socket.kind });
                 Kind::End { pair: socket.pair, side: usize::from(socket.pair != file.st_ino) }

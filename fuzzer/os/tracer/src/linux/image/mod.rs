@@ -50,15 +50,21 @@ fn is_shared(line: &str) -> bool {
 
 /// The ID of the program's only process, if that can be copied.
 fn copyable_process(tracer: &mut Tracer) -> io::Result<Id> {
-    let id = tracer.ids[&tracer.root];
+    let id = tracer.tasks.ids[&tracer.tasks.root];
     require(
-        !tracer.has_side_effects && tracer.journal.is_none() && tracer.inexact <= Some(Inexact::Addresses),
+        !tracer.findings.has_side_effects
+            && tracer.findings.journal.is_none()
+            && tracer.findings.inexact <= Some(Inexact::Addresses),
     )?;
-    require(tracer.processes.len() == 1 && tracer.threads.contains_key(&id) && !tracer.streams.has_input())?;
-    for thread in tracer.threads.values() {
+    require(
+        tracer.tasks.processes.len() == 1
+            && tracer.tasks.threads.contains_key(&id)
+            && !tracer.streams.has_input(),
+    )?;
+    for thread in tracer.tasks.threads.values() {
         require(thread.wait().is_some() && !Masks::of(thread.tid)?.has_any)?;
     }
-    require(!fs::read_to_string(format!("/proc/{}/maps", tracer.root.0))?.lines().any(is_shared))?;
+    require(!fs::read_to_string(format!("/proc/{}/maps", tracer.tasks.root.0))?.lines().any(is_shared))?;
     // The program must have no zombie child, which it might still wait for.
     let options = (libc::WEXITED | libc::WNOHANG | libc::WNOWAIT | libc::__WALL) as u64;
     let result = tracer.inject(id, libc::SYS_waitid, &[libc::P_ALL.into(), 0, 0, options])?;
@@ -69,11 +75,11 @@ impl Frozen {
     /// Takes an image. The program notices nothing, even if this fails.
     pub(super) fn of(tracer: &mut Tracer) -> io::Result<Self> {
         let first = copyable_process(tracer)?;
-        let directory = fs::read_link(format!("/proc/{}/cwd", tracer.root.0))?;
-        let ids: Vec<Id> = tracer.threads.keys().copied().collect();
+        let directory = fs::read_link(format!("/proc/{}/cwd", tracer.tasks.root.0))?;
+        let ids: Vec<Id> = tracer.tasks.threads.keys().copied().collect();
         let contexts = ids.into_iter().map(|id| Context::of(tracer, id)).collect::<io::Result<_>>()?;
         let tid = Tid(succeeded(tracer.inject(first, libc::SYS_clone, &[SIBLING as u64])?)? as c_int);
-        if !tracer.early.remove(&tid) {
+        if !tracer.tasks.early.remove(&tid) {
             tid.next_stop()?;
         }
         let process = Injector::new(tid)?;
@@ -90,7 +96,7 @@ impl Frozen {
 
     fn restore(&self, process: &Injector, clock: Clock) -> io::Result<Tracer> {
         let mut tracer = self.tracer.clone();
-        tracer.root = process.tid;
+        tracer.tasks.root = process.tid;
         tracer.clock = clock;
         tracer.streams.empty()?;
         let path = process.put(tracer.clock.path().as_bytes())?;
@@ -99,13 +105,13 @@ impl Frozen {
         process.call(libc::SYS_chdir, &[process.put(self.directory.as_os_str().as_bytes())?])?;
         self.descriptors.restore_in(process)?;
         // The first thread starts the others, so it comes last.
-        for ((id, thread), context) in tracer.threads.iter_mut().zip(&self.contexts).rev() {
+        for ((id, thread), context) in tracer.tasks.threads.iter_mut().zip(&self.contexts).rev() {
             let injector = if *id == thread.process { *process } else { process.spawn(THREAD)? };
             context.restore_in(&injector)?;
             thread.tid = injector.tid;
         }
-        tracer.ids = tracer.threads.iter().map(|(id, thread)| (thread.tid, *id)).collect();
-        tracer.processes.values_mut().for_each(|own| own.tid = process.tid);
+        tracer.tasks.ids = tracer.tasks.threads.iter().map(|(id, thread)| (thread.tid, *id)).collect();
+        tracer.tasks.processes.values_mut().for_each(|own| own.tid = process.tid);
         Ok(tracer)
     }
 }

@@ -1,0 +1,43 @@
+//! The mappings of a process.
+
+use crate::linux::sys::Tid;
+use std::ops::Range;
+use std::{fs, io};
+
+/// A line of `/proc/PID/maps`.
+pub(super) struct Mapping {
+    pub(super) range: Range<u64>,
+    /// As in `rw-p`.
+    access: String,
+    pub(super) offset: u64,
+    pub(super) name: String,
+}
+
+impl Mapping {
+    pub(super) fn all_of(tid: Tid) -> io::Result<Vec<Self>> {
+        let text = fs::read(format!("/proc/{}/maps", tid.0))?;
+        Ok(String::from_utf8_lossy(&text).lines().filter_map(Self::parse).collect())
+    }
+
+    fn parse(line: &str) -> Option<Self> {
+        let [_range, access, offset, _device, _inode, name] = line.splitn(6, ' ').collect::<Vec<_>>()[..]
+        else {
+            return None;
+        };
+        Some(Self {
+            range: crate::linux::addresses::range_of(line)?,
+            access: access.to_owned(),
+            offset: u64::from_str_radix(offset, 16).ok()?,
+            name: name.trim_start().to_owned(),
+        })
+    }
+
+    pub(super) fn has(&self, access: char) -> bool {
+        self.access.contains(access)
+    }
+
+    /// Whether it shows a file that others can open by its name.
+    pub(super) fn is_of_file(&self) -> bool {
+        self.name.starts_with('/') && !self.name.ends_with(" (deleted)")
+    }
+}

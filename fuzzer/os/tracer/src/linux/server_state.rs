@@ -1,0 +1,80 @@
+//! The part of the tracer's state that only a server has.
+
+use super::effort::Effort;
+use super::handler::{Shared, SyscallHandler};
+use super::limits::Limits;
+use super::namespace::{Life, Namespace};
+use super::thread::Id;
+use crate::step::Incidents;
+use libc::c_int;
+use rustix::process::Resource;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+
+/// The user and the group of a server.
+pub(super) const NOBODY: u32 = 65_534;
+
+/// The simulated machine on which a server runs.
+#[derive(Debug)]
+pub struct Node {
+    /// Answers the program's calls.
+    pub handler: Arc<Mutex<dyn SyscallHandler>>,
+    /// The program joins these processes. The caller [removes](Namespace::remove) it after its end.
+    pub namespace: Namespace,
+}
+
+/// `SIGKILL` does not tell who has sent it, so the tracer keeps track of those from inside the node.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Kills {
+    /// Whether one is being delivered.
+    pub(super) is_under_way: bool,
+    /// The processes that have asked Linux for one, from a timer or at the end of their parent.
+    pub(super) arranged: BTreeSet<Id>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Server {
+    /// The ID of the first process.
+    pub(super) program: Id,
+    pub(super) namespace: Namespace,
+    /// `None` while it decides on a call.
+    pub(super) handler: Option<Shared>,
+    /// The handler's count of changes when the tracer last checked it.
+    pub(super) handler_changes: u64,
+    /// The tracer's count of changes, as far as other programs know of them.
+    pub(super) announced_changes: u64,
+    /// Whether the real machine limits memory, so that allocations may fail.
+    pub(super) watches_allocations: bool,
+    pub(super) kills: Kills,
+    pub(super) effort: Effort,
+    pub(super) incidents: Incidents,
+}
+
+impl Server {
+    pub(super) fn new(node: Node, program: Id) -> Self {
+        let limits = Limits::default();
+        Self {
+            program,
+            namespace: node.namespace,
+            handler: Some(node.handler),
+            handler_changes: 0,
+            announced_changes: 0,
+            watches_allocations: limits.is_short_of(Resource::As) || limits.is_short_of(Resource::Data),
+            kills: Kills::default(),
+            effort: Effort::default(),
+            incidents: Incidents::default(),
+        }
+    }
+
+    /// A process has ended, with this status of `wait`.
+    pub(super) fn ended(&mut self, process: Id, status: c_int) {
+        let is_expected = self.kills.arranged.remove(&process) || self.kills.is_under_way;
+        if libc::WIFSIGNALED(status) && libc::WTERMSIG(status) == libc::SIGKILL && !is_expected {
+            self.incidents.outside_signal = Some(libc::SIGKILL);
+        }
+        self.namespace.update(process, |member| {
+            member.life = Life::Zombie;
+            member.threads.clear();
+        });
+    }
+}

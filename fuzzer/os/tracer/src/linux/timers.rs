@@ -1,0 +1,103 @@
+//! The timers of one process.
+
+use super::clock::Jump;
+use super::thread::Id;
+use libc::c_int;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The shortest timer. Without this bound, time would hardly pass for a program that keeps setting short
+/// timers.
+const SHORTEST: Duration = Duration::from_millis(1);
+
+/// A timer of a process that runs while no thread waits for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum TimerId {
+    /// The timer of `alarm` and `setitimer`.
+    Alarm,
+    File(c_int),
+    Posix(c_int),
+    /// A timer of `setitimer` that counts CPU time, and sends this signal.
+    Cpu(c_int),
+}
+
+/// The signal that a POSIX timer sends when it expires.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TimerSignal {
+    pub(super) signal: c_int,
+    pub(super) value: u64,
+    pub(super) thread: Option<Id>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Timer {
+    pub(super) deadline: Duration,
+    pub(super) period: Duration,
+    /// Whether the program has given the deadline as a time of day.
+    pub(super) is_dated: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Timers {
+    armed: BTreeMap<TimerId, Timer>,
+    /// By the number of the POSIX timer.
+    pub(super) signals: Vec<Option<TimerSignal>>,
+    /// The clock of the timers of CPU time. Computing takes no simulated time, except while a busy thread is
+    /// paused.
+    pub(super) computed: Duration,
+}
+
+impl Timers {
+    /// The time on a timer's own clock.
+    pub(super) fn time_of(&self, id: TimerId, now: Duration) -> Duration {
+        if let TimerId::Cpu(_) = id { self.computed } else { now }
+    }
+
+    /// The time until a timer expires, and its period. Both are zero if it is off.
+    pub(super) fn setting(&self, id: TimerId, now: Duration) -> (Duration, Duration) {
+        let now = self.time_of(id, now);
+        self.armed
+            .get(&id)
+            .map(|timer| (timer.deadline.saturating_sub(now), timer.period))
+            .unwrap_or_default()
+    }
+
+    pub(super) fn set(&mut self, id: TimerId, timer: Option<Timer>, now: Duration) {
+        let earliest = self.time_of(id, now) + SHORTEST;
+        match timer {
+            Some(timer) => self.armed.insert(id, Timer { deadline: timer.deadline.max(earliest), ..timer }),
+            None => self.armed.remove(&id),
+        };
+    }
+
+    pub(super) fn cancel_if(&mut self, is_canceled: impl Fn(TimerId) -> bool) {
+        self.armed.retain(|id, _| !is_canceled(*id));
+    }
+
+    /// The next deadline. A timer of CPU time needs none, since the end of a pause is one.
+    pub(super) fn due(&self) -> Option<Duration> {
+        let timed = self.armed.iter().filter(|(id, _)| !matches!(id, TimerId::Cpu(_)));
+        timed.map(|(_, timer)| timer.deadline).min()
+    }
+
+    /// Calls `each` with each timer that has expired, and with how often it has.
+    pub(super) fn expire(&mut self, now: Duration, mut each: impl FnMut(TimerId, u32)) {
+        self.armed.retain(|id, Timer { deadline, period, .. }| {
+            let now = if let TimerId::Cpu(_) = id { self.computed } else { now };
+            if *deadline > now {
+                return true;
+            }
+            let missed = now.saturating_sub(*deadline).as_nanos().checked_div(period.as_nanos());
+            let count = u32::try_from(missed.unwrap_or(0) + 1).unwrap_or(u32::MAX);
+            each(*id, count);
+            *deadline = deadline.saturating_add(period.saturating_mul(count)).max(now + SHORTEST);
+            missed.is_some()
+        });
+    }
+
+    pub(super) fn follow(&mut self, jump: Jump) {
+        for timer in self.armed.values_mut().filter(|timer| timer.is_dated) {
+            timer.deadline = jump.moved(timer.deadline);
+        }
+    }
+}
