@@ -158,6 +158,7 @@ impl State {
     pub fn set_now(&mut self, now: Duration) {
         if std::mem::replace(&mut self.now, now) != now {
             self.expire_connections();
+            self.send_probes();
         }
     }
 

@@ -14,6 +14,8 @@ const HUNG_UP: u32 = libc::EPOLLHUP.cast_unsigned();
 const ENDED: u32 = libc::EPOLLRDHUP.cast_unsigned();
 const EDGE: u32 = libc::EPOLLET.cast_unsigned();
 const ONCE: u32 = libc::EPOLLONESHOT.cast_unsigned();
+const NORMAL_IN: u32 = libc::EPOLLRDNORM.cast_unsigned();
+const NORMAL_OUT: u32 = libc::EPOLLWRNORM.cast_unsigned();
 
 /// One object may be watched through each of its descriptors.
 type Key = (Object, Fd);
@@ -23,6 +25,8 @@ pub(super) struct Epoll {
     watched: BTreeMap<Key, Event>,
     /// The entries that have changed since they were last reported, oldest first.
     changed: VecDeque<Key>,
+    /// Whether another epoll has ever watched it.
+    is_nested: bool,
 }
 
 impl Epoll {
@@ -31,12 +35,16 @@ impl Epoll {
         self.changed.retain(|key| key.0 != object);
     }
 
-    fn touch(&mut self, object: Object) {
+    /// Returns whether it watches the object.
+    fn touch(&mut self, object: Object) -> bool {
+        let mut watches = false;
         for (key, _) in self.watched.range((object, 0)..=(object, Fd::MAX)) {
+            watches = true;
             if !self.changed.contains(key) {
                 self.changed.push_back(*key);
             }
         }
+        watches
     }
 }
 
@@ -44,7 +52,15 @@ impl Descriptors {
     /// Notifies the epolls that watch an object.
     pub(crate) fn changed(&mut self, object: Object) {
         self.changes += 1;
-        self.epolls.values_mut().for_each(|epoll| epoll.touch(object));
+        let mut inner = Vec::new();
+        for (first, epoll) in &mut self.epolls {
+            if epoll.touch(object) && epoll.is_nested {
+                inner.push(*first);
+            }
+        }
+        for first in inner {
+            self.changed(Object::Epoll(first));
+        }
     }
 
     /// The first descriptor of an epoll.
@@ -55,11 +71,20 @@ impl Descriptors {
 
 impl State {
     /// `epoll_ctl`.
-    pub(crate) fn control_epoll(
+    pub(crate) fn control_epoll(&mut self, epoll: Fd, operation: i32, fd: Fd, event: Event) -> Result<()> {
+        self.control_epoll_as(epoll, operation, fd, fd, event)
+    }
+
+    /// `epoll_ctl` of a process that knows `fd` by this number. The caller must refuse a cycle of epolls.
+    ///
+    /// # Errors
+    /// Those of the system call.
+    pub fn control_epoll_as(
         &mut self,
         epoll: Fd,
         operation: i32,
         fd: Fd,
+        number: Fd,
         mut event: Event,
     ) -> Result<()> {
         let first = self.descriptors.epoll(epoll)?;
@@ -67,7 +92,10 @@ impl State {
         if fd < FIRST_FD {
             return Ok(());
         }
-        let key = (self.descriptors.object(fd)?, fd);
+        let key = (self.descriptors.object(fd)?, number);
+        if let Object::Epoll(inner) = key.0 {
+            self.descriptors.epolls.entry(inner).and_modify(|inner| inner.is_nested = true);
+        }
         let epoll = self.descriptors.epolls.get_mut(&first).ok_or(Errno(EINVAL))?;
         match (operation, epoll.watched.contains_key(&key)) {
             _ if matches!(key.0, Object::File(_) | Object::Random) => return fail(EPERM),
@@ -81,11 +109,18 @@ impl State {
                 event.events |= ERROR | HUNG_UP;
                 epoll.watched.insert(key, event);
                 epoll.touch(key.0);
-                self.descriptors.changes += 1;
+                self.descriptors.changed(Object::Epoll(first));
             }
             _ => return fail(EINVAL),
         }
         Ok(())
+    }
+
+    /// Whether the entry of an epoll with this user data is for another epoll.
+    pub fn watches_epoll(&self, epoll: Fd, data: u64) -> bool {
+        let Ok(first) = self.descriptors.epoll(epoll) else { return false };
+        let epolls = (Object::Epoll(0), 0)..=(Object::Epoll(Fd::MAX), Fd::MAX);
+        self.descriptors.epolls[&first].watched.range(epolls).any(|(_, event)| event.data == data)
     }
 
     /// `epoll_wait`, without the wait.
@@ -122,7 +157,7 @@ impl State {
 
     fn events_of(&self, object: Object) -> u32 {
         let when = |holds: bool, flag: u32| if holds { flag } else { 0 };
-        match object {
+        let events = match object {
             Object::Socket(id) => {
                 let it = self.readiness(id);
                 let both = when(it.is_readable, IN) | when(it.is_writable, OUT);
@@ -131,7 +166,9 @@ impl State {
             Object::Counter(first) => when(self.descriptors.counters.get(&first) > Some(&0), IN) | OUT,
             Object::Epoll(first) => when(self.has_ready(first), IN),
             Object::File(_) | Object::Random => IN | OUT,
-        }
+        };
+        let aliases = when(events & IN != 0, NORMAL_IN) | when(events & OUT != 0, NORMAL_OUT);
+        events | when(self.files.is_for_processes, aliases)
     }
 
     /// What `poll` finds for one descriptor.

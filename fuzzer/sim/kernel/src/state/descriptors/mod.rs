@@ -119,6 +119,11 @@ impl State {
         self.descriptors.changes
     }
 
+    /// The socket behind a descriptor.
+    pub fn socket_of(&self, fd: Fd) -> Option<SocketId> {
+        if let Ok(Object::Socket(id)) = self.descriptors.object(fd) { Some(id) } else { None }
+    }
+
     /// Whether the descriptor is a file that syncs at each write.
     pub fn syncs_writes(&mut self, fd: Fd) -> bool {
         let Ok(Object::File(id)) = self.descriptors.object(fd) else { return false };

@@ -5,7 +5,7 @@ use super::stream::{Phase, Stream};
 use super::{Body, Ends, Packet, SocketId};
 use crate::state::{Rules, State};
 use libc::{ECONNREFUSED, ECONNRESET, EPIPE};
-use misrule_world::NodeId;
+use misrule_world::{NodeId, mix};
 
 impl State {
     /// A packet of that node arrives.
@@ -33,14 +33,14 @@ impl State {
 
     /// Handles a peer's request for a connection.
     fn accept_connection(&mut self, ends: Ends) {
-        let listener = self.receiver(ends.0, |socket| matches!(socket.role, Role::Listening(_)));
+        let listener = self.receiver(ends, |socket| matches!(socket.role, Role::Listening(_)));
         let Some(listener) = listener else { return self.transmit(ends, Body::Reset) };
         let Socket { family, options, .. } = &self.net.sockets[&listener];
         let socket = Socket {
             local: Some(ends.0),
             peer: Some(ends.1),
             options: options.clone(),
-            ..Socket::new(*family, Role::Stream(Stream::accepted()))
+            ..Socket::new(*family, Role::Stream(Stream::accepted(self.now)))
         };
         let id = self.net.add(socket);
         self.net.connections.insert(ends, id);
@@ -52,17 +52,17 @@ impl State {
     }
 
     /// The socket that receives packets for an address. A socket bound to exactly that address beats a
-    /// wildcard.
-    pub(super) fn receiver(
-        &self,
-        at: std::net::SocketAddr,
-        fits: impl Fn(&Socket) -> bool,
-    ) -> Option<SocketId> {
+    /// wildcard. Sockets that share a port with `SO_REUSEPORT` divide the senders among them.
+    pub(super) fn receiver(&self, (at, from): Ends, fits: impl Fn(&Socket) -> bool) -> Option<SocketId> {
         let able = self.net.at_port(at.port(), false).filter_map(|(id, socket)| {
             let bound = socket.local?.ip();
+            // Stored schedules of tokio services rely on the first socket getting everything.
+            let shares = socket.options.reuses_port && self.files.is_for_processes;
+            let lot = if shares { mix(u64::from(from.port()) << 32 | u64::from(id.0)) } else { 0 };
             (fits(socket) && socket.covers(bound, at.ip())).then_some((
                 socket.peer.is_none(),
                 bound != at.ip(),
+                lot,
                 id,
             ))
         });
@@ -72,6 +72,7 @@ impl State {
     fn arrive_at(&mut self, id: SocketId, ends: Ends, body: Body) {
         let Some(socket) = self.net.sockets.get_mut(&id) else { return };
         let Role::Stream(stream) = &mut socket.role else { return };
+        stream.heard_at = self.now;
         // Any packet restarts the keepalive timer. Only an acknowledgment ends retransmissions.
         if stream.phase == Phase::Open && stream.unacknowledged == 0 && self.rules >= Rules::V3 {
             self.net.deadlines.remove(&id);

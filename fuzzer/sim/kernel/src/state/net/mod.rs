@@ -3,6 +3,8 @@
 mod address;
 mod arrive;
 mod datagrams;
+mod keepalive;
+mod listing;
 mod packet;
 mod socket;
 mod stream;
@@ -11,6 +13,7 @@ mod udp;
 
 use crate::state::{Errno, Result, State};
 pub use address::Family;
+pub use listing::{Listed, TcpState};
 use misrule_world::{NodeId, mix};
 pub use packet::{Body, KINDS, Packet};
 pub use socket::{Options, Protocol, Readiness};
@@ -43,6 +46,8 @@ pub(crate) struct Network {
     connections: BTreeMap<Ends, SocketId>,
     /// The deadline of each connection whose peer is silent.
     deadlines: BTreeMap<SocketId, Duration>,
+    /// When each idle connection to a peer that has restarted sends its next keepalive.
+    probes: BTreeMap<SocketId, Duration>,
     /// Connections that have timed out in this step.
     timed_out: Vec<Ends>,
     /// Connections with bytes that have arrived and cannot be read yet.
@@ -65,7 +70,7 @@ impl Network {
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        self.deadlines.values().min().copied()
+        self.deadlines.values().chain(self.probes.values()).min().copied()
     }
 
     /// The tasks that wait for a socket's next change. `None` if it is closed.

@@ -1,6 +1,7 @@
 //! What a TCP socket holds of its connection.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Phase {
@@ -30,11 +31,13 @@ pub(super) struct Stream {
     pub(super) unreported: usize,
     /// Whether the last call was a write, or a read that got nothing.
     pub(super) expects: bool,
+    /// When the last packet of the peer has arrived.
+    pub(super) heard_at: Duration,
 }
 
 impl Stream {
-    pub(super) fn accepted() -> Self {
-        Self { phase: Phase::Open, is_announced: true, ..Self::default() }
+    pub(super) fn accepted(now: Duration) -> Self {
+        Self { phase: Phase::Open, is_announced: true, heard_at: now, ..Self::default() }
     }
 
     pub(super) fn has_unread(&self) -> bool {

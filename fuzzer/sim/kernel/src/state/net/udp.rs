@@ -92,7 +92,7 @@ impl State {
         let accepts = |socket: &Socket| {
             matches!(socket.role, Role::Datagrams(_)) && socket.peer.is_none_or(|peer| peer == from)
         };
-        let Some(id) = self.receiver(to, accepts) else {
+        let Some(id) = self.receiver((to, from), accepts) else {
             if is_connected {
                 self.transmit((to, from), Body::Unreachable);
             }
@@ -110,7 +110,7 @@ impl State {
     pub(super) fn refuse_datagrams(&mut self, (local, peer): Ends) {
         let is_sender =
             |socket: &Socket| matches!(socket.role, Role::Datagrams(_)) && socket.peer == Some(peer);
-        if let Some(id) = self.receiver(local, is_sender)
+        if let Some(id) = self.receiver((local, peer), is_sender)
             && let Ok(socket) = self.net.get(id)
         {
             socket.error = Some(Errno(ECONNREFUSED));
