@@ -2,13 +2,14 @@
 //! sends the answers to itself.
 
 use crate::call::{Call, Result, count, fail};
+use crate::interfaces::{Interface, MTU, QUEUE_LENGTH};
 use crate::layout::{field, record};
 use crate::state::{Kind, SimulatedSyscalls};
+use libc::{c_int, ifinfomsg, nlattr, nlmsghdr};
 use misrule_abi::{self as abi, Fd, OnSocket};
-use misrule_kernel::net::Family;
 use std::net::{IpAddr, Ipv4Addr};
 
-const HEADER: usize = size_of::<libc::nlmsghdr>();
+const HEADER: usize = size_of::<nlmsghdr>();
 
 /// A `sockaddr_nl`. The kernel's has the port 0.
 pub(crate) fn address(port: u32) -> Vec<u8> {
@@ -16,82 +17,124 @@ pub(crate) fn address(port: u32) -> Vec<u8> {
 }
 
 fn attribute(kind: u16, value: &[u8]) -> Vec<u8> {
-    let mut bytes =
-        record!(libc::nlattr { nla_len: size_of::<libc::nlattr>() + value.len(), nla_type: kind });
+    let mut bytes = record!(nlattr { nla_len: size_of::<nlattr>() + value.len(), nla_type: kind });
     bytes.extend(value);
     bytes.resize(bytes.len().next_multiple_of(4), 0);
     bytes
 }
 
-/// The message that describes an interface, and the one for its address.
-fn interface(ip: Ipv4Addr) -> [Vec<u8>; 2] {
-    let (index, name, kind, flag, prefix, scope): (_, &[u8], _, _, _, _) = if ip.is_loopback() {
-        (1, b"lo\0", libc::ARPHRD_LOOPBACK, libc::IFF_LOOPBACK, 8, libc::RT_SCOPE_HOST)
-    } else {
-        (2, b"eth0\0", libc::ARPHRD_ETHER, libc::IFF_BROADCAST, 24, libc::RT_SCOPE_UNIVERSE)
-    };
-    let link = [
-        record!(libc::ifinfomsg {
-            ifi_type: kind,
-            ifi_index: index,
-            ifi_flags: libc::IFF_UP | libc::IFF_RUNNING | flag
+/// The UDP socket is bound to this address, which tells its protocol.
+fn carrier(protocol: c_int) -> IpAddr {
+    Ipv4Addr::new(127, 255, 255, protocol as u8).into()
+}
+
+/// Whether a UDP socket with this address stands for a netlink socket.
+pub(crate) fn is_carrier(ip: IpAddr) -> bool {
+    [libc::NETLINK_ROUTE, libc::NETLINK_SOCK_DIAG].map(carrier).contains(&ip)
+}
+
+/// The type and the body of a message.
+type Reply = (u16, Vec<u8>);
+
+fn link_of(it: &Interface) -> Reply {
+    let parts = [
+        record!(ifinfomsg {
+            ifi_type: it.kind,
+            ifi_index: it.index,
+            ifi_flags: it.flags | libc::IFF_LOWER_UP
         }),
-        attribute(libc::IFLA_IFNAME, name),
-        attribute(libc::IFLA_MTU, &1_500_u32.to_le_bytes()),
-        attribute(
-            libc::IFLA_ADDRESS,
-            &if ip.is_loopback() { [0; 6] } else { [2, 0, 0, 0, 0, ip.octets()[3]] },
-        ),
+        attribute(libc::IFLA_IFNAME, it.name),
+        attribute(libc::IFLA_MTU, &MTU.to_le_bytes()),
+        attribute(libc::IFLA_TXQLEN, &QUEUE_LENGTH.to_le_bytes()),
+        attribute(libc::IFLA_OPERSTATE, &[libc::IF_OPER_UP as u8]),
+        attribute(libc::IFLA_ADDRESS, &it.hardware),
     ];
-    let own = [
+    (libc::RTM_NEWLINK, parts.concat())
+}
+
+fn address_of(it: &Interface) -> Reply {
+    let parts = [
         record!(libc::ifaddrmsg {
             ifa_family: libc::AF_INET,
-            ifa_prefixlen: prefix,
-            ifa_scope: scope,
-            ifa_index: index
+            ifa_prefixlen: it.prefix,
+            ifa_flags: libc::IFA_F_PERMANENT,
+            ifa_scope: it.scope,
+            ifa_index: it.index
         }),
-        attribute(libc::IFA_ADDRESS, &ip.octets()),
-        attribute(libc::IFA_LOCAL, &ip.octets()),
-        attribute(libc::IFA_LABEL, name),
+        attribute(libc::IFA_ADDRESS, &it.ip.octets()),
+        attribute(libc::IFA_LOCAL, &it.ip.octets()),
+        attribute(libc::IFA_LABEL, it.name),
     ];
-    [link.concat(), own.concat()]
+    (libc::RTM_NEWADDR, parts.concat())
+}
+
+/// Whether the body of a request for one link names this interface.
+fn is_named(interface: &Interface, body: &[u8]) -> bool {
+    let Some((link, mut attributes)) = body.split_at_checked(size_of::<ifinfomsg>()) else { return false };
+    while let Some((header, value)) = attributes.split_at_checked(size_of::<nlattr>()) {
+        if field!(header, nlattr, nla_type) == libc::IFLA_IFNAME {
+            return value.starts_with(interface.name);
+        }
+        let length = usize::from(field!(header, nlattr, nla_len)).max(header.len());
+        attributes = attributes.get(length.next_multiple_of(4)..).unwrap_or_default();
+    }
+    field!(link, ifinfomsg, ifi_index) == interface.index
+}
+
+fn error(request: &[u8], code: c_int) -> Reply {
+    (libc::NLMSG_ERROR as u16, [&(-code).to_le_bytes(), &request[..HEADER]].concat())
 }
 
 impl SimulatedSyscalls {
-    pub(crate) fn new_netlink(&mut self, call: &mut Call<'_>, flags: libc::c_int) -> Result {
+    pub(crate) fn new_netlink(&mut self, call: &mut Call<'_>, flags: c_int, protocol: c_int) -> Result {
         let kind = libc::SOCK_DGRAM | libc::SOCK_NONBLOCK;
         let fd = self.kernel(abi::Call::NewSocket { domain: libc::AF_INET, kind, protocol: 0 })?;
-        self.on_socket(fd as Fd, OnSocket::Bind((Ipv4Addr::LOCALHOST, 0).into()))?;
+        self.on_socket(fd as Fd, OnSocket::Bind((carrier(protocol), 0).into()))?;
         self.add(call, fd, Kind::Netlink, flags).map(count)
     }
 
-    /// Answers a request for the list of links or addresses. Any other list, such as that of routes, is
-    /// empty.
-    pub(crate) fn answer_netlink(&self, call: &Call<'_>, fd: Fd, request: &[u8]) -> Result<usize> {
-        // The body of each request starts with a family.
-        let Some(&family) = request.get(HEADER) else {
-            return fail(libc::EINVAL);
-        };
-        let IpAddr::V4(own) = self.machine.with(|state| state.own_address(Family::V4)) else {
-            return fail(libc::EINVAL);
-        };
-        let answers = [Ipv4Addr::LOCALHOST, own].map(interface).into_iter().filter_map(|[link, address]| {
-            match field!(request, libc::nlmsghdr, nlmsg_type) {
-                libc::RTM_GETLINK => Some((libc::RTM_NEWLINK, link)),
-                libc::RTM_GETADDR if i32::from(family) != libc::AF_INET6 => {
-                    Some((libc::RTM_NEWADDR, address))
-                }
-                _ => None,
+    /// Any list other than those of links and addresses is empty, such as that of routes.
+    fn dump(&self, kind: u16, family: c_int) -> Vec<Reply> {
+        let mut replies = match kind {
+            libc::RTM_GETLINK => self.interfaces().iter().map(link_of).collect(),
+            libc::RTM_GETADDR if family != libc::AF_INET6 => {
+                self.interfaces().iter().map(address_of).collect()
             }
-        });
+            _ => Vec::new(),
+        };
+        replies.push((libc::NLMSG_DONE as u16, vec![0; size_of::<c_int>()]));
+        replies
+    }
+
+    pub(crate) fn answer_netlink(&mut self, call: &Call<'_>, fd: Fd, request: &[u8]) -> Result<usize> {
+        // The body of each request starts with a family.
+        let Some(body @ &[family, ..]) = request.get(HEADER..) else { return fail(libc::EINVAL) };
         let mut to = None;
         self.on_socket(fd, OnSocket::Local(&mut to))?;
-        for (kind, body) in answers.chain([(libc::NLMSG_DONE as u16, vec![0; 4])]) {
-            let header = record!(libc::nlmsghdr {
+        let kind = field!(request, nlmsghdr, nlmsg_type);
+        // Types come in fours: new, delete, get and set.
+        let only_reads = kind % 4 == libc::RTM_GETLINK % 4;
+        let mut flags = 0;
+        let replies = if to.is_some_and(|to| to.ip() == carrier(libc::NETLINK_SOCK_DIAG)) {
+            // As in a kernel without the modules of sock_diag(7). Tools then read `/proc/net`.
+            vec![error(request, libc::ENOENT)]
+        } else if !only_reads {
+            vec![error(request, libc::EPERM)]
+        } else if c_int::from(field!(request, nlmsghdr, nlmsg_flags)) & libc::NLM_F_DUMP != 0 {
+            flags = libc::NLM_F_MULTI;
+            self.dump(kind, family.into())
+        } else if kind == libc::RTM_GETLINK {
+            let link = self.interfaces().iter().find(|it| is_named(it, body)).map(link_of);
+            vec![link.unwrap_or_else(|| error(request, libc::ENODEV))]
+        } else {
+            return self.fail_as_unavailable(format!("the netlink request {kind}"), libc::EOPNOTSUPP);
+        };
+        for (kind, body) in replies {
+            let header = record!(nlmsghdr {
                 nlmsg_len: HEADER + body.len(),
                 nlmsg_type: kind,
-                nlmsg_flags: libc::NLM_F_MULTI,
-                nlmsg_seq: field!(request, libc::nlmsghdr, nlmsg_seq),
+                nlmsg_flags: flags,
+                nlmsg_seq: field!(request, nlmsghdr, nlmsg_seq),
                 nlmsg_pid: call.process
             });
             let bytes = &[header, body].concat();

@@ -88,8 +88,8 @@ impl SimulatedSyscalls {
         Ok(true)
     }
 
-    pub(crate) fn epoll_create(&mut self, call: &mut Call<'_>) -> Result {
-        self.epoll_create1(call, 0)
+    pub(crate) fn epoll_create(&mut self, call: &mut Call<'_>, size: c_int) -> Result {
+        if size > 0 { self.epoll_create1(call, 0) } else { fail(EINVAL) }
     }
 
     pub(crate) fn epoll_create1(&mut self, call: &mut Call<'_>, flags: c_int) -> Result {
@@ -105,13 +105,19 @@ impl SimulatedSyscalls {
         event: Address,
     ) -> Result {
         let Some((epoll, Kind::Epoll)) = self.find(call, number) else { return Ok(Outcome::Unhandled) };
-        let Some((fd, _)) = self.find(call, watched) else { return Ok(Outcome::Unhandled) };
+        let Some((fd, kind)) = self.find(call, watched) else { return Ok(Outcome::Unhandled) };
+        // An inner epoll has a real half too. Linux also checks for cycles.
+        if kind == Kind::Epoll {
+            call.real_with(&[])?;
+            call.tracee.notify_change();
+        }
         let event = if operation == libc::EPOLL_CTL_DEL { [0; EVENT] } else { call.array(event)? };
         let event = Event {
             events: field!(event, libc::epoll_event, events),
             data: field!(event, libc::epoll_event, u64),
         };
-        self.kernel(abi::Call::Watch { epoll, operation, fd, event }).map(count)
+        let result = self.machine.with(|state| state.control_epoll_as(epoll, operation, fd, watched, event));
+        result.map(|()| count(0)).map_err(|error| Error::Code(error.0))
     }
 
     pub(crate) fn epoll_wait(
@@ -172,6 +178,14 @@ impl SimulatedSyscalls {
             room: room - real,
             timeout: Some(Duration::ZERO),
         })?;
+        if real > 0 && !out.is_empty() {
+            // Both halves of an inner epoll may be ready, but it has one entry.
+            let reported = call.bytes(buffer, real * EVENT)?;
+            out.retain(|event| {
+                !reported.chunks(EVENT).any(|it| field!(it, libc::epoll_event, u64) == event.data)
+                    || !self.machine.with(|state| state.watches_epoll(epoll, event.data))
+            });
+        }
         if !out.is_empty() {
             let bytes = out
                 .iter()
@@ -182,12 +196,9 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn events_of(&self, fd: Fd, wanted: i16) -> Result<i16> {
-        let mut files = [Polled { fd, wanted: !0, found: 0 }];
+        let mut files = [Polled { fd, wanted, found: 0 }];
         self.kernel(abi::Call::Poll { files: &mut files, timeout: Some(Duration::ZERO) })?;
-        let found = files[0].found;
-        // `POLLRDNORM` and `POLLWRNORM`
-        let aliases = (found & (POLLIN | POLLOUT)) << 6;
-        Ok((found | aliases) & (wanted | POLLERR | POLLHUP))
+        Ok(files[0].found)
     }
 
     /// Fills in what is ready. Returns false if all descriptors are real.

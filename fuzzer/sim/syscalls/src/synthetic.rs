@@ -1,54 +1,96 @@
-//! Synthetic information about the machine: names, limits, and the parts of `/proc` that would differ between
-//! runs.
+//! What a program learns about its machine: its names, its user, and the files in `/proc` and `/sys`.
 
 use crate::call::{Address, Call, DONE, Result, count, fail};
-use crate::entry::{Entry, Purpose};
-use crate::layout::{NOBODY, record};
+use crate::entry::{Child, Entry, Purpose};
+use crate::layout::NOBODY;
+use crate::proc_pid::children;
 use crate::state::SimulatedSyscalls;
 use misrule_abi as abi;
-use misrule_tracer::Outcome;
+use misrule_kernel::net::{Family, Protocol};
+use misrule_tracer::{Clock, Namespace, processor_features};
 use misrule_world::mix;
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::mem::offset_of;
 use std::path::Path;
 
 /// Below these directories, only the synthetic files exist.
-const HIDDEN: [&str; 7] =
-    ["/sys/kernel", "/proc", "/sys/fs/cgroup", "/sys/class", "/sys/block", "/run", "/var/run"];
-/// The entries of `/proc/PID` that stay real.
-const REAL_ENTRIES: [&str; 10] =
-    ["exe", "maps", "auxv", "cmdline", "comm", "environ", "limits", "fd", "cwd", "coredump_filter"];
+const HIDDEN: [&str; 4] = ["/proc", "/sys", "/run", "/var/run"];
+/// The programs of a machine that runs Nix are here.
+const NIX_PROGRAMS: &str = "/run/current-system";
 
-const FIXED: [(&str, &str); 14] = [
+const FIXED: &[(&str, &str)] = &[
+    ("/proc/version", "Linux version 6.1.0 #1 SMP\n"),
+    ("/proc/sys/fs/file-max", "1048576\n"),
+    ("/proc/sys/fs/nr_open", "1048576\n"),
+    ("/proc/sys/kernel/pid_max", "268435456\n"),
     ("/proc/sys/vm/max_map_count", "262144\n"),
     ("/proc/sys/kernel/osrelease", "6.1.0\n"),
     ("/proc/sys/net/ipv4/ip_local_port_range", "32768\t65535\n"),
     ("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"),
     ("/etc/resolv.conf", "nameserver 127.0.0.1\n"),
     ("/proc/loadavg", "0.00 0.00 0.00 1/1 1\n"),
-    ("/proc/mounts", "/dev/root / ext4 rw 0 0\n"),
+    ("/proc/mounts", "/dev/root / ext4 rw 0 0\ntmpfs /dev/shm tmpfs rw 0 0\n"),
     (
         "/proc/meminfo",
         "MemTotal: 16777216 kB\nMemFree: 8388608 kB\nMemAvailable: 8388608 kB\n\
          Buffers: 0 kB\nCached: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n",
     ),
-    (
-        "/proc/stat",
-        "cpu  0 0 0 2 0 0 0 0 0 0\ncpu0 0 0 0 1 0 0 0 0 0 0\ncpu1 0 0 0 1 0 0 0 0 0 0\nbtime 1893369600\n",
-    ),
-    ("/proc/cpuinfo", "processor\t: 0\ncpu MHz\t\t: 1000.000\n\nprocessor\t: 1\ncpu MHz\t\t: 1000.000\n\n"),
     ("/proc/sys/net/core/somaxconn", "4096\n"),
     ("/proc/sys/vm/overcommit_memory", "1\n"),
     ("/sys/devices/system/cpu/online", "0-1\n"),
     ("/sys/devices/system/cpu/possible", "0-1\n"),
+    ("/sys/devices/system/cpu/present", "0-1\n"),
+    ("/sys/devices/system/cpu/cpu0/topology/core_siblings", "3\n"),
+    ("/sys/devices/system/cpu/cpu0/topology/thread_siblings", "1\n"),
+    ("/sys/devices/system/cpu/cpu1/topology/core_siblings", "3\n"),
+    ("/sys/devices/system/cpu/cpu1/topology/thread_siblings", "2\n"),
+    ("/sys/devices/system/cpu/cpu0/topology/core_id", "0\n"),
+    ("/sys/devices/system/cpu/cpu0/topology/physical_package_id", "0\n"),
+    ("/sys/devices/system/cpu/cpu0/topology/thread_siblings_list", "0\n"),
+    ("/sys/devices/system/cpu/cpu1/topology/core_id", "1\n"),
+    ("/sys/devices/system/cpu/cpu1/topology/physical_package_id", "0\n"),
+    ("/sys/devices/system/cpu/cpu1/topology/thread_siblings_list", "1\n"),
 ];
 
-/// The name of a per-process entry: `stat` for both `/proc/self/stat` and `/proc/17/task/18/stat`.
-fn of_process(path: &str) -> Option<&str> {
-    let (who, rest) = path.strip_prefix("/proc/")?.split_once('/')?;
-    let rest =
-        rest.strip_prefix("task/").and_then(|rest| rest.split_once('/')).map_or(rest, |(_, rest)| rest);
-    rest.split('/').next().filter(|_| who.ends_with("self") || who.parse::<u32>().is_ok())
+type Content = fn(&SimulatedSyscalls) -> String;
+
+const COMPUTED: &[(&str, Content)] = &[
+    ("/etc/hosts", SimulatedSyscalls::hosts),
+    ("/etc/hostname", |it| it.host_name() + "\n"),
+    ("/etc/machine-id", |it| format!("{:0>32}\n", &it.host_name()[1..])),
+    ("/proc/cpuinfo", |_| [0, 1].map(processor).concat()),
+    ("/proc/stat", SimulatedSyscalls::statistics),
+    ("/proc/uptime", |it| format!("{0:.2} {0:.2}\n", it.boot_clock().uptime().as_secs_f64())),
+    ("/proc/net/tcp", |it| it.socket_table(Protocol::Tcp, Family::V4)),
+    ("/proc/net/tcp6", |it| it.socket_table(Protocol::Tcp, Family::V6)),
+    ("/proc/net/udp", |it| it.socket_table(Protocol::Udp, Family::V4)),
+    ("/proc/net/udp6", |it| it.socket_table(Protocol::Udp, Family::V6)),
+    ("/proc/sys/kernel/hostname", |it| it.host_name() + "\n"),
+    ("/proc/sys/kernel/random/boot_id", |it| uuid(it.node.shared().boot.id)),
+    ("/proc/sys/kernel/random/uuid", SimulatedSyscalls::next_uuid),
+];
+
+fn processor(number: u32) -> String {
+    format!(
+        "processor\t: {number}\nvendor_id\t: GenuineIntel\nmodel name\t: misrule\ncpu MHz\t\t: 1000.000\n\
+         physical id\t: 0\ncore id\t\t: {number}\ncpu cores\t: 2\nflags\t\t: {}\n\n",
+        processor_features().join(" ")
+    )
+}
+
+fn uuid(seed: u64) -> String {
+    format!("{:08x}-0000-4000-8000-{:012x}\n", mix(seed) >> 32, mix(!seed) >> 16)
+}
+
+/// The names in a directory that follow from the paths of the synthetic files.
+fn names_in(directory: &Path) -> Vec<Child> {
+    let paths = FIXED.iter().map(|(path, _)| *path).chain(COMPUTED.iter().map(|(path, _)| *path));
+    let below = paths.filter_map(|path| Path::new(path).strip_prefix(directory).ok()?.to_str());
+    let names: BTreeMap<_, _> = below
+        .map(|rest| rest.split_once('/').map_or((rest, libc::S_IFREG), |(name, _)| (name, libc::S_IFDIR)))
+        .collect();
+    names.into_iter().map(|(name, file_type)| Child { name: name.to_owned(), file_type }).collect()
 }
 
 impl SimulatedSyscalls {
@@ -58,50 +100,67 @@ impl SimulatedSyscalls {
         name
     }
 
-    fn content(&self, call: &Call<'_>, path: &str) -> Option<String> {
-        let id = call.process;
-        Some(match of_process(path).unwrap_or(path) {
-            "/etc/hosts" => self.machine.with(|state| {
-                let mut lines = "127.0.0.1 localhost\n".to_owned();
-                for name in (1..=state.nodes()).map(|number| format!("n{number}")) {
-                    _ = writeln!(lines, "{} {name}", state.addresses(&name)[0]);
-                }
-                lines
-            }),
-            "/etc/hostname" | "/proc/sys/kernel/hostname" => self.host_name() + "\n",
-            "/etc/machine-id" => format!("{:0>32}\n", &self.host_name()[1..]),
-            "/proc/sys/kernel/random/uuid" | "/proc/sys/kernel/random/boot_id" => {
-                let drawn = if path.ends_with("uuid") {
-                    mix(call.now.as_nanos() as u64 ^ u64::from(id) << 40) >> 16
-                } else {
-                    0
-                };
-                format!("{:08x}-0000-4000-8000-{drawn:012x}\n", self.first.unwrap_or(id))
+    fn hosts(&self) -> String {
+        self.machine.with(|state| {
+            let mut lines = "127.0.0.1 localhost\n".to_owned();
+            for name in (1..=state.nodes()).map(|number| format!("n{number}")) {
+                _ = writeln!(lines, "{} {name}", state.addresses(&name)[0]);
             }
-            "/proc/uptime" => format!("{0}.00 {0}.00\n", 86_400 + call.now.as_secs()),
-            "stat" => format!(
-                "{id} (server) R 1 {id} {id} 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 1 268435456 8192{}\n",
-                " 0".repeat(28)
-            ),
-            "statm" => "65536 8192 0 0 0 0 0\n".to_owned(),
-            "status" => {
-                format!("Name:\tserver\nPid:\t{id}\nVmSize:\t262144 kB\nVmRSS:\t32768 kB\nThreads:\t1\n")
-            }
-            "mounts" => return self.content(call, "/proc/mounts"),
-            _ => FIXED.iter().find(|(known, _)| *known == path)?.1.to_owned(),
+            lines
         })
+    }
+
+    fn boot_clock(&self) -> Clock {
+        self.node.shared().boot.clock.clone().expect("a program joins its node before its first step")
+    }
+
+    fn statistics(&self) -> String {
+        let clock = self.boot_clock();
+        let booted = (clock.date() + clock.now()).saturating_sub(clock.uptime()).as_secs();
+        format!(
+            "cpu  0 0 0 2 0 0 0 0 0 0\ncpu0 0 0 0 1 0 0 0 0 0 0\ncpu1 0 0 0 1 0 0 0 0 0 0\nbtime {booted}\n"
+        )
+    }
+
+    fn next_uuid(&self) -> String {
+        let boot = &mut self.node.shared().boot;
+        boot.uuids += 1;
+        uuid(boot.id.wrapping_add(boot.uuids))
     }
 
     /// What is at a path outside the node's own files, such as one below `/proc` or `/sys`. Each call on such
     /// a path asks here. The path is absolute, and has no `.` or `..`.
     pub(crate) fn entry_at(&mut self, call: &Call<'_>, path: &Path, purpose: Purpose) -> Result<Entry> {
-        let (Some(text), Purpose::Open) = (path.to_str(), purpose) else { return Ok(Entry::Real) };
-        if let Some(content) = self.content(call, text) {
-            return Ok(Entry::File(content.into_bytes()));
+        let text = path.to_string_lossy();
+        if let Some((_, content)) = FIXED.iter().find(|(known, _)| *known == text) {
+            return Ok(Entry::File((*content).into()));
         }
-        let is_real = of_process(text).is_some_and(|name| REAL_ENTRIES.contains(&name));
-        let is_hidden = !is_real && HIDDEN.iter().any(|start| path.starts_with(start));
-        if is_hidden { fail(libc::ENOENT) } else { Ok(Entry::Real) }
+        if let Some((_, content)) = COMPUTED.iter().find(|(known, _)| *known == text) {
+            return Ok(Entry::File(content(self).into()));
+        }
+        if !HIDDEN.iter().any(|start| path.starts_with(start)) || path.starts_with(NIX_PROGRAMS) {
+            return Ok(Entry::Real);
+        }
+        match text.split('/').filter(|part| !part.is_empty()).collect::<Vec<_>>()[..] {
+            ["proc"] if purpose == Purpose::Open => {
+                let mut all = names_in(path);
+                all.extend(children(["self", "thread-self"], libc::S_IFLNK));
+                all.extend(children([Namespace::INIT, Namespace::MANAGER], libc::S_IFDIR));
+                all.extend(children(self.namespace().members().iter().map(|it| it.id), libc::S_IFDIR));
+                Ok(Entry::Directory(all))
+            }
+            ["proc", "self"] => Ok(Entry::Link(call.process.to_string().into())),
+            ["proc", "thread-self"] => {
+                Ok(Entry::Link(format!("{}/task/{}", call.process, call.thread).into()))
+            }
+            ["proc", "self", ref rest @ ..] => self.process_entry(call, call.process, rest),
+            ["proc", "thread-self", ref rest @ ..] => self.process_entry(call, call.thread, rest),
+            ["proc", id, ref rest @ ..] if let Ok(id) = id.parse() => self.process_entry(call, id, rest),
+            _ => match names_in(path) {
+                names if names.is_empty() && !HIDDEN.contains(&&*text) => fail(libc::ENOENT),
+                names => Ok(Entry::Directory(names)),
+            },
+        }
     }
 
     pub(crate) fn uname(&mut self, call: &mut Call<'_>, out: Address) -> Result {
@@ -117,35 +176,6 @@ impl SimulatedSyscalls {
             bytes[offset..][..text.len()].copy_from_slice(text.as_bytes());
         }
         call.write(out, &bytes).and(DONE)
-    }
-
-    pub(crate) fn getrlimit(&mut self, call: &mut Call<'_>, resource: u32, old: Address) -> Result {
-        self.prlimit64(call, 0, resource, 0, old)
-    }
-
-    pub(crate) fn setrlimit(&mut self, call: &mut Call<'_>, resource: u32, new: Address) -> Result {
-        self.prlimit64(call, 0, resource, new, 0)
-    }
-
-    /// Servers size their tables by the limits on descriptors and processes, so those are the same on all
-    /// machines.
-    pub(crate) fn prlimit64(
-        &mut self,
-        call: &mut Call<'_>,
-        _process: u32,
-        resource: u32,
-        _new: Address,
-        old: Address,
-    ) -> Result {
-        let limit = match resource {
-            libc::RLIMIT_NOFILE | libc::RLIMIT_NPROC => 16_384,
-            libc::RLIMIT_CORE => 0,
-            _ => return Ok(Outcome::Unhandled),
-        };
-        if old != 0 {
-            call.write(old, &record!(libc::rlimit { rlim_cur: limit, rlim_max: limit }))?;
-        }
-        DONE
     }
 
     pub(crate) fn getuid(&mut self, _: &mut Call<'_>) -> Result {

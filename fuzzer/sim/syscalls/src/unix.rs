@@ -1,12 +1,14 @@
-//! Unix sockets are real, but have abstract names that only the processes of one program know.
+//! Unix sockets are real, but have abstract names that only the programs of one node know. A socket's file
+//! leads to that name by its inode, so it can be renamed, linked and removed as on Linux.
 
-use crate::call::{Address, Call, DONE, Error, Result, fail};
-use crate::layout::{NOBODY, field, record};
-use crate::lookup::plain;
+use crate::boot::{Binding, UnixName};
+use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::layout::{NOBODY, address_of, field, record};
 use crate::sockets::value_at;
 use crate::state::SimulatedSyscalls;
-use libc::c_int;
-use misrule_tracer::Outcome;
+use libc::{c_int, msghdr, sockaddr_un};
+use misrule_abi::Status;
+use misrule_tracer::{OnSignal, Outcome};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
@@ -15,64 +17,152 @@ const FAMILY: [u8; 2] = [libc::AF_UNIX as u8, 0];
 
 /// The path in a `sockaddr_un`. `None` for an abstract name.
 fn path_in(address: &[u8]) -> Result<Option<&Path>> {
-    let name = address.strip_prefix(&FAMILY).ok_or(Error::Code(libc::EAFNOSUPPORT))?;
-    let text = name.split(|byte| *byte == 0).next().filter(|text| !text.is_empty());
-    Ok(text.map(|text| Path::new(OsStr::from_bytes(text))))
+    let name = address.strip_prefix(&FAMILY).filter(|_| address.len() <= size_of::<sockaddr_un>());
+    let text = name.ok_or(Error::Code(libc::EINVAL))?.split(|byte| *byte == 0).next();
+    Ok(text.filter(|text| !text.is_empty()).map(|text| Path::new(OsStr::from_bytes(text))))
+}
+
+fn name_of(file: Status) -> UnixName {
+    UnixName::File { device: file.device, inode: file.inode }
+}
+
+/// Makes the caller's own call with these arguments. If it would block, it waits for the next change.
+fn attempt(call: &mut Call<'_>, arguments: &[u64]) -> Result {
+    match call.tracee.attempt(call.syscall.number, arguments).map_err(Error::Lost)? {
+        None => Ok(Outcome::Wait(None, OnSignal::MayRestart)),
+        Some(error @ ..0) => fail(-error as c_int),
+        Some(result) => {
+            call.tracee.notify_change();
+            Ok(count(result as usize))
+        }
+    }
+}
+
+/// Makes the caller's own call, whose last two arguments are a buffer and the address of its size.
+fn fetch(call: &mut Call<'_>, arguments: &[u64]) -> Result<Vec<u8>> {
+    let length_at = call.put(&size_of::<sockaddr_un>().to_le_bytes())?;
+    let buffer = length_at + size_of::<usize>() as u64;
+    call.real(call.name, &[arguments, &[buffer, length_at]].concat())?;
+    value_at(call, buffer, u32::from_le_bytes(call.array(length_at)?))
 }
 
 impl SimulatedSyscalls {
-    pub(crate) fn bind_unix(&mut self, call: &mut Call<'_>, number: c_int, address: &[u8]) -> Result {
-        // Programs look for the file, and remove it.
-        if let Some(path) = path_in(address)? {
-            self.make_socket_file(call, path)?;
-        }
-        self.call_with_abstract_name(call, number, address)
+    fn real_address(&self, number: u32) -> Vec<u8> {
+        [&FAMILY, self.node.shared().boot.unix.prefix.as_bytes(), &number.to_le_bytes()].concat()
     }
 
-    pub(crate) fn connect_unix(&mut self, call: &mut Call<'_>, number: c_int, address: &[u8]) -> Result {
-        if let Some(path) = path_in(address)? {
-            self.find_socket_file(call, path)?;
+    /// The address that a program has given for a real one.
+    fn shown_address(&self, real: &[u8]) -> Vec<u8> {
+        let names = &self.node.shared().boot.unix;
+        let number = real.get(FAMILY.len() + names.prefix.len()..).and_then(<[u8]>::first_chunk);
+        match number.and_then(|number| names.bindings.get(&u32::from_le_bytes(*number))) {
+            Some(binding) => binding.address.clone(),
+            None => real[..real.len().min(FAMILY.len())].to_vec(),
         }
-        self.call_with_abstract_name(call, number, address)
     }
 
-    fn call_with_abstract_name(&mut self, call: &mut Call<'_>, number: c_int, address: &[u8]) -> Result {
-        let name = match path_in(address)? {
-            Some(path) => {
-                [plain(&self.working_directory(call.process).join(path)).as_os_str().as_bytes(), &[0]]
-                    .concat()
+    pub(crate) fn bind_unix(&mut self, call: &mut Call<'_>, socket: c_int, given: &[u8]) -> Result {
+        let mut number = self.node.shared().boot.unix.bindings.len() as u32;
+        let mut address = given.to_vec();
+        let name = if let Some(path) = path_in(given)? {
+            address = [&FAMILY, path.as_os_str().as_bytes(), &[0]].concat();
+            name_of(self.make_socket_file(call, path)?)
+        } else {
+            if given == FAMILY {
+                // Without a name, Linux picks five hexadecimal digits.
+                address.extend(format!("\0{number:05x}").bytes());
             }
-            None => address[FAMILY.len()..].to_vec(),
+            let name = UnixName::Abstract(address.clone());
+            // Only Linux knows whether the last socket with this name is still open.
+            number = self.node.shared().boot.unix.numbers.get(&name).copied().unwrap_or(number);
+            name
         };
-        let address = [&FAMILY, self.prefix.as_bytes(), &name].concat();
-        call.real(call.name, &[number as u64, call.put(&address)?, address.len() as u64])?;
-        call.tracee.notify_change();
+        let real = self.real_address(number);
+        call.real(call.name, &[socket as u64, call.put(&real)?, real.len() as u64])?;
+        let names = &mut self.node.shared().boot.unix;
+        names.numbers.insert(name, number);
+        names.bindings.insert(number, Binding { address, program: self.program() });
         DONE
     }
 
+    /// The real address of a peer. Its program and this one wake each other from now on.
+    fn reach(&mut self, call: &Call<'_>, address: &[u8]) -> Result<Vec<u8>> {
+        let name = match path_in(address)? {
+            Some(path) => name_of(self.find_socket_file(call, path)?),
+            None => UnixName::Abstract(address.to_vec()),
+        };
+        let shared = self.node.shared();
+        let number = *shared.boot.unix.numbers.get(&name).ok_or(Error::Code(libc::ECONNREFUSED))?;
+        shared.boot.namespace.link(self.program(), shared.boot.unix.bindings[&number].program);
+        drop(shared);
+        Ok(self.real_address(number))
+    }
+
+    pub(crate) fn connect_unix(&mut self, call: &mut Call<'_>, socket: c_int, address: &[u8]) -> Result {
+        let real = self.reach(call, address)?;
+        attempt(call, &[socket as u64, call.put(&real)?, real.len() as u64])
+    }
+
     /// The address that the caller's `getsockname` or `getpeername` finds.
-    pub(crate) fn unix_name(&self, call: &mut Call<'_>, number: c_int) -> Result<Vec<u8>> {
-        let length_at = call.put(&size_of::<libc::sockaddr_un>().to_le_bytes())?;
-        let name_at = length_at + size_of::<usize>() as u64;
-        call.real(call.name, &[number as u64, name_at, length_at])?;
-        let name = value_at(call, name_at, u32::from_le_bytes(call.array(length_at)?))?;
-        Ok([&FAMILY, name.get(FAMILY.len() + self.prefix.len()..).unwrap_or_default()].concat())
+    pub(crate) fn unix_name(&self, call: &mut Call<'_>, socket: c_int) -> Result<Vec<u8>> {
+        Ok(self.shown_address(&fetch(call, &[socket as u64])?))
     }
 
-    /// `SO_PEERCRED`. The peer is a process of the same program.
-    pub(crate) fn unix_peer(&self) -> Vec<u8> {
-        record!(libc::ucred { pid: self.first.unwrap_or_default(), uid: NOBODY, gid: NOBODY })
+    /// `SO_PEERCRED`
+    pub(crate) fn unix_peer(&self, call: &mut Call<'_>, socket: c_int) -> Result<Vec<u8>> {
+        let real = fetch(call, &[socket as u64, libc::SOL_SOCKET as u64, libc::SO_PEERCRED as u64])?;
+        let peer = self.namespace().virtual_id(field!(real, libc::ucred, pid));
+        Ok(peer.map_or(real, |peer| record!(libc::ucred { pid: peer, uid: NOBODY, gid: NOBODY })))
     }
 
-    pub(crate) fn send_unix(&self, call: &Call<'_>, to: Address, control: &[u8]) -> Result {
-        // Programs send to a named socket to reach the real machine's logger or service manager.
-        if to != 0 {
-            return fail(libc::ENOENT);
+    /// A call that may wait, and that writes its peer's address unless `address` is 0.
+    pub(crate) fn receive_unix(&self, call: &mut Call<'_>, address: Address, length_at: Address) -> Result {
+        if address == 0 || self.node.shared().boot.unix.bindings.is_empty() {
+            return Ok(Outcome::Unhandled);
         }
-        if self.passes_simulated(call, control) {
+        let room = u32::from_le_bytes(call.array(length_at)?);
+        let outcome = attempt(call, &{ call.arguments })?;
+        if let Outcome::Return(_) = outcome {
+            let real = value_at(call, address, room.min(u32::from_le_bytes(call.array(length_at)?)))?;
+            call.write(address, &vec![0; real.len()])?;
+            call.write(length_at, &room.to_le_bytes())?;
+            call.write_sized(address, length_at, &self.shown_address(&real))?;
+        }
+        Ok(outcome)
+    }
+
+    pub(crate) fn sendto_unix(&mut self, call: &mut Call<'_>, to: Address, length: u32) -> Result {
+        if to == 0 || length == 0 {
+            return Ok(Outcome::Unhandled);
+        }
+        let real = self.reach(call, &value_at(call, to, length)?)?;
+        let [socket, bytes, size, flags, ..] = call.arguments;
+        attempt(call, &[socket, bytes, size, flags, call.put(&real)?, real.len() as u64])
+    }
+
+    pub(crate) fn sendmsg_unix(
+        &mut self,
+        call: &mut Call<'_>,
+        socket: c_int,
+        header: Address,
+        flags: c_int,
+    ) -> Result {
+        let header = call.record::<msghdr>(header)?;
+        let control_length = field!(header, msghdr, msg_controllen) as u32;
+        if self.passes_simulated(call, &value_at(call, field!(header, msghdr, msg_control), control_length)?)
+        {
             return Err(Error::Unsupported("passing a socket or a file to another process"));
         }
-        Ok(Outcome::Unhandled)
+        let to = field!(header, msghdr, msg_name);
+        let length = field!(header, msghdr, msg_namelen);
+        if to == 0 || length == 0 {
+            return Ok(Outcome::Unhandled);
+        }
+        let real = self.reach(call, &value_at(call, to, length)?)?;
+        let copy = call.put(&[&header[..], &real].concat())?;
+        call.write(address_of!(copy, msghdr, msg_name), &(copy + header.len() as u64).to_le_bytes())?;
+        call.write(address_of!(copy, msghdr, msg_namelen), &(real.len() as u32).to_le_bytes())?;
+        attempt(call, &[socket as u64, copy, flags as u64])
     }
 
     /// Whether a control message passes a simulated descriptor.

@@ -1,0 +1,59 @@
+//! What a node knows of its programs from its boot to its next power loss.
+
+use libc::c_int;
+use misrule_tracer::{Clock, Namespace};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Mutex, Weak};
+
+/// What one program shows the others in `/proc`.
+pub(crate) trait Program: Send {
+    fn directory_of_process(&mut self, process: u32) -> PathBuf;
+
+    /// What a descriptor's link says. `None` unless the descriptor is simulated.
+    fn link_of_descriptor(&mut self, process: u32, number: c_int) -> Option<PathBuf>;
+}
+
+#[derive(Default)]
+pub(crate) struct Boot {
+    pub(crate) namespace: Namespace,
+    /// Both are set when the first program starts.
+    pub(crate) clock: Option<Clock>,
+    pub(crate) id: u64,
+    /// By the ID of the first process.
+    pub(crate) programs: BTreeMap<u32, Weak<Mutex<dyn Program>>>,
+    pub(crate) unix: UnixNames,
+    /// How many random UUIDs programs have read.
+    pub(crate) uuids: u64,
+}
+
+/// What a program connects to.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum UnixName {
+    File { device: u32, inode: u64 },
+    Abstract(Vec<u8>),
+}
+
+pub(crate) struct Binding {
+    /// The address as `getsockname` returns it.
+    pub(crate) address: Vec<u8>,
+    pub(crate) program: u32,
+}
+
+/// Each name of the node stands for a real abstract name, which ends in a number.
+pub(crate) struct UnixNames {
+    /// Keeps them apart from all other sockets on the real machine.
+    pub(crate) prefix: String,
+    pub(crate) numbers: BTreeMap<UnixName, u32>,
+    pub(crate) bindings: BTreeMap<u32, Binding>,
+}
+
+impl Default for UnixNames {
+    fn default() -> Self {
+        static NODES: AtomicU32 = AtomicU32::new(0);
+        let prefix =
+            format!("\0misrule{:06x}{:08x}", std::process::id(), NODES.fetch_add(1, Ordering::Relaxed));
+        Self { prefix, numbers: BTreeMap::new(), bindings: BTreeMap::new() }
+    }
+}

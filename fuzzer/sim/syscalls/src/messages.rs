@@ -1,0 +1,279 @@
+//! Calls that send and receive on sockets.
+
+use crate::buffer::Buffer;
+use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::layout::{self, address_of, field};
+use crate::netlink;
+use crate::sockets::{Socket, address_at};
+use crate::state::{Kind, SimulatedSyscalls};
+use libc::{EAGAIN, EOPNOTSUPP, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int, msghdr};
+use misrule_abi::{Fd, OnSocket};
+use misrule_kernel::net::Protocol;
+use misrule_tracer::Outcome;
+
+/// One call takes at most this much from a socket. Any datagram is shorter.
+const RECEIVED_MAX: usize = 128 << 10;
+
+/// The arguments of any call that sends or receives.
+struct Message {
+    buffer: Buffer,
+    flags: c_int,
+    direction: Direction,
+}
+
+/// `to` and `from` are the address of a `sockaddr`, or 0.
+#[derive(Clone, Copy)]
+enum Direction {
+    Send { to: Address, length: u32 },
+    Receive { from: Address, length_at: Address, header: Option<Address> },
+}
+
+impl Message {
+    fn to_send(call: &Call<'_>, header: Address, flags: c_int) -> Result<Self> {
+        let bytes = call.record::<msghdr>(header)?;
+        let direction = Direction::Send {
+            to: field!(bytes, msghdr, msg_name),
+            length: field!(bytes, msghdr, msg_namelen),
+        };
+        Ok(Self { buffer: Self::buffer(call, &bytes)?, flags, direction })
+    }
+
+    fn to_receive(call: &Call<'_>, header: Address, flags: c_int) -> Result<Self> {
+        let bytes = call.record::<msghdr>(header)?;
+        let direction = Direction::Receive {
+            from: field!(bytes, msghdr, msg_name),
+            length_at: address_of!(header, msghdr, msg_namelen),
+            header: Some(header),
+        };
+        Ok(Self { buffer: Self::buffer(call, &bytes)?, flags, direction })
+    }
+
+    fn buffer(call: &Call<'_>, header: &[u8]) -> Result<Buffer> {
+        Buffer::of_vectors(call, field!(header, msghdr, msg_iov), field!(header, msghdr, msg_iovlen))
+    }
+}
+
+/// `sendmmsg` and `recvmmsg` may transfer fewer messages than they are given, so one is enough.
+fn as_one_message(call: &Call<'_>, headers: Address, outcome: Outcome) -> Result {
+    let Outcome::Return(length) = outcome else { return Ok(outcome) };
+    call.write(address_of!(headers, libc::mmsghdr, msg_len), &(length as u32).to_le_bytes())?;
+    Ok(count(1))
+}
+
+impl SimulatedSyscalls {
+    pub(crate) fn sendto(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        bytes: Address,
+        size: usize,
+        flags: c_int,
+        to: Address,
+        length: u32,
+    ) -> Result {
+        let message =
+            Message { buffer: Buffer::at(bytes, size), flags, direction: Direction::Send { to, length } };
+        match self.find_socket(call, number)? {
+            Socket::Internet(fd) | Socket::Netlink(fd) => self.exchange(call, fd, message),
+            Socket::Unix => self.sendto_unix(call, to, length),
+        }
+    }
+
+    pub(crate) fn sendmsg(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        header: Address,
+        flags: c_int,
+    ) -> Result {
+        match self.find_socket(call, number)? {
+            Socket::Internet(fd) | Socket::Netlink(fd) => {
+                self.exchange(call, fd, Message::to_send(call, header, flags)?)
+            }
+            Socket::Unix => self.sendmsg_unix(call, number, header, flags),
+        }
+    }
+
+    pub(crate) fn sendmmsg(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        headers: Address,
+        _count: u32,
+        flags: c_int,
+    ) -> Result {
+        let outcome = match self.find_socket(call, number)? {
+            Socket::Internet(_) => self.sendmsg(call, number, headers, flags)?,
+            Socket::Netlink(_) => return fail(EOPNOTSUPP),
+            Socket::Unix => {
+                return self.fail_as_unavailable("sendmmsg on a Unix socket".to_owned(), libc::ENOSYS);
+            }
+        };
+        as_one_message(call, headers, outcome)
+    }
+
+    pub(crate) fn recvfrom(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        out: Address,
+        size: usize,
+        flags: c_int,
+        from: Address,
+        length_at: Address,
+    ) -> Result {
+        let direction = Direction::Receive { from, length_at, header: None };
+        let message = Message { buffer: Buffer::at(out, size), flags, direction };
+        match self.find_socket(call, number)? {
+            Socket::Internet(fd) | Socket::Netlink(fd) => self.exchange(call, fd, message),
+            Socket::Unix if flags & MSG_WAITALL != 0 => Ok(Outcome::Unhandled),
+            Socket::Unix => self.receive_unix(call, from, length_at),
+        }
+    }
+
+    pub(crate) fn recvmsg(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        header: Address,
+        flags: c_int,
+    ) -> Result {
+        match self.find_socket(call, number)? {
+            Socket::Internet(fd) | Socket::Netlink(fd) => {
+                self.exchange(call, fd, Message::to_receive(call, header, flags)?)
+            }
+            Socket::Unix => {
+                let from = field!(call.record::<msghdr>(header)?, msghdr, msg_name);
+                self.receive_unix(call, from, address_of!(header, msghdr, msg_namelen))
+            }
+        }
+    }
+
+    pub(crate) fn recvmmsg(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        headers: Address,
+        _count: u32,
+        flags: c_int,
+    ) -> Result {
+        let outcome = match self.find_socket(call, number)? {
+            Socket::Internet(_) => self.recvmsg(call, number, headers, flags)?,
+            Socket::Netlink(_) => return fail(EOPNOTSUPP),
+            Socket::Unix => return Ok(Outcome::Unhandled),
+        };
+        as_one_message(call, headers, outcome)
+    }
+
+    /// `read` and `readv`.
+    pub(crate) fn read_socket(&mut self, call: &mut Call<'_>, fd: Fd, buffer: Buffer) -> Result {
+        if buffer.len() == 0 {
+            return DONE;
+        }
+        let direction = Direction::Receive { from: 0, length_at: 0, header: None };
+        self.exchange(call, fd, Message { buffer, flags: 0, direction })
+    }
+
+    /// `write` and `writev`.
+    pub(crate) fn write_socket(&mut self, call: &mut Call<'_>, fd: Fd, buffer: Buffer) -> Result {
+        self.exchange(call, fd, Message { buffer, flags: 0, direction: Direction::Send { to: 0, length: 0 } })
+    }
+
+    /// A socket that blocks sends all its bytes, and may wait several times for that.
+    fn exchange(&mut self, call: &mut Call<'_>, fd: Fd, mut message: Message) -> Result {
+        let sends = matches!(message.direction, Direction::Send { .. });
+        // Nothing ever enters the queue of errors, and a read of it never waits.
+        if !sends && message.flags & libc::MSG_ERRQUEUE != 0 {
+            return fail(EAGAIN);
+        }
+        let origin = message.buffer.origin;
+        let mut done =
+            self.progress.remove(&call.thread).filter(|(at, _)| *at == origin).map_or(0, |(_, done)| done);
+        message.buffer.skip(done);
+        let error = loop {
+            let result = match message.direction {
+                Direction::Send { to, length } => self.send(call, fd, &message, to, length),
+                Direction::Receive { from, length_at, header } => {
+                    self.receive(call, fd, &message, from, length_at, header)
+                }
+            };
+            match result {
+                Ok((more, true)) if more > 0 && more < message.buffer.len() => {
+                    done += more;
+                    message.buffer.skip(more);
+                }
+                Ok((more, _)) => return Ok(count(done + more)),
+                Err(Error::Code(code)) => break code,
+                Err(other) => return Err(other),
+            }
+        };
+        if error == libc::EPIPE
+            && sends
+            && done == 0
+            && message.flags & libc::MSG_NOSIGNAL == 0
+            && self.is_stream(fd)
+        {
+            call.tracee.raise(libc::SIGPIPE);
+        }
+        let timeout = if sends { libc::SO_SNDTIMEO } else { libc::SO_RCVTIMEO };
+        let may_wait = error == EAGAIN && message.flags & MSG_DONTWAIT == 0;
+        match self.wait(call, fd, timeout).filter(|_| may_wait) {
+            Some(wait) => {
+                self.progress.insert(call.thread, (origin, done));
+                Ok(wait)
+            }
+            None if done > 0 => Ok(count(done)),
+            None => fail(error),
+        }
+    }
+
+    fn is_stream(&self, fd: Fd) -> bool {
+        let kind = self.machine.with(|state| state.kind_of(state.socket_of(fd)?).ok());
+        matches!(kind, Some((Protocol::Tcp, _)))
+    }
+
+    /// Like `receive`, returns a count of bytes, and whether the call continues with the rest.
+    fn send(
+        &mut self,
+        call: &Call<'_>,
+        fd: Fd,
+        message: &Message,
+        to: Address,
+        length: u32,
+    ) -> Result<(usize, bool)> {
+        let bytes = &message.buffer.gather(call)?;
+        if self.open[&fd].kind == Kind::Netlink {
+            return Ok((self.answer_netlink(call, fd, bytes)?, false));
+        }
+        let to = (to != 0 && length != 0).then(|| address_at(call, to, length)).transpose()?;
+        let sent = self.on_socket(fd, OnSocket::Send { bytes, to, flags: message.flags })?;
+        Ok((sent, self.open[&fd].blocks))
+    }
+
+    fn receive(
+        &self,
+        call: &Call<'_>,
+        fd: Fd,
+        message: &Message,
+        sender_at: Address,
+        length_at: Address,
+        header: Option<Address>,
+    ) -> Result<(usize, bool)> {
+        let mut out = vec![0; message.buffer.len().min(RECEIVED_MAX)];
+        let mut from = None;
+        let flags = message.flags & !MSG_WAITALL | MSG_TRUNC;
+        let whole = self.on_socket(fd, OnSocket::Receive { out: &mut out, from: &mut from, flags })?;
+        out.truncate(whole);
+        message.buffer.scatter(call, &out)?;
+        let sender =
+            if self.open[&fd].kind == Kind::Netlink { netlink::address(0) } else { layout::of_address(from) };
+        call.write_sized(sender_at, length_at, &sender)?;
+        if let Some(header) = header {
+            let flags = if out.len() < whole { MSG_TRUNC } else { 0 };
+            call.write(address_of!(header, msghdr, msg_controllen), &0_usize.to_le_bytes())?;
+            call.write(address_of!(header, msghdr, msg_flags), &flags.to_le_bytes())?;
+        }
+        let wants_all = message.flags & (MSG_WAITALL | MSG_PEEK) == MSG_WAITALL && from.is_none();
+        Ok((if message.flags & MSG_TRUNC == 0 { out.len() } else { whole }, wants_all))
+    }
+}
