@@ -1,12 +1,16 @@
 //! One program on a node, with all processes that it starts.
 
+use crate::output::{Line, Output};
 use misrule_kernel::Machine;
-use misrule_launch::{Lines, Program, excerpt};
-use misrule_syscalls::{Locks, SimulatedSyscalls};
-use misrule_tracer::{Cause, Clock, End, Identity, Step, Stepped, Traced};
-use misrule_world::{cancel, outside};
-use rustix::process::{Pid, Resource, Rlimit, prlimit};
-use std::collections::VecDeque;
+use misrule_launch::Program;
+use misrule_syscalls::{NodeState, SimulatedSyscalls};
+use misrule_tracer::{
+    Cause, Clock, Core, End, Identity, Inexact, Life, Member, Namespace, Node, Step, Stepped, Traced,
+};
+use misrule_world::{cancel, machine, outside};
+use rustix::process::Signal;
+use std::collections::BTreeSet;
+use std::fs;
 use std::io;
 use std::mem::take;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
@@ -38,10 +42,12 @@ const FIXED_ENV: [(&str, &str); 6] = [
     ("TZ", "UTC"),
     ("USER", "nobody"),
 ];
-/// The log that explains an exit: at most this many lines, from at most this long before the last line.
-const TAIL: (usize, Duration) = (2_000, Duration::from_millis(100));
-/// Roughly how much of a log an error quotes. Errors are cut at 2,000 characters.
-const END_BYTES: usize = 800;
+/// A shell that wraps a server does not pass signals on.
+const SHELLS: [&str; 7] = ["sh", "ash", "bash", "busybox", "dash", "ksh", "zsh"];
+/// The signals by which one program asks another to end.
+const ENDING: [Signal; 4] = [Signal::TERM, Signal::INT, Signal::QUIT, Signal::KILL];
+/// How many frames of a stack an error quotes. The log has all.
+const FRAMES_QUOTED: usize = 8;
 /// Each pause of a spinning thread costs as much CPU time as it simulates, so one endless loop would take
 /// minutes.
 const SPINS_MAX: u32 = 500;
@@ -50,55 +56,79 @@ pub(crate) struct Running {
     traced: Option<Traced>,
     syscalls: Arc<Mutex<SimulatedSyscalls>>,
     machine: Arc<Machine>,
+    clock: Clock,
+    namespace: Namespace,
+    /// The ID of its first process in the namespace.
+    id: u32,
     /// The result of the last step, without its output.
     pub(crate) last: Stepped,
-    /// The kernel's count of changes after the last step.
-    seen: Option<u64>,
+    /// The kernel's count of changes and the clock's date after the last step.
+    seen: Option<(u64, Duration)>,
     /// The steps in which a thread was paused for spinning.
     spins: u32,
     pub(crate) input: Vec<u8>,
-    streams: [Lines; 2],
-    tail: VecDeque<(Duration, String)>,
+    output: Output,
+    /// The calls that it has tried and that misrule lacks.
+    lacked: BTreeSet<String>,
+    /// The signals that other programs have sent it.
+    signals: BTreeSet<i32>,
+    /// The processes that [`terminate`](Self::terminate) has signaled.
+    terminated: Vec<u32>,
+    shortage: Option<&'static str>,
     pub(crate) started: Duration,
 }
 
-/// The complete lines that a program wrote in one step.
+/// What a program has done in one step.
 #[derive(Default)]
 pub(crate) struct Written {
-    pub(crate) output: Vec<String>,
-    pub(crate) log: Vec<String>,
+    pub(crate) lines: Vec<Line>,
+    /// misrule's own lines for the log, which no pattern must see.
+    pub(crate) notes: Vec<String>,
     pub(crate) calls: Vec<String>,
+    pub(crate) lacked: BTreeSet<String>,
+    /// A resource that the real machine has denied it.
+    pub(crate) shortage: Option<&'static str>,
+}
+
+fn is_shell(process: &Member) -> bool {
+    fs::read_link(process.memory.entry("exe"))
+        .is_ok_and(|path| SHELLS.iter().any(|name| path.ends_with(name)))
 }
 
 impl Running {
     pub(crate) fn start(
         program: &Program,
         machine: &Arc<Machine>,
-        locks: &Locks,
+        shared: &NodeState,
         clock: &Clock,
         identity: Identity,
     ) -> io::Result<Self> {
         let mut command = program.command(true);
         let kept = INHERITED_ENV.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
         command.env_clear().envs(kept).envs(FIXED_ENV).current_dir("/").process_group(0);
-        let syscalls = Arc::new(Mutex::new(SimulatedSyscalls::new(Arc::clone(machine), locks.clone())));
-        let traced = Traced::start_with(command, clock, identity, Some(syscalls.clone()))?;
-        // Linux would write a core dump to the real disk.
-        _ = prlimit(
-            Pid::from_raw(traced.id().cast_signed()),
-            Resource::Core,
-            Rlimit { current: Some(0), maximum: Some(0) },
-        );
+        let syscalls = SimulatedSyscalls::new(Arc::clone(machine), shared.clone());
+        let namespace = syscalls.namespace();
+        let syscalls = Arc::new(Mutex::new(syscalls));
+        let node = Node { handler: syscalls.clone(), namespace: namespace.clone() };
+        let traced = Traced::start_with(command, clock, identity, Some(node))?;
+        let id = traced.virtual_id();
+        SimulatedSyscalls::join(&syscalls, id, clock, identity.seed);
         Ok(Self {
             traced: Some(traced),
             syscalls,
             machine: Arc::clone(machine),
+            clock: clock.clone(),
+            namespace,
+            id,
             last: Stepped::default(),
             seen: None,
             spins: 0,
             input: Vec::new(),
-            streams: Default::default(),
-            tail: VecDeque::new(),
+            output: Output::default(),
+            lacked: BTreeSet::new(),
+            signals: BTreeSet::new(),
+            terminated: Vec::new(),
+            shortage: None,
             started: clock.now(),
         })
     }
@@ -107,21 +137,23 @@ impl Running {
         self.syscalls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn surroundings(&self) -> (u64, Duration) {
+        (self.machine.with(|state| state.changes()), self.clock.date())
+    }
+
     pub(crate) fn can_run(&self, now: Duration) -> bool {
-        let has_input =
-            self.seen != Some(self.machine.with(|state| state.changes())) || !self.input.is_empty();
+        let has_input = self.seen != Some(self.surroundings())
+            || !self.input.is_empty()
+            || self.namespace.has_mail_for(self.id);
         self.last.end.is_none() && (has_input || self.last.due.is_some_and(|due| due <= now))
     }
 
-    /// Runs the program until all its threads are blocked.
+    /// Runs the program until all its threads are blocked. If the real machine has ended it, this unwinds
+    /// with an error of the host: such an end is not the server's fault, and would not replay.
     pub(crate) fn step(&mut self, now: Duration, order: Option<u64>) -> io::Result<Written> {
         let cause = if self.input.is_empty() { Cause::Time } else { Cause::Input(take(&mut self.input)) };
         // Once it has spun, replay is not exact anyway.
-        let slice = Duration::from_millis(if self.last.inexact >= Some(misrule_tracer::Inexact::Spin) {
-            10
-        } else {
-            1_000
-        });
+        let slice = Duration::from_millis(if self.last.inexact >= Some(Inexact::Spin) { 10 } else { 1_000 });
         let traced = self.traced.as_mut().ok_or(io::ErrorKind::NotFound)?;
         // Lend the node's disk to the tracer's thread for the step.
         self.machine.swap_locals();
@@ -129,36 +161,90 @@ impl Running {
         self.machine.swap_locals();
         self.last = stepped?;
         self.spins += u32::from(self.last.has_spun);
-        self.seen = Some(self.machine.with(|state| state.changes()));
-        let mut written = Written { calls: take(&mut self.last.calls), ..Written::default() };
-        let streams = [
-            (take(&mut self.last.output), &mut written.output),
-            (take(&mut self.last.log), &mut written.log),
-        ];
-        for ((mut bytes, out), lines) in streams.into_iter().zip(&mut self.streams) {
-            bytes.extend(self.last.end.map(|_| b'\n'));
-            lines.read(&bytes, |line| out.push(String::from_utf8_lossy(line).trim_end().to_owned()));
-            out.retain(|line| !line.is_empty());
-            for line in out {
-                if self.tail.len() == TAIL.0 {
-                    self.tail.pop_front();
-                }
-                self.tail.push_back((now, line.clone()));
-            }
+        self.seen = Some(self.surroundings());
+        let incidents = &mut self.last.incidents;
+        if let Some(signal) = incidents.outside_signal {
+            machine::fails(format_args!(
+                "a process of a node got signal {signal} from outside misrule, such as from the OOM killer"
+            ));
         }
-        Ok(written)
+        let shortage = incidents.shortage;
+        let mut lacked = take(&mut incidents.unavailable);
+        self.signals.append(&mut incidents.signals);
+        lacked.append(&mut self.syscalls().unavailable);
+        let mut notes: Vec<_> =
+            lacked.difference(&self.lacked).map(|call| format!("misrule lacks {call}")).collect();
+        self.lacked.extend(lacked.iter().cloned());
+        self.shortage = self.shortage.or(shortage);
+        let status = self.status();
+        if let Some(what) = self.shortage
+            && status.is_some_and(|status| !status.success())
+            && !self.was_told_to_end()
+        {
+            machine::fails(format_args!("a program of a node has ended after this machine denied it {what}"));
+        }
+        let lines = self.output.take(&mut self.last, now, status.is_some());
+        notes.extend(self.last.incidents.stack.iter().map(|frame| format!("stack: {frame}")));
+        notes.extend(self.excess().map(|what| format!("misrule gives up on a program that {what}")));
+        Ok(Written { lines, notes, calls: take(&mut self.last.calls), lacked, shortage })
+    }
+
+    /// What the program does too much of.
+    fn excess(&self) -> Option<&'static str> {
+        if self.output.is_flood() || self.last.end == Some(End::Flood) {
+            return Some("prints too much");
+        }
+        (self.spins > SPINS_MAX || self.last.end == Some(End::Busy)).then_some("is in a busy loop")
     }
 
     /// Whether the program has hit one of misrule's limits.
     pub(crate) fn has_hit_limit(&self) -> bool {
-        self.spins > SPINS_MAX || !matches!(self.last.end, None | Some(End::Closed(_)))
+        self.excess().is_some() || self.last.end == Some(End::Canceled)
+    }
+
+    /// Sends `SIGTERM` at the next step, to each process that has only shells above it. That reaches a daemon
+    /// and a server inside a script, and leaves it to a server to stop its own workers.
+    pub(crate) fn terminate(&mut self) {
+        let mut own = self.namespace.members();
+        own.retain(|process| process.program == self.id && process.life != Life::Zombie);
+        let mut passing = vec![Namespace::INIT, Namespace::MANAGER];
+        // A parent has a lower ID than its children, so it comes first.
+        for process in own {
+            if passing.contains(&process.parent) {
+                passing.extend(is_shell(&process).then_some(process.id));
+                self.terminated.push(process.id);
+                self.namespace.signal(&process, Signal::TERM.as_raw());
+            }
+            if process.life == Life::Stopped {
+                self.namespace.signal(&process, Signal::CONT.as_raw());
+            }
+        }
+    }
+
+    /// Whether a signal of another program explains its end. A crash during a shutdown is still its own
+    /// fault.
+    pub(crate) fn was_told_to_end(&self) -> bool {
+        let by_signal = self.status().and_then(|status| status.signal());
+        by_signal.is_some_and(|signal| self.signals.contains(&signal))
+            || self.syscalls().crashed.is_none()
+                && ENDING.iter().any(|it| self.signals.contains(&it.as_raw()))
+    }
+
+    /// A core file of each process. Taking them does not change the execution.
+    pub(crate) fn cores(&self) -> io::Result<Vec<Core>> {
+        outside(|| self.traced.as_ref().ok_or(io::ErrorKind::NotFound)?.cores())
     }
 
     /// The exit status, once all processes have ended, one has crashed, or the first has failed. A successful
-    /// exit of the first process does not count, because daemons fork and exit.
+    /// exit of the first process does not count, because daemons fork and exit. After
+    /// [`terminate`](Self::terminate), the program ends with the last of the processes that got the signal.
     pub(crate) fn status(&self) -> Option<ExitStatus> {
         let syscalls = self.syscalls();
-        let is_over = matches!(self.last.end, Some(End::Closed(_)));
+        let lives = |id: &u32| self.namespace.member(*id).is_some_and(|process| process.life != Life::Zombie);
+        if syscalls.crashed.is_none() && self.terminated.iter().any(lives) {
+            return None;
+        }
+        let is_over = matches!(self.last.end, Some(End::Closed(_))) || !self.terminated.is_empty();
         syscalls
             .crashed
             .or(syscalls.status.filter(|status| *status != 0))
@@ -167,30 +253,22 @@ impl Running {
     }
 
     pub(crate) fn tail(&self) -> String {
-        let last = self.tail.back().map(|(time, _)| *time).unwrap_or_default();
-        let first = self.tail.partition_point(|(time, _)| *time + TAIL.1 < last);
-        self.tail.range(first..).map(|(_, line)| line.as_str()).collect::<Vec<_>>().join("\n")
+        self.output.tail()
+    }
+
+    /// The top of the stack of a thread that has crashed in the last step, to append to a message.
+    pub(crate) fn stack(&self) -> String {
+        let frames = self.last.incidents.stack.iter().take(FRAMES_QUOTED);
+        frames.map(|frame| format!("\nstack: {frame:.120}")).collect::<Vec<_>>().concat()
     }
 
     /// The text to append to an error: the unsupported calls that the program has tried, and the end of its
     /// log.
     pub(crate) fn last_lines(&self) -> String {
-        let lacked = self.syscalls().unavailable.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+        let lacked = self.lacked.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
         let lacked =
             if lacked.is_empty() { lacked } else { format!("; it has tried {lacked}, which misrule lacks") };
-        if self.tail.is_empty() {
-            return format!("{lacked}; it has logged nothing");
-        }
-        let mut end = String::new();
-        let mut lines = self.tail.iter().rev();
-        while end.len() < END_BYTES
-            && let Some((_, line)) = lines.next()
-        {
-            end = format!("\n{line:.300}{end}");
-        }
-        // The reason may stand before a long stack.
-        let excerpt = lines.next().map(|_| excerpt(&self.tail())).unwrap_or_default();
-        format!("{lacked}{}; the end of its log:{end}", excerpt.lines().next().unwrap_or_default())
+        format!("{lacked}{}{}", self.output.end(), self.stack())
     }
 
     /// Kills the program and closes its descriptors. Its node keeps running.
@@ -203,5 +281,6 @@ impl Drop for Running {
     /// The world drops nodes while the clock is simulated, but waiting for the tracer needs the real one.
     fn drop(&mut self) {
         outside(|| self.traced = None);
+        self.namespace.remove(self.id);
     }
 }

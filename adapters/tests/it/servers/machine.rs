@@ -1,0 +1,164 @@
+//! The processes, clocks and sockets of a node, and what is not blamed on its server.
+
+use super::{PUT, ROOT, Store};
+use crate::common::text;
+use serde_json::{Value, json};
+use std::process::{Command, Stdio};
+
+const RUN: &str = "request 1 run; timer 1 1s";
+
+/// The store, which first runs this code. `again` is true after a restart.
+fn after(store: Store, code: &str) -> Store {
+    let program = format!(
+        "import ctypes, os, signal, socket, time\nagain = os.path.exists('0')\n{code}\n\
+         exec(open('{ROOT}/tests/servers/store.py').read())"
+    );
+    let mut files: Value = store.settings.get("files").map_or(json!({}), |files| files.parse().unwrap());
+    files["node.py"] = program.into();
+    let node = format!("{} -u node.py lazy", store.python);
+    store.with("files", &files).with("node", &node)
+}
+
+fn log_of(store: &Store, steps: &str) -> String {
+    let output = store.on_steps("replay --log", steps);
+    text(&output.stdout) + &text(&output.stderr)
+}
+
+/// Replays the last schedule again, from a shell that has run these commands.
+fn from_shell(store: &Store, commands: &str) -> Command {
+    let mut shell = Command::new("sh");
+    let script = format!("{commands}; exec \"$0\" replay --log steps.schedule");
+    shell.args(["-c", &script, env!("CARGO_BIN_EXE_misrule")]).current_dir(store.folder.path());
+    shell
+}
+
+#[test]
+#[ignore = "slow"]
+fn processes_clocks_and_sockets_behave_as_on_linux() {
+    let program = format!("{ROOT}/tests/servers/machine.py");
+    let store = Store::new("syncs");
+    let real = Command::new("python3").arg(&program).current_dir(store.folder.path()).output().unwrap();
+    assert!(real.status.success(), "{real:?}");
+    let operators = json!({ "run": format!("{} {program}", store.python) });
+    let simulated = store.with("operators", &operators).printed(RUN);
+    assert_eq!(simulated, text(&real.stdout).lines().collect::<Vec<_>>());
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_operator_finds_the_server_talks_to_it_and_may_end_it() {
+    let server = "import _thread
+if again: os.unlink('admin')
+admin = socket.create_server('admin', family=socket.AF_UNIX)
+signal.pthread_sigmask(signal.SIG_BLOCK, [1])
+_thread.start_new_thread(lambda: admin.accept()[0].send(b'%d' % signal.sigwaitinfo([1]).si_pid), ())";
+    let operator = "import os, socket, time
+peer = socket.socket(socket.AF_UNIX)
+peer.connect('admin')
+pid = peer.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED)
+os.kill(pid, 1)
+print(int(peer.recv(99)) == os.getpid(), 'node.py' in open('/proc/%d/cmdline' % pid).read())
+os.kill(pid, 9)
+time.sleep(0.01)
+print(os.path.exists('/proc/%d' % pid))";
+    let store = after(Store::new("").running(operator), server);
+    assert_eq!(store.printed(&format!("{RUN}; recover 1")), ["True True", "False"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_a_power_loss_is_a_new_boot_and_a_jump_ends_a_sleep_until_a_date() {
+    let server =
+        "print('boot', int(time.monotonic() / 3600), open('/proc/sys/kernel/random/boot_id').read())";
+    let sleeper = "import ctypes, time
+ctypes.CDLL(None).clock_nanosleep(0, 1, (ctypes.c_long * 2)(int(time.time()) + 50), None)
+print('awake')";
+    let store = after(Store::new("").with("jumps", &60).running(sleeper), server);
+    let log = log_of(&store, "request 1 run; request 1 clock-ahead 60; request 1 kill; crash 1; restart 1");
+    let boots: Vec<_> = log.lines().filter_map(|line| line.split_once(" boot ")?.1.split_once(' ')).collect();
+    let [("24", first), ("24", killed), ("1", rebooted)] = boots[..] else { panic!("{log}") };
+    assert!(first == killed && first != rebooted && log.contains("command: awake"), "{log}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_shell_does_not_show_and_its_hard_limits_are_no_failure() {
+    let server = "print(id(os), signal.getsignal(1), os.umask(0), os.nice(0), os.sysconf('SC_OPEN_MAX'))
+if again: kept = [socket.socket() for _ in range(200)]";
+    let store = after(Store::new(""), server);
+    let usual = text(&store.on_steps("replay --log", "request 1 kill").stdout);
+    let odd = "ulimit -Sn 99; ulimit -Ss $(ulimit -Hs); ulimit -v 8000000; umask 77; trap '' HUP";
+    assert_eq!(text(&from_shell(&store, odd).output().unwrap().stdout), usual);
+    let short = from_shell(&store, "ulimit -n 99").output().unwrap();
+    assert!(short.status.code() == Some(74) && text(&short.stderr).contains("open files"), "{short:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_kill_from_outside_is_an_error_of_the_machine() {
+    let store =
+        after(Store::new(""), "if again:\n  ctypes.CDLL(None).prctl(15, b'victim')\n  while True: pass");
+    assert_eq!(store.verdict(""), "pass");
+    for (before, signal) in
+        [("echo request 1 kill >>steps.schedule; echo recover 1 >>steps.schedule", 9), (":", 15)]
+    {
+        let replay = from_shell(&store, before).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        let script = format!(
+            "for _ in $(seq 600); do for child in $(cat /proc/{}/task/*/children); do \
+             grep -qsx victim /proc/$child/comm && kill -{signal} $child && exit; done; sleep 0.1; done",
+            replay.id()
+        );
+        Command::new("sh").args(["-c", &script]).output().unwrap();
+        let output = replay.wait_with_output().unwrap();
+        assert!(
+            output.status.code() == Some(74) && text(&output.stderr).contains("from outside"),
+            "{output:?}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_lacking_call_excuses_a_failure_unless_the_server_is_known_to_do_without() {
+    let tries = "ctypes.CDLL(None).syscall(206, 1, 0)";
+    let complains = "if again: raise OSError(os.strerror(38))";
+    for (server, may_lack, code) in [
+        (tries.to_owned(), "none", 1),
+        (format!("{tries}\n{complains}"), "none", 65),
+        (format!("if again: {tries}"), "none", 65),
+        (format!("if again: {tries}"), "io_setup", 1),
+        (format!("if again: {tries}; signal.pause()"), "none", 65),
+    ] {
+        let store = after(Store::new("").with("may-lack", &may_lack).with("patience", &1), &server);
+        let output = store.on_steps("replay --json", &format!("{PUT}; timer 1 1s; crash 1; recover 1"));
+        let is_named = text(&output.stderr).contains("tried io_setup");
+        assert_eq!((output.status.code(), is_named), (Some(code), code == 65), "{server}: {output:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_log_keeps_its_order_and_has_the_stack_of_a_crash() {
+    let program = "import os
+for to, text in zip((1, 2, 1, 1, 2), b'a\\nc b\\n c\\n d\\n e\\n'.split(b' ')):
+    os.write(to, text)
+os.abort()";
+    let log = log_of(&Store::new("syncs").running(program), RUN);
+    let lines: Vec<_> = log.lines().filter_map(|line| Some(line.split_once(" command: ")?.1)).collect();
+    assert_eq!(lines, ["a", "b", "cc", "d", "e"]);
+    assert!(log.contains("abort (libc.so") && log.contains("Py_RunMain"), "{log}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_flood_of_lines_is_inconclusive() {
+    let store = after(Store::new(""), "while again: os.write(2, b'\\n' * 999999); time.sleep(0.01)");
+    assert_eq!(store.verdict("request 1 kill; timer 1 1s"), "unknown");
+}
+
+#[test]
+#[ignore = "slow"]
+fn nightly_a_loop_of_calls_is_inconclusive() {
+    let store = after(Store::new(""), "while again: os.getuid()");
+    assert_eq!(store.verdict("request 1 kill; recover 1"), "unknown");
+}

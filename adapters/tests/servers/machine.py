@@ -1,0 +1,151 @@
+"""Uses its own processes, clocks and sockets, and prints what happens. Linux and misrule must agree."""
+
+import ctypes
+import errno
+import fcntl
+import os
+import resource
+import select
+import signal
+import socket
+import struct
+import time
+
+libc = ctypes.CDLL(None)
+
+
+def error_of(call, *arguments):
+    try:
+        call(*arguments)
+    except OSError as error:
+        return errno.errorcode[error.errno]
+    return "ok"
+
+
+def read(path):
+    with open(path) as file:
+        return file.read()
+
+
+def spawn(run):
+    child = os.fork()
+    if child == 0:
+        run()
+        os._exit(0)
+    return child
+
+
+def await_state(child, letter):
+    while read(f"/proc/{child}/stat").split()[2] != letter:
+        time.sleep(0.01)
+
+
+def connected():
+    listener = socket.create_server(("127.0.0.1", 0))
+    return socket.create_connection(listener.getsockname()), listener.accept()[0]
+
+
+def processes():
+    child = spawn(signal.pause)
+    fields = read(f"/proc/{child}/stat").split()
+    yield len(fields), list(map(int, fields[3:6])) == [os.getpid(), os.getpgrp(), os.getsid(0)]
+    yield str(child) in os.listdir("/proc"), os.listdir(f"/proc/{child}/task") == [str(child)]
+    yield os.readlink("/proc/self") == str(os.getpid()), os.readlink(f"/proc/{child}/cwd") == os.getcwd()
+    for number, letter in ((signal.SIGSTOP, "T"), (signal.SIGCONT, "S"), (signal.SIGKILL, "Z")):
+        os.kill(child, number)
+        await_state(child, letter)
+    yield error_of(os.kill, child, 0), os.wait()[1], os.path.exists(f"/proc/{child}")
+
+
+def death_with_parent():
+    def child():
+        libc.prctl(1, signal.SIGKILL)  # PR_SET_PDEATHSIG
+        os.write(writer, b"x")
+        signal.pause()
+
+    reader, writer = os.pipe()
+    spawn(lambda: (spawn(child), os.read(reader, 1)))
+    os.close(writer)
+    yield os.wait()[1], os.read(reader, 1)
+
+
+def signals():
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1, signal.SIGPIPE])
+    os.kill(os.getpid(), signal.SIGUSR1)
+    info = signal.sigwaitinfo([signal.SIGUSR1])
+    yield info.si_pid == os.getpid(), info.si_uid == os.getuid()
+    one, _other = connected()
+    one.shutdown(socket.SHUT_WR)
+    for flags in (socket.MSG_NOSIGNAL, 0):
+        yield error_of(one.send, b"x", flags), signal.sigpending()
+
+
+def clocks():
+    fired = []
+    signal.signal(signal.SIGVTALRM, lambda *_: fired.append(1))
+    signal.setitimer(signal.ITIMER_VIRTUAL, 0.02)
+    time.sleep(0.05)
+    yield len(fired)
+    while not fired:
+        signal.getitimer(signal.ITIMER_VIRTUAL)
+    # Time must be seen to pass between two readings, at each place in a loop.
+    begun = time.monotonic()
+    for _ in range(4):
+        while time.monotonic_ns() // 10**7 == time.monotonic_ns() // 10**7:
+            pass
+        time.monotonic()
+    yield time.monotonic() - begun < 60
+    yield libc.adjtimex(ctypes.create_string_buffer(208)) >= 0
+
+
+def epolls():
+    one, other = connected()
+    reader, writer = os.pipe()
+    inner = select.epoll()
+    outer = select.epoll()
+    copy = other.dup()
+    for each in (other, copy, reader):
+        inner.register(each, select.EPOLLRDNORM)
+    outer.register(inner, select.EPOLLIN)
+    yield outer.poll(0), error_of(inner.register, outer)
+    for end in (one.fileno(), writer):
+        os.write(end, b"x")
+        yield len(outer.poll(1)), len(inner.poll(1))
+    yield error_of(other.recv, 1, socket.MSG_ERRQUEUE), other.recv(1)
+
+
+def ports():
+    first = socket.create_server(("127.0.0.1", 0), reuse_port=True)
+    address = first.getsockname()
+    second = socket.create_server(address, reuse_port=True)
+    clients = [socket.create_connection(address) for _ in range(40)]
+    yield len(select.select([first, second], [], [])[0])
+    yield clients[0].getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1)
+    link = os.readlink(f"/proc/self/fd/{first.fileno()}")
+    rows = [line.split() for line in read("/proc/net/tcp").splitlines()]
+    yield {(row[1] == f"0100007F:{address[1]:04X}", row[3]) for row in rows if f"socket:[{row[9]}]" == link}
+    yield socket.if_nametoindex("lo"), fcntl.ioctl(first, 0x8915, struct.pack("40s", b"lo"))  # SIOCGIFADDR
+
+
+def unix_sockets():
+    one, other, third = (socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) for _ in range(3))
+    one.bind("one")
+    other.bind("other")
+    yield error_of(third.bind, "one")
+    os.rename("one", "moved")
+    yield error_of(third.bind, "one"), one.getsockname()
+    other.sendto(b"a", "moved")
+    other.sendmsg([b"b"], [], 0, "one")
+    yield one.recvfrom(9), third.recvmsg(9)
+    one.close()
+    yield error_of(other.connect, "moved"), error_of(other.connect, "missing")
+
+
+def limits():
+    resource.setrlimit(resource.RLIMIT_NOFILE, (3, 99))
+    yield resource.getrlimit(resource.RLIMIT_NOFILE), error_of(socket.socket)
+
+
+for part in (processes, death_with_parent, signals, clocks, epolls, ports, unix_sockets, limits):
+    for result in part():
+        print(part.__name__, result, flush=True)
