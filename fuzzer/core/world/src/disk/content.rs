@@ -3,15 +3,22 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::{Arc, LazyLock};
 
 const PAGE: usize = 4_096;
 
+/// Copies of a file share a page until one of them writes to it.
+type Page = Arc<[u8; PAGE]>;
+
+/// Servers fill their logs with zeros in advance, and all those pages are this one.
+static ZEROS: LazyLock<Page> = LazyLock::new(|| Arc::new([0; PAGE]));
+
 /// A file's bytes: in `plain`, or in `pages` if the file is sparse. All files of a disk use the same form.
 #[derive(Debug, Default)]
-pub(super) struct Content {
+pub struct Content {
     plain: Vec<u8>,
     /// The written pages, by offset. Their bytes beyond the end of the file are zero.
-    pages: BTreeMap<usize, Vec<u8>>,
+    pages: BTreeMap<usize, Page>,
     len: usize,
 }
 
@@ -28,12 +35,18 @@ fn pieces(offset: usize, count: usize) -> impl Iterator<Item = (usize, Range<usi
 }
 
 impl Content {
-    pub(super) fn len(&self) -> usize {
+    /// Whether the file has no bytes.
+    pub fn is_empty(&self) -> bool {
+        self.len == 0
+    }
+
+    /// The file's length.
+    pub fn len(&self) -> usize {
         self.len
     }
 
-    /// The bytes that take memory, and so count against the disk's limits.
-    pub(super) fn size(&self) -> usize {
+    /// The bytes outside holes, which count against the disk's limits.
+    pub fn size(&self) -> usize {
         self.plain.len() + self.pages.len() * PAGE
     }
 
@@ -47,7 +60,7 @@ impl Content {
         update(&self.plain);
         for (offset, page) in &self.pages {
             update(&(*offset as u64).to_le_bytes());
-            update(page);
+            update(&page[..]);
         }
     }
 
@@ -58,7 +71,7 @@ impl Content {
         }
         self.pages.split_off(&len);
         if let Some(last) = self.pages.get_mut(&(len / PAGE * PAGE)) {
-            last[len % PAGE..].fill(0);
+            Arc::make_mut(last)[len % PAGE..].fill(0);
         }
     }
 
@@ -69,12 +82,46 @@ impl Content {
             return self.plain[offset..][..bytes.len()].copy_from_slice(bytes);
         }
         for (page, place, part) in pieces(offset, bytes.len()) {
-            self.pages.entry(page).or_insert_with(|| vec![0; PAGE])[place].copy_from_slice(&bytes[part]);
+            let page = self.pages.entry(page).or_insert_with(|| Arc::clone(&ZEROS));
+            if page[place.clone()] != bytes[part.clone()] {
+                Arc::make_mut(page)[place].copy_from_slice(&bytes[part]);
+            }
         }
     }
 
+    /// Shares the pages that end in the range with `other`, where they are equal. So a synced file takes its
+    /// memory only once.
+    pub(super) fn share(&mut self, other: &Self, range: Range<usize>) {
+        for (offset, page) in self.pages.range_mut(range.start / PAGE * PAGE..range.end / PAGE * PAGE) {
+            if let Some(equal) = other.pages.get(offset).filter(|other| *other == page) {
+                *page = Arc::clone(equal);
+            }
+        }
+    }
+
+    /// Zeroes the range, and frees the pages that lie wholly in it.
+    pub(super) fn punch(&mut self, Range { start, end }: Range<usize>) {
+        debug_assert!(self.plain.is_empty(), "only a sparse file has holes");
+        let freed = self.pages.extract_if(start / PAGE * PAGE..end, |offset, page| {
+            let part = start.saturating_sub(*offset)..PAGE.min(end - offset);
+            let is_whole = part.len() == PAGE;
+            if !is_whole {
+                Arc::make_mut(page)[part].fill(0);
+            }
+            is_whole
+        });
+        freed.for_each(drop);
+    }
+
+    /// The bytes outside holes with their offsets, in order, starting with the page of `from`.
+    pub fn data(&self, from: usize) -> impl Iterator<Item = (usize, &[u8])> {
+        let pages = self.pages.range(from / PAGE * PAGE..);
+        let pages = pages.map(|(offset, page)| (*offset, &page[..PAGE.min(self.len - offset)]));
+        (!self.plain.is_empty()).then_some((0, &self.plain[..])).into_iter().chain(pages)
+    }
+
     /// Returns how many bytes it has filled in.
-    pub(super) fn read(&self, offset: usize, out: &mut [u8]) -> usize {
+    pub fn read(&self, offset: usize, out: &mut [u8]) -> usize {
         let offset = offset.min(self.len);
         let count = (self.len - offset).min(out.len());
         if let Some(plain) = self.plain.get(offset..offset + count) {
@@ -82,7 +129,7 @@ impl Content {
             return count;
         }
         for (page, place, part) in pieces(offset, count) {
-            out[part].copy_from_slice(&self.pages.get(&page).map_or(&[0; PAGE][..], Vec::as_slice)[place]);
+            out[part].copy_from_slice(&self.pages.get(&page).map_or(&[0; PAGE], Arc::as_ref)[place]);
         }
         count
     }

@@ -83,6 +83,12 @@ impl Disk {
             (UnitPart::Whole, OpKind::Create(name)) => format!("create {name}"),
             (UnitPart::Whole, OpKind::Rename(from, to)) => format!("rename {from} to {to}"),
             (UnitPart::Whole, OpKind::Remove(name)) => format!("remove {name}"),
+            (UnitPart::Whole, OpKind::Exchange(moves)) => {
+                format!("exchange {} and {}", moves[0].from, moves[1].from)
+            }
+            (UnitPart::Whole, OpKind::Punch(range)) => {
+                format!("punch {file} {}+{}", range.start, range.len())
+            }
             (UnitPart::Whole, OpKind::Write { .. }) => "write".to_owned(),
         }
     }

@@ -8,6 +8,7 @@ use super::{Disk, DiskHandle, DiskOperation, operate};
 use crate::budget::Budget;
 use crate::outcome::DiskOutcome;
 use crate::panics;
+use std::ops::Range;
 
 /// A handle to a file on a node's disk. It is valid until the file is gone or the node restarts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,7 +17,7 @@ pub struct DiskFile {
     pub(super) place: FileId,
 }
 
-fn failed(outcome: DiskOutcome) -> DiskError {
+pub(super) fn failed(outcome: DiskOutcome) -> DiskError {
     if outcome == DiskOutcome::NoSpace { DiskError::NoSpace } else { DiskError::Other }
 }
 
@@ -159,7 +160,7 @@ impl DiskFile {
             };
             // This comes before the write, because a wild offset could exhaust real memory.
             let growth = offset.saturating_add(bytes.len()).saturating_sub(len);
-            within_quota(disk, if disk.files.is_sparse { bytes.len() } else { growth });
+            within_quota(disk, growth);
             let placement = match outcome {
                 None | Some(DiskOutcome::ShortWrite) => WritePlacement::InPlace,
                 Some(DiskOutcome::PhantomWrite) => WritePlacement::Nowhere,
@@ -245,9 +246,7 @@ impl DiskFile {
                 return Err(failed(outcome));
             }
             let bytes = usize::try_from(len).unwrap_or(usize::MAX);
-            if !disk.files.is_sparse {
-                within_quota(disk, bytes.saturating_sub(before));
-            }
+            within_quota(disk, bytes.saturating_sub(before));
             let number = disk.next_number();
             disk.files.set_len(self.place, bytes, number, &disk.contract);
             disk.note_with(DiskOperation::SetLen { file: self.place.0, bytes: len }, |files| {
@@ -262,7 +261,7 @@ impl DiskFile {
     /// # Errors
     /// As for [`write_at`](Self::write_at).
     pub fn sync_data(self) -> Result<(), DiskError> {
-        self.sync(Metadata::Leave)
+        self.sync(Metadata::Leave, None)
     }
 
     /// Like [`sync_data`](Self::sync_data). Under the contract `names=with-file`, it also makes the file's
@@ -271,17 +270,17 @@ impl DiskFile {
     /// # Errors
     /// As for [`write_at`](Self::write_at).
     pub fn sync_all(self) -> Result<(), DiskError> {
-        self.sync(Metadata::Include)
+        self.sync(Metadata::Include, None)
     }
 
-    pub(super) fn sync(self, metadata: Metadata) -> Result<(), DiskError> {
+    pub(super) fn sync(self, metadata: Metadata, range: Option<Range<usize>>) -> Result<(), DiskError> {
         operate(Class::Sync, |disk, outcome| {
             disk.files.content(self.place)?;
             let inode = self.place.0;
 
             let contract = disk.contract;
-            let durable =
-                disk.settle(outcome, |files, durable| files.sync(inode, durable, metadata, &contract))?;
+            let durable = disk
+                .settle(outcome, |files, durable| files.sync(inode, durable, metadata, range, &contract))?;
             disk.note_with(DiskOperation::SyncFile { file: inode, durable }, |files| {
                 format!("sync {}: {durable} durable", files.name(inode))
             });
@@ -313,9 +312,10 @@ impl Disk {
     }
 }
 
-/// Unwinds a node whose files would grow by more than one step allows.
+/// Unwinds a node whose files would grow by more than one step allows. A server runs for many calls in one
+/// step, so only the capacity limits its sparse files.
 fn within_quota(disk: &Disk, more: usize) {
-    if disk.files.bytes().saturating_add(more) > disk.quota {
+    if disk.files.bytes().saturating_add(more) > disk.quota && !disk.files.is_sparse {
         panics::exceed(Budget::DiskBytes);
     }
 }

@@ -7,6 +7,7 @@
 //! An operation is visible at once, but durable only after a sync. [`files`] and [`log`] keep the pending
 //! operations, and [`units`] says which of them a crash may keep.
 
+mod attributes;
 mod class;
 mod content;
 mod crash;
@@ -14,6 +15,7 @@ mod error;
 mod faults;
 mod file;
 mod files;
+mod inodes;
 mod log;
 mod op;
 mod states;
@@ -35,9 +37,12 @@ use std::cell::RefCell;
 use std::panic::resume_unwind;
 use units::Unit;
 
+pub use attributes::FileAttributes;
+pub use content::Content as FileContent;
 pub use error::DiskError;
 pub use file::DiskFile;
 pub use files::DISK_BYTES_MAX;
+pub use inodes::StoredFile;
 pub use states::{CrashState, CrashStates};
 
 /// The most disk operations that a node may do in one call. More is a failure.
@@ -296,7 +301,7 @@ impl Disk {
         if self.count > OPERATIONS_MAX {
             panics::exceed(Budget::DiskOperations);
         }
-        if self.files.bytes() > self.quota {
+        if self.files.bytes() > self.quota && !self.files.is_sparse {
             panics::exceed(Budget::DiskBytes);
         }
         if self.faults.is_armed() { self.inject(class) } else { Ok(None) }
@@ -453,7 +458,8 @@ impl Disk {
 
     /// Whether the files exceed the capacity of the simulated disk.
     pub(crate) fn is_full(&self) -> bool {
-        self.files.bytes() > files::CAPACITY
+        self.files.bytes() as u64
+            > if self.files.is_sparse { files::SPARSE_CAPACITY } else { files::CAPACITY }
     }
 
     /// The number of operations in this step without reads, which is how crash points count.

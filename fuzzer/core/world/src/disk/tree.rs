@@ -32,7 +32,8 @@ impl DiskHandle {
         CURRENT.with_borrow(|disk| disk.as_ref().is_some_and(|disk| disk.is_full()))
     }
 
-    /// From now on, the holes in files take no memory. Call it before the first file is made.
+    /// From now on, the holes in files take no memory, and the disk has the capacity of a server's. Call it
+    /// before the first file is made.
     pub fn keep_holes(self) {
         CURRENT.with_borrow_mut(|disk| disk.iter_mut().for_each(|disk| disk.files.is_sparse = true));
     }
@@ -53,11 +54,17 @@ impl DiskHandle {
             let contract = disk.contract.names;
             let chosen = with_earlier(disk.files.ops(), |op| match contract {
                 Namespace::Journalled => true,
-                Namespace::WithFile if own.is_some_and(|own| own.place.0 == op.inode) => true,
+                Namespace::WithFile if own.is_some_and(|own| op.inodes().contains(&own.place.0)) => true,
                 Namespace::WithFile | Namespace::DirSync => names(op).any(&is_inside),
             });
             let durable = disk
                 .settle(outcome, |files, durable| files.settle(durable, |op| chosen.contains(&op.number)))?;
+            if outcome.is_none() {
+                let own = own.map(|own| own.place.0);
+                disk.files
+                    .attributes
+                    .commit(|change| contract == Namespace::Journalled || own == Some(change.inode));
+            }
             disk.note_with(DiskOperation::SyncDir { durable }, |_| {
                 format!("sync directory {shown}: {durable} durable")
             });
@@ -74,7 +81,7 @@ impl DiskFile {
     /// # Errors
     /// As for [`sync_data`](Self::sync_data).
     pub fn sync_data_and_creation(self) -> Result<(), DiskError> {
-        self.sync(Metadata::Creation)
+        self.sync(Metadata::Creation, None)
     }
 
     /// The file's length, not counting a hole at its end.
@@ -93,9 +100,10 @@ impl DiskFile {
 
 fn names(op: &Op) -> impl Iterator<Item = &str> {
     let names = match &op.kind {
-        OpKind::Create(name) | OpKind::Remove(name) => [Some(name), None],
-        OpKind::Rename(from, to) => [Some(from), Some(to)],
-        OpKind::Write { .. } | OpKind::SetLen(_) => [None, None],
+        OpKind::Create(name) | OpKind::Remove(name) => [Some(name), None, None, None],
+        OpKind::Rename(from, to) => [Some(from), Some(to), None, None],
+        OpKind::Exchange(moves) => [&moves[0].from, &moves[0].to, &moves[1].from, &moves[1].to].map(Some),
+        OpKind::Write { .. } | OpKind::SetLen(_) | OpKind::Punch(_) => [None; 4],
     };
     names.into_iter().flatten().map(String::as_str)
 }

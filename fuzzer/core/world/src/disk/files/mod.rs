@@ -4,25 +4,29 @@
 //! first at once, and waits in `ops` until a sync applies it to the second. There is one directory. A file is
 //! gone once the removal of its last name is durable, unless it is held.
 
+mod names;
+
+use super::attributes::{Attributes, FileAttributes};
 use super::content::Content;
 use super::error::DiskError;
-use super::op::{Op, OpKind};
+use super::op::{Op, OpKind, writes_outside};
 use super::units::{Unit, UnitPart};
 use crate::rng::mix;
 use crate::storage::{Completion, Namespace, StorageContract, TearMode};
+use names::{Names, exchange, link, unlink};
+use std::ops::Range;
 
 /// The most bytes of files and pending writes that a node may add in one step: 64 MiB. More is a failure.
 pub const DISK_BYTES_MAX: usize = 64 << 20;
 
 /// Bytes of files and of pending writes that misrule simulates for a node. Sound code can reach this in a
 /// long execution, so more ends the execution without a verdict.
-pub(super) const CAPACITY: usize = 128 << 20;
+pub(super) const CAPACITY: u64 = 128 << 20;
+/// The same for a server, whose holes do not count.
+pub(super) const SPARSE_CAPACITY: u64 = 4 << 30;
 
 /// The buffer of pending bytes is packed when it is larger than this and more than half of it is not needed.
 const PACK_FROM: usize = 1 << 16;
-
-/// Names with their inodes, in the order of names.
-pub(super) type Names = Vec<(String, u32)>;
 
 /// All files of a node.
 #[derive(Debug, Default)]
@@ -42,6 +46,7 @@ pub(super) struct Files {
     pub(super) units: usize,
     /// Whether holes take no memory.
     pub(super) is_sparse: bool,
+    pub(super) attributes: Attributes,
 }
 
 crate::clone_in_place!(Files {
@@ -55,7 +60,8 @@ crate::clone_in_place!(Files {
     data_needed,
     bytes,
     units,
-    is_sparse
+    is_sparse,
+    attributes
 });
 
 /// A file's content.
@@ -68,9 +74,11 @@ struct Inode {
     generation: u32,
     /// Whether the file stays after its last name is removed, like an open file on Unix.
     is_held: bool,
+    /// A mark that only `reclaim` sets, and clears again.
+    is_named: bool,
 }
 
-crate::clone_in_place!(Inode { cached, durable, generation, is_held });
+crate::clone_in_place!(Inode { cached, durable, generation, is_held, is_named });
 
 /// Where a write goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,26 +99,6 @@ pub(super) enum Metadata {
 
 /// An inode and its generation.
 pub(super) type FileId = (u32, u32);
-
-fn find(names: &Names, name: &str) -> Result<usize, usize> {
-    names.binary_search_by(|(known, _)| known.as_str().cmp(name))
-}
-
-fn link(names: &mut Names, name: &str, inode: u32) {
-    match find(names, name) {
-        Ok(at) => names[at].1 = inode,
-        Err(at) => names.insert(at, (name.to_owned(), inode)),
-    }
-}
-
-/// Removes the name if it refers to this inode.
-fn unlink(names: &mut Names, name: &str, inode: u32) {
-    if let Ok(at) = find(names, name)
-        && names[at].1 == inode
-    {
-        names.remove(at);
-    }
-}
 
 /// The offset one block away, where a misdirected operation lands.
 pub(super) fn block_off(offset: usize, contract: &StorageContract) -> usize {
@@ -161,69 +149,42 @@ impl Files {
         self.inode(file).map(|inode| &inode.durable)
     }
 
-    pub(super) fn open(&self, name: &str) -> Result<FileId, DiskError> {
-        let at = find(&self.names, name).map_err(|_| DiskError::NotFound)?;
-        let inode = self.names[at].1;
-        Ok((inode, self.inodes[inode as usize].generation))
-    }
-
-    /// The file's name, for traces.
-    pub(super) fn name(&self, inode: u32) -> &str {
-        let found = self.names.iter().find(|(_, known)| *known == inode);
-        found.map_or("(removed)", |(name, _)| name)
-    }
-
-    pub(super) fn names(&self) -> &Names {
-        &self.names
-    }
-
-    pub(super) fn create(
-        &mut self,
-        name: &str,
-        number: u64,
-        contract: &StorageContract,
-    ) -> Result<FileId, DiskError> {
-        let Err(at) = find(&self.names, name) else { return Err(DiskError::Exists) };
+    /// A new file, which has no name yet.
+    pub(super) fn allocate(&mut self) -> FileId {
         let inode = self.free.pop().unwrap_or_else(|| {
             self.inodes.push(Inode::default());
             self.inodes.len() as u32 - 1
         });
         self.generation += 1;
         self.inodes[inode as usize].generation = self.generation;
-        self.names.insert(at, (name.to_owned(), inode));
-        self.name_op(number, inode, OpKind::Create(name.to_owned()), contract);
-        Ok((inode, self.generation))
+        (inode, self.generation)
     }
 
-    pub(super) fn rename(
+    pub(super) fn initialize(&mut self, (inode, _): FileId, attributes: FileAttributes, bytes: &[u8]) {
+        let file = &mut self.inodes[inode as usize];
+        debug_assert!(file.cached.is_empty(), "the file is new");
+        file.cached.write(0, bytes, self.is_sparse);
+        file.durable.clone_from(&file.cached);
+        self.bytes += file.cached.size();
+        self.attributes.set_durably(inode, attributes);
+    }
+
+    pub(super) fn punch(
         &mut self,
-        from: &str,
-        to: &str,
+        (inode, _): FileId,
+        range: Range<usize>,
         number: u64,
         contract: &StorageContract,
-    ) -> Result<u32, DiskError> {
-        let (inode, _) = self.open(from)?;
-        if from != to {
-            unlink(&mut self.names, from, inode);
-            link(&mut self.names, to, inode);
-            self.name_op(number, inode, OpKind::Rename(from.to_owned(), to.to_owned()), contract);
-        }
-        Ok(inode)
+    ) {
+        let file = &mut self.inodes[inode as usize];
+        self.bytes -= file.cached.size();
+        file.cached.punch(range.clone());
+        self.bytes += file.cached.size();
+        self.submit(number, inode, OpKind::Punch(range), contract);
     }
 
-    pub(super) fn remove(
-        &mut self,
-        name: &str,
-        number: u64,
-        contract: &StorageContract,
-    ) -> Result<u32, DiskError> {
-        let (inode, _) = self.open(name)?;
-        unlink(&mut self.names, name, inode);
-        self.name_op(number, inode, OpKind::Remove(name.to_owned()), contract);
-        Ok(inode)
-    }
-
-    fn name_op(&mut self, number: u64, inode: u32, kind: OpKind, contract: &StorageContract) {
+    /// Adds an operation of one unit.
+    fn submit(&mut self, number: u64, inode: u32, kind: OpKind, contract: &StorageContract) {
         let op = Op { number, units: 1, inode, kind };
         if contract.completion == Completion::Sync {
             self.make_durable(&op);
@@ -258,6 +219,7 @@ impl Files {
         }
         if contract.completion == Completion::Sync {
             file.durable.write(offset, bytes, self.is_sparse);
+            file.durable.share(&file.cached, offset..offset + bytes.len());
         } else {
             let kind = OpKind::Write { offset, from: self.data.len(), len: bytes.len() };
             self.data.extend_from_slice(bytes);
@@ -291,7 +253,7 @@ impl Files {
     /// Returns the number of their units.
     pub(super) fn settle(&mut self, durable: bool, concerns: impl Fn(&Op) -> bool) -> usize {
         let before = self.units;
-        let mut changed_names = false;
+        let mut last_name = None;
         let mut ops = std::mem::take(&mut self.ops);
         ops.retain(|op| {
             if !concerns(op) {
@@ -300,12 +262,15 @@ impl Files {
             if durable {
                 self.make_durable(op);
             }
-            changed_names |= op.is_name();
+            if op.is_name() {
+                last_name = Some(op.number);
+            }
             self.forget(op);
             false
         });
         self.ops = ops;
-        if changed_names {
+        if let Some(last) = last_name {
+            self.attributes.commit(|change| durable && change.after <= last);
             self.reclaim();
         }
         self.pack();
@@ -318,6 +283,7 @@ impl Files {
         inode: u32,
         durable: bool,
         metadata: Metadata,
+        range: Option<Range<usize>>,
         contract: &StorageContract,
     ) -> usize {
         let names = contract.names;
@@ -327,9 +293,12 @@ impl Files {
             Metadata::Creation => self.ops.iter().find(is_creation).map(|op| op.number),
             Metadata::Leave | Metadata::Include => None,
         };
+        let commits_journal = includes && names == Namespace::Journalled;
+        self.attributes.commit(|change| durable && (commits_journal || change.inode == inode));
+        let left = range.map(|range| writes_outside(&self.ops, inode, range)).unwrap_or_default();
         self.settle(durable, |op| match (op.is_name(), names) {
-            (false, _) => op.inode == inode,
-            (true, Namespace::WithFile) => includes && op.inode == inode,
+            (false, _) => op.inode == inode && !left.contains(&op.number),
+            (true, Namespace::WithFile) => includes && op.inodes().contains(&inode),
             // A journal commits in order, so the names before the new one come with it.
             (true, Namespace::Journalled) => includes || created.is_some_and(|created| op.number <= created),
             (true, Namespace::DirSync) => false,
@@ -348,6 +317,7 @@ impl Files {
         match &op.kind {
             OpKind::Write { offset, from, len } => {
                 file.durable.write(*offset, &self.data[*from..*from + *len], self.is_sparse);
+                file.durable.share(&file.cached, *offset..offset + len);
             }
             OpKind::SetLen(len) => file.durable.set_len(*len, self.is_sparse),
             OpKind::Create(name) => link(&mut self.durable_names, name, op.inode),
@@ -355,6 +325,8 @@ impl Files {
                 unlink(&mut self.durable_names, from, op.inode);
                 link(&mut self.durable_names, to, op.inode);
             }
+            OpKind::Exchange(moves) => exchange(&mut self.durable_names, moves),
+            OpKind::Punch(range) => file.durable.punch(range.clone()),
             OpKind::Remove(name) => unlink(&mut self.durable_names, name, op.inode),
         }
     }
@@ -375,15 +347,17 @@ impl Files {
 
     /// Frees the inodes that no name stands for, now or in a pending operation.
     fn reclaim(&mut self) {
+        // A crash may still bring back a name that is durable or pending, so that keeps the file too.
+        let named = self.names.iter().chain(&self.durable_names).map(|(_, inode)| *inode);
+        for inode in named.chain(self.ops.iter().filter(|op| op.is_name()).flat_map(Op::inodes)) {
+            self.inodes[inode as usize].is_named = true;
+        }
         for inode in 0..self.inodes.len() as u32 {
-            let named = |names: &Names| names.iter().any(|(_, known)| *known == inode);
-            // A crash may still bring back a name that is durable or pending, so that keeps the file too.
-            let pending = || self.ops.iter().any(|op| op.is_name() && op.inode == inode);
-            let Inode { generation, is_held, .. } = self.inodes[inode as usize];
-            if generation == 0 || is_held || named(&self.names) || named(&self.durable_names) || pending() {
+            let file = &mut self.inodes[inode as usize];
+            if std::mem::take(&mut file.is_named) || file.generation == 0 || file.is_held {
                 continue;
             }
-            let file = &mut self.inodes[inode as usize];
+            self.attributes.remove(inode);
             self.bytes -= file.cached.size();
             file.cached.set_len(0, self.is_sparse);
             file.durable.set_len(0, self.is_sparse);
@@ -405,6 +379,7 @@ impl Files {
     fn pack(&mut self) {
         if self.data_needed == 0 {
             self.data.clear();
+            self.data.shrink_to(DISK_BYTES_MAX);
         } else if self.data.len() > PACK_FROM && self.data.len() > 2 * self.data_needed {
             let mut packed = Vec::with_capacity(self.data_needed);
             for op in &mut self.ops {
@@ -440,6 +415,8 @@ impl Files {
         self.data.clear();
         self.data_needed = 0;
         self.units = 0;
+        let last = units.iter().zip(kept).rfind(|(_, is_kept)| **is_kept);
+        self.attributes.recover(last.map(|(unit, _)| unit.number));
         self.names.clone_from(&self.durable_names);
         self.release_all();
         self.bytes = 0;
