@@ -192,4 +192,14 @@ pub struct Status {
     pub inode: u64,
     /// The number of hard links.
     pub links: u32,
+    /// The bytes that the file takes on its device. Only the files of servers have this, and the times.
+    pub allocated: u64,
+    /// `btime`, in nanoseconds since 1970.
+    pub created: i64,
+    /// `atime`.
+    pub accessed: i64,
+    /// `mtime`.
+    pub modified: i64,
+    /// `ctime`.
+    pub changed: i64,
 }

@@ -1,10 +1,12 @@
 //! Hands the system calls of a node to a simulated kernel.
 
+mod holes;
 pub(crate) mod threads;
 #[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
 mod trap;
 
 use crate::context::{CONTEXT, ThreadContext};
+pub use holes::{next_data, punch_hole};
 use misrule_abi::{Call, Error};
 use std::cell::Cell;
 use std::ptr::NonNull;

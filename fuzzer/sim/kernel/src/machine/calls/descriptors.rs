@@ -159,6 +159,23 @@ impl Machine {
     }
 }
 
+impl State {
+    /// A new descriptor for an open file.
+    pub fn describe_file(&mut self, id: FileId) -> usize {
+        self.descriptors.add(Object::File(id), false)
+    }
+
+    /// Makes the calls that wait for something about this file try again.
+    pub fn notify_file(&mut self, id: FileId) {
+        self.descriptors.changed(Object::File(id));
+    }
+
+    /// The open file behind a descriptor.
+    pub fn file_of(&self, fd: Fd) -> Option<FileId> {
+        if let Ok(Object::File(id)) = self.descriptors.object(fd) { Some(id) } else { None }
+    }
+}
+
 /// `fcntl`.
 fn control(state: &mut State, fd: Fd, object: Object, command: i32, value: i32) -> Answer {
     let mode = if let Object::File(id) = object { Some(*state.mode(id)?) } else { None };

@@ -60,7 +60,7 @@ fn on_own_path(state: &mut State, given: abi::Place<'_>, call: OnPath<'_>) -> An
             return Err(Error::Code(libc::EOPNOTSUPP));
         }
         OnPath::Open(flags) => {
-            let id = state.open(at, mode(flags))?;
+            let id = state.open(at, Mode::of(flags))?;
             return Ok(state.descriptors.add(Object::File(id), flags & libc::O_NONBLOCK != 0));
         }
         OnPath::Status(out) => *out = state.status(at)?,
@@ -85,16 +85,19 @@ fn place<'a>(state: &State, abi::Place { at, path }: abi::Place<'a>) -> Result<P
     Ok(Place { at, path })
 }
 
-fn mode(flags: i32) -> Mode {
-    let has = |flag: i32| flags & flag != 0;
-    Mode {
-        reads: flags & libc::O_ACCMODE != libc::O_WRONLY,
-        writes: flags & libc::O_ACCMODE != libc::O_RDONLY,
-        appends: has(libc::O_APPEND),
-        truncates: has(libc::O_TRUNC),
-        creates: has(libc::O_CREAT),
-        is_exclusive: has(libc::O_EXCL),
-        is_directory: has(libc::O_DIRECTORY),
-        syncs: has(libc::O_DSYNC),
+impl Mode {
+    /// Reads the flags of `open`.
+    pub fn of(flags: i32) -> Self {
+        let has = |flag: i32| flags & flag != 0;
+        Self {
+            reads: flags & libc::O_ACCMODE != libc::O_WRONLY,
+            writes: flags & libc::O_ACCMODE != libc::O_RDONLY,
+            appends: has(libc::O_APPEND),
+            truncates: has(libc::O_TRUNC),
+            creates: has(libc::O_CREAT),
+            is_exclusive: has(libc::O_EXCL),
+            is_directory: has(libc::O_DIRECTORY),
+            syncs: has(libc::O_DSYNC),
+        }
     }
 }

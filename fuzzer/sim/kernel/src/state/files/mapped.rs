@@ -5,68 +5,20 @@
 //! becomes a write to the disk before the node's next write or sync, before a read of that file, and at the
 //! end of the step.
 
+use super::content::Content;
+use super::mirror::{Mirror, pages_of};
 use super::open::FileId;
+use super::touched::Mapper;
 use super::tree::Inode;
 use crate::state::{Errno, Result, State, fail};
-use misrule_world::{DiskFile, PAGE};
+use misrule_world::DiskFile;
 use std::fs::File;
 use std::io;
+use std::ops::Range;
 use std::os::fd::{AsRawFd, RawFd};
-use std::os::unix::fs::{FileExt, MetadataExt};
 
-/// The copy of a mapped file.
-pub(super) struct Mirror {
-    file: DiskFile,
-    memory: File,
-    /// The file as the disk has it, if it is writable. Where the copy differs, the node has stored something.
-    clean: Vec<u8>,
-    /// Whether the node may store to the file.
-    is_writable: bool,
-}
-
-/// Limits the length of a copy, whose holes take up memory. Only a sparse file can exceed the limit.
-fn bounded(len: usize) -> io::Result<usize> {
-    if len > 256 << 20 { Err(io::Error::other("it has over 256 MiB")) } else { Ok(len) }
-}
-
-impl Mirror {
-    fn write(&mut self, start: usize, bytes: &[u8]) -> io::Result<()> {
-        if self.is_writable {
-            let end = start + bytes.len();
-            self.clean.resize(bounded(self.clean.len().max(end))?, 0);
-            self.clean[start..end].copy_from_slice(bytes);
-        }
-        self.memory.write_all_at(bytes, start as u64)
-    }
-
-    fn set_len(&mut self, len: u64) -> io::Result<()> {
-        if self.is_writable {
-            self.clean.resize(bounded(len as usize)?, 0);
-        }
-        self.memory.set_len(len)
-    }
-
-    fn allow_stores(&mut self, len: u64) -> io::Result<()> {
-        self.is_writable = true;
-        self.clean = vec![0; len as usize];
-        self.memory.read_exact_at(&mut self.clean, 0)
-    }
-
-    /// For each page with a store, the place of its first changed byte, and the bytes up to its last.
-    fn stores(&self) -> io::Result<Vec<(usize, Vec<u8>)>> {
-        let mut now = vec![0; self.clean.len()];
-        self.memory.read_exact_at(&mut now, 0)?;
-        let page = PAGE as usize;
-        let pages = (0..).step_by(page).zip(now.chunks(page).zip(self.clean.chunks(page)));
-        let changed = pages.filter(|(_, (now, clean))| now != clean).filter_map(|(start, (now, clean))| {
-            let differs = |at: &usize| now[*at] != clean[*at];
-            let first = (0..now.len()).find(differs)?;
-            let last = (0..now.len()).rfind(differs)?;
-            Some((start + first, now[first..=last].to_vec()))
-        });
-        Ok(changed.collect())
-    }
-}
+/// A new copy gets this much by one read, which a fault can strike. Only a sparse file is longer.
+const READ_MAX: usize = 256 << 20;
 
 #[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
 impl State {
@@ -83,24 +35,69 @@ impl State {
             return fail(libc::EACCES);
         }
         let inode = self.opened(id)?.inode;
-        let file = self.content(id).or(fail(libc::ENODEV))?;
+        let file = match self.content(inode).or(fail(libc::ENODEV))? {
+            Content::Disk(file) => file,
+            Content::Memory(memory) => return Ok(memory.as_raw_fd()),
+        };
         let len = self.file_status(id)?.len;
         if !self.files.mirrors.contains_key(&inode) {
-            let stored = self.on_disk(|_| file.stored_len())?;
-            let mut stored = vec![0; self.on_machine(bounded(stored))?];
-            self.on_disk(|_| file.read_at(0, &mut stored))?;
-            let memory = self.on_machine(new_memory())?;
-            self.on_machine(memory.write_all_at(&stored, 0).and_then(|()| memory.set_len(len)))?;
-            self.files.mirrors.insert(inode, Mirror { file, memory, clean: Vec::new(), is_writable: false });
+            let mirror = self.new_mirror(file, len, new_memory)?;
+            self.files.mirrors.insert(inode, mirror);
         }
-        let mirror = self.files.mirrors.get_mut(&inode).ok_or(Errno(libc::EIO))?;
-        let memory = mirror.memory.as_raw_fd();
-        // `mprotect` can make a mapping writable later, if its file was opened so.
-        if !mirror.is_writable && (is_writable || mode.writes && !self.files.is_for_processes) {
-            let allowed = mirror.allow_stores(len);
-            self.on_machine(allowed)?;
+        // `mprotect` can make a mapping writable later, if its file was opened so. For a process,
+        // `set_mapper` tells of that.
+        if mode.writes && !self.files.is_for_processes {
+            self.on_mirror(inode, Mirror::allow_stores)?;
         }
-        Ok(memory)
+        Ok(self.files.mirrors[&inode].memory.as_raw_fd())
+    }
+
+    fn new_mirror(
+        &mut self,
+        file: DiskFile,
+        len: u64,
+        new_memory: fn() -> io::Result<File>,
+    ) -> Result<Mirror> {
+        let mut start = vec![0; self.on_disk(|_| file.stored_len())?.min(READ_MAX)];
+        self.on_disk(|_| file.read_at(0, &mut start))?;
+        let mirror = self.on_machine(new_memory().and_then(|memory| Mirror::new(file, memory, len)))?;
+        self.on_machine(mirror.load(0, &start))?;
+        if start.len() == READ_MAX {
+            let rest = file.inspect(|content| {
+                content.data(READ_MAX).try_for_each(|(at, bytes)| mirror.load(at as u64, bytes))
+            });
+            self.on_machine(rest.ok_or(Errno(libc::EIO))?)?;
+        }
+        Ok(mirror)
+    }
+
+    /// What is known of a process that can store to mapped files.
+    pub fn mapper(&self, process: u32) -> Option<&Mapper> {
+        self.files.mappers.get(&process)
+    }
+
+    /// Tells where a process can store from now on.
+    pub fn set_mapper(&mut self, process: u32, mut mapper: Mapper) -> Result<()> {
+        mapper.regions.retain(|region| self.mirrored(region.copy).is_some());
+        for region in &mapper.regions {
+            let inode = self.mirrored(region.copy).ok_or(Errno(libc::EIO))?;
+            self.on_mirror(inode, Mirror::allow_stores)?;
+        }
+        self.files.mappers.insert(process, mapper);
+        Ok(())
+    }
+
+    /// Notes the pages that a process has touched, and forgets its mappings. Call this before its page table
+    /// loses any of them, or after the whole table is gone.
+    pub fn remove_mapper(&mut self, process: u32) -> Result<()> {
+        let Some(mut mapper) = self.files.mappers.remove(&process) else { return Ok(()) };
+        let marked = self.files.mirrors.values_mut().try_for_each(|mirror| mapper.mark(mirror));
+        self.on_machine(marked)
+    }
+
+    /// The file whose copy has this real inode number.
+    fn mirrored(&self, copy: u64) -> Option<Inode> {
+        self.files.mirrors.iter().find(|(_, mirror)| mirror.number == copy).map(|(inode, _)| *inode)
     }
 
     /// Writes the node's stores in mapped files to the disk. A write that fails is retried next time.
@@ -121,56 +118,63 @@ impl State {
 
     /// Writes what the node has stored to one file, if that is mapped.
     pub(super) fn write_stores(&mut self, inode: Inode) -> Result<()> {
-        let mirror = self.files.mirrors.get(&inode).filter(|mirror| mirror.is_writable && !self.is_dead);
+        let mirror = self.files.mirrors.get_mut(&inode).filter(|mirror| mirror.is_writable && !self.is_dead);
         let Some(mirror) = mirror else { return Ok(()) };
         let file = mirror.file;
-        for (start, bytes) in self.on_machine(mirror.stores())? {
-            self.change(|_| file.write_at(start as u64, &bytes))?;
+        let stores = if self.files.is_for_processes {
+            let marked = self.files.mappers.values_mut().try_for_each(|mapper| mapper.mark(mirror));
+            marked.and_then(|()| mirror.stores(mirror.touched.iter().copied()))
+        } else {
+            mirror.stores(pages_of(&(0..mirror.len)))
+        };
+        for (start, bytes) in self.on_machine(stores)? {
+            self.change(|_| file.write_at(start, &bytes))?;
             self.files.has_written = true;
-            self.mirror_write(inode, start as u64, &bytes)?;
+            self.files.mirrors.entry(inode).and_modify(|mirror| mirror.mark_clean(start, &bytes));
+            self.mark_modified(inode)?;
         }
+        self.files.mirrors.entry(inode).and_modify(|mirror| mirror.touched.clear());
         Ok(())
     }
 
-    /// `msync`, for the whole files whose copies have these real inode numbers.
+    /// `msync` of a process, for a range of the file whose copy has this real inode number.
+    pub fn sync_mapped_range(&mut self, copy: u64, range: Range<u64>) -> Result<()> {
+        self.forget_lost_mirrors();
+        let Some(inode) = self.mirrored(copy) else { return Ok(()) };
+        let file = self.files.mirrors[&inode].file;
+        self.write_back_before(inode)?;
+        self.change(|_| file.sync_range(range))
+    }
+
+    /// `msync` of a tokio node, for the whole files whose copies have these real inode numbers.
     pub fn sync_mappings(&mut self, copies: io::Result<Vec<u64>>) -> Result<()> {
         let copies = self.on_machine(copies)?;
         for inode in self.writable_mirrors() {
-            let copy = misrule_interpose::outside(|| self.files.mirrors[&inode].memory.metadata());
-            let copy = self.on_machine(copy)?;
-            if copies.contains(&copy.ino()) {
+            if copies.contains(&self.files.mirrors[&inode].number) {
                 self.sync_inode(inode, false)?;
             }
         }
         Ok(())
     }
 
-    /// Forgets the copies of files that nobody can open or read any more, and lists the writable ones.
+    /// Forgets the copies of files that nobody can open or read any more.
+    fn forget_lost_mirrors(&mut self) {
+        let Some(tree) = &self.files.tree else { return };
+        self.files.mirrors.retain(|inode, _| tree.items[*inode].links > 0 || tree.items[*inode].opens > 0);
+    }
+
     fn writable_mirrors(&mut self) -> Vec<Inode> {
-        let Some(tree) = &self.files.tree else { return Vec::new() };
-        self.files.mirrors.retain(|inode, _| tree.items[*inode].is_linked || tree.items[*inode].opens > 0);
+        self.forget_lost_mirrors();
         self.files.mirrors.iter().filter(|(_, mirror)| mirror.is_writable).map(|(inode, _)| *inode).collect()
     }
 
-    /// Shows a write in the file's mappings.
-    pub(super) fn mirror_write(&mut self, inode: Inode, start: u64, bytes: &[u8]) -> Result<()> {
-        let Some(mirror) = self.files.mirrors.get_mut(&inode) else { return Ok(()) };
-        let written = mirror.write(start as usize, bytes);
-        self.on_machine(written)
-    }
-
-    /// Shows a new length in the file's mappings.
-    pub(super) fn mirror_len(&mut self, inode: Inode, len: u64) -> Result<()> {
-        let Some(mirror) = self.files.mirrors.get_mut(&inode) else { return Ok(()) };
-        let set = mirror.set_len(len);
-        self.on_machine(set)
-    }
-
-    /// An error of a copy is the real machine's, and must not look like a fault of the node's disk.
-    fn on_machine<R>(&mut self, result: io::Result<R>) -> Result<R> {
-        result.map_err(|error| {
-            self.shortage.get_or_insert_with(|| format!("cannot keep a mapped file in memory: {error}"));
-            Errno(libc::ENOMEM)
-        })
+    /// Shows a change in the file's mappings, if it has any.
+    pub(super) fn on_mirror(
+        &mut self,
+        inode: Inode,
+        change: impl FnOnce(&mut Mirror) -> io::Result<()>,
+    ) -> Result<()> {
+        let changed = self.files.mirrors.get_mut(&inode).map_or(Ok(()), change);
+        self.on_machine(changed)
     }
 }

@@ -1,18 +1,30 @@
-//! Files and directories on the node's disk. There are no links, owners, permissions or times.
+//! Files and directories on the node's disk. Those of a server also have links, permissions and times.
 
+mod attributes;
+mod content;
+mod export;
+mod fifos;
+mod links;
+mod lookup;
 mod mapped;
+mod mirror;
 mod names;
 mod open;
 mod paths;
 mod shared;
 mod syncs;
+mod touched;
 mod tree;
 
 use crate::state::{Errno, Result, Rules, State, fail};
-use mapped::Mirror;
+pub use attributes::NewTime;
+pub use export::{Listed, list_disk};
+use fifos::Fifo;
+pub use lookup::{Follow, Location, Lookup};
+use mirror::Mirror;
 use misrule_abi::Status;
 pub use misrule_interpose::kernel::{memory_file, memory_files_at};
-use misrule_world::{DiskError, DiskHandle};
+use misrule_world::{DiskError, DiskHandle, FileContent, StoredFile};
 use open::Open;
 pub use open::{FileId, Lock, Mode};
 pub use paths::Place;
@@ -20,13 +32,12 @@ pub use shared::Shared;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 pub use syncs::SyncId;
 use syncs::Syncs;
-use tree::{Inode, Tree};
-
-/// The types of `stat`, with the permissions that everything has.
-const FILE: u32 = 0o100_644;
-const DIRECTORY: u32 = 0o040_755;
+pub use touched::{Mapper, Region};
+use tree::Tree;
+pub use tree::{Device, FileType, Inode};
 
 /// How many changes appear to succeed once the process is dead. An error could make a destructor panic while
 /// its thread unwinds.
@@ -34,7 +45,7 @@ const PRETENDED_MAX: u32 = 1_000;
 
 /// Whether `stat` describes a directory.
 pub fn is_directory(status: Status) -> bool {
-    status.mode == DIRECTORY
+    FileType::of(status.mode) == FileType::Directory
 }
 
 pub(crate) struct Files {
@@ -45,6 +56,14 @@ pub(crate) struct Files {
     tree: Option<Tree>,
     open: BTreeMap<FileId, Open>,
     mirrors: BTreeMap<Inode, Mirror>,
+    /// The processes that can store to mapped files, by their IDs.
+    mappers: BTreeMap<u32, Mapper>,
+    /// The named pipes that are open.
+    fifos: BTreeMap<Inode, Fifo>,
+    /// Tells the node's time of day.
+    calendar: Box<dyn Fn() -> Duration + Send>,
+    /// Decides the order in which programs see the entries of a directory.
+    order: u64,
     count: u32,
     syncs: Syncs,
     has_failed: bool,
@@ -68,6 +87,10 @@ impl Files {
             tree: None,
             open: BTreeMap::new(),
             mirrors: BTreeMap::new(),
+            mappers: BTreeMap::new(),
+            fifos: BTreeMap::new(),
+            calendar: Box::new(|| Duration::ZERO),
+            order: 0,
             count: 0,
             syncs: Syncs::default(),
             has_failed: false,
@@ -80,11 +103,21 @@ impl Files {
 }
 
 impl State {
-    /// Declares that the node's code runs in other processes. Their files may be large and sparse, and they
-    /// cannot make a mapping writable later.
+    /// Declares that the node's code runs in other processes. Their files may be large and sparse, and have
+    /// attributes.
     pub fn serve_processes(&mut self) {
         self.files.is_for_processes = true;
         self.files.disk.keep_holes();
+    }
+
+    /// Gives the files of processes their times, from a clock that counts from 1970.
+    pub fn set_calendar(&mut self, calendar: impl Fn() -> Duration + Send + 'static) {
+        self.files.calendar = Box::new(calendar);
+    }
+
+    /// Seeds the order of directories. As on ext4, each start of a node should use the same seed.
+    pub fn set_directory_order(&mut self, seed: u64) {
+        self.files.order = seed;
     }
 
     /// Whether a file operation has failed. A service is allowed to give up after that.
@@ -125,36 +158,39 @@ impl State {
         if self.is_dead && self.files.pretended <= PRETENDED_MAX { Ok(()) } else { result }
     }
 
+    /// An error of a file in memory is the real machine's, and must not look like a fault of the node's disk.
+    fn on_machine<R>(&mut self, result: std::io::Result<R>) -> Result<R> {
+        result.map_err(|error| {
+            self.shortage.get_or_insert_with(|| format!("cannot keep a mapped file in memory: {error}"));
+            Errno(libc::ENOMEM)
+        })
+    }
+
     fn tree(&mut self) -> Result<&mut Tree> {
         if self.files.tree.is_none() {
-            let files = self.on_disk(|disk| {
-                let mut names = Vec::new();
-                disk.list(|name| names.push(name.to_owned()))?;
-                names
-                    .into_iter()
-                    .map(|name| disk.open(&name).map(|file| (name, file)))
-                    .collect::<std::result::Result<Vec<_>, _>>()
-            })?;
-            let (tree, hidden) = Tree::read(&files, self.rules);
-            for name in hidden {
+            let mut tree = Tree::new(self.rules);
+            let files = if self.files.is_for_processes {
+                tree.mount_for_processes(self.date());
+                // Listing fails unless the node runs.
+                self.on_disk(|disk| disk.list(|_| {}).map(|()| disk.stored_files()))?
+            } else {
+                self.on_disk(names_only)?
+            };
+            for name in tree.read(&files) {
                 self.change(|disk| disk.remove(name))?;
             }
             self.files.tree = Some(tree);
         }
         self.files.tree.as_mut().ok_or(Errno(libc::EIO))
     }
+}
 
-    fn status_of(&mut self, inode: Inode) -> Result<Status> {
-        let item = &self.tree()?.items[inode];
-        let file = item.file.filter(|_| item.directory.is_none());
-        let links = item.is_linked.into();
-        let len = file.map_or(Ok(4096), |file| self.on_disk(|_| file.len()))?;
-        Ok(Status {
-            mode: if file.is_some() { FILE } else { DIRECTORY },
-            len,
-            device: self.files.device,
-            inode: inode as u64 + 1,
-            links,
-        })
-    }
+/// The files of a disk without their contents, which are costly to copy unless they are sparse.
+fn names_only(disk: DiskHandle) -> std::result::Result<Vec<StoredFile>, DiskError> {
+    let mut names = Vec::new();
+    disk.list(|name| names.push(name.to_owned()))?;
+    let open = |name: String| {
+        Ok(StoredFile { file: disk.open(&name)?, name, attributes: None, content: FileContent::default() })
+    };
+    names.into_iter().map(open).collect()
 }

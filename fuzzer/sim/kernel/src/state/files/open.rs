@@ -1,10 +1,11 @@
-//! Calls on an open file or directory.
+//! Opens files and directories, and keeps what belongs to each opening.
 
-use super::tree::Inode;
+use super::lookup::Location;
+use super::tree::{FileType, Inode};
 use crate::state::{Errno, Result, State, fail};
-use libc::{EAGAIN, EBADF, EINVAL, EISDIR};
+use libc::{EAGAIN, EBADF, EEXIST, EINVAL, EISDIR, ENOTDIR, R_OK, W_OK};
 use misrule_abi::Status;
-use misrule_world::{DiskError, DiskFile};
+use misrule_world::mix;
 use std::io::SeekFrom;
 
 /// An open file or directory.
@@ -44,20 +45,53 @@ pub enum Lock {
 
 pub(super) struct Open {
     pub(super) inode: Inode,
-    mode: Mode,
-    position: u64,
+    pub(super) mode: Mode,
+    pub(super) position: u64,
+    /// Where the file was when it was opened.
+    origin: Location,
+    /// The status flags, as a server's program sees them.
+    flags: i32,
     lock: Option<Lock>,
 }
 
 #[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
 impl State {
-    pub(super) fn open_inode(&mut self, inode: Inode, mode: Mode) -> Result<FileId> {
+    /// `open`. A new file gets these permissions.
+    pub fn open_at(&mut self, found: &Location, mode: Mode, permissions: u32) -> Result<FileId> {
+        let known = found.checked()?;
+        let inode = match known {
+            _ if mode.creates && found.ends_in_slash && found.name().is_some() => return fail(EISDIR),
+            Some(_) if mode.creates && mode.is_exclusive => return fail(EEXIST),
+            None if mode.creates => self.make_at(found, FileType::Regular, permissions, &[])?,
+            _ => self.existing(found)?,
+        };
+        let file_type = self.file_type(inode)?;
+        let changes = mode.writes || mode.truncates;
+        match file_type {
+            FileType::Directory if changes || mode.creates => return fail(EISDIR),
+            _ if mode.is_directory && file_type != FileType::Directory => return fail(ENOTDIR),
+            FileType::Link => return fail(libc::ELOOP),
+            _ if known.is_none() => {}
+            _ => self.access(found, if mode.reads { R_OK } else { 0 } | if changes { W_OK } else { 0 })?,
+        }
+        match file_type {
+            FileType::Socket => return fail(libc::ENXIO),
+            FileType::Regular if mode.truncates => self.empty(inode)?,
+            _ => {}
+        }
+        self.open_inode(inode, found, mode)
+    }
+
+    /// Opens a file without any check, as for `O_PATH` and `O_TMPFILE`.
+    pub fn open_inode(&mut self, inode: Inode, origin: &Location, mode: Mode) -> Result<FileId> {
         let item = &mut self.tree()?.items[inode];
         item.opens += 1;
         item.file.inspect(|file| file.hold(true));
         self.files.count += 1;
         let id = FileId(self.files.count);
-        self.files.open.insert(id, Open { inode, mode, position: 0, lock: None });
+        self.files
+            .open
+            .insert(id, Open { inode, mode, position: 0, origin: origin.clone(), flags: 0, lock: None });
         Ok(id)
     }
 
@@ -76,53 +110,36 @@ impl State {
             let item = &mut tree.items[open.inode];
             item.opens -= 1;
             item.file.filter(|_| item.opens == 0 && !self.is_dead).inspect(|file| file.hold(false));
+            tree.release(open.inode);
+            self.leave_fifo(id, open.inode);
         }
     }
 
-    pub(super) fn content(&mut self, id: FileId) -> Result<DiskFile> {
-        let inode = self.opened(id)?.inode;
-        let item = &self.tree()?.items[inode];
-        item.file.filter(|_| item.directory.is_none()).ok_or(Errno(EISDIR))
+    /// The status flags of a server's open file, for `F_GETFL`.
+    pub fn flags(&mut self, id: FileId) -> Result<&mut i32> {
+        Ok(&mut self.opened(id)?.flags)
     }
 
-    /// `read`, or `pread` at an offset.
-    pub fn read(&mut self, id: FileId, out: &mut [u8], at: Option<u64>) -> Result<usize> {
-        let Open { mode: Mode { reads: true, .. }, position, .. } = *self.opened(id)? else {
-            return fail(EBADF);
-        };
-        let file = self.content(id)?;
-        let inode = self.opened(id)?.inode;
-        self.write_stores(inode)?;
-        let count = self.on_disk(|_| file.read_at(at.unwrap_or(position), out))?;
-        self.opened(id)?.position += if at.is_none() { count as u64 } else { 0 };
-        Ok(count)
+    /// The file that is open.
+    pub fn inode_of(&mut self, id: FileId) -> Result<Inode> {
+        Ok(self.opened(id)?.inode)
     }
 
-    /// `write`, or `pwrite` at an offset.
-    pub fn write(&mut self, id: FileId, bytes: &[u8], at: Option<u64>) -> Result<usize> {
-        let Open { mode: Mode { writes: true, appends, .. }, position, inode, .. } = *self.opened(id)? else {
-            return fail(EBADF);
-        };
-        if bytes.is_empty() {
-            return Ok(0);
+    /// The path of an open file, as in `/proc/self/fd`.
+    pub fn path_of(&mut self, id: FileId) -> Result<Vec<u8>> {
+        let inode = self.inode_of(id)?;
+        let origin = self.opened(id)?.origin.clone();
+        let first = self.path_at(&origin)?;
+        let tree = self.tree()?;
+        if origin.name().and_then(|name| tree.lookup(origin.parent, name)) == Some(inode) {
+            return Ok(first);
         }
-        let file = self.content(id)?;
-        self.write_back_before(inode)?;
-        let mut start = at.unwrap_or(position);
-        let mut count = bytes.len();
-        self.change(|_| {
-            start = if appends { file.len()? } else { start };
-            match file.write_at(start, bytes) {
-                Err(DiskError::Short { done: done @ 1.. }) => count = done,
-                other => other?,
-            }
-            Ok(())
-        })?;
-        self.files.has_failed |= count < bytes.len();
-        self.files.has_written = true;
-        self.mirror_write(inode, start, &bytes[..count])?;
-        self.opened(id)?.position = if at.is_none() { start + count as u64 } else { position };
-        Ok(count)
+        let moved = (0..tree.items.len()).find_map(|parent| {
+            let (name, _) =
+                tree.directory(parent).ok()?.entries.iter().find(|(_, known)| **known == inode)?;
+            Some([&tree.path(parent)[..], b"/", name].concat())
+        });
+        Ok(moved.unwrap_or_else(|| [&first[..], b" (deleted)"].concat()))
     }
 
     /// `lseek`.
@@ -137,18 +154,6 @@ impl State {
         Ok(position)
     }
 
-    /// `ftruncate`.
-    pub fn set_len(&mut self, id: FileId, len: u64) -> Result<()> {
-        if !self.mode(id)?.writes {
-            return fail(EINVAL);
-        }
-        let file = self.content(id)?;
-        let inode = self.opened(id)?.inode;
-        self.write_back_before(inode)?;
-        self.change(|_| file.set_len(len))?;
-        self.mirror_len(inode, len)
-    }
-
     /// `fstat`.
     pub fn file_status(&mut self, id: FileId) -> Result<Status> {
         let inode = self.opened(id)?.inode;
@@ -161,6 +166,27 @@ impl State {
         let tree = self.tree()?;
         let entries = tree.directory(inode)?.entries.clone();
         entries.into_iter().map(|(name, inode)| Ok((name, self.status_of(inode)?))).collect()
+    }
+
+    /// The entries of a directory as a program gets them: with `.` and `..`, without sizes, and in the order
+    /// of a hash, as on ext4.
+    pub fn list_for_program(&mut self, id: FileId) -> Result<Vec<(Vec<u8>, Status)>> {
+        let inode = self.inode_of(id)?;
+        let order = self.files.order;
+        let tree = self.tree()?;
+        let directory = tree.directory(inode)?;
+        if tree.items[inode].links == 0 {
+            return fail(libc::ENOENT);
+        }
+        let mut entries: Vec<_> = directory.entries.clone().into_iter().collect();
+        entries.sort_by_cached_key(|(name, _)| {
+            name.iter().fold(order, |hash, byte| mix(hash ^ u64::from(*byte)))
+        });
+        let dots = [(b".".to_vec(), inode), (b"..".to_vec(), directory.parent)];
+        dots.into_iter()
+            .chain(entries)
+            .map(|(name, inode)| Ok((name, self.status_without_size(inode)?)))
+            .collect()
     }
 
     /// `flock`. As on Linux, the old lock is gone even if the new one is refused.

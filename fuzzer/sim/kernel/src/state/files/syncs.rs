@@ -4,7 +4,7 @@
 use super::Files;
 use super::names::{Entry, escape};
 use super::open::FileId;
-use super::tree::{Inode, ROOT};
+use super::tree::{Device, Inode, ROOT, TEMPORARY, VAR_TMP};
 use crate::state::{Result, Rules, State};
 use misrule_world::DiskError;
 use std::collections::{BTreeMap, VecDeque};
@@ -64,7 +64,10 @@ impl State {
     /// `sync`.
     pub fn sync_all(&mut self) -> Result<()> {
         for inode in 0..self.tree()?.items.len() {
-            if self.tree()?.items[inode].is_linked {
+            let tree = self.tree()?;
+            // Stored schedules count these syncs. So the one of `/tmp` covers `/var/tmp` too, and the other
+            // given directories have nothing on the disk.
+            if tree.items[inode].links > 0 && !(TEMPORARY + 1..tree.given).contains(&inode) {
                 self.sync_inode(inode, true)?;
             }
         }
@@ -86,6 +89,9 @@ impl State {
     }
 
     pub(super) fn sync_inode(&mut self, inode: Inode, with_metadata: bool) -> Result<()> {
+        if self.tree()?.items[inode].device == Device::Memory {
+            return Ok(());
+        }
         self.write_back_before(inode)?;
         let rules = self.rules;
         let tree = self.tree()?;
@@ -97,9 +103,10 @@ impl State {
                 (None, Some(file)) if with_metadata => file.sync_all(),
                 (None, Some(file)) if rules >= Rules::V3 => file.sync_data_and_creation(),
                 (None, Some(file)) => file.sync_data(),
-                (Some(id), _) if rules >= Rules::V2 => {
-                    disk.sync_names(&shown, file, |name| Entry::parse(name).parent == id)
-                }
+                (Some(id), _) if rules >= Rules::V2 => disk.sync_names(&shown, file, |name| {
+                    let parent = Entry::parse(name).parent;
+                    parent == id || inode == TEMPORARY && parent == VAR_TMP
+                }),
                 _ => disk.sync_dir(),
             };
             // The file was closed and removed meanwhile.

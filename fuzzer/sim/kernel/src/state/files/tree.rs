@@ -1,30 +1,83 @@
 //! The directories of a node, as it sees them. They are read from the disk at its first use of a path.
 
 use super::names::{Entry, escape, unescape};
-use crate::state::{Errno, Result, Rules, fail};
-use libc::{ENAMETOOLONG, ENOENT, ENOTDIR};
-use misrule_world::DiskFile;
+use crate::state::{Errno, Result, Rules};
+use libc::ENOTDIR;
+use misrule_world::{DiskFile, FileAttributes, StoredFile};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::sync::Arc;
 
 /// Under `Rules::V1` a file's name on the disk is its whole path, with this for `/`.
 const FLAT: char = '\\';
 
 /// The number of a file or directory, until the node stops.
-pub(super) type Inode = usize;
+pub type Inode = usize;
 
 pub(super) const ROOT: Inode = 0;
 
 /// `/tmp`, unless the root has an entry `tmp`. The root is also the working directory, so that name must stay
 /// free.
-const TEMPORARY: Inode = 1;
+pub(super) const TEMPORARY: Inode = 1;
 
+/// The id of `/var/tmp`. No name is escaped like this.
+pub(super) const VAR_TMP: &str = "var%2Ftmp";
+
+/// The bits of a mode that are not its type.
+pub(super) const PERMISSIONS: u32 = 0o7777;
+
+/// The type of a file, with its bits in a mode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum FileType {
+    Fifo = 0o010_000,
+    Directory = 0o040_000,
+    Regular = 0o100_000,
+    Link = 0o120_000,
+    Socket = 0o140_000,
+}
+
+impl FileType {
+    /// The type in the mode of a node's file.
+    pub fn of(mode: u32) -> Self {
+        let others = [Self::Directory, Self::Link, Self::Fifo, Self::Socket];
+        others.into_iter().find(|other| *other as u32 == mode & !PERMISSIONS).unwrap_or(Self::Regular)
+    }
+}
+
+/// Where a server's file is, with the minor number of that device.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Device {
+    /// The simulated disk.
+    #[default]
+    Disk = 1,
+    /// `/dev/shm`, which has no faults, and which a power loss empties.
+    Memory = 2,
+}
+
+#[derive(Default)]
 pub(super) struct Item {
-    /// Its content, or the file that stands for a directory. The root and `/tmp` have none.
+    /// Its content, or the file that stands for it on the disk. The root and `/tmp` have none.
     pub(super) file: Option<DiskFile>,
+    /// The content of a regular file in `/dev/shm`.
+    pub(super) memory: Option<Arc<File>>,
     pub(super) directory: Option<Directory>,
-    pub(super) is_linked: bool,
+    /// The target of a symbolic link.
+    pub(super) target: Vec<u8>,
+    pub(super) attributes: FileAttributes,
+    pub(super) device: Device,
+    /// How many names it has.
+    pub(super) links: u32,
+    /// Whether it can get a name although it has none, as after `O_TMPFILE`.
+    pub(super) is_linkable: bool,
     /// How often it is open.
     pub(super) opens: u32,
+}
+
+impl Item {
+    pub(super) fn file_type(&self) -> FileType {
+        FileType::of(self.attributes.mode)
+    }
 }
 
 #[derive(Default)]
@@ -32,112 +85,163 @@ pub(super) struct Directory {
     pub(super) id: String,
     pub(super) parent: Inode,
     pub(super) entries: BTreeMap<Vec<u8>, Inode>,
-}
-
-/// Where a path leads.
-#[derive(Clone, Copy)]
-pub(super) struct Found<'a> {
-    pub(super) parent: Inode,
-    /// `None` if the path ends in `.` or `..`, or is the root.
-    pub(super) name: Option<&'a [u8]>,
-    pub(super) inode: Option<Inode>,
-    pub(super) ends_in_slash: bool,
-}
-
-impl Found<'_> {
-    /// Refuses a last name that is too long.
-    pub(super) fn checked(self) -> Result<Self> {
-        if self.name.is_some_and(|name| name.len() > 255) { fail(ENAMETOOLONG) } else { Ok(self) }
-    }
+    pub(super) subdirectories: u32,
+    /// Whether programs see the real machine's directory here. This one only leads to the node's own.
+    pub(super) is_of_host: bool,
 }
 
 pub(super) struct Tree {
     pub(super) items: Vec<Item>,
+    /// The first items are directories that every node has, and that cannot be removed.
+    pub(super) given: usize,
+    /// The highest inode number so far.
+    last_number: u64,
     /// The ids that the disk has had since the node started.
     ids: BTreeSet<String>,
-    rules: Rules,
+    pub(super) rules: Rules,
 }
 
 impl Tree {
-    /// The tree of these files, and the names of those that another one hides. A crash can leave a file and a
-    /// directory with one name, or a directory under two.
-    pub(super) fn read(files: &[(String, DiskFile)], rules: Rules) -> (Self, Vec<&str>) {
-        let given = |id: &str| {
-            let directory = Some(Directory { id: id.to_owned(), ..Directory::default() });
-            Item { file: None, directory, is_linked: true, opens: 0 }
-        };
-        let mut tree =
-            Self { items: vec![given(""), given("tmp")], ids: BTreeSet::from(["tmp".to_owned()]), rules };
-        if rules == Rules::V1 {
-            for (whole, file) in files {
-                let (path, name) = whole.rsplit_once(FLAT).unwrap_or(("", whole));
-                let parent = tree.make_flat(ROOT, path.split(FLAT).map(str::as_bytes));
-                tree.add(parent, name.as_bytes(), Some(*file), None);
+    /// The root and `/tmp`.
+    pub(super) fn new(rules: Rules) -> Self {
+        let ids = BTreeSet::from(["tmp".to_owned()]);
+        let mut tree = Self { items: Vec::new(), given: 2, last_number: 0, ids, rules };
+        for id in ["", "tmp"] {
+            let inode = tree.add_unnamed(None, Some(id.to_owned()));
+            tree.items[inode].links = 1;
+        }
+        tree
+    }
+
+    /// Adds `/var/tmp` and `/dev/shm`, as of this date.
+    pub(super) fn mount_for_processes(&mut self, date: i64) {
+        self.link(ROOT, b"tmp", TEMPORARY);
+        let var = self.add(ROOT, b"var", None, Some("%2Fvar".to_owned()));
+        let dev = self.add(ROOT, b"dev", None, Some("%2Fdev".to_owned()));
+        self.add(var, b"tmp", None, Some(VAR_TMP.to_owned()));
+        let shm = self.add(dev, b"shm", None, Some("dev%2Fshm".to_owned()));
+        self.items[shm].device = Device::Memory;
+        self.given = self.items.len();
+        for (inode, item) in self.items.iter_mut().enumerate() {
+            item.attributes = new_attributes(item.attributes.number, FileType::Directory, 0o1777, date);
+            item.directory.as_mut().expect("it is a directory").is_of_host =
+                [ROOT, var, dev].contains(&inode);
+        }
+    }
+
+    /// Adds the files of a disk, and returns the names of those that another one hides. A crash can leave a
+    /// file and a directory with one name, or a directory under two.
+    pub(super) fn read<'a>(&mut self, files: &'a [StoredFile]) -> Vec<&'a str> {
+        if self.rules == Rules::V1 {
+            for stored in files {
+                let (path, name) = stored.name.rsplit_once(FLAT).unwrap_or(("", &stored.name));
+                let parent = self.make_flat(ROOT, path.split(FLAT).map(str::as_bytes));
+                self.add(parent, name.as_bytes(), Some(stored.file), None);
             }
-            return (tree, Vec::new());
+            return Vec::new();
         }
         let mut children = BTreeMap::<&str, Vec<_>>::new();
-        for (whole, file) in files {
-            let entry = Entry::parse(whole);
-            tree.ids.extend(entry.id.into_iter().chain([entry.parent]).map(str::to_owned));
-            children.entry(entry.parent).or_default().push((whole.as_str(), entry, *file));
+        for stored in files {
+            let entry = Entry::parse(&stored.name);
+            self.ids.extend(entry.id.into_iter().chain([entry.parent]).map(str::to_owned));
+            self.last_number = self.last_number.max(stored.attributes.as_ref().map_or(0, |it| it.number));
+            children.entry(entry.parent).or_default().push((entry, stored));
         }
-        let mut open = vec![(TEMPORARY, "tmp"), (ROOT, "")];
+        let mut open: Vec<Inode> = (0..self.given).rev().collect();
         let mut hidden = Vec::new();
         let mut seen = BTreeSet::new();
-        while let Some((parent, id)) = open.pop() {
-            for (whole, entry, file) in children.remove(id).unwrap_or_default() {
+        let mut by_number = BTreeMap::new();
+        while let Some(parent) = open.pop() {
+            let id = self.directory(parent).expect("it has an id").id.as_str();
+            for (entry, stored) in children.remove(id).unwrap_or_default() {
                 let name = unescape(entry.name);
-                let is_taken = tree.lookup(parent, &name).is_some();
+                let is_taken = self.lookup(parent, &name).is_some();
                 if is_taken || entry.id.is_some_and(|id| !seen.insert(id)) {
-                    hidden.push(whole);
+                    hidden.push(stored.name.as_str());
                     continue;
                 }
-                let inode = tree.add(parent, &name, Some(file), entry.id.map(str::to_owned));
-                open.extend(entry.id.map(|id| (inode, id)));
+                let inode = match &stored.attributes {
+                    Some(known) => {
+                        *by_number.entry(known.number).or_insert_with(|| self.restore(stored, entry.id))
+                    }
+                    None => self.restore(stored, entry.id),
+                };
+                self.link(parent, &name, inode);
+                open.extend(entry.id.map(|_| inode));
             }
         }
-        (tree, hidden)
+        hidden
+    }
+
+    fn restore(&mut self, stored: &StoredFile, id: Option<&str>) -> Inode {
+        let inode = self.add_unnamed(Some(stored.file), id.map(str::to_owned));
+        let item = &mut self.items[inode];
+        if let Some(attributes) = &stored.attributes {
+            item.attributes.clone_from(attributes);
+        }
+        if item.file_type() == FileType::Link {
+            item.target.resize(stored.content.len(), 0);
+            stored.content.read(0, &mut item.target);
+        }
+        inode
     }
 
     pub(super) fn directory(&self, inode: Inode) -> Result<&Directory> {
         self.items[inode].directory.as_ref().ok_or(Errno(ENOTDIR))
     }
 
-    fn lookup(&self, parent: Inode, name: &[u8]) -> Option<Inode> {
+    pub(super) fn lookup(&self, parent: Inode, name: &[u8]) -> Option<Inode> {
         self.directory(parent).ok()?.entries.get(name).copied()
     }
 
-    /// Adds a file, or a directory with that id.
-    pub(super) fn add(
-        &mut self,
-        parent: Inode,
-        name: &[u8],
-        file: Option<DiskFile>,
-        id: Option<String>,
-    ) -> Inode {
+    /// Adds a file, or a directory with that id. It has the permissions of all files of a tokio node.
+    pub(super) fn add_unnamed(&mut self, file: Option<DiskFile>, id: Option<String>) -> Inode {
+        self.last_number += 1;
+        let attributes = match id {
+            Some(_) => new_attributes(self.last_number, FileType::Directory, 0o755, 0),
+            None => new_attributes(self.last_number, FileType::Regular, 0o644, 0),
+        };
         let directory = id.map(|id| Directory { id, ..Directory::default() });
-        self.items.push(Item { file, directory, is_linked: false, opens: 0 });
-        self.link(parent, name, self.items.len() - 1);
+        self.items.push(Item { file, directory, attributes, ..Item::default() });
         self.items.len() - 1
+    }
+
+    fn add(&mut self, parent: Inode, name: &[u8], file: Option<DiskFile>, id: Option<String>) -> Inode {
+        let inode = self.add_unnamed(file, id);
+        self.link(parent, name, inode);
+        inode
     }
 
     pub(super) fn link(&mut self, parent: Inode, name: &[u8], inode: Inode) {
         self.unlink(parent, name);
+        let item = &mut self.items[inode];
+        item.links += 1;
+        item.is_linkable = false;
+        let is_directory = item.directory.is_some();
+        if let Some(directory) = &mut item.directory {
+            directory.parent = parent;
+        }
         if let Some(directory) = &mut self.items[parent].directory {
             directory.entries.insert(name.to_vec(), inode);
-        }
-        self.items[inode].is_linked = true;
-        if let Some(directory) = &mut self.items[inode].directory {
-            directory.parent = parent;
+            directory.subdirectories += u32::from(is_directory);
         }
     }
 
     pub(super) fn unlink(&mut self, parent: Inode, name: &[u8]) {
-        if let Some(inode) =
-            self.items[parent].directory.as_mut().and_then(|parent| parent.entries.remove(name))
-        {
-            self.items[inode].is_linked = false;
+        let Some(inode) = self.lookup(parent, name) else { return };
+        let is_directory = self.directory(inode).is_ok();
+        let directory = self.items[parent].directory.as_mut().expect("it has an entry");
+        directory.entries.remove(name);
+        directory.subdirectories -= u32::from(is_directory);
+        self.items[inode].links -= 1;
+        self.release(inode);
+    }
+
+    /// Frees a file in memory that nobody can reach. Its mappings stay valid.
+    pub(super) fn release(&mut self, inode: Inode) {
+        let item = &mut self.items[inode];
+        if item.links == 0 && item.opens == 0 {
+            item.memory = None;
         }
     }
 
@@ -173,35 +277,6 @@ impl Tree {
         }
     }
 
-    /// Follows a path from a directory.
-    pub(super) fn find<'a>(&self, from: Inode, path: &'a [u8]) -> Result<Found<'a>> {
-        if path.is_empty() {
-            return fail(ENOENT);
-        }
-        let start = if path[0] == b'/' { ROOT } else { from };
-        let mut found =
-            Found { parent: start, name: None, inode: Some(start), ends_in_slash: path.ends_with(b"/") };
-        for name in path.split(|byte| *byte == b'/').filter(|name| !name.is_empty()) {
-            found.parent = found.checked()?.inode.ok_or(Errno(ENOENT))?;
-            let directory = self.directory(found.parent)?;
-            (found.name, found.inode) = match name {
-                b"." => (None, Some(found.parent)),
-                b".." => (None, Some(directory.parent)),
-                _ if !self.items[found.parent].is_linked => return fail(ENOENT),
-                b"tmp"
-                    if path[0] == b'/'
-                        && found.parent == ROOT
-                        && self.rules >= Rules::V2
-                        && !directory.entries.contains_key(name) =>
-                {
-                    (None, Some(TEMPORARY))
-                }
-                _ => (Some(name), directory.entries.get(name).copied()),
-            };
-        }
-        Ok(found)
-    }
-
     /// Whether a directory is `outer`, or below it.
     pub(super) fn is_within(&self, inner: Inode, outer: Inode) -> bool {
         let above = |inode: &Inode| Some(self.directory(*inode).ok()?.parent).filter(|_| *inode != ROOT);
@@ -219,5 +294,24 @@ impl Tree {
             .and_then(|parent| parent.entries.iter().find(|entry| *entry.1 == inode));
         let unnamed: &[u8] = if inode == TEMPORARY { b"tmp" } else { b"(removed)" };
         [&self.path(parent)[..], b"/", name.map_or(unnamed, |entry| entry.0)].concat()
+    }
+}
+
+pub(super) fn new_attributes(
+    number: u64,
+    file_type: FileType,
+    permissions: u32,
+    date: i64,
+) -> FileAttributes {
+    let mode = file_type as u32 | permissions & PERMISSIONS;
+    FileAttributes {
+        number,
+        mode,
+        reserved: 0,
+        created: date,
+        accessed: date,
+        modified: date,
+        changed: date,
+        extended: BTreeMap::new(),
     }
 }
