@@ -2,6 +2,8 @@
 
 use crate::call::{Address, Call, Result};
 use crate::state::SimulatedSyscalls;
+use misrule_tracer::Syscall;
+use syscalls::Sysno as S;
 
 /// A path in the caller's memory.
 #[derive(Clone, Copy)]
@@ -60,3 +62,29 @@ function!(A 0, B 1, C 2);
 function!(A 0, B 1, C 2, D 3);
 function!(A 0, B 1, C 2, D 3, E 4);
 function!(A 0, B 1, C 2, D 3, E 4, F 5);
+
+/// The first arguments of a call that is refused, with its paths as text.
+pub(crate) fn shown(name: S, call: &Syscall) -> String {
+    let paths: &[usize] = match name {
+        S::execve | S::umount2 | S::swapon | S::swapoff | S::acct | S::uselib | S::mq_open | S::mq_unlink => {
+            &[0]
+        }
+        S::execveat
+        | S::inotify_add_watch
+        | S::quotactl
+        | S::open_tree
+        | S::move_mount
+        | S::fspick
+        | S::mount_setattr => &[1],
+        S::mount | S::pivot_root => &[0, 1],
+        _ => &[],
+    };
+    let [first, second, third] = [0, 1, 2].map(|position| {
+        let register = call.arguments[position];
+        match paths.contains(&position).then(|| call.memory.text(register)).flatten() {
+            Some(path) => format!("{:?}", String::from_utf8_lossy(&path)),
+            None => format!("{register:#x}"),
+        }
+    });
+    format!("{first}, {second}, {third}, ...")
+}

@@ -3,36 +3,61 @@
 use crate::arguments::PathArgument;
 use crate::call::{Address, Call, DONE, Result, count, fail};
 use crate::entry::Entry;
+use crate::layout::{NOBODY, field};
 use crate::lookup::{Found, Intent};
-use crate::state::{Kind, SimulatedSyscalls};
-use crate::status;
-use libc::{AT_FDCWD, AT_SYMLINK_NOFOLLOW, EROFS, c_int};
+use crate::opening::is_sink;
+use crate::paths::changed_location;
+use crate::state::SimulatedSyscalls;
+use crate::status::{self, SECOND};
+use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, EINVAL, R_OK, W_OK, X_OK, c_int};
 use misrule_abi::Status;
-use misrule_tracer::Outcome;
-use std::os::unix::ffi::OsStrExt;
+use misrule_kernel::files::{Device, Inode, Location, NewTime};
+use misrule_kernel::{Errno, State};
+use std::os::unix::ffi::OsStringExt;
 
-fn intent(flags: c_int) -> Intent {
-    if flags & AT_SYMLINK_NOFOLLOW == 0 { Intent::Inspect } else { Intent::InspectLink }
+/// Flags of `stat` that concern only network file systems and automounts.
+const HINTS: c_int = libc::AT_NO_AUTOMOUNT | libc::AT_STATX_SYNC_TYPE;
+
+fn time_at(seconds: i64, nanoseconds: i64) -> Result<NewTime> {
+    if !(0..SECOND).contains(&nanoseconds) {
+        return fail(EINVAL);
+    }
+    Ok(NewTime::At(seconds.saturating_mul(SECOND).saturating_add(nanoseconds)))
+}
+
+/// Reads the time of access and that of modification, each a `T`.
+fn times_at<T>(
+    call: &Call<'_>,
+    address: Address,
+    read: fn(&[u8]) -> Result<NewTime>,
+) -> Result<[NewTime; 2]> {
+    if address == 0 {
+        return Ok([NewTime::Now; 2]);
+    }
+    let bytes = call.record::<[T; 2]>(address)?;
+    Ok([read(&bytes)?, read(&bytes[size_of::<T>()..])?])
 }
 
 impl SimulatedSyscalls {
-    /// Answers a call from the status of a file. Linux answers for a real file.
+    pub(crate) fn status_at(&self, location: &Location) -> Result<Status> {
+        self.on_files(|state| state.existing(location).and_then(|inode| state.status_of(inode)))
+    }
+
+    /// Fills a struct from the status of a file. Linux answers for a real file.
     fn describe(
         &self,
         call: &mut Call<'_>,
         found: Found,
-        answer: impl FnOnce(&Call<'_>, Status) -> Result<()>,
+        out: Address,
+        layout: fn(Status) -> Vec<u8>,
     ) -> Result {
         let status = match found {
-            Found::Own(path) => self.status_at(&path)?,
-            Found::Open(fd) if self.open[&fd].kind == Kind::Synthetic => {
-                status::synthetic(&self.open[&fd].listing.path, libc::S_IFDIR)
-            }
+            Found::Own(location) => self.status_at(&location)?,
             Found::Open(fd) => self.status_of(fd)?,
             Found::Synthetic(path, entry) => status::synthetic(&path, entry.file_type()),
             Found::Real(real) => return real.leave(call),
         };
-        answer(call, status).and(DONE)
+        call.write(out, &layout(status)).and(DONE)
     }
 
     pub(crate) fn stat(&mut self, call: &mut Call<'_>, path: PathArgument, out: Address) -> Result {
@@ -44,8 +69,7 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn fstat(&mut self, call: &mut Call<'_>, number: c_int, out: Address) -> Result {
-        let Some((fd, _)) = self.find(call, number) else { return Ok(Outcome::Pass) };
-        self.describe(call, Found::Open(fd), |call, status| call.write(out, &status::stat(status)))
+        self.describe(call, self.found_at(call, number), out, status::stat)
     }
 
     pub(crate) fn newfstatat(
@@ -56,8 +80,8 @@ impl SimulatedSyscalls {
         out: Address,
         flags: c_int,
     ) -> Result {
-        let found = self.follow(call, at, path, intent(flags))?;
-        self.describe(call, found, |call, status| call.write(out, &status::stat(status)))
+        let found = self.follow_with(call, at, path, Intent::Inspect, flags & !HINTS)?;
+        self.describe(call, found, out, status::stat)
     }
 
     pub(crate) fn statx(
@@ -69,25 +93,26 @@ impl SimulatedSyscalls {
         _mask: u32,
         out: Address,
     ) -> Result {
-        let found = self.follow(call, at, path, intent(flags))?;
-        self.describe(call, found, |call, status| call.write(out, &status::statx(status)))
+        let found = self.follow_with(call, at, path, Intent::Inspect, flags & !HINTS)?;
+        self.describe(call, found, out, status::statx)
     }
 
     pub(crate) fn statfs(&mut self, call: &mut Call<'_>, path: PathArgument, out: Address) -> Result {
-        match self.follow(call, AT_FDCWD, path, Intent::Inspect)? {
+        match self.follow_with(call, AT_FDCWD, path, Intent::Inspect, 0)? {
+            // The free space of a real disk differs between runs.
             Found::Real(real)
                 if !real.path.starts_with("/proc")
                     && !real.path.starts_with("/sys")
                     && real.path.exists() =>
             {
-                call.write(out, &status::statfs()).and(DONE)
+                call.write(out, &status::statfs(Device::Disk as u32)).and(DONE)
             }
-            found => self.describe(call, found, |call, _| call.write(out, &status::statfs())),
+            found => self.describe(call, found, out, |status| status::statfs(status.device)),
         }
     }
 
     pub(crate) fn fstatfs(&mut self, call: &mut Call<'_>, number: c_int, out: Address) -> Result {
-        self.find(call, number).map_or(Ok(Outcome::Pass), |_| call.write(out, &status::statfs()).and(DONE))
+        self.describe(call, self.found_at(call, number), out, |status| status::statfs(status.device))
     }
 
     pub(crate) fn readlink(
@@ -95,7 +120,7 @@ impl SimulatedSyscalls {
         call: &mut Call<'_>,
         path: PathArgument,
         out: Address,
-        room: u32,
+        room: c_int,
     ) -> Result {
         self.readlinkat(call, AT_FDCWD, path, out, room)
     }
@@ -106,20 +131,24 @@ impl SimulatedSyscalls {
         at: c_int,
         path: PathArgument,
         out: Address,
-        room: u32,
+        room: c_int,
     ) -> Result {
-        match self.follow(call, at, path, Intent::InspectLink)? {
-            Found::Synthetic(_, Entry::Link(target)) => {
-                let target = target.as_os_str().as_bytes();
-                let length = target.len().min(room as usize);
-                call.write(out, &target[..length]).map(|()| count(length))
-            }
-            found => self.describe(call, found, |_, _| fail(libc::EINVAL)),
+        if room <= 0 {
+            return fail(EINVAL);
         }
+        let flags = AT_SYMLINK_NOFOLLOW | if at == AT_FDCWD { 0 } else { AT_EMPTY_PATH };
+        let mut target = match self.follow_with(call, at, path, Intent::Inspect, flags)? {
+            Found::Own(location) => self.on_files(|state| state.link_target(&location))?,
+            Found::Synthetic(_, Entry::Link(target)) => target.into_os_string().into_vec(),
+            Found::Synthetic(..) | Found::Open(_) => return fail(EINVAL),
+            Found::Real(real) => return real.leave(call),
+        };
+        target.truncate(room as usize);
+        call.write(out, &target).map(|()| count(target.len()))
     }
 
     pub(crate) fn access(&mut self, call: &mut Call<'_>, path: PathArgument, wanted: c_int) -> Result {
-        self.faccessat(call, AT_FDCWD, path, wanted)
+        self.faccessat2(call, AT_FDCWD, path, wanted, 0)
     }
 
     pub(crate) fn faccessat(
@@ -129,26 +158,192 @@ impl SimulatedSyscalls {
         path: PathArgument,
         wanted: c_int,
     ) -> Result {
-        if wanted & libc::W_OK != 0 {
-            return self.set_attribute_at(call, at, path);
+        self.faccessat2(call, at, path, wanted, 0)
+    }
+
+    pub(crate) fn faccessat2(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        wanted: c_int,
+        flags: c_int,
+    ) -> Result {
+        if wanted & !(R_OK | W_OK | X_OK) != 0 {
+            return fail(EINVAL);
         }
-        let found = self.follow(call, at, path, Intent::Inspect)?;
-        self.describe(call, found, |_, _| Ok(()))
+        let intent = if wanted & W_OK == 0 { Intent::Inspect } else { Intent::Change };
+        let location = match self.follow_with(call, at, path, intent, flags & !libc::AT_EACCESS)? {
+            Found::Real(real) if wanted & W_OK == 0 || is_sink(&real.path) => return real.leave(call),
+            Found::Synthetic(..) | Found::Open(_) if wanted & W_OK == 0 => return DONE,
+            found => changed_location(found)?,
+        };
+        self.on_files(|state| state.access(&location, wanted)).and(DONE)
     }
 
-    pub(crate) fn set_attribute(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        self.set_attribute_at(call, AT_FDCWD, path)
+    pub(crate) fn umask(&mut self, call: &mut Call<'_>, mask: u32) -> Result {
+        let old = std::mem::replace(&mut self.process(call.process).inherited.umask, mask & 0o777);
+        Ok(count(old as usize))
     }
 
-    /// Owners, permissions and times are not kept.
-    pub(crate) fn set_attribute_at(&mut self, call: &mut Call<'_>, at: c_int, path: PathArgument) -> Result {
-        match self.follow(call, at, path, Intent::Change)? {
-            Found::Real(_) => fail(EROFS),
-            found => self.describe(call, found, |_, _| Ok(())),
+    /// The permissions of a file that the caller makes with this mode.
+    pub(crate) fn masked(&mut self, call: &Call<'_>, mode: u32) -> u32 {
+        mode & !self.process(call.process).inherited.umask
+    }
+
+    fn change(
+        &self,
+        found: Found,
+        act: impl FnOnce(&mut State, Inode) -> std::result::Result<(), Errno>,
+    ) -> Result {
+        // The attributes of a socket mean nothing.
+        if let Found::Open(_) = found {
+            return DONE;
+        }
+        let location = changed_location(found)?;
+        self.on_files(|state| state.existing(&location).and_then(|inode| act(state, inode))).and(DONE)
+    }
+
+    /// Like `change`, for a descriptor.
+    fn change_open(
+        &self,
+        call: &Call<'_>,
+        number: c_int,
+        act: impl FnOnce(&mut State, Inode) -> std::result::Result<(), Errno>,
+    ) -> Result {
+        if self.usable_file(call, number)?.is_some() {
+            return self.change(self.found_at(call, number), act);
+        }
+        // A pipe or a socket has no path, and its attributes mean nothing.
+        let path =
+            std::fs::read_link(call.memory.entry(format_args!("fd/{number}"))).or(fail(libc::EBADF))?;
+        if path.is_relative() { DONE } else { fail(libc::EROFS) }
+    }
+
+    pub(crate) fn chmod(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
+        self.fchmodat2(call, AT_FDCWD, path, mode, 0)
+    }
+
+    pub(crate) fn fchmodat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        mode: u32,
+    ) -> Result {
+        self.fchmodat2(call, at, path, mode, 0)
+    }
+
+    pub(crate) fn fchmodat2(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        mode: u32,
+        flags: c_int,
+    ) -> Result {
+        let found = self.follow_with(call, at, path, Intent::Change, flags)?;
+        self.change(found, |state, inode| state.set_permissions(inode, mode))
+    }
+
+    pub(crate) fn fchmod(&mut self, call: &mut Call<'_>, number: c_int, mode: u32) -> Result {
+        self.change_open(call, number, |state, inode| state.set_permissions(inode, mode))
+    }
+
+    pub(crate) fn chown(&mut self, call: &mut Call<'_>, path: PathArgument, user: u32, group: u32) -> Result {
+        self.fchownat(call, AT_FDCWD, path, user, group, 0)
+    }
+
+    pub(crate) fn lchown(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathArgument,
+        user: u32,
+        group: u32,
+    ) -> Result {
+        self.fchownat(call, AT_FDCWD, path, user, group, AT_SYMLINK_NOFOLLOW)
+    }
+
+    pub(crate) fn fchownat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        user: u32,
+        group: u32,
+        flags: c_int,
+    ) -> Result {
+        let found = self.follow_with(call, at, path, Intent::Change, flags)?;
+        self.change(found, State::mark_changed).inspect(|_| self.note_owner(user, group))
+    }
+
+    pub(crate) fn fchown(&mut self, call: &mut Call<'_>, number: c_int, user: u32, group: u32) -> Result {
+        self.change_open(call, number, State::mark_changed).inspect(|_| self.note_owner(user, group))
+    }
+
+    /// Scripts give their files to the server's user, and then become that user. Both succeed without effect.
+    fn note_owner(&mut self, user: u32, group: u32) {
+        if [user, group].iter().any(|id| ![NOBODY, u32::MAX].contains(id)) {
+            self.unavailable.insert("chown to another user".to_owned());
         }
     }
 
-    pub(crate) fn set_attribute_of(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
-        self.find(call, number).map_or(fail(EROFS), |_| DONE)
+    pub(crate) fn utime(&mut self, call: &mut Call<'_>, path: PathArgument, times: Address) -> Result {
+        let times =
+            times_at::<libc::time_t>(call, times, |time| time_at(field!(time, libc::timeval, tv_sec), 0))?;
+        self.set_times(call, AT_FDCWD, path, times, 0)
+    }
+
+    pub(crate) fn utimes(&mut self, call: &mut Call<'_>, path: PathArgument, times: Address) -> Result {
+        self.futimesat(call, AT_FDCWD, path, times)
+    }
+
+    pub(crate) fn futimesat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        times: Address,
+    ) -> Result {
+        let times = times_at::<libc::timeval>(call, times, |time| {
+            time_at(
+                field!(time, libc::timeval, tv_sec),
+                field!(time, libc::timeval, tv_usec).saturating_mul(1_000),
+            )
+        })?;
+        self.set_times(call, at, path, times, 0)
+    }
+
+    pub(crate) fn utimensat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        times: Address,
+        flags: c_int,
+    ) -> Result {
+        let times =
+            times_at::<libc::timespec>(call, times, |time| match field!(time, libc::timespec, tv_nsec) {
+                libc::UTIME_NOW => Ok(NewTime::Now),
+                libc::UTIME_OMIT => Ok(NewTime::Same),
+                nanoseconds => time_at(field!(time, libc::timespec, tv_sec), nanoseconds),
+            })?;
+        if times == [NewTime::Same; 2] { DONE } else { self.set_times(call, at, path, times, flags) }
+    }
+
+    fn set_times(
+        &mut self,
+        call: &Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        [accessed, modified]: [NewTime; 2],
+        flags: c_int,
+    ) -> Result {
+        let set = |state: &mut State, inode| state.set_times(inode, accessed, modified);
+        if path.address == 0 && at != AT_FDCWD {
+            return self.change_open(call, at, set);
+        }
+        let found = self.follow_with(call, at, path, Intent::Change, flags)?;
+        self.change(found, set)
     }
 }

@@ -39,6 +39,13 @@ impl Buffer {
         self.parts.iter().map(|part| part.length).sum()
     }
 
+    /// Whether the address and the length of each part are multiples of `unit`.
+    pub(crate) fn is_aligned(&self, unit: u64) -> bool {
+        self.parts
+            .iter()
+            .all(|part| part.length == 0 || (part.address | part.length as u64).is_multiple_of(unit))
+    }
+
     pub(crate) fn skip(&mut self, mut count: usize) {
         for part in &mut self.parts {
             let skipped = count.min(part.length);

@@ -68,6 +68,11 @@ impl Call<'_> {
         usize::try_from(result).map_err(|_| Error::Code(-result as c_int))
     }
 
+    /// Fails unless the caller has this descriptor.
+    pub(crate) fn check_open(&mut self, number: c_int) -> Result<()> {
+        self.real(Sysno::fcntl, &[number as u64, libc::F_GETFD as u64]).map(drop)
+    }
+
     /// Makes the thread's own call, with these arguments replaced.
     pub(crate) fn real_with(&mut self, changes: &[(usize, u64)]) -> Result<usize> {
         let mut arguments = self.arguments;

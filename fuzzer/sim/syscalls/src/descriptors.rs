@@ -32,6 +32,7 @@ impl SimulatedSyscalls {
 
     pub(crate) fn dup2(&mut self, call: &mut Call<'_>, old: c_int, new: c_int) -> Result {
         match (self.find(call, old), self.find(call, new)) {
+            (Some(_), _) if old == new => Ok(Outcome::Pass),
             (Some((fd, _)), _) => self.duplicate(call, fd),
             (None, Some(_)) => {
                 let number = call.real_with(&[])?;
@@ -63,6 +64,11 @@ impl SimulatedSyscalls {
             return Ok(if is_for_tracer { Outcome::Unhandled } else { Outcome::Pass });
         };
         let value = argument as c_int;
+        let is_for_stand_in =
+            matches!(command, libc::F_DUPFD | libc::F_DUPFD_CLOEXEC | libc::F_GETFD | libc::F_SETFD);
+        if let Some(file) = self.open_file(fd).filter(|_| !is_for_stand_in) {
+            return self.control_file(call, file, command, argument);
+        }
         match command {
             libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => self.duplicate(call, fd),
             libc::F_GETFL => {
@@ -74,10 +80,9 @@ impl SimulatedSyscalls {
                 self.opened(fd).blocks = value & O_NONBLOCK == 0;
                 self.on(fd, OnDescriptor::Control { command, value: value | O_NONBLOCK }).map(count)
             }
-            libc::F_GETLK..=libc::F_SETLKW | libc::F_OFD_GETLK..=libc::F_OFD_SETLKW => {
-                self.lock_range(call, fd, command, argument)
-            }
-            _ => Ok(Outcome::Pass),
+            libc::F_GETFD | libc::F_SETFD | libc::F_GETOWN | libc::F_SETOWN => Ok(Outcome::Pass),
+            libc::F_GETPIPE_SZ | libc::F_SETPIPE_SZ => fail(libc::EBADF),
+            _ => self.fail_as_unavailable(format!("fcntl(_, {command})"), libc::EINVAL),
         }
     }
 
@@ -99,6 +104,7 @@ impl SimulatedSyscalls {
             }
             (libc::FIOCLEX | libc::FIONCLEX, _) => Ok(Outcome::Pass),
             (_, Kind::Socket) => self.control_socket(call, fd, request, argument),
+            (_, Kind::File) => self.control_file_system(call, number, request, argument),
             _ => fail(libc::ENOTTY),
         }
     }

@@ -12,7 +12,7 @@ macro_rules! dispatch {
     (@method $method:ident $($call:ident)?) => { Self::$method };
     ($($name:ident $(| $other:ident)* $(=> $method:ident)?,)*) => {
         impl SimulatedSyscalls {
-            pub(crate) fn answer(&mut self, call: &mut Call<'_>) -> Result {
+            fn dispatch(&mut self, call: &mut Call<'_>) -> Result {
                 match call.name {
                     $(Sysno::$name $(| Sysno::$other)* => {
                         dispatch!(@method $($method)? $name).apply(self, call)
@@ -30,28 +30,31 @@ dispatch! {
     close, close_range, dup, dup2 | dup3 => dup2, fcntl, ioctl,
 
     // Reads and writes.
-    read, readv, pread64, preadv, write, writev, pwrite64, pwritev,
+    read, readv, pread64, preadv, preadv2, write, writev, pwrite64, pwritev, pwritev2,
+    sendfile, copy_file_range, splice, vmsplice | tee => lack_splice,
 
     // Open files.
-    lseek, fsync, fdatasync, sync | syncfs => sync, ftruncate, fallocate, flock, getdents64, mmap, msync,
+    lseek, fsync, fdatasync, sync, syncfs, ftruncate, fallocate, flock, getdents64,
     fadvise64 | readahead | sync_file_range => advise,
 
+    // Mappings. Only a process that has mapped a file of the node stops for the second row.
+    mmap, msync,
+    mprotect | pkey_mprotect => mprotect, munmap, mremap, madvise,
+
     // Paths.
-    open, creat, openat, mkdir, mkdirat, rmdir, unlink, unlinkat, rename, renameat, renameat2, truncate,
-    chdir, fchdir, getcwd, execve, execveat,
-    link | linkat | symlink | symlinkat => link,
+    open, creat, openat, truncate, mkdir, mkdirat, mknod, mknodat, link, linkat, symlink, symlinkat,
+    rmdir, unlink, unlinkat, rename, renameat, renameat2, chdir, fchdir, chroot, getcwd, execve, execveat,
 
     // The attributes of files.
     stat, lstat, fstat, newfstatat, statx, statfs, fstatfs, readlink, readlinkat,
-    access, faccessat | faccessat2 => faccessat,
-    chmod | chown | lchown | utime | utimes => set_attribute,
-    fchmodat | fchownat | utimensat | futimesat => set_attribute_at,
-    fchmod | fchown => set_attribute_of,
+    access, faccessat, faccessat2, umask, chmod, fchmod, fchmodat, fchmodat2,
+    chown, lchown, fchown, fchownat, utime, utimes, futimesat, utimensat,
+    listxattr, llistxattr, flistxattr, getxattr, lgetxattr, fgetxattr,
+    setxattr, lsetxattr, fsetxattr, removexattr, lremovexattr, fremovexattr,
 
     // Programs expect that a kernel or a file system lacks these.
-    copy_file_range | openat2 | fchmodat2 | io_setup | inotify_init | inotify_init1 => lack_in_kernel,
-    getxattr | lgetxattr | fgetxattr | listxattr | llistxattr | flistxattr => lack_in_file_system,
-    setxattr | lsetxattr | fsetxattr => lack_in_file_system,
+    openat2 | io_setup | inotify_init | inotify_init1 | fanotify_init | cachestat => lack_in_kernel,
+    name_to_handle_at => lack_in_file_system,
 
     // Sockets.
     socket, bind, listen, accept, accept4, connect, shutdown,
@@ -76,6 +79,18 @@ dispatch! {
 }
 
 impl SimulatedSyscalls {
+    pub(crate) fn answer(&mut self, call: &mut Call<'_>) -> Result {
+        if call.since.is_none() {
+            self.abandon_wait(call.thread);
+        }
+        self.watch_new_process(call)?;
+        let outcome = self.dispatch(call)?;
+        if matches!(outcome, Outcome::Return(0..)) {
+            self.trim_page_table(call)?;
+        }
+        Ok(outcome)
+    }
+
     /// A call that only tunes the process succeeds without effect.
     fn tune(&mut self, _: &mut Call<'_>) -> Result {
         DONE

@@ -30,7 +30,7 @@ impl SyscallHandler for SimulatedSyscalls {
             Err(Error::Unsupported(if is_panic {
                 "it with these arguments: it has panicked, so please report that"
             } else {
-                "over 100,000 file calls or 64 MiB of writes without a pause"
+                "over 100,000 file calls without a pause"
             }))
         };
         Ok(match answer.unwrap_or_else(unwound) {
@@ -41,9 +41,9 @@ impl SyscallHandler for SimulatedSyscalls {
             Err(Error::Code(code)) => Outcome::Return((-code).into()),
             Err(Error::Unsupported(what)) => {
                 let program = fs::read_to_string(syscall.memory.entry("comm")).unwrap_or_default();
-                let [first, second, third, ..] = syscall.arguments;
+                let arguments = crate::arguments::shown(name, &syscall);
                 self.machine.refuse(format!(
-                    "`{}` called {name}({first:#x}, {second:#x}, {third:#x}, ...), \
+                    "`{}` called {name}({arguments}), \
                      and misrule does not simulate {what}",
                     program.trim()
                 ));

@@ -3,43 +3,66 @@
 use crate::arguments::PathArgument;
 use crate::call::{Call, Error, Result, count, fail};
 use crate::entry::{Entry, Purpose};
+use crate::host_tmp::{TEMPORARY, top};
 use crate::state::{DATA, Kind, SimulatedSyscalls};
-use libc::{AT_FDCWD, c_int};
-use misrule_abi::{self as abi, Fd, OnPath, Place, Status};
+use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, ENOENT, c_int};
+use misrule_abi::Fd;
+use misrule_kernel::files::{Follow, Inode, Location, Lookup};
 use std::ffi::OsString;
 use std::fs;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Component, Path, PathBuf};
 
-/// All of these are the node's `/tmp`.
-const TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
+/// How often a path may cross between the node's own files and others. Linux follows as many links.
+const CROSSINGS_MAX: u32 = 40;
 
 /// What a call does with a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Intent {
     Read,
     Inspect,
-    /// It does not follow a link at the end of the path.
-    InspectLink,
     Change,
 }
 
 /// Where a path leads.
 pub(crate) enum Found {
-    Own(PathBuf),
-    /// The path is empty, and means this descriptor.
+    Own(Location),
+    /// The path is empty, and means this descriptor, which is no file.
     Open(Fd),
     Synthetic(PathBuf, Entry),
     Real(RealPath),
+}
+
+/// The directory at which a path starts.
+enum Start {
+    Own(Inode),
+    /// Empty for an absolute path.
+    Path(PathBuf),
+}
+
+/// How a walk through the node's own files ends.
+enum Walked {
+    Own(Location),
+    /// At a real file in a temporary directory.
+    Shown(PathBuf),
+    /// It continues at this absolute path.
+    Left(PathBuf),
 }
 
 pub(crate) struct RealPath {
     pub(crate) path: PathBuf,
     /// The position of the argument, if Linux would not find the file by the path as given.
     rewritten: Option<usize>,
+    /// Whether a symbolic link of the node has led here.
+    pub(crate) is_by_link: bool,
 }
 
 impl RealPath {
+    /// Whether the real machine has nothing there. Its `/proc` is not the one that a program sees.
+    pub(crate) fn is_missing(&self) -> bool {
+        self.path.is_absolute() && !self.path.starts_with("/proc") && self.path.symlink_metadata().is_err()
+    }
+
     /// Makes the caller's own call on this path.
     pub(crate) fn call(&self, call: &mut Call<'_>) -> Result<usize> {
         let Some(position) = self.rewritten else { return call.real_with(&[]) };
@@ -52,7 +75,7 @@ impl RealPath {
     }
 }
 
-/// Without `.` and `..`. A node's disk has no links that could make this wrong.
+/// Without `.` and `..`. That is wrong after a symbolic link, so the kernel walks the node's own paths.
 pub(crate) fn plain(path: &Path) -> PathBuf {
     let mut plain = PathBuf::new();
     for part in path.components() {
@@ -61,58 +84,78 @@ pub(crate) fn plain(path: &Path) -> PathBuf {
     plain
 }
 
-pub(crate) fn place(path: &Path) -> Place<'_> {
-    Place { at: None, path: path.as_os_str().as_bytes() }
+fn path_from(bytes: Vec<u8>) -> PathBuf {
+    OsString::from_vec(bytes).into()
 }
 
-/// The descriptor that a path such as `/dev/stdout` names.
-pub(crate) fn descriptor_at(path: &Path) -> Option<c_int> {
-    let path = path.to_str()?;
-    let standard = (0..).zip(["/dev/stdin", "/dev/stdout", "/dev/stderr"]).find(|(_, known)| *known == path);
-    standard
-        .map(|(number, _)| number)
-        .or_else(|| path.strip_prefix("/dev/fd/").or(path.strip_prefix("/proc/self/fd/"))?.parse().ok())
+fn is_own(path: &Path) -> bool {
+    path.starts_with(DATA) || TEMPORARY.iter().any(|start| path.starts_with(start))
+}
+
+pub(crate) fn read_path(call: &Call<'_>, argument: PathArgument) -> Result<PathBuf> {
+    if let Some(text) = call.memory.text(argument.address) {
+        return Ok(path_from(text));
+    }
+    call.bytes(argument.address, libc::PATH_MAX as usize).and(fail(libc::ENAMETOOLONG))
+}
+
+/// The caller's descriptor that a path such as `/dev/stdout` or `/proc/self/fd/3/name` names, and the rest.
+pub(crate) fn descriptor_at<'a>(call: &Call<'_>, path: &'a Path) -> Option<(c_int, &'a Path)> {
+    let text = path.to_str()?;
+    if let Some(number) = ["/dev/stdin", "/dev/stdout", "/dev/stderr"].iter().position(|known| *known == text)
+    {
+        return Some((number as c_int, Path::new("")));
+    }
+    let (owner, rest) = text.split_once("/fd/")?;
+    let is_of_caller = matches!(owner, "/dev" | "/proc/self" | "/proc/thread-self")
+        || owner.strip_prefix("/proc/")?.parse() == Ok(call.process);
+    let (number, rest) = rest.split_once('/').unwrap_or((rest, ""));
+    is_of_caller.then_some((number.parse().ok()?, Path::new(rest)))
 }
 
 impl SimulatedSyscalls {
-    pub(crate) fn at(&self, path: &Path, call: OnPath<'_>) -> Result<usize> {
-        self.kernel(abi::Call::Path(place(path), call))
-    }
-
-    pub(crate) fn status_at(&self, path: &Path) -> Result<Status> {
-        let mut status = Status::default();
-        self.at(path, OnPath::Status(&mut status)).map(|_| status)
-    }
-
-    /// The path on the node's disk, or `None` for a real path. A project may lie in the real `/tmp`, so files
-    /// that exist only there can be read.
-    pub(crate) fn own(&self, path: &Path, only_reads: bool) -> Option<PathBuf> {
-        if path.starts_with(DATA) {
-            return Some(path.to_owned());
-        }
-        let rest = TEMPORARY.iter().find_map(|start| path.strip_prefix(start).ok())?;
-        let own = Path::new(TEMPORARY[0]).join(rest);
-        (!only_reads || self.status_at(&own).is_ok() || !path.exists()).then_some(own)
-    }
-
     pub(crate) fn working_directory(&mut self, process: u32) -> PathBuf {
-        self.process(process).directory.clone()
+        let own = self
+            .process(process)
+            .inherited
+            .directory
+            .and_then(|inode| self.path_at(&Location::of(inode)).ok());
+        own.unwrap_or_else(|| self.process(process).directory.clone())
     }
 
-    /// The path of a directory that the caller has open.
-    pub(crate) fn directory_of(&mut self, call: &Call<'_>, number: c_int) -> Result<PathBuf> {
-        match self.find(call, number) {
-            _ if number == AT_FDCWD => Ok(self.working_directory(call.process)),
-            Some((fd, Kind::Synthetic)) => Ok(self.opened(fd).listing.path.clone()),
-            Some((fd, _)) => {
-                let mut path = Vec::new();
-                self.kernel(abi::Call::Path(
-                    Place { at: Some(fd), path: b"." },
-                    OnPath::Absolute(&mut path),
-                ))?;
-                Ok(OsString::from_vec(path).into())
+    pub(crate) fn path_at(&self, location: &Location) -> Result<PathBuf> {
+        self.on_files(|state| state.path_at(location)).map(path_from)
+    }
+
+    /// The path of an open file of the node, as in `/proc/PID/fd`. `None` for any other descriptor.
+    pub(crate) fn path_of(&self, fd: Fd) -> Option<PathBuf> {
+        self.machine.with(|state| state.path_of(state.file_of(fd)?).ok()).map(path_from)
+    }
+
+    fn start(&mut self, call: &Call<'_>, at: c_int) -> Result<Start> {
+        Ok(match self.find(call, at) {
+            _ if at == AT_FDCWD => {
+                let process = self.process(call.process);
+                process.inherited.directory.map_or_else(|| Start::Path(process.directory.clone()), Start::Own)
             }
-            None => fs::read_link(call.memory.entry(format_args!("fd/{number}"))).or(fail(libc::EBADF)),
+            Some((fd, Kind::Synthetic)) => Start::Path(self.opened(fd).listing.path.clone()),
+            Some((fd, _)) => Start::Own(self.open_file(fd).ok_or(Error::Code(libc::ENOTDIR))?.inode),
+            None => {
+                Start::Path(fs::read_link(call.memory.entry(format_args!("fd/{at}"))).or(fail(libc::EBADF))?)
+            }
+        })
+    }
+
+    /// What a descriptor of the caller stands for.
+    pub(crate) fn found_at(&self, call: &Call<'_>, number: c_int) -> Found {
+        match self.find(call, number) {
+            Some((fd, Kind::Synthetic)) => {
+                Found::Synthetic(self.open[&fd].listing.path.clone(), Entry::Directory(Vec::new()))
+            }
+            Some((fd, _)) => {
+                self.open_file(fd).map_or(Found::Open(fd), |file| Found::Own(Location::of(file.inode)))
+            }
+            None => Found::Real(RealPath { path: PathBuf::new(), rewritten: None, is_by_link: false }),
         }
     }
 
@@ -121,52 +164,171 @@ impl SimulatedSyscalls {
         &mut self,
         call: &Call<'_>,
         at: c_int,
-        argument: PathArgument,
+        path: PathArgument,
         intent: Intent,
+        follow: Follow,
     ) -> Result<Found> {
-        let is_null = argument.address == 0 && argument.position > 0;
-        let text = if is_null { Some(Vec::new()) } else { call.memory.text(argument.address) };
-        let given = PathBuf::from(OsString::from_vec(text.ok_or(Error::Code(libc::EFAULT))?));
-        if given.as_os_str().is_empty() {
-            return match self.find(call, at) {
-                _ if at == AT_FDCWD => fail(libc::ENOENT),
-                Some((fd, _)) => Ok(Found::Open(fd)),
-                None => Ok(Found::Real(RealPath { path: given, rewritten: None })),
-            };
+        self.resolve(call, at, &read_path(call, path)?, Some(path.position), intent, follow)
+    }
+
+    /// Like `follow`, for a call that takes `AT_SYMLINK_NOFOLLOW` and `AT_EMPTY_PATH`.
+    pub(crate) fn follow_with(
+        &mut self,
+        call: &Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        intent: Intent,
+        flags: c_int,
+    ) -> Result<Found> {
+        if flags & !(AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH) != 0 {
+            return fail(libc::EINVAL);
         }
-        let start = if given.is_absolute() { PathBuf::new() } else { self.directory_of(call, at)? };
-        let mut path = plain(&start.join(&given));
-        let mut is_rewritten = self.own(&start, true).is_some()
-            || given.starts_with(DATA)
-            || given.is_relative() && self.find(call, at).is_some();
-        loop {
-            if let Some(own) = self.own(&path, intent != Intent::Change) {
-                let ends_in_slash = given.as_os_str().as_bytes().ends_with(b"/");
-                return Ok(Found::Own(if ends_in_slash { own.join("") } else { own }));
+        let mut given = read_path(call, path)?;
+        if given.as_os_str().is_empty() && flags & AT_EMPTY_PATH != 0 {
+            if at != AT_FDCWD {
+                return Ok(self.found_at(call, at));
             }
-            let purpose = if intent == Intent::Read { Purpose::Open } else { Purpose::Inspect };
-            let is_reopened = intent == Intent::Read && descriptor_at(&path).is_some();
-            let entry = if intent == Intent::Change || is_reopened {
-                Entry::Real
-            } else {
-                self.entry_at(call, &path, purpose)?
+            given.push(".");
+        }
+        let follow = if flags & AT_SYMLINK_NOFOLLOW == 0 { Follow::Always } else { Follow::BeforeSlash };
+        self.resolve(call, at, &given, Some(path.position), intent, follow)
+    }
+
+    /// `position` is that of the path among the arguments.
+    pub(crate) fn resolve(
+        &mut self,
+        call: &Call<'_>,
+        at: c_int,
+        given: &Path,
+        position: Option<usize>,
+        intent: Intent,
+        follow: Follow,
+    ) -> Result<Found> {
+        if given.as_os_str().is_empty() {
+            return fail(ENOENT);
+        }
+        let start = if given.is_absolute() { Start::Path(PathBuf::new()) } else { self.start(call, at)? };
+        let (from, path) = match &start {
+            Start::Own(inode) => (Some(*inode), given.to_owned()),
+            Start::Path(start) => (None, start.join(given)),
+        };
+        let starts_inside = from.is_some() || is_own(&path);
+        let mut found = self.cross(call, from, path, intent, follow)?;
+        if let Found::Real(real) = &mut found {
+            let start = match start {
+                Start::Own(inode) => self.path_at(&Location::of(inode))?,
+                Start::Path(start) => start,
+            };
+            let whole = start.join(given);
+            let is_elsewhere = plain(&whole) != real.path;
+            // Linux knows neither the node's directories nor the synthetic ones.
+            let has_unknown_start = from.is_some()
+                || whole.starts_with(DATA)
+                || starts_inside && !is_own(&real.path)
+                || start.starts_with("/proc")
+                || start.starts_with("/sys")
+                || given.is_relative() && self.find(call, at).is_some();
+            real.rewritten = position.filter(|_| is_elsewhere || has_unknown_start);
+            real.is_by_link = is_elsewhere && starts_inside;
+        }
+        Ok(found)
+    }
+
+    /// Follows a path through the node's own files and others by turns. Without `from`, it is absolute.
+    fn cross(
+        &mut self,
+        call: &Call<'_>,
+        mut from: Option<Inode>,
+        mut path: PathBuf,
+        intent: Intent,
+        follow: Follow,
+    ) -> Result<Found> {
+        let real = |path| Ok(Found::Real(RealPath { path, rewritten: None, is_by_link: false }));
+        let ends_in_slash = path.as_os_str().as_bytes().ends_with(b"/");
+        let follows = ends_in_slash || matches!(follow, Follow::Always | Follow::WithoutSlash);
+        for _ in 0..CROSSINGS_MAX {
+            if from.is_some() || is_own(&path) {
+                if ends_in_slash {
+                    path.push("");
+                }
+                path = match self.walk(call, from.take(), &path, intent, follow)? {
+                    Walked::Own(location) => return Ok(Found::Own(location)),
+                    Walked::Shown(path) => return real(path),
+                    Walked::Left(path) => path,
+                };
+            }
+            path = plain(&path);
+            if is_own(&path) {
+                continue;
+            }
+            if let Some((number, rest)) = descriptor_at(call, &path) {
+                match self.find(call, number).and_then(|(fd, _)| self.open_file(fd)) {
+                    Some(file) if !rest.as_os_str().is_empty() => {
+                        from = Some(file.inode);
+                        path = rest.to_path_buf();
+                        continue;
+                    }
+                    Some(file) if follows => return Ok(Found::Own(Location::of(file.inode))),
+                    Some(file) => {
+                        return Ok(Found::Synthetic(
+                            path,
+                            Entry::Link(self.path_of(file.fd).unwrap_or_default()),
+                        ));
+                    }
+                    // `open` copies the descriptor.
+                    None if intent == Intent::Read => return real(path),
+                    None => {}
+                }
+            }
+            let entry = match intent {
+                Intent::Read => self.entry_at(call, &path, Purpose::Open)?,
+                Intent::Inspect => self.entry_at(call, &path, Purpose::Inspect)?,
+                Intent::Change => Entry::Real,
             };
             match entry {
-                Entry::Real => {
-                    return Ok(Found::Real(RealPath {
-                        path,
-                        rewritten: is_rewritten.then_some(argument.position),
-                    }));
-                }
-                Entry::RealAt(path) => {
-                    return Ok(Found::Real(RealPath { path, rewritten: Some(argument.position) }));
-                }
-                Entry::Link(target) if intent != Intent::InspectLink => {
-                    path = plain(&path.join("..").join(target))
-                }
+                Entry::Real => return real(path),
+                Entry::RealAt(path) => return real(path),
+                Entry::Link(target) if follows => path = path.join("..").join(target),
                 entry => return Ok(Found::Synthetic(path, entry)),
             }
-            is_rewritten = true;
         }
+        fail(libc::ELOOP)
+    }
+
+    fn walk(
+        &mut self,
+        call: &Call<'_>,
+        from: Option<Inode>,
+        path: &Path,
+        intent: Intent,
+        follow: Follow,
+    ) -> Result<Walked> {
+        let (missing, rest) =
+            match self.on_files(|state| state.locate(from, path.as_os_str().as_bytes(), follow))? {
+                Lookup::Inside(location) if location.exists() => return Ok(Walked::Own(location)),
+                Lookup::Outside(path) => return Ok(Walked::Left(path_from(path))),
+                Lookup::Inside(location) => (location, Vec::new()),
+                Lookup::Broken { missing, rest } => (missing, rest),
+            };
+        let first = self.path_at(&missing)?;
+        if let (Some(top), Some(own)) = (top(&first), first.parent()) {
+            let whole = path_from([first.as_os_str().as_bytes(), &rest].concat());
+            let note = format!("the host's {}", top.display());
+            if intent == Intent::Change {
+                // The program makes its own, so it does not need that.
+                self.unavailable.remove(&note);
+            } else if whole.symlink_metadata().is_ok() {
+                let whole = plain(&whole);
+                if !whole.starts_with(&first) {
+                    return Ok(Walked::Left(whole));
+                }
+                if self.files.host_tmp.shows(&whole, own, call.memory) {
+                    self.unavailable.remove(&note);
+                    return Ok(Walked::Shown(whole));
+                }
+                self.unavailable.extend((first == top).then_some(note));
+            }
+        }
+        if rest.is_empty() { Ok(Walked::Own(missing)) } else { fail(ENOENT) }
     }
 }

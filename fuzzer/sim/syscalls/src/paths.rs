@@ -1,126 +1,160 @@
-//! Calls that open, make, remove and rename files.
+//! Calls that make, remove and rename files, and others that take a path.
 
 use crate::arguments::PathArgument;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::entry::Entry;
-use crate::lookup::{Found, Intent, descriptor_at, place, plain};
-use crate::state::{Kind, Listing, SimulatedSyscalls};
-use crate::status;
-use libc::{AT_FDCWD, ENOENT, EROFS, O_ACCMODE, O_CREAT, O_TRUNC, O_WRONLY, c_int};
-use misrule_abi::{self as abi, Fd, OnDescriptor, OnPath, Status};
-use misrule_kernel::files::{is_directory, memory_file};
+use crate::file_state::LENGTH_MAX;
+use crate::lookup::{Found, Intent, read_path};
+use crate::state::SimulatedSyscalls;
+use libc::{AT_FDCWD, EEXIST, EINVAL, ENOENT, EROFS, EXDEV, c_int};
+use misrule_abi::Status;
+use misrule_kernel::Errno;
+use misrule_kernel::files::{FileType, Follow, Location, Mode};
 use misrule_tracer::Outcome;
 use std::fs;
-use std::io::Write;
-use std::os::fd::AsRawFd;
 use std::os::unix::ffi::OsStrExt;
-use std::path::{Path, PathBuf};
-use syscalls::Sysno as S;
+use std::path::Path;
 
-/// Writing there changes nothing on the machine.
-const SINKS: [&str; 4] = ["/dev/null", "/dev/zero", "/dev/urandom", "/proc/self/coredump_filter"];
+/// Where a new file goes.
+fn new_location(found: Found) -> Result<Location> {
+    match found {
+        Found::Own(location) => Ok(location),
+        Found::Real(real) if real.is_missing() => fail(EROFS),
+        Found::Real(_) | Found::Synthetic(..) | Found::Open(_) => fail(EEXIST),
+    }
+}
+
+/// Where a file is that a call changes.
+pub(crate) fn changed_location(found: Found) -> Result<Location> {
+    match found {
+        Found::Own(location) => Ok(location),
+        Found::Real(real) if real.is_missing() => fail(ENOENT),
+        Found::Real(_) | Found::Synthetic(..) | Found::Open(_) => fail(EROFS),
+    }
+}
 
 impl SimulatedSyscalls {
-    pub(crate) fn open(&mut self, call: &mut Call<'_>, path: PathArgument, flags: c_int) -> Result {
-        self.openat(call, AT_FDCWD, path, flags)
+    /// Follows the path of a name that is made, removed or moved.
+    fn follow_name(&mut self, call: &Call<'_>, at: c_int, path: PathArgument) -> Result<Found> {
+        self.follow(call, at, path, Intent::Change, Follow::Never)
     }
 
-    pub(crate) fn creat(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        self.openat(call, AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC)
+    fn make(&mut self, call: &Call<'_>, found: Found, file_type: FileType, mode: u32) -> Result<Status> {
+        let location = new_location(found)?;
+        let permissions = self.masked(call, mode);
+        let inode = self.on_files(|state| state.make_at(&location, file_type, permissions, &[]))?;
+        self.on_files(|state| state.status_of(inode))
     }
 
-    pub(crate) fn openat(
-        &mut self,
-        call: &mut Call<'_>,
-        at: c_int,
-        path: PathArgument,
-        flags: c_int,
-    ) -> Result {
-        let only_reads = flags & (O_ACCMODE | O_CREAT | O_TRUNC) == 0;
-        match self.follow(call, at, path, if only_reads { Intent::Read } else { Intent::Change })? {
-            Found::Own(path) => {
-                self.add(call, self.at(&path, OnPath::Open(flags))?, Kind::File, flags).map(count)
-            }
-            Found::Open(_) => fail(ENOENT),
-            Found::Synthetic(path, entry) => self.open_synthetic(call, path, entry, flags).map(count),
-            Found::Real(real) => match descriptor_at(&real.path) {
-                Some(number) => self.reopen(call, number, flags),
-                None if only_reads || SINKS.iter().any(|sink| real.path == **sink) => real.leave(call),
-                None => fail(EROFS),
-            },
-        }
-    }
-
-    fn open_synthetic(
-        &mut self,
-        call: &mut Call<'_>,
-        path: PathBuf,
-        entry: Entry,
-        flags: c_int,
-    ) -> Result<usize> {
-        match entry {
-            Entry::File(content) => {
-                let mut file = memory_file().map_err(Error::Lost)?;
-                file.write_all(&content).map_err(Error::Lost)?;
-                call.open_ours(file.as_raw_fd(), flags & libc::O_CLOEXEC)
-            }
-            Entry::Directory(children) => {
-                let dots = [".", ".."].map(|name| (name, libc::S_IFDIR));
-                let children = children.iter().map(|child| (child.name.as_str(), child.file_type));
-                let entries = dots
-                    .into_iter()
-                    .chain(children)
-                    .map(|(name, file_type)| {
-                        (name.into(), status::synthetic(&plain(&path.join(name)), file_type))
-                    })
-                    .collect();
-                let fd = self.kernel(abi::Call::NewCounter { count: 0, flags: libc::EFD_NONBLOCK })?;
-                let number = self.add(call, fd, Kind::Synthetic, flags)?;
-                self.opened(fd as Fd).listing = Listing { entries, position: 0, path };
-                Ok(number)
-            }
-            Entry::Link(_) | Entry::Real | Entry::RealAt(_) => fail(libc::ELOOP),
-        }
-    }
-
-    /// Opens a path such as `/dev/stdout` by duplicating its descriptor. Linux would reopen the file, which
-    /// could give write access to a real one.
-    fn reopen(&mut self, call: &mut Call<'_>, number: c_int, flags: c_int) -> Result {
-        let command = if flags & libc::O_CLOEXEC == 0 { libc::F_DUPFD } else { libc::F_DUPFD_CLOEXEC };
-        let copy = call.real(S::fcntl, &[number as u64, command as u64, 0])?;
-        if let Some((fd, _)) = self.find(call, number) {
-            self.copy(call.process, copy as c_int, fd);
-        }
-        Ok(count(copy))
-    }
-
-    /// Makes the file of a Unix socket for `bind`, whose errors it returns. The path is as the caller gave it.
-    /// The device and the inode of the result identify the socket on its node.
+    /// Makes the file of a Unix socket for `bind`, whose errors it returns. The path is as the caller gave
+    /// it. The inode of the result identifies the socket until the node stops.
     pub(crate) fn make_socket_file(&mut self, call: &Call<'_>, path: &Path) -> Result<Status> {
-        let path = plain(&self.working_directory(call.process).join(path));
-        let own = self.own(&path, false).ok_or(Error::Code(EROFS))?;
-        let fd = self.at(&own, OnPath::Open(O_CREAT))?;
-        self.on(fd as Fd, OnDescriptor::Close)?;
-        self.status_at(&own)
+        let found = self.resolve(call, AT_FDCWD, path, None, Intent::Change, Follow::Never)?;
+        match self.make(call, found, FileType::Socket, 0o777) {
+            Err(Error::Code(EEXIST)) => fail(libc::EADDRINUSE),
+            result => result,
+        }
     }
 
     /// Finds the file of a Unix socket for `connect` or `sendto`, whose errors it returns.
     pub(crate) fn find_socket_file(&mut self, call: &Call<'_>, path: &Path) -> Result<Status> {
-        let path = plain(&self.working_directory(call.process).join(path));
-        self.status_at(&self.own(&path, false).ok_or(Error::Code(ENOENT))?)
+        let Found::Own(location) =
+            self.resolve(call, AT_FDCWD, path, None, Intent::Change, Follow::Always)?
+        else {
+            return fail(ENOENT);
+        };
+        self.on_files(|state| state.access(&location, libc::W_OK))?;
+        let status = self.status_at(&location)?;
+        if FileType::of(status.mode) == FileType::Socket { Ok(status) } else { fail(libc::ECONNREFUSED) }
     }
 
-    pub(crate) fn mkdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        self.mkdirat(call, AT_FDCWD, path)
+    pub(crate) fn mkdir(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
+        self.mkdirat(call, AT_FDCWD, path, mode)
     }
 
-    pub(crate) fn mkdirat(&mut self, call: &mut Call<'_>, at: c_int, path: PathArgument) -> Result {
-        match self.follow(call, at, path, Intent::Change)? {
-            Found::Own(path) => self.at(&path, OnPath::MakeDirectory).and(DONE),
-            Found::Open(_) => fail(ENOENT),
-            Found::Real(real) if real.path.exists() => fail(libc::EEXIST),
-            _ => fail(EROFS),
+    pub(crate) fn mkdirat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        mode: u32,
+    ) -> Result {
+        let found = self.follow_name(call, at, path)?;
+        self.make(call, found, FileType::Directory, mode & !(libc::S_ISUID | libc::S_ISGID)).and(DONE)
+    }
+
+    pub(crate) fn mknod(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
+        self.mknodat(call, AT_FDCWD, path, mode)
+    }
+
+    pub(crate) fn mknodat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        mode: u32,
+    ) -> Result {
+        let file_type = match mode & libc::S_IFMT {
+            0 | libc::S_IFREG => FileType::Regular,
+            libc::S_IFIFO => FileType::Fifo,
+            libc::S_IFSOCK => FileType::Socket,
+            libc::S_IFCHR | libc::S_IFBLK | libc::S_IFDIR => return fail(libc::EPERM),
+            _ => return fail(EINVAL),
+        };
+        let found = self.follow_name(call, at, path)?;
+        self.make(call, found, file_type, mode).and(DONE)
+    }
+
+    pub(crate) fn symlink(
+        &mut self,
+        call: &mut Call<'_>,
+        target: PathArgument,
+        path: PathArgument,
+    ) -> Result {
+        self.symlinkat(call, target, AT_FDCWD, path)
+    }
+
+    pub(crate) fn symlinkat(
+        &mut self,
+        call: &mut Call<'_>,
+        target: PathArgument,
+        at: c_int,
+        path: PathArgument,
+    ) -> Result {
+        let target = read_path(call, target)?.into_os_string();
+        if target.is_empty() {
+            return fail(ENOENT);
         }
+        let location = new_location(self.follow_name(call, at, path)?)?;
+        self.on_files(|state| state.make_at(&location, FileType::Link, 0o777, target.as_bytes())).and(DONE)
+    }
+
+    pub(crate) fn link(&mut self, call: &mut Call<'_>, from: PathArgument, to: PathArgument) -> Result {
+        self.linkat(call, AT_FDCWD, from, AT_FDCWD, to, 0)
+    }
+
+    pub(crate) fn linkat(
+        &mut self,
+        call: &mut Call<'_>,
+        from_at: c_int,
+        from: PathArgument,
+        to_at: c_int,
+        to: PathArgument,
+        flags: c_int,
+    ) -> Result {
+        if flags & !(libc::AT_SYMLINK_FOLLOW | libc::AT_EMPTY_PATH) != 0 {
+            return fail(EINVAL);
+        }
+        let stays = if flags & libc::AT_SYMLINK_FOLLOW == 0 { libc::AT_SYMLINK_NOFOLLOW } else { 0 };
+        let from =
+            self.follow_with(call, from_at, from, Intent::Inspect, flags & libc::AT_EMPTY_PATH | stays)?;
+        let inode = match changed_location(from) {
+            Ok(from) => self.on_files(|state| state.existing(&from))?,
+            Err(Error::Code(EROFS)) => return fail(EXDEV),
+            Err(error) => return Err(error),
+        };
+        let to = new_location(self.follow_name(call, to_at, to)?)?;
+        self.on_files(|state| state.link_at(inode, &to)).and(DONE)
     }
 
     pub(crate) fn rmdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
@@ -138,11 +172,11 @@ impl SimulatedSyscalls {
         path: PathArgument,
         flags: c_int,
     ) -> Result {
-        let is_directory = flags & libc::AT_REMOVEDIR != 0;
-        match self.follow(call, at, path, Intent::Change)? {
-            Found::Own(path) => self.at(&path, OnPath::Remove { is_directory }).and(DONE),
-            Found::Real(real) if real.path.exists() => fail(EROFS),
-            _ => fail(ENOENT),
+        let location = changed_location(self.follow_name(call, at, path)?)?;
+        match flags {
+            0 => self.on_files(|state| state.remove_file_at(&location)).and(DONE),
+            libc::AT_REMOVEDIR => self.on_files(|state| state.remove_directory_at(&location)).and(DONE),
+            _ => fail(EINVAL),
         }
     }
 
@@ -170,48 +204,85 @@ impl SimulatedSyscalls {
         to: PathArgument,
         flags: u32,
     ) -> Result {
-        let Found::Own(from) = self.follow(call, from_at, from, Intent::Change)? else { return fail(EROFS) };
-        match self.follow(call, to_at, to, Intent::Change)? {
-            _ if flags & !libc::RENAME_NOREPLACE != 0 => fail(libc::EINVAL),
-            Found::Own(to) => {
-                self.at(&from, OnPath::Rename { to: place(&to), replaces: flags == 0 }).and(DONE)
+        let (from, to) = match (self.follow_name(call, from_at, from)?, self.follow_name(call, to_at, to)?) {
+            (Found::Own(from), Found::Own(to)) => (from, to),
+            (Found::Own(_), _) | (_, Found::Own(_)) => return fail(EXDEV),
+            _ => return fail(EROFS),
+        };
+        match flags {
+            0 | libc::RENAME_NOREPLACE => {
+                self.on_files(|state| state.rename_at(&from, &to, flags == 0)).and(DONE)
             }
-            _ => fail(libc::EXDEV),
+            libc::RENAME_EXCHANGE => self.on_files(|state| state.exchange_at(&from, &to)).and(DONE),
+            _ if flags & libc::RENAME_WHITEOUT != 0 => {
+                self.fail_as_unavailable("RENAME_WHITEOUT".to_owned(), EINVAL)
+            }
+            _ => fail(EINVAL),
         }
     }
 
-    pub(crate) fn link(&mut self, _: &mut Call<'_>) -> Result {
-        Err(Error::Unsupported("links"))
-    }
-
-    pub(crate) fn truncate(&mut self, call: &mut Call<'_>, path: PathArgument, length: u64) -> Result {
-        let Found::Own(path) = self.follow(call, AT_FDCWD, path, Intent::Change)? else { return fail(EROFS) };
-        let fd = self.at(&path, OnPath::Open(O_WRONLY))? as Fd;
-        self.on(fd, OnDescriptor::SetLen(length)).and(self.on(fd, OnDescriptor::Close)).and(DONE)
-    }
-
-    pub(crate) fn chdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        self.process(call.process).directory = match self.follow(call, AT_FDCWD, path, Intent::Inspect)? {
-            Found::Own(path) if is_directory(self.status_at(&path)?) => plain(&path),
-            Found::Synthetic(path, Entry::Directory(_)) => path,
-            Found::Real(real) => {
-                real.call(call)?;
-                fs::read_link(call.memory.entry("cwd")).unwrap_or(real.path)
+    pub(crate) fn truncate(&mut self, call: &mut Call<'_>, path: PathArgument, length: i64) -> Result {
+        let length = u64::try_from(length).or(fail(EINVAL))?;
+        let location =
+            changed_location(self.follow(call, AT_FDCWD, path, Intent::Change, Follow::Always)?)?;
+        self.on_files(|state| {
+            let inode = state.existing(&location)?;
+            if matches!(state.file_type(inode)?, FileType::Fifo | FileType::Socket) {
+                return Err(Errno(EINVAL));
             }
-            _ => return fail(libc::ENOTDIR),
-        };
+            let id = state.open_at(&location, Mode { writes: true, ..Mode::default() }, 0)?;
+            let result =
+                if length > LENGTH_MAX { Err(Errno(libc::EFBIG)) } else { state.set_len(id, length) };
+            state.close_file(id);
+            result
+        })?;
         DONE
     }
 
+    pub(crate) fn chdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
+        self.enter(call, found)
+    }
+
     pub(crate) fn fchdir(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
-        if self.find(call, number).is_none() {
-            call.real_with(&[])?;
+        self.enter(call, self.found_at(call, number))
+    }
+
+    /// Only root may do it.
+    pub(crate) fn chroot(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        match self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)? {
+            Found::Own(location) if !location.exists() => fail(ENOENT),
+            Found::Real(real) if real.is_missing() => fail(ENOENT),
+            _ => self.fail_as_unavailable(call.name.to_string(), libc::EPERM),
         }
-        self.process(call.process).directory = self.directory_of(call, number)?;
+    }
+
+    fn enter(&mut self, call: &mut Call<'_>, found: Found) -> Result {
+        let (path, inode) = match found {
+            Found::Own(location) if FileType::of(self.status_at(&location)?.mode) == FileType::Directory => {
+                let inode = self
+                    .on_files(|state| state.access(&location, libc::X_OK).and(state.existing(&location)))?;
+                (self.path_at(&location)?, Some(inode))
+            }
+            Found::Synthetic(path, Entry::Directory(_)) => (path, None),
+            Found::Real(real) => {
+                real.call(call)?;
+                (fs::read_link(call.memory.entry("cwd")).unwrap_or(real.path), None)
+            }
+            Found::Own(_) | Found::Synthetic(..) | Found::Open(_) => return fail(libc::ENOTDIR),
+        };
+        let process = self.process(call.process);
+        process.directory = path;
+        process.inherited.directory = inode;
         DONE
     }
 
     pub(crate) fn getcwd(&mut self, call: &mut Call<'_>, out: Address, room: usize) -> Result {
+        if let Some(inode) = self.process(call.process).inherited.directory
+            && self.status_at(&Location::of(inode))?.links == 0
+        {
+            return fail(ENOENT);
+        }
         let path = [self.working_directory(call.process).as_os_str().as_bytes(), &[0]].concat();
         if path.len() > room {
             return fail(libc::ERANGE);
@@ -220,17 +291,28 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn execve(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
-        self.execveat(call, AT_FDCWD, path)
+        self.execveat(call, AT_FDCWD, path, 0, 0, 0)
     }
 
-    pub(crate) fn execveat(&mut self, call: &mut Call<'_>, at: c_int, path: PathArgument) -> Result {
-        let refusal = Err(Error::Unsupported("programs on a node's own disk; start a script with `sh`"));
-        match self.follow(call, at, path, Intent::Inspect)? {
-            Found::Own(path) => self.status_at(&path).and(refusal),
-            Found::Open(_) => refusal,
-            Found::Synthetic(..) => fail(libc::EACCES),
+    pub(crate) fn execveat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        _arguments: Address,
+        _environment: Address,
+        flags: c_int,
+    ) -> Result {
+        match self.follow_with(call, at, path, Intent::Inspect, flags)? {
+            Found::Own(location) if FileType::of(self.status_at(&location)?.mode) == FileType::Regular => {
+                Err(Error::Unsupported("programs on a node's own disk; start a script with `sh`"))
+            }
+            Found::Real(real) if real.is_by_link && real.path.exists() => {
+                Err(Error::Unsupported("starting a program by a link on a node's disk; use its real path"))
+            }
             // A directory on the node's disk is `/` to Linux, so `..` mostly leads to the same file.
             Found::Real(_) => Ok(Outcome::Pass),
+            Found::Own(_) | Found::Open(_) | Found::Synthetic(..) => fail(libc::EACCES),
         }
     }
 }

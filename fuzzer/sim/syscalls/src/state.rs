@@ -1,6 +1,7 @@
 //! The state of one program on a node: its processes, and their simulated descriptors.
 
 use crate::call::{Call, Result, fail};
+use crate::file_state::{FileState, Inherited};
 use crate::node::NodeState;
 use libc::c_int;
 use misrule_abi::{self as abi, Fd, OnDescriptor, Status};
@@ -51,6 +52,7 @@ pub(crate) struct Open {
 #[derive(Clone)]
 pub(crate) struct Process {
     pub(crate) directory: PathBuf,
+    pub(crate) inherited: Inherited,
     /// The kernel's descriptor for each stand-in.
     pub(crate) descriptors: BTreeMap<c_int, Fd>,
 }
@@ -69,6 +71,7 @@ pub struct SimulatedSyscalls {
     pub(crate) machine: Arc<Machine>,
     pub(crate) processes: BTreeMap<u32, Process>,
     pub(crate) open: BTreeMap<Fd, Open>,
+    pub(crate) files: FileState,
     /// For each thread that waits in a transfer: the address of its buffer, and the bytes that are done.
     pub(crate) progress: BTreeMap<u32, (u64, usize)>,
     /// For each thread that waits in a poll: the tracer's count of changes when it last asked Linux.
@@ -105,6 +108,7 @@ impl SimulatedSyscalls {
             machine,
             processes: BTreeMap::new(),
             open: BTreeMap::new(),
+            files: FileState::default(),
             progress: BTreeMap::new(),
             polled_at: BTreeMap::new(),
             node,
@@ -138,14 +142,17 @@ impl SimulatedSyscalls {
 
     /// Gives a new process the working directory and the descriptors of its parent.
     pub(crate) fn inherit(&mut self, parent: u32, child: u32) {
+        self.inherit_mappings(parent, child);
         let parent = self.process(parent).clone();
         self.process(child).directory = parent.directory;
+        self.process(child).inherited = parent.inherited;
         for (number, fd) in parent.descriptors {
             self.copy(child, number, fd);
         }
     }
 
     pub(crate) fn end(&mut self, process: u32) {
+        self.leave_files(process);
         self.forget(process, |_| true);
         self.processes.remove(&process);
     }
@@ -164,9 +171,11 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn process(&mut self, id: u32) -> &mut Process {
-        self.processes
-            .entry(id)
-            .or_insert_with(|| Process { directory: DATA.into(), descriptors: BTreeMap::new() })
+        self.processes.entry(id).or_insert_with(|| Process {
+            directory: DATA.into(),
+            inherited: Inherited::default(),
+            descriptors: BTreeMap::new(),
+        })
     }
 
     pub(crate) fn opened(&mut self, fd: Fd) -> &mut Open {
@@ -200,7 +209,7 @@ impl SimulatedSyscalls {
     pub(crate) fn copy(&mut self, process: u32, number: c_int, fd: Fd) {
         self.opened(fd).copies += 1;
         if let Some(replaced) = self.process(process).descriptors.insert(number, fd) {
-            self.release(replaced);
+            self.release(process, replaced);
         }
     }
 
@@ -208,19 +217,20 @@ impl SimulatedSyscalls {
     pub(crate) fn forget(&mut self, process: u32, is_closed: impl Fn(c_int) -> bool) {
         let all = &mut self.process(process).descriptors;
         for (_, fd) in all.extract_if(.., |number, _| is_closed(*number)).collect::<Vec<_>>() {
-            // Closing any descriptor of a file gives up the locks of the process.
-            let is_closed = |inode| self.status_of(fd).is_ok_and(|status| status.inode == inode);
-            self.node.shared().locks.retain(|inode, owner| owner.process != process || !is_closed(*inode));
-            self.release(fd);
+            self.release(process, fd);
         }
     }
 
-    fn release(&mut self, fd: Fd) {
+    fn release(&mut self, process: u32, fd: Fd) {
+        let file = self.open_file(fd);
         let open = self.opened(fd);
         open.copies -= 1;
         if open.copies == 0 {
             self.open.remove(&fd);
             _ = self.on(fd, OnDescriptor::Close);
+        }
+        if let Some(file) = file {
+            self.release_locks(process, file);
         }
     }
 }

@@ -1,0 +1,227 @@
+//! Extended attributes, as in `xattr(7)`. Only the node's files have any, and only those named `user.*`.
+
+use crate::arguments::PathArgument;
+use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::lookup::{Found, Intent};
+use crate::paths::changed_location;
+use crate::state::SimulatedSyscalls;
+use libc::{AT_FDCWD, ENODATA, ERANGE, XATTR_CREATE, XATTR_REPLACE, c_int};
+use misrule_kernel::files::{FileType, Follow};
+use std::collections::BTreeMap;
+
+const NAME_MAX: usize = 255;
+/// The most bytes of one value, and of all names and values of a file.
+const SIZE_MAX: usize = 64 << 10;
+
+fn read_name(call: &Call<'_>, address: Address) -> Result<Vec<u8>> {
+    let name = call.memory.text(address).ok_or(Error::Code(libc::EFAULT))?;
+    if (1..=NAME_MAX).contains(&name.len()) { Ok(name) } else { fail(ERANGE) }
+}
+
+fn read_value(call: &Call<'_>, address: Address, size: usize) -> Result<Vec<u8>> {
+    if size > SIZE_MAX { fail(libc::E2BIG) } else { call.bytes(address, size) }
+}
+
+/// Without room, the caller asks only for the size.
+fn give(call: &Call<'_>, bytes: &[u8], out: Address, room: usize) -> Result {
+    match room {
+        0 => Ok(count(bytes.len())),
+        _ if room < bytes.len() => fail(ERANGE),
+        _ => call.write(out, bytes).map(|()| count(bytes.len())),
+    }
+}
+
+impl SimulatedSyscalls {
+    pub(crate) fn listxattr(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathArgument,
+        out: Address,
+        room: usize,
+    ) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
+        self.list_extended(call, &found, out, room)
+    }
+
+    pub(crate) fn llistxattr(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathArgument,
+        out: Address,
+        room: usize,
+    ) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::BeforeSlash)?;
+        self.list_extended(call, &found, out, room)
+    }
+
+    pub(crate) fn flistxattr(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        out: Address,
+        room: usize,
+    ) -> Result {
+        let found = self.found_open(call, number)?;
+        self.list_extended(call, &found, out, room)
+    }
+
+    pub(crate) fn getxattr(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathArgument,
+        name: Address,
+        out: Address,
+        room: usize,
+    ) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
+        self.get_extended(call, &found, name, out, room)
+    }
+
+    pub(crate) fn lgetxattr(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathArgument,
+        name: Address,
+        out: Address,
+        room: usize,
+    ) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::BeforeSlash)?;
+        self.get_extended(call, &found, name, out, room)
+    }
+
+    pub(crate) fn fgetxattr(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        name: Address,
+        out: Address,
+        room: usize,
+    ) -> Result {
+        let found = self.found_open(call, number)?;
+        self.get_extended(call, &found, name, out, room)
+    }
+
+    pub(crate) fn setxattr(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathArgument,
+        name: Address,
+        value: Address,
+        size: usize,
+        flags: c_int,
+    ) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
+        self.change_extended(call, found, name, Some(read_value(call, value, size)?), flags)
+    }
+
+    pub(crate) fn lsetxattr(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathArgument,
+        name: Address,
+        value: Address,
+        size: usize,
+        flags: c_int,
+    ) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::BeforeSlash)?;
+        self.change_extended(call, found, name, Some(read_value(call, value, size)?), flags)
+    }
+
+    pub(crate) fn fsetxattr(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        name: Address,
+        value: Address,
+        size: usize,
+        flags: c_int,
+    ) -> Result {
+        let found = self.found_open(call, number)?;
+        self.change_extended(call, found, name, Some(read_value(call, value, size)?), flags)
+    }
+
+    pub(crate) fn removexattr(&mut self, call: &mut Call<'_>, path: PathArgument, name: Address) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
+        self.change_extended(call, found, name, None, XATTR_REPLACE)
+    }
+
+    pub(crate) fn lremovexattr(&mut self, call: &mut Call<'_>, path: PathArgument, name: Address) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::BeforeSlash)?;
+        self.change_extended(call, found, name, None, XATTR_REPLACE)
+    }
+
+    pub(crate) fn fremovexattr(&mut self, call: &mut Call<'_>, number: c_int, name: Address) -> Result {
+        let found = self.found_open(call, number)?;
+        self.change_extended(call, found, name, None, XATTR_REPLACE)
+    }
+
+    fn found_open(&self, call: &mut Call<'_>, number: c_int) -> Result<Found> {
+        if self.usable_file(call, number)?.is_none() {
+            call.check_open(number)?;
+        }
+        Ok(self.found_at(call, number))
+    }
+
+    fn extended(&self, found: &Found) -> Result<BTreeMap<Vec<u8>, Vec<u8>>> {
+        match found {
+            Found::Own(location) => {
+                self.on_files(|state| state.existing(location).and_then(|inode| state.extended(inode)))
+            }
+            Found::Real(real) if real.is_missing() => fail(libc::ENOENT),
+            Found::Real(_) | Found::Synthetic(..) | Found::Open(_) => Ok(BTreeMap::new()),
+        }
+    }
+
+    fn list_extended(&self, call: &Call<'_>, found: &Found, out: Address, room: usize) -> Result {
+        let names: Vec<u8> =
+            self.extended(found)?.into_keys().flat_map(|name| name.into_iter().chain([0])).collect();
+        give(call, &names, out, room)
+    }
+
+    fn get_extended(
+        &self,
+        call: &Call<'_>,
+        found: &Found,
+        name: Address,
+        out: Address,
+        room: usize,
+    ) -> Result {
+        give(call, self.extended(found)?.get(&read_name(call, name)?).ok_or(Error::Code(ENODATA))?, out, room)
+    }
+
+    /// Sets an attribute, or without a value removes it.
+    fn change_extended(
+        &mut self,
+        call: &Call<'_>,
+        found: Found,
+        name: Address,
+        value: Option<Vec<u8>>,
+        flags: c_int,
+    ) -> Result {
+        if flags & !(XATTR_CREATE | XATTR_REPLACE) != 0 {
+            return fail(libc::EINVAL);
+        }
+        let name = read_name(call, name)?;
+        let mut all = self.extended(&found)?;
+        let location = changed_location(found)?;
+        if !name.starts_with(b"user.") {
+            let what = format!("the attribute {}", String::from_utf8_lossy(&name));
+            return self.fail_as_unavailable(what, libc::EOPNOTSUPP);
+        }
+        let inode = self.on_files(|state| state.existing(&location))?;
+        if !matches!(self.on_files(|state| state.file_type(inode))?, FileType::Regular | FileType::Directory)
+        {
+            return fail(libc::EPERM);
+        }
+        self.on_files(|state| state.access(&location, libc::W_OK))?;
+        match all.remove(&name) {
+            Some(_) if flags & XATTR_CREATE != 0 => return fail(libc::EEXIST),
+            None if flags & XATTR_REPLACE != 0 => return fail(ENODATA),
+            _ => all.extend(value.map(|value| (name, value))),
+        }
+        if all.iter().map(|(name, value)| name.len() + value.len()).sum::<usize>() > SIZE_MAX {
+            return fail(libc::ENOSPC);
+        }
+        self.on_files(|state| state.set_extended(inode, all)).and(DONE)
+    }
+}

@@ -1,0 +1,166 @@
+//! Calls that open a file.
+
+use crate::arguments::PathArgument;
+use crate::call::{Call, Error, Result, count, fail};
+use crate::entry::Entry;
+use crate::lookup::{Found, Intent, descriptor_at, plain};
+use crate::state::{Kind, Listing, SimulatedSyscalls};
+use crate::status;
+use libc::{
+    AT_FDCWD, EINVAL, O_ACCMODE, O_CLOEXEC, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_PATH, O_TMPFILE,
+    O_TRUNC, c_int,
+};
+use misrule_abi::{self as abi, Fd};
+use misrule_kernel::Errno;
+use misrule_kernel::files::{FileId, FileType, Follow, Location, Mode, memory_file};
+use std::io::Write;
+use std::os::fd::AsRawFd;
+use std::path::{Path, PathBuf};
+use syscalls::Sysno as S;
+
+/// Linux sets this flag on each file of a 64-bit program, whose C library defines it as 0.
+const O_LARGEFILE: c_int = 0o100_000;
+
+/// Whether writing to this real file changes nothing on the machine.
+pub(crate) fn is_sink(path: &Path) -> bool {
+    ["/dev/null", "/dev/zero", "/dev/full", "/dev/urandom", "/proc/self/coredump_filter"]
+        .iter()
+        .any(|sink| path == *sink)
+}
+
+impl SimulatedSyscalls {
+    pub(crate) fn open(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathArgument,
+        flags: c_int,
+        mode: u32,
+    ) -> Result {
+        self.openat(call, AT_FDCWD, path, flags, mode)
+    }
+
+    pub(crate) fn creat(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
+        self.openat(call, AT_FDCWD, path, O_CREAT | libc::O_WRONLY | O_TRUNC, mode)
+    }
+
+    pub(crate) fn openat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        flags: c_int,
+        mode: u32,
+    ) -> Result {
+        let flags = if flags & O_PATH == 0 {
+            flags | O_LARGEFILE
+        } else {
+            flags & (O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+        };
+        let has = |wanted| flags & wanted == wanted;
+        if has(O_CREAT | O_DIRECTORY) || has(O_TMPFILE) && flags & O_ACCMODE == libc::O_RDONLY {
+            return fail(EINVAL);
+        }
+        let follow = match (has(O_CREAT), has(O_NOFOLLOW) || has(O_CREAT | O_EXCL)) {
+            (false, false) => Follow::Always,
+            (false, true) => Follow::BeforeSlash,
+            (true, false) => Follow::WithoutSlash,
+            (true, true) => Follow::Never,
+        };
+        // The path may be gone by now, but the caller has found its pipe already.
+        if let Some(id) = self.files.waiting.remove(&call.thread).and_then(|waiting| waiting.fifo) {
+            return self.open_fifo(call, id, flags);
+        }
+        let only_reads = flags & (O_ACCMODE | O_CREAT | O_TRUNC) == 0;
+        match self.follow(call, at, path, if only_reads { Intent::Read } else { Intent::Change }, follow)? {
+            Found::Own(location) => self.open_own(call, &location, flags, mode),
+            Found::Open(_) => fail(libc::ENOENT),
+            Found::Synthetic(path, entry) => self.open_synthetic(call, path, entry, flags).map(count),
+            Found::Real(real) => match descriptor_at(call, &real.path) {
+                Some((number, rest)) if rest.as_os_str().is_empty() => self.reopen(call, number, flags),
+                _ if only_reads || is_sink(&real.path) => real.leave(call),
+                // A node has no terminal.
+                _ if real.path == *"/dev/tty" => fail(libc::ENXIO),
+                _ if real.path == *"/dev/ptmx" => {
+                    self.fail_as_unavailable("pseudoterminals".to_owned(), libc::ENOENT)
+                }
+                _ => fail(libc::EROFS),
+            },
+        }
+    }
+
+    fn open_own(&mut self, call: &mut Call<'_>, location: &Location, flags: c_int, mode: u32) -> Result {
+        let permissions = self.masked(call, mode);
+        let (id, is_fifo) = self.on_files(|state| {
+            if flags & O_PATH != 0 {
+                let inode = state.existing(location)?;
+                if flags & O_DIRECTORY != 0 && state.file_type(inode)? != FileType::Directory {
+                    return Err(Errno(libc::ENOTDIR));
+                }
+                return Ok((state.open_inode(inode, location, Mode::default())?, false));
+            }
+            let id = if flags & O_TMPFILE == O_TMPFILE {
+                let inode = state.make_unnamed(location, permissions, flags & O_EXCL == 0)?;
+                state.open_inode(inode, location, Mode::of(flags))?
+            } else {
+                state.open_at(location, Mode::of(flags), permissions)?
+            };
+            let inode = state.inode_of(id)?;
+            Ok((id, state.file_type(inode)? == FileType::Fifo))
+        })?;
+        if is_fifo { self.open_fifo(call, id, flags) } else { self.add_file(call, id, flags) }
+    }
+
+    /// Gives the caller a descriptor for a file that was opened with these flags.
+    pub(crate) fn add_file(&mut self, call: &mut Call<'_>, id: FileId, flags: c_int) -> Result {
+        let fd = self.on_files(|state| {
+            *state.flags(id)? =
+                flags & !(O_CREAT | O_EXCL | libc::O_NOCTTY | O_TRUNC | O_CLOEXEC | libc::O_NONBLOCK);
+            Ok(state.describe_file(id))
+        })?;
+        self.add(call, fd, Kind::File, flags).map(count)
+    }
+
+    fn open_synthetic(
+        &mut self,
+        call: &mut Call<'_>,
+        path: PathBuf,
+        entry: Entry,
+        flags: c_int,
+    ) -> Result<usize> {
+        match entry {
+            Entry::File(_) if flags & O_DIRECTORY != 0 => fail(libc::ENOTDIR),
+            Entry::File(content) => {
+                let mut file = memory_file().map_err(Error::Lost)?;
+                file.write_all(&content).map_err(Error::Lost)?;
+                call.open_ours(file.as_raw_fd(), flags & O_CLOEXEC)
+            }
+            Entry::Directory(children) => {
+                let dots = [".", ".."].map(|name| (name, libc::S_IFDIR));
+                let children = children.iter().map(|child| (child.name.as_str(), child.file_type));
+                let entries = dots
+                    .into_iter()
+                    .chain(children)
+                    .map(|(name, file_type)| {
+                        (name.into(), status::synthetic(&plain(&path.join(name)), file_type))
+                    })
+                    .collect();
+                let fd = self.kernel(abi::Call::NewCounter { count: 0, flags: libc::EFD_NONBLOCK })?;
+                let number = self.add(call, fd, Kind::Synthetic, flags)?;
+                self.opened(fd as Fd).listing = Listing { entries, position: 0, path };
+                Ok(number)
+            }
+            Entry::Link(_) | Entry::Real | Entry::RealAt(_) => fail(libc::ELOOP),
+        }
+    }
+
+    /// Opens a path such as `/dev/stdout` by duplicating its descriptor. Linux would reopen the file, which
+    /// could give write access to a real one.
+    fn reopen(&mut self, call: &mut Call<'_>, number: c_int, flags: c_int) -> Result {
+        let command = if flags & O_CLOEXEC == 0 { libc::F_DUPFD } else { libc::F_DUPFD_CLOEXEC };
+        let copy = call.real(S::fcntl, &[number as u64, command as u64, 0])?;
+        if let Some((fd, _)) = self.find(call, number) {
+            self.copy(call.process, copy as c_int, fd);
+        }
+        Ok(count(copy))
+    }
+}
