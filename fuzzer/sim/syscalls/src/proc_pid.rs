@@ -5,7 +5,7 @@ use crate::boot::Program;
 use crate::call::{Call, Error, Result, fail};
 use crate::entry::{Child, Entry};
 use crate::layout::NOBODY;
-use crate::state::{Kind, SimulatedSyscalls};
+use crate::state::SimulatedSyscalls;
 use libc::{ENOENT, S_IFDIR, S_IFLNK, S_IFREG, c_int, mode_t};
 use misrule_tracer::{Clock, Life, Member, Memory, Namespace};
 use std::fs;
@@ -114,8 +114,7 @@ impl Program for SimulatedSyscalls {
         let fd = *self.processes.get(&process)?.descriptors.get(&number)?;
         match self.machine.with(|state| state.socket_of(fd)) {
             Some(socket) => Some(format!("socket:[{}]", socket.inode()).into()),
-            None if self.open[&fd].kind == Kind::Epoll => None,
-            None => None, // PATH
+            None => self.path_of(fd),
         }
     }
 }

@@ -57,7 +57,7 @@ const PROCESS_LOCAL: &[c_long] = &[
     libc::SYS_signalfd4, libc::SYS_restart_syscall, libc::SYS_clone, libc::SYS_fork, libc::SYS_vfork,
     libc::SYS_exit_group, libc::SYS_set_robust_list, libc::SYS_get_robust_list, libc::SYS_arch_prctl,
     libc::SYS_prctl, libc::SYS_pipe, libc::SYS_pipe2, libc::SYS_eventfd, libc::SYS_eventfd2,
-    libc::SYS_memfd_create, libc::SYS_umask, libc::SYS_clock_getres,
+    libc::SYS_memfd_create, libc::SYS_clock_getres,
     libc::SYS_sched_get_priority_max, libc::SYS_sched_get_priority_min,
 ];
 

@@ -17,7 +17,6 @@ use crate::step::Incidents;
 use std::io;
 
 const SIGNAL_MAX: libc::c_int = 64;
-const UMASK: u64 = 0o022;
 /// The kernel's `struct sigaction` for `SIG_DFL`.
 const DEFAULT_ACTION: [u8; 32] = [0; 32];
 
@@ -49,7 +48,6 @@ impl Tracer {
                 &[signal as u64, SCRATCH, 0, size_of_val(&ignored) as u64],
             )?;
         }
-        self.inject(id, libc::SYS_umask, &[UMASK])?;
         tid.set_mask(0)
     }
 

@@ -96,9 +96,10 @@ impl State {
         if let Object::Epoll(inner) = key.0 {
             self.descriptors.epolls.entry(inner).and_modify(|inner| inner.is_nested = true);
         }
+        let is_fifo = matches!(key.0, Object::File(id) if self.fifo_events(id).is_some());
         let epoll = self.descriptors.epolls.get_mut(&first).ok_or(Errno(EINVAL))?;
         match (operation, epoll.watched.contains_key(&key)) {
-            _ if matches!(key.0, Object::File(_) | Object::Random) => return fail(EPERM),
+            _ if matches!(key.0, Object::File(_) | Object::Random) && !is_fifo => return fail(EPERM),
             (libc::EPOLL_CTL_ADD, true) => return fail(EEXIST),
             (libc::EPOLL_CTL_MOD | libc::EPOLL_CTL_DEL, false) => return fail(ENOENT),
             (libc::EPOLL_CTL_DEL, true) => {
@@ -165,7 +166,8 @@ impl State {
             }
             Object::Counter(first) => when(self.descriptors.counters.get(&first) > Some(&0), IN) | OUT,
             Object::Epoll(first) => when(self.has_ready(first), IN),
-            Object::File(_) | Object::Random => IN | OUT,
+            Object::File(id) => self.fifo_events(id).unwrap_or(IN | OUT),
+            Object::Random => IN | OUT,
         };
         let aliases = when(events & IN != 0, NORMAL_IN) | when(events & OUT != 0, NORMAL_OUT);
         events | when(self.files.is_for_processes, aliases)
