@@ -87,6 +87,7 @@ impl Checker<Servers> for ServerChecker {
         if report.violation.is_none() {
             self.listener.after(seen.choice, seen.clients, report);
         }
+        report.violation = report.violation.take().map(|it| self.execution.borrow().blame.judge(it));
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<Servers>> {
@@ -131,6 +132,8 @@ impl Recovers<Servers> for ServerChecker {
     }
 
     fn direct(&self, _now: &Recovering<'_, Servers>, enabled: &Enabled) -> Option<Direction> {
-        Some(self.driver.borrow_mut().next(&self.config, &mut self.execution.borrow_mut(), enabled))
+        let direction =
+            self.driver.borrow_mut().next(&self.config, &mut self.execution.borrow_mut(), enabled);
+        Some(self.execution.borrow().blame.judge_recovery(direction))
     }
 }

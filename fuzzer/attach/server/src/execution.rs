@@ -1,6 +1,8 @@
 //! The state that all nodes of one execution share.
 
+use crate::blame::Blame;
 use crate::config::Config;
+use crate::output::TracedLog;
 use crate::probes::Probe;
 use misrule_kernel::Machine;
 use misrule_models::stable_hash;
@@ -86,6 +88,8 @@ pub(crate) struct Execution {
     pub(crate) failing: u64,
     pub(crate) workload: Box<dyn Workload>,
     pub(crate) violation: Option<Violation>,
+    pub(crate) blame: Blame,
+    pub(crate) traced_log: TracedLog,
     /// Whether misrule has stopped watching a program, which makes the execution inconclusive.
     pub(crate) is_unwatched: bool,
     /// Whether a disk has outgrown the simulator. The world takes no choice after that.
@@ -122,6 +126,8 @@ impl Execution {
             failing: 0,
             workload: (config.entry.make)(&config.settings),
             violation: None,
+            blame: Blame::new(config.may_lack.clone()),
+            traced_log: TracedLog::default(),
             is_unwatched: false,
             is_full: false,
             // The probes read a register.

@@ -8,12 +8,14 @@
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
 
+mod blame;
 mod calls;
 mod checker;
 mod client;
 mod config;
 mod execution;
 mod node;
+mod output;
 mod patterns;
 mod probes;
 mod recovery;
@@ -44,7 +46,7 @@ pub fn server() -> Target {
     .version("0.1.0")
     .description("An unmodified server keeps the promises of a workload.")
     .with_capabilities(Capabilities {
-        inert_settings: &["ready", "requests", "may-exit", "goals", "never", "view", "events"],
+        inert_settings: &["ready", "requests", "may-exit", "may-lack", "goals", "never", "view", "events"],
         has_cluster_timers: true,
         has_configured_requests: true,
         ..Capabilities::PROCESSES

@@ -207,14 +207,22 @@ impl NodeStep<'_> {
         self.execution.inexact = self.execution.inexact.max(running.last.inexact);
         let end = running.status();
         let written = written.unwrap_or_default();
+        if role == Role::Server {
+            self.node.may_exit |= end.is_some() && running.was_told_to_end();
+            self.execution.blame.note(me, &written, self.execution.stage == Stage::Ready);
+        }
         for call in written.calls {
             log::line(format_args!("{}{call}", Timing::CALL));
         }
-        for line in written.log {
-            self.logged(role, &line);
+        for line in written.lines {
+            if role == Role::Client && line.is_output {
+                self.handle_client_line(&line.text);
+            } else {
+                self.logged(role, &line.text);
+            }
         }
-        for line in written.output {
-            if role == Role::Client { self.handle_client_line(&line) } else { self.logged(role, &line) }
+        for note in written.notes {
+            self.execution.log(me, note);
         }
         if let Some(status) = end.filter(|_| !self.execution.is_over() && !has_crashed) {
             self.ended(role, status);
@@ -224,7 +232,9 @@ impl NodeStep<'_> {
 
     fn logged(&mut self, role: Role, line: &str) {
         let from = ["client: ", "", "command: "][role as usize];
-        self.execution.log(self.node.me, format_args!("{from}{line}"));
+        if let Some(line) = self.execution.traced_log.admit(line) {
+            self.execution.log(self.node.me, format_args!("{from}{line}"));
+        }
         self.execution.shapes.insert((LINES, shape(line)));
         self.node.may_exit |= role == Role::Server
             && self.config.may_exit.as_ref().is_some_and(|pattern| pattern.is_match(line));
@@ -249,6 +259,7 @@ impl NodeStep<'_> {
         let is_allowed = self.node.may_exit || self.has_disk_failed();
         let (tail, log) =
             self.program(role).as_ref().map(|it| (it.tail(), it.last_lines())).unwrap_or_default();
+        let stack = self.program(role).as_ref().map(Running::stack).unwrap_or_default();
         self.kill(role);
         let how = format!("{}{log}", describe_exit(status));
         match role {
@@ -264,7 +275,7 @@ impl NodeStep<'_> {
             }
             Role::Server => {
                 let how = format!("{}{}", describe_exit(status), excerpt(&tail));
-                let mut violation = Violation::new("node", RUNS.0, format!("n{} {how}", me + 1));
+                let mut violation = Violation::new("node", RUNS.0, format!("n{} {how}{stack}", me + 1));
                 let reason = how.lines().next().and_then(|line| line.split_once(": ")).unwrap_or_default().1;
                 violation.detail = words(reason).join(" ");
                 self.execution.violation = Some(violation);

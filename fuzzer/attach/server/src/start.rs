@@ -50,14 +50,21 @@ impl Node {
         let setup = Setup { me, nodes: cx.nodes(), rules: Rules::V3, disk: cx.disk(), shared, seed, now };
         let machine = Machine::new(setup, Box::new(NoRuntime));
         machine.with(State::serve_processes);
+        let clock = if cx.restarts() { Clock::rebooted(cx.seed(), now) } else { Clock::new(cx.seed()) };
+        let clock =
+            clock.unwrap_or_else(|error| machine::fails(format_args!("a node has no clock: {error}")));
+        let calendar = clock.clone();
+        machine.with(|state| {
+            state.set_calendar(move || calendar.date() + calendar.now());
+            state.set_directory_order(mix(cx.seed() ^ u64::from(me)));
+        });
         let has_status =
             matches!(&config.client, Client::BuiltIn { templates, .. } if templates.contains_key(STATUS));
         Self {
             me,
             programs: Default::default(),
             machine,
-            clock: Clock::new(cx.seed())
-                .unwrap_or_else(|error| machine::fails(format_args!("a node has no clock: {error}"))),
+            clock,
             connections: Connections::default(),
             fields: vec![String::new(); config.patterns.view.len()],
             starts_at: Some(now),

@@ -278,7 +278,17 @@ impl System for Servers {
             if step.cx.restarts() {
                 // Reset the connections on which peers still send to the node as it was before the crash.
                 for other in 0..step.cx.nodes() {
-                    for reset in step.with_kernel(other, |state| state.resets_from(me)).unwrap_or_default() {
+                    let now = step.execution.now;
+                    let has_v3_rules = config.settings.integer("rules") == 3;
+                    let learn = |state: &mut State| {
+                        let resets =
+                            if has_v3_rules { state.resets_from(me) } else { state.peer_restarted(me, now) };
+                        (resets, state.deadline().filter(|_| !has_v3_rules))
+                    };
+                    let (resets, deadline) = step.with_kernel(other, learn).unwrap_or_default();
+                    let due = &mut step.execution.record(other).due;
+                    *due = due.take().into_iter().chain(deadline).min();
+                    for reset in resets {
                         step.transmit(other, reset);
                     }
                 }

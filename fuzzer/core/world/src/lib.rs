@@ -80,6 +80,8 @@ pub use contract::{ClockContract, Contract, ContractError, LinkOrder};
 pub use disk::{
     CrashState, CrashStates, DISK_BYTES_MAX, DiskError, DiskFile, DiskHandle, DiskOperation, OPERATIONS_MAX,
 };
+#[doc(hidden)]
+pub use disk::{FileAttributes, FileContent, StoredFile};
 pub use enabled::{Enabled, Totals};
 #[doc(hidden)]
 pub use eventually::EVENTUALLY;

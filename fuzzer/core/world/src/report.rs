@@ -80,8 +80,8 @@ impl Effect {
     /// The effect of every choice once a node's files exceed the simulated capacity, or a disk error has
     /// stopped a node that must not crash. The execution ends undecided.
     pub const DISK_FULL: Self = Self::Skipped(
-        "a node's files have grown beyond the 128 MiB that misrule simulates, or a disk error has stopped \
-         a node that the fault model does not allow to crash",
+        "a node's files have grown beyond the 128 MiB that misrule simulates (4 GiB for a server), \
+         or a disk error has stopped a node that the fault model does not allow to crash",
     );
 }
 

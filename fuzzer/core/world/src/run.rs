@@ -59,6 +59,12 @@ pub trait Run {
     /// states that its last crash could have left. Tries at most `limit` sets of units.
     fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates;
 
+    /// Copies of the node's files as it sees them, or, if it is down, as it will find them.
+    #[doc(hidden)]
+    fn stored_files(&self, _node: NodeId) -> Vec<crate::disk::StoredFile> {
+        Vec::new()
+    }
+
     /// The target's recovery policy, if it has one.
     fn recovery(&self) -> Option<Recovery>;
 
@@ -161,6 +167,10 @@ macro_rules! forward_run {
 
         fn resume_observer(&mut self, saved: ::std::rc::Rc<dyn ::std::any::Any>, number: u32) {
             self.$field.resume_observer(saved, number);
+        }
+
+        fn stored_files(&self, node: $crate::NodeId) -> Vec<$crate::StoredFile> {
+            self.$field.stored_files(node)
         }
 
         fn crash_states(&self, node: $crate::NodeId, limit: usize) -> $crate::CrashStates {

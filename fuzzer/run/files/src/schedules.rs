@@ -368,6 +368,10 @@ impl Loaded<'_> {
         if let Some(why) = replay.inconclusive() {
             return Some(why);
         }
+        if self.run.about().tally.undecided.iter().any(|(name, count)| *name == "node-settles" && *count > 0)
+        {
+            return Some("a program was too busy or printed too much; `--log` says which".to_owned());
+        }
         let recovered = replay.recovery.filter(|recovered| recovered.end == RecoveryEnd::Unknown)?;
         let promises =
             self.run.recovery().map(|policy| policy.refusal(recovered.core, self.run.enabled().nodes));

@@ -69,13 +69,13 @@ dispatch! {
     shmget, shmat, shmdt, shmctl,
 
     // The machine and the process.
-    uname, getrlimit, setrlimit, prlimit64, getgroups,
+    uname, getgroups,
     getuid | geteuid | getgid | getegid => getuid,
     getresuid | getresgid => getresuid,
     setgroups | setuid | setgid | setreuid | setregid | setresuid | setresgid => tune,
     mlock | mlock2 | munlock | mlockall | munlockall | mbind | set_mempolicy => tune,
     ioprio_set | setpriority | sched_setscheduler => tune,
-    perf_event_open => lack_in_kernel,
+    perf_event_open | io_uring_setup | futex_waitv => lack_in_kernel,
 }
 
 impl SimulatedSyscalls {

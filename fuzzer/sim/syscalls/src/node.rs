@@ -1,5 +1,6 @@
 //! What the programs of a node share, besides their kernel.
 
+use crate::boot::Boot;
 use crate::locks::Locks;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -9,6 +10,7 @@ pub struct NodeState(Arc<Mutex<Shared>>);
 
 #[derive(Default)]
 pub(crate) struct Shared {
+    pub(crate) boot: Boot,
     pub(crate) locks: Locks,
 }
 

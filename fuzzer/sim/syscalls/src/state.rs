@@ -11,7 +11,6 @@ use std::fmt;
 use std::fs::File;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use syscalls::Sysno;
 
@@ -78,8 +77,6 @@ pub struct SimulatedSyscalls {
     pub(crate) polled_at: BTreeMap<u32, u64>,
     pub(crate) node: NodeState,
     pub(crate) segments: Vec<Segment>,
-    /// Keeps its Unix sockets apart from all others on the machine.
-    pub(crate) prefix: String,
     /// Whether the program keeps running after a crash point. A client does: it stands for a program on
     /// another machine, which still receives the replies sent before the crash.
     pub outlives_disk: bool,
@@ -103,7 +100,6 @@ impl fmt::Debug for SimulatedSyscalls {
 impl SimulatedSyscalls {
     /// A program that has yet to start.
     pub fn new(machine: Arc<Machine>, node: NodeState) -> Self {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
         Self {
             machine,
             processes: BTreeMap::new(),
@@ -113,11 +109,6 @@ impl SimulatedSyscalls {
             polled_at: BTreeMap::new(),
             node,
             segments: Vec::new(),
-            prefix: format!(
-                "\0misrule{:06x}{:08x}",
-                std::process::id(),
-                COUNT.fetch_add(1, Ordering::Relaxed)
-            ),
             outlives_disk: false,
             stalled_until: Duration::ZERO,
             crashed: None,

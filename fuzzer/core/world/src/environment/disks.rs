@@ -35,6 +35,10 @@ impl Environment {
         self.disk(node).map(|disk| disk.crash_states(limit)).unwrap_or_default()
     }
 
+    pub(crate) fn stored_files(&self, node: NodeId) -> Vec<crate::disk::StoredFile> {
+        self.disk(node).map(Disk::stored_files).unwrap_or_default()
+    }
+
     /// The node's disk as a start without any operation would leave it.
     pub(crate) fn disk_after_idle_start(&self, node: NodeId) -> Option<Box<Disk>> {
         let mut disk = self.disks[usize::from(node)].clone()?;

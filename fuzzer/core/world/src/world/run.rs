@@ -110,6 +110,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
         self.env.resume_observer(saved, number);
     }
 
+    fn stored_files(&self, node: NodeId) -> Vec<crate::disk::StoredFile> {
+        self.env.stored_files(node)
+    }
+
     fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
         self.env.crash_states(node, limit)
     }
