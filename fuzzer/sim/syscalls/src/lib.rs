@@ -11,22 +11,50 @@
     clippy::cast_possible_wrap,
     reason = "registers hold C's integers of either sign"
 )]
+#![allow(
+    clippy::unused_self,
+    clippy::unnecessary_wraps,
+    clippy::too_many_arguments,
+    reason = "the method of each call has the form that the dispatch needs, and the arguments of Linux"
+)]
 
+mod arguments;
+mod attributes;
+mod boot;
+mod buffer;
 mod call;
+mod copies;
 mod descriptors;
 mod dispatch;
+mod entry;
+mod extended;
+mod fifos;
+mod file_state;
 mod files;
+mod handler;
+mod host_tmp;
+mod interfaces;
 mod layout;
+mod locking;
 mod locks;
+mod lookup;
+mod mapping_filter;
+mod mappings;
+mod messages;
 mod netlink;
+mod node;
+mod opening;
 mod paths;
 mod polls;
+mod proc_net;
+mod proc_pid;
 mod segments;
 mod sockets;
 mod state;
+mod status;
 mod synthetic;
 mod transfer;
 mod unix;
 
-pub use locks::Locks;
+pub use node::{NodeState, NodeState as Locks};
 pub use state::{DATA, SimulatedSyscalls};

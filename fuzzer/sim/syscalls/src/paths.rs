@@ -1,241 +1,318 @@
-//! Calls that take a path, which leads to the node's disk or to the real machine.
+//! Calls that make, remove and rename files, and others that take a path.
 
-use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::layout;
-use crate::state::{DATA, Kind, SimulatedSyscalls};
-use libc::{ENOENT, EROFS, O_ACCMODE, O_CREAT, O_TRUNC, O_WRONLY, c_int};
-use misrule_abi::{self as abi, Fd, OnDescriptor, OnPath, Place, Status};
-use misrule_kernel::files::is_directory;
+use crate::arguments::PathArgument;
+use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::entry::Entry;
+use crate::file_state::LENGTH_MAX;
+use crate::lookup::{Found, Intent, read_path};
+use crate::state::SimulatedSyscalls;
+use libc::{AT_FDCWD, EEXIST, EINVAL, ENOENT, EROFS, EXDEV, c_int};
+use misrule_abi::Status;
+use misrule_kernel::Errno;
+use misrule_kernel::files::{FileType, Follow, Location, Mode};
 use misrule_tracer::Outcome;
-use std::ffi::OsString;
 use std::fs;
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
-use std::path::{Component, Path, PathBuf};
-use syscalls::Sysno as S;
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
 
-/// All of these are the node's `/tmp`.
-const TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
-/// Writing there changes nothing on the machine.
-const SINKS: [&str; 4] = ["/dev/null", "/dev/zero", "/dev/urandom", "/proc/self/coredump_filter"];
-
-/// Where a path leads.
-enum Found {
-    Own(PathBuf),
-    /// The path is empty, and means this descriptor.
-    Open(Fd),
-    /// With `is_rewritten`, Linux would not find it by the path as given.
-    Real {
-        path: PathBuf,
-        is_rewritten: bool,
-    },
-}
-
-/// Without `.` and `..`. A node's disk has no links that could make this wrong.
-pub(crate) fn plain(path: &Path) -> PathBuf {
-    let mut plain = PathBuf::new();
-    for part in path.components() {
-        if part == Component::ParentDir { _ = plain.pop() } else { plain.push(part) }
+/// Where a new file goes.
+fn new_location(found: Found) -> Result<Location> {
+    match found {
+        Found::Own(location) => Ok(location),
+        Found::Real(real) if real.is_missing() => fail(EROFS),
+        Found::Real(_) | Found::Synthetic(..) | Found::Open(_) => fail(EEXIST),
     }
-    plain
 }
 
-fn place(path: &Path) -> Place<'_> {
-    Place { at: None, path: path.as_os_str().as_bytes() }
-}
-
-/// The flags of a call that opens a file, whose path is at this position.
-fn open_flags(call: &Call<'_>, at: usize) -> c_int {
-    if call.name == S::creat { O_CREAT | O_WRONLY | O_TRUNC } else { call.int(at + 1) }
-}
-
-/// The descriptor that a path such as `/dev/stdout` names.
-fn descriptor_at(path: &Path) -> Option<c_int> {
-    let path = path.to_str()?;
-    let standard = (0..).zip(["/dev/stdin", "/dev/stdout", "/dev/stderr"]).find(|(_, known)| *known == path);
-    standard
-        .map(|(number, _)| number)
-        .or_else(|| path.strip_prefix("/dev/fd/").or(path.strip_prefix("/proc/self/fd/"))?.parse().ok())
-}
-
-fn only_reads(call: &Call<'_>, at: usize) -> bool {
-    match call.name {
-        S::open | S::openat => open_flags(call, at) & (O_ACCMODE | O_CREAT | O_TRUNC) == 0,
-        S::access | S::faccessat | S::faccessat2 => call.int(at + 1) & libc::W_OK == 0,
-        S::stat | S::lstat | S::newfstatat | S::statx | S::statfs | S::readlink | S::readlinkat => true,
-        other => matches!(other, S::chdir | S::fchdir | S::execve | S::execveat),
+/// Where a file is that a call changes.
+pub(crate) fn changed_location(found: Found) -> Result<Location> {
+    match found {
+        Found::Own(location) => Ok(location),
+        Found::Real(real) if real.is_missing() => fail(ENOENT),
+        Found::Real(_) | Found::Synthetic(..) | Found::Open(_) => fail(EROFS),
     }
 }
 
 impl SimulatedSyscalls {
-    pub(crate) fn at(&self, path: &Path, call: OnPath<'_>) -> Result<usize> {
-        self.kernel(abi::Call::Path(place(path), call))
+    /// Follows the path of a name that is made, removed or moved.
+    fn follow_name(&mut self, call: &Call<'_>, at: c_int, path: PathArgument) -> Result<Found> {
+        self.follow(call, at, path, Intent::Change, Follow::Never)
     }
 
-    pub(crate) fn status_at(&self, path: &Path) -> Result<Status> {
-        let mut status = Status::default();
-        self.at(path, OnPath::Status(&mut status)).map(|_| status)
+    fn make(&mut self, call: &Call<'_>, found: Found, file_type: FileType, mode: u32) -> Result<Status> {
+        let location = new_location(found)?;
+        let permissions = self.masked(call, mode);
+        let inode = self.on_files(|state| state.make_at(&location, file_type, permissions, &[]))?;
+        self.on_files(|state| state.status_of(inode))
     }
 
-    /// The path on the node's disk, or `None` for a real path. A project may lie in the real `/tmp`, so files
-    /// that exist only there can be read.
-    pub(crate) fn own(&self, path: &Path, only_reads: bool) -> Option<PathBuf> {
-        if path.starts_with(DATA) {
-            return Some(path.to_owned());
+    /// Makes the file of a Unix socket for `bind`, whose errors it returns. The path is as the caller gave
+    /// it. The inode of the result identifies the socket until the node stops.
+    pub(crate) fn make_socket_file(&mut self, call: &Call<'_>, path: &Path) -> Result<Status> {
+        let found = self.resolve(call, AT_FDCWD, path, None, Intent::Change, Follow::Never)?;
+        match self.make(call, found, FileType::Socket, 0o777) {
+            Err(Error::Code(EEXIST)) => fail(libc::EADDRINUSE),
+            result => result,
         }
-        let rest = TEMPORARY.iter().find_map(|start| path.strip_prefix(start).ok())?;
-        let own = Path::new(TEMPORARY[0]).join(rest);
-        (!only_reads || self.status_at(&own).is_ok() || !path.exists()).then_some(own)
     }
 
-    /// Follows the path at this position. With `has_start`, the argument before it is a directory.
-    fn follow(&mut self, call: &Call<'_>, at: usize, has_start: bool) -> Result<Found> {
-        let is_empty = call.name == S::fchdir || has_start && call.arguments[at] == 0;
-        let text = if is_empty { Some(Vec::new()) } else { call.memory.text(call.arguments[at]) };
-        let given = PathBuf::from(OsString::from_vec(text.ok_or(Error::Code(libc::EFAULT))?));
-        let number = if has_start { call.int(at - 1) } else { libc::AT_FDCWD };
-        let is_empty = given.as_os_str().is_empty();
-        let start = match self.find(call, number) {
-            _ if given.is_absolute() => PathBuf::new(),
-            _ if is_empty && number == libc::AT_FDCWD => return fail(ENOENT),
-            _ if number == libc::AT_FDCWD => self.process(call.process).directory.clone(),
-            Some((fd, _)) if is_empty && call.name != S::fchdir => return Ok(Found::Open(fd)),
-            Some((fd, _)) => {
-                let mut path = Vec::new();
-                self.kernel(abi::Call::Path(
-                    Place { at: Some(fd), path: b"." },
-                    OnPath::Absolute(&mut path),
-                ))?;
-                OsString::from_vec(path).into()
-            }
-            None if is_empty && call.name != S::fchdir => {
-                return Ok(Found::Real { path: given, is_rewritten: false });
-            }
-            None => fs::read_link(call.memory.entry(format_args!("fd/{number}"))).or(fail(libc::EBADF))?,
+    /// Finds the file of a Unix socket for `connect` or `sendto`, whose errors it returns.
+    pub(crate) fn find_socket_file(&mut self, call: &Call<'_>, path: &Path) -> Result<Status> {
+        let Found::Own(location) =
+            self.resolve(call, AT_FDCWD, path, None, Intent::Change, Follow::Always)?
+        else {
+            return fail(ENOENT);
         };
-        let path = plain(&start.join(&given));
-        Ok(match self.own(&path, only_reads(call, at)) {
-            Some(own) if given.as_os_str().as_bytes().ends_with(b"/") => Found::Own(own.join("")),
-            Some(own) => Found::Own(own),
-            None => Found::Real {
-                path,
-                is_rewritten: self.own(&start, true).is_some() || given.starts_with(DATA),
-            },
-        })
+        self.on_files(|state| state.access(&location, libc::W_OK))?;
+        let status = self.status_at(&location)?;
+        if FileType::of(status.mode) == FileType::Socket { Ok(status) } else { fail(libc::ECONNREFUSED) }
     }
 
-    /// The path is the argument at this position.
-    pub(crate) fn on_path(&mut self, call: &mut Call<'_>, at: usize) -> Result {
-        let next = call.arguments[at + 1];
-        let path = match self.follow(call, at, at == 1)? {
-            Found::Own(path) => path,
-            Found::Open(fd) => return Self::describe(call, at, self.status_of(fd)?),
-            Found::Real { path, is_rewritten } => return self.on_real_path(call, at, path, is_rewritten),
+    pub(crate) fn mkdir(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
+        self.mkdirat(call, AT_FDCWD, path, mode)
+    }
+
+    pub(crate) fn mkdirat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        mode: u32,
+    ) -> Result {
+        let found = self.follow_name(call, at, path)?;
+        self.make(call, found, FileType::Directory, mode & !(libc::S_ISUID | libc::S_ISGID)).and(DONE)
+    }
+
+    pub(crate) fn mknod(&mut self, call: &mut Call<'_>, path: PathArgument, mode: u32) -> Result {
+        self.mknodat(call, AT_FDCWD, path, mode)
+    }
+
+    pub(crate) fn mknodat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        mode: u32,
+    ) -> Result {
+        let file_type = match mode & libc::S_IFMT {
+            0 | libc::S_IFREG => FileType::Regular,
+            libc::S_IFIFO => FileType::Fifo,
+            libc::S_IFSOCK => FileType::Socket,
+            libc::S_IFCHR | libc::S_IFBLK | libc::S_IFDIR => return fail(libc::EPERM),
+            _ => return fail(EINVAL),
         };
-        match call.name {
-            S::open | S::openat | S::creat => {
-                let flags = open_flags(call, at);
-                let fd = self.at(&path, OnPath::Open(flags))?;
-                self.add(call, fd, Kind::File, flags)
-            }
-            S::mkdir | S::mkdirat => self.at(&path, OnPath::MakeDirectory),
-            S::unlink | S::rmdir => self.at(&path, OnPath::Remove { is_directory: call.name == S::rmdir }),
-            S::unlinkat => {
-                self.at(&path, OnPath::Remove { is_directory: call.int(2) & libc::AT_REMOVEDIR != 0 })
-            }
-            S::rename | S::renameat | S::renameat2 => {
-                let flags = if call.name == S::renameat2 { call.int(4) as u32 } else { 0 };
-                match self.follow(call, 2 * at + 1, at == 1)? {
-                    _ if flags & !libc::RENAME_NOREPLACE != 0 => fail(libc::EINVAL),
-                    Found::Own(to) => self.at(&path, OnPath::Rename { to: place(&to), replaces: flags == 0 }),
-                    _ => fail(libc::EXDEV),
-                }
-            }
-            S::truncate => {
-                let fd = self.at(&path, OnPath::Open(O_WRONLY))? as Fd;
-                self.on(fd, OnDescriptor::SetLen(next)).and(self.on(fd, OnDescriptor::Close))
-            }
-            S::chdir | S::fchdir if !is_directory(self.status_at(&path)?) => fail(libc::ENOTDIR),
-            S::chdir | S::fchdir => {
-                self.process(call.process).directory = plain(&path);
-                Ok(0)
-            }
-            _ => return Self::describe(call, at, self.status_at(&path)?),
-        }
-        .map(count)
+        let found = self.follow_name(call, at, path)?;
+        self.make(call, found, file_type, mode).and(DONE)
     }
 
-    /// A call that needs only the status of a file.
-    fn describe(call: &Call<'_>, at: usize, status: Status) -> Result {
-        match call.name {
-            S::stat | S::lstat | S::newfstatat => {
-                call.write(call.arguments[at + 1], &layout::stat(status))?;
-            }
-            S::statx => call.write(call.arguments[4], &layout::statx(status))?,
-            S::statfs => call.write(call.arguments[1], &layout::statfs())?,
-            S::readlink | S::readlinkat => return fail(libc::EINVAL),
-            S::execve | S::execveat => {
-                return Err(Error::Unsupported("programs on a node's own disk; start a script with `sh`"));
-            }
-            S::openat | S::mkdirat | S::unlinkat | S::renameat | S::renameat2 => return fail(ENOENT),
-            _ => {}
+    pub(crate) fn symlink(
+        &mut self,
+        call: &mut Call<'_>,
+        target: PathArgument,
+        path: PathArgument,
+    ) -> Result {
+        self.symlinkat(call, target, AT_FDCWD, path)
+    }
+
+    pub(crate) fn symlinkat(
+        &mut self,
+        call: &mut Call<'_>,
+        target: PathArgument,
+        at: c_int,
+        path: PathArgument,
+    ) -> Result {
+        let target = read_path(call, target)?.into_os_string();
+        if target.is_empty() {
+            return fail(ENOENT);
         }
+        let location = new_location(self.follow_name(call, at, path)?)?;
+        self.on_files(|state| state.make_at(&location, FileType::Link, 0o777, target.as_bytes())).and(DONE)
+    }
+
+    pub(crate) fn link(&mut self, call: &mut Call<'_>, from: PathArgument, to: PathArgument) -> Result {
+        self.linkat(call, AT_FDCWD, from, AT_FDCWD, to, 0)
+    }
+
+    pub(crate) fn linkat(
+        &mut self,
+        call: &mut Call<'_>,
+        from_at: c_int,
+        from: PathArgument,
+        to_at: c_int,
+        to: PathArgument,
+        flags: c_int,
+    ) -> Result {
+        if flags & !(libc::AT_SYMLINK_FOLLOW | libc::AT_EMPTY_PATH) != 0 {
+            return fail(EINVAL);
+        }
+        let stays = if flags & libc::AT_SYMLINK_FOLLOW == 0 { libc::AT_SYMLINK_NOFOLLOW } else { 0 };
+        let from =
+            self.follow_with(call, from_at, from, Intent::Inspect, flags & libc::AT_EMPTY_PATH | stays)?;
+        let inode = match changed_location(from) {
+            Ok(from) => self.on_files(|state| state.existing(&from))?,
+            Err(Error::Code(EROFS)) => return fail(EXDEV),
+            Err(error) => return Err(error),
+        };
+        let to = new_location(self.follow_name(call, to_at, to)?)?;
+        self.on_files(|state| state.link_at(inode, &to)).and(DONE)
+    }
+
+    pub(crate) fn rmdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        self.unlinkat(call, AT_FDCWD, path, libc::AT_REMOVEDIR)
+    }
+
+    pub(crate) fn unlink(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        self.unlinkat(call, AT_FDCWD, path, 0)
+    }
+
+    pub(crate) fn unlinkat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        flags: c_int,
+    ) -> Result {
+        let location = changed_location(self.follow_name(call, at, path)?)?;
+        match flags {
+            0 => self.on_files(|state| state.remove_file_at(&location)).and(DONE),
+            libc::AT_REMOVEDIR => self.on_files(|state| state.remove_directory_at(&location)).and(DONE),
+            _ => fail(EINVAL),
+        }
+    }
+
+    pub(crate) fn rename(&mut self, call: &mut Call<'_>, from: PathArgument, to: PathArgument) -> Result {
+        self.renameat2(call, AT_FDCWD, from, AT_FDCWD, to, 0)
+    }
+
+    pub(crate) fn renameat(
+        &mut self,
+        call: &mut Call<'_>,
+        from_at: c_int,
+        from: PathArgument,
+        to_at: c_int,
+        to: PathArgument,
+    ) -> Result {
+        self.renameat2(call, from_at, from, to_at, to, 0)
+    }
+
+    pub(crate) fn renameat2(
+        &mut self,
+        call: &mut Call<'_>,
+        from_at: c_int,
+        from: PathArgument,
+        to_at: c_int,
+        to: PathArgument,
+        flags: u32,
+    ) -> Result {
+        let (from, to) = match (self.follow_name(call, from_at, from)?, self.follow_name(call, to_at, to)?) {
+            (Found::Own(from), Found::Own(to)) => (from, to),
+            (Found::Own(_), _) | (_, Found::Own(_)) => return fail(EXDEV),
+            _ => return fail(EROFS),
+        };
+        match flags {
+            0 | libc::RENAME_NOREPLACE => {
+                self.on_files(|state| state.rename_at(&from, &to, flags == 0)).and(DONE)
+            }
+            libc::RENAME_EXCHANGE => self.on_files(|state| state.exchange_at(&from, &to)).and(DONE),
+            _ if flags & libc::RENAME_WHITEOUT != 0 => {
+                self.fail_as_unavailable("RENAME_WHITEOUT".to_owned(), EINVAL)
+            }
+            _ => fail(EINVAL),
+        }
+    }
+
+    pub(crate) fn truncate(&mut self, call: &mut Call<'_>, path: PathArgument, length: i64) -> Result {
+        let length = u64::try_from(length).or(fail(EINVAL))?;
+        let location =
+            changed_location(self.follow(call, AT_FDCWD, path, Intent::Change, Follow::Always)?)?;
+        self.on_files(|state| {
+            let inode = state.existing(&location)?;
+            if matches!(state.file_type(inode)?, FileType::Fifo | FileType::Socket) {
+                return Err(Errno(EINVAL));
+            }
+            let id = state.open_at(&location, Mode { writes: true, ..Mode::default() }, 0)?;
+            let result =
+                if length > LENGTH_MAX { Err(Errno(libc::EFBIG)) } else { state.set_len(id, length) };
+            state.close_file(id);
+            result
+        })?;
         DONE
     }
 
-    fn on_real_path(&mut self, call: &mut Call<'_>, at: usize, path: PathBuf, is_rewritten: bool) -> Result {
-        if let (S::open | S::openat | S::creat, Some(number)) = (call.name, descriptor_at(&path)) {
-            return self.reopen(call, number, open_flags(call, at));
+    pub(crate) fn chdir(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        let found = self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)?;
+        self.enter(call, found)
+    }
+
+    pub(crate) fn fchdir(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
+        self.enter(call, self.found_at(call, number))
+    }
+
+    /// Only root may do it.
+    pub(crate) fn chroot(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        match self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)? {
+            Found::Own(location) if !location.exists() => fail(ENOENT),
+            Found::Real(real) if real.is_missing() => fail(ENOENT),
+            _ => self.fail_as_unavailable(call.name.to_string(), libc::EPERM),
         }
-        let is_sink =
-            matches!(call.name, S::open | S::openat | S::creat) && SINKS.iter().any(|sink| path == **sink);
-        if !only_reads(call, at) && !is_sink {
-            return match (call.name, path.exists()) {
-                (S::mkdir | S::mkdirat, true) => fail(libc::EEXIST),
-                (S::unlink | S::unlinkat, false) => fail(ENOENT),
-                _ => fail(EROFS),
-            };
-        }
-        if matches!(call.name, S::open | S::openat)
-            && let Some(opened) = self.open_synthetic(call, &path, open_flags(call, at))
+    }
+
+    fn enter(&mut self, call: &mut Call<'_>, found: Found) -> Result {
+        let (path, inode) = match found {
+            Found::Own(location) if FileType::of(self.status_at(&location)?.mode) == FileType::Directory => {
+                let inode = self
+                    .on_files(|state| state.access(&location, libc::X_OK).and(state.existing(&location)))?;
+                (self.path_at(&location)?, Some(inode))
+            }
+            Found::Synthetic(path, Entry::Directory(_)) => (path, None),
+            Found::Real(real) => {
+                real.call(call)?;
+                (fs::read_link(call.memory.entry("cwd")).unwrap_or(real.path), None)
+            }
+            Found::Own(_) | Found::Synthetic(..) | Found::Open(_) => return fail(libc::ENOTDIR),
+        };
+        let process = self.process(call.process);
+        process.directory = path;
+        process.inherited.directory = inode;
+        DONE
+    }
+
+    pub(crate) fn getcwd(&mut self, call: &mut Call<'_>, out: Address, room: usize) -> Result {
+        if let Some(inode) = self.process(call.process).inherited.directory
+            && self.status_at(&Location::of(inode))?.links == 0
         {
-            return opened;
+            return fail(ENOENT);
         }
-        let changes =
-            if is_rewritten { vec![(at, call.put(path.as_os_str().as_bytes())?)] } else { Vec::new() };
-        match call.name {
-            S::statfs if !path.starts_with("/proc") && !path.starts_with("/sys") && path.exists() => {
-                Self::describe(call, at, Status::default())
-            }
-            S::chdir | S::fchdir => {
-                call.real_with(&changes)?;
-                self.process(call.process).directory =
-                    fs::read_link(call.memory.entry("cwd")).unwrap_or(path);
-                DONE
-            }
-            // A directory on the node's disk is `/` to Linux, so `..` mostly leads to the same file.
-            S::execve | S::execveat => Ok(Outcome::Pass),
-            _ if is_rewritten => call.real_with(&changes).map(count),
-            _ if call.tracee.is_known() => Ok(Outcome::Unhandled),
-            _ => Ok(Outcome::Pass),
-        }
-    }
-
-    /// Opens a path such as `/dev/stdout` by duplicating its descriptor. Linux would reopen the file, which
-    /// could give write access to a real one.
-    fn reopen(&mut self, call: &mut Call<'_>, number: c_int, flags: c_int) -> Result {
-        let command = if flags & libc::O_CLOEXEC == 0 { libc::F_DUPFD } else { libc::F_DUPFD_CLOEXEC };
-        let copy = call.real(S::fcntl, &[number as u64, command as u64, 0])?;
-        if let Some((fd, _)) = self.find(call, number) {
-            self.copy(call.process, copy as c_int, fd);
-        }
-        Ok(count(copy))
-    }
-
-    pub(crate) fn getcwd(&mut self, call: &Call<'_>) -> Result {
-        let path = [self.process(call.process).directory.as_os_str().as_bytes(), &[0]].concat();
-        if path.len() as u64 > call.arguments[1] {
+        let path = [self.working_directory(call.process).as_os_str().as_bytes(), &[0]].concat();
+        if path.len() > room {
             return fail(libc::ERANGE);
         }
-        call.write(call.arguments[0], &path).map(|()| count(path.len()))
+        call.write(out, &path).map(|()| count(path.len()))
+    }
+
+    pub(crate) fn execve(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
+        self.execveat(call, AT_FDCWD, path, 0, 0, 0)
+    }
+
+    pub(crate) fn execveat(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        _arguments: Address,
+        _environment: Address,
+        flags: c_int,
+    ) -> Result {
+        match self.follow_with(call, at, path, Intent::Inspect, flags)? {
+            Found::Own(location) if FileType::of(self.status_at(&location)?.mode) == FileType::Regular => {
+                Err(Error::Unsupported("programs on a node's own disk; start a script with `sh`"))
+            }
+            Found::Real(real) if real.is_by_link && real.path.exists() => {
+                Err(Error::Unsupported("starting a program by a link on a node's disk; use its real path"))
+            }
+            // A directory on the node's disk is `/` to Linux, so `..` mostly leads to the same file.
+            Found::Real(_) => Ok(Outcome::Pass),
+            Found::Own(_) | Found::Open(_) | Found::Synthetic(..) => fail(libc::EACCES),
+        }
     }
 }

@@ -1,113 +1,305 @@
-//! Calls on TCP and UDP sockets, other than transfers.
+//! Calls on sockets, other than transfers. Those on TCP and UDP sockets are answered here.
 
-use crate::call::{Call, DONE, Error, Result, count, fail};
-use crate::layout;
+use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::layout::{self, field, record};
+use crate::netlink;
 use crate::state::{Kind, SimulatedSyscalls};
-use libc::{EAGAIN, EALREADY, EINPROGRESS, SOCK_NONBLOCK, c_int};
+use libc::{EAGAIN, EALREADY, EINPROGRESS, EOPNOTSUPP, SOCK_NONBLOCK, c_int};
 use misrule_abi::{self as abi, Fd, OnSocket};
+use misrule_kernel::net::{Listed, TcpState};
 use misrule_tracer::{OnSignal, Outcome};
 use std::net::SocketAddr;
 use std::time::Duration;
-use syscalls::Sysno as S;
 
 /// No address or option is longer.
 const VALUE_MAX: usize = 256;
-/// Servers ask for the destination of each datagram, to reply from that address. A node has only one, so they
-/// need no answer. The kernel refuses these options, since it has no control messages; but a server's user
-/// cannot take the call out.
-const DESTINATIONS: [(c_int, c_int); 2] =
-    [(libc::IPPROTO_IP, libc::IP_PKTINFO), (libc::IPPROTO_IPV6, libc::IPV6_RECVPKTINFO)];
+/// These options ask for control messages, which the kernel lacks, and so it refuses them. But a server's
+/// user cannot take the call out, and a server can do without the messages: a node has only one address to
+/// reply from, and a connected socket gets its errors anyway.
+const IGNORED: [(c_int, c_int); 4] = [
+    (libc::IPPROTO_IP, libc::IP_PKTINFO),
+    (libc::IPPROTO_IPV6, libc::IPV6_RECVPKTINFO),
+    (libc::IPPROTO_IP, libc::IP_RECVERR),
+    (libc::IPPROTO_IPV6, libc::IPV6_RECVERR),
+];
+/// The payload of a packet on Ethernet.
+const SEGMENT_BYTES: u32 = 1_448;
 
-/// The bytes of an address or an option.
-pub(crate) fn value_at(call: &Call<'_>, address: u64, length: u64) -> Result<Vec<u8>> {
-    call.bytes(address, VALUE_MAX.min(length as u32 as usize))
+/// What is behind the descriptor of a call on a socket.
+pub(crate) enum Socket {
+    Internet(Fd),
+    Netlink(Fd),
+    /// A real descriptor.
+    Unix,
 }
 
-pub(crate) fn address_at(call: &Call<'_>, address: u64, length: u64) -> Result<SocketAddr> {
+/// The bytes of an address or an option.
+pub(crate) fn value_at(call: &Call<'_>, address: Address, length: u32) -> Result<Vec<u8>> {
+    call.bytes(address, VALUE_MAX.min(length as usize))
+}
+
+pub(crate) fn address_at(call: &Call<'_>, address: Address, length: u32) -> Result<SocketAddr> {
     layout::address(&value_at(call, address, length)?)
 }
 
 impl SimulatedSyscalls {
-    pub(crate) fn socket(&self, fd: Fd, call: OnSocket<'_>) -> Result<usize> {
+    pub(crate) fn on_socket(&self, fd: Fd, call: OnSocket<'_>) -> Result<usize> {
         self.kernel(abi::Call::Socket(fd, call))
     }
 
-    /// Programs try options that not every kernel has.
-    fn option(&mut self, call: &Call<'_>, fd: Fd, option: OnSocket<'_>) -> Result<usize> {
-        match self.socket(fd, option) {
-            Err(Error::Unsupported(_)) => self.fail_as_unavailable(
-                format!("{}(_, {}, {})", call.name, call.int(1), call.int(2)),
-                libc::ENOPROTOOPT,
-            ),
-            result => result,
+    pub(crate) fn find_socket(&self, call: &Call<'_>, number: c_int) -> Result<Socket> {
+        match self.find(call, number) {
+            Some((fd, Kind::Socket)) => Ok(Socket::Internet(fd)),
+            Some((fd, Kind::Netlink)) => Ok(Socket::Netlink(fd)),
+            Some(_) => fail(libc::ENOTSOCK),
+            None => Ok(Socket::Unix),
         }
     }
 
-    pub(crate) fn new_socket(&mut self, call: &mut Call<'_>) -> Result {
-        let [domain, kind, protocol] = [0, 1, 2].map(|at| call.int(at));
+    pub(crate) fn socket(
+        &mut self,
+        call: &mut Call<'_>,
+        domain: c_int,
+        kind: c_int,
+        protocol: c_int,
+    ) -> Result {
         match (domain, protocol) {
             (libc::AF_UNIX, _) => Ok(Outcome::Pass),
-            (libc::AF_NETLINK, libc::NETLINK_ROUTE) => self.new_netlink(call),
-            (libc::AF_NETLINK, _) | (_, libc::IPPROTO_MPTCP | libc::IPPROTO_SCTP) => {
-                fail(libc::EPROTONOSUPPORT)
+            (libc::AF_NETLINK, libc::NETLINK_ROUTE | libc::NETLINK_SOCK_DIAG) => {
+                self.new_netlink(call, kind, protocol)
             }
-            _ => {
-                let fd =
-                    self.kernel(abi::Call::NewSocket { domain, kind: kind | SOCK_NONBLOCK, protocol })?;
-                self.add(call, fd, Kind::Socket, kind).map(count)
+            // Many kernels are built without these, so programs probe for them.
+            (_, libc::IPPROTO_MPTCP | libc::IPPROTO_SCTP) => fail(libc::EPROTONOSUPPORT),
+            _ => match self.kernel(abi::Call::NewSocket { domain, kind: kind | SOCK_NONBLOCK, protocol }) {
+                Err(Error::Unsupported(_)) => {
+                    let has_family = matches!(domain, libc::AF_INET | libc::AF_INET6 | libc::AF_NETLINK);
+                    let code = if has_family { libc::EPROTONOSUPPORT } else { libc::EAFNOSUPPORT };
+                    self.fail_as_unavailable(format!("socket({domain}, _, {protocol})"), code)
+                }
+                fd => self.add(call, fd?, Kind::Socket, kind).map(count),
+            },
+        }
+    }
+
+    pub(crate) fn bind(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length: u32,
+    ) -> Result {
+        match self.find_socket(call, number)? {
+            Socket::Internet(fd) => {
+                self.on_socket(fd, OnSocket::Bind(address_at(call, address, length)?)).and(DONE)
+            }
+            Socket::Netlink(_) => DONE,
+            Socket::Unix => self.bind_unix(call, number, &value_at(call, address, length)?),
+        }
+    }
+
+    pub(crate) fn listen(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
+        match self.find_socket(call, number)? {
+            Socket::Internet(fd) => self.on_socket(fd, OnSocket::Listen).and(DONE),
+            Socket::Netlink(_) => fail(EOPNOTSUPP),
+            Socket::Unix => Ok(Outcome::Pass),
+        }
+    }
+
+    pub(crate) fn shutdown(&mut self, call: &mut Call<'_>, number: c_int, how: c_int) -> Result {
+        match self.find_socket(call, number)? {
+            Socket::Internet(fd) => self.on_socket(fd, OnSocket::Shutdown(how)).and(DONE),
+            Socket::Netlink(_) => fail(EOPNOTSUPP),
+            Socket::Unix => Ok(Outcome::Unhandled),
+        }
+    }
+
+    pub(crate) fn connect(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length: u32,
+    ) -> Result {
+        let fd = match self.find_socket(call, number)? {
+            Socket::Internet(fd) => fd,
+            Socket::Netlink(_) => return DONE,
+            Socket::Unix => return self.connect_unix(call, number, &value_at(call, address, length)?),
+        };
+        match self.on_socket(fd, OnSocket::Connect(address_at(call, address, length)?)) {
+            Err(Error::Code(code @ (EINPROGRESS | EALREADY))) => {
+                let code = if call.since.is_some() { EINPROGRESS } else { code };
+                self.wait(call, fd, libc::SO_SNDTIMEO).map_or(fail(code), Ok)
+            }
+            result => result.and(DONE),
+        }
+    }
+
+    pub(crate) fn accept(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length_at: Address,
+    ) -> Result {
+        self.accept4(call, number, address, length_at, 0)
+    }
+
+    pub(crate) fn accept4(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length_at: Address,
+        flags: c_int,
+    ) -> Result {
+        let fd = match self.find_socket(call, number)? {
+            Socket::Internet(fd) => fd,
+            Socket::Netlink(_) => return fail(EOPNOTSUPP),
+            Socket::Unix => return self.receive_unix(call, address, length_at),
+        };
+        let mut peer = None;
+        match self.on_socket(fd, OnSocket::Accept { peer: &mut peer, flags: SOCK_NONBLOCK }) {
+            Err(Error::Code(EAGAIN)) => self.wait(call, fd, libc::SO_RCVTIMEO).map_or(fail(EAGAIN), Ok),
+            accepted => {
+                let number = self.add(call, accepted?, Kind::Socket, flags)?;
+                call.write_sized(address, length_at, &layout::of_address(peer)).map(|()| count(number))
             }
         }
     }
 
-    pub(crate) fn on_socket(&mut self, call: &mut Call<'_>) -> Result {
-        let fd = match self.find(call, call.int(0)) {
-            Some((fd, Kind::Socket)) => fd,
-            Some((_, Kind::Netlink)) => return self.on_netlink(call),
-            Some(_) => return fail(libc::ENOTSOCK),
-            None => return self.on_unix_socket(call),
+    pub(crate) fn getsockname(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length_at: Address,
+    ) -> Result {
+        let name = match self.find_socket(call, number)? {
+            Socket::Internet(fd) => {
+                let mut local = None;
+                self.on_socket(fd, OnSocket::Local(&mut local))?;
+                layout::of_address(local)
+            }
+            Socket::Netlink(_) => netlink::address(call.process),
+            Socket::Unix => self.unix_name(call, number)?,
         };
-        let [_, second, third, fourth, fifth, _] = call.arguments;
-        let level = call.int(1);
-        let name = call.int(2);
-        let mut address = None;
-        match call.name {
-            S::bind => self.socket(fd, OnSocket::Bind(address_at(call, second, third)?)).and(DONE),
-            S::listen => self.socket(fd, OnSocket::Listen).and(DONE),
-            S::shutdown => self.socket(fd, OnSocket::Shutdown(call.int(1))).and(DONE),
-            S::connect => match self.socket(fd, OnSocket::Connect(address_at(call, second, third)?)) {
-                Err(Error::Code(code @ (EINPROGRESS | EALREADY))) => {
-                    let code = if call.since.is_some() { EINPROGRESS } else { code };
-                    self.wait(call, fd, libc::SO_SNDTIMEO).map_or(fail(code), Ok)
-                }
-                result => result.and(DONE),
-            },
-            S::accept | S::accept4 => match self
-                .socket(fd, OnSocket::Accept { peer: &mut address, flags: SOCK_NONBLOCK })
-            {
-                Err(Error::Code(EAGAIN)) => self.wait(call, fd, libc::SO_RCVTIMEO).map_or(fail(EAGAIN), Ok),
-                accepted => {
-                    let flags = if call.name == S::accept4 { call.int(3) } else { 0 };
-                    let number = self.add(call, accepted?, Kind::Socket, flags)?;
-                    call.write_sized(second, third, &layout::of_address(address)).map(|()| count(number))
-                }
-            },
-            S::getsockname | S::getpeername => {
-                let end = if call.name == S::getsockname { OnSocket::Local } else { OnSocket::Peer };
-                self.socket(fd, end(&mut address))?;
-                call.write_sized(second, third, &layout::of_address(address)).and(DONE)
+        call.write_sized(address, length_at, &name).and(DONE)
+    }
+
+    pub(crate) fn getpeername(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length_at: Address,
+    ) -> Result {
+        let name = match self.find_socket(call, number)? {
+            Socket::Internet(fd) => {
+                let mut peer = None;
+                self.on_socket(fd, OnSocket::Peer(&mut peer))?;
+                layout::of_address(peer)
             }
-            S::setsockopt if DESTINATIONS.contains(&(level, name)) => DONE,
-            S::setsockopt => {
-                let value = &value_at(call, fourth, fifth)?;
-                self.option(call, fd, OnSocket::Set { level, name, value }).and(DONE)
+            Socket::Netlink(_) => return fail(EOPNOTSUPP),
+            Socket::Unix => self.unix_name(call, number)?,
+        };
+        call.write_sized(address, length_at, &name).and(DONE)
+    }
+
+    pub(crate) fn setsockopt(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        level: c_int,
+        name: c_int,
+        value: Address,
+        length: u32,
+    ) -> Result {
+        match self.find_socket(call, number)? {
+            Socket::Internet(fd) if !IGNORED.contains(&(level, name)) => {
+                let value = &value_at(call, value, length)?;
+                let result = self.on_socket(fd, OnSocket::Set { level, name, value });
+                self.note_option(call, level, name, result).and(DONE)
             }
-            S::getsockopt => {
-                let mut value = Vec::new();
-                self.option(call, fd, OnSocket::Get { level, name, value: &mut value })?;
-                call.write_sized(fourth, fifth, &value).and(DONE)
-            }
-            _ => self.transfer(call),
+            Socket::Internet(_) | Socket::Netlink(_) => DONE,
+            Socket::Unix => Ok(Outcome::Pass),
         }
+    }
+
+    pub(crate) fn getsockopt(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        level: c_int,
+        name: c_int,
+        out: Address,
+        length_at: Address,
+    ) -> Result {
+        let value = match self.find_socket(call, number)? {
+            Socket::Internet(fd) if (level, name) == (libc::IPPROTO_TCP, libc::TCP_INFO) => self.tcp_info(fd),
+            Socket::Internet(fd) => {
+                let mut value = Vec::new();
+                let result = self.on_socket(fd, OnSocket::Get { level, name, value: &mut value });
+                self.note_option(call, level, name, result)?;
+                value
+            }
+            Socket::Netlink(_) => return fail(EOPNOTSUPP),
+            Socket::Unix if (level, name) == (libc::SOL_SOCKET, libc::SO_PEERCRED) => {
+                self.unix_peer(call, number)?
+            }
+            Socket::Unix => return Ok(Outcome::Pass),
+        };
+        // Unlike for an address, the program is told only the length of the part that fits.
+        let room = u32::from_le_bytes(call.array(length_at)?) as usize;
+        call.write_sized(out, length_at, &value[..value.len().min(room)]).and(DONE)
+    }
+
+    /// Programs try options that not every kernel has.
+    fn note_option(
+        &mut self,
+        call: &Call<'_>,
+        level: c_int,
+        name: c_int,
+        result: Result<usize>,
+    ) -> Result<usize> {
+        let Err(Error::Unsupported(_)) = result else { return result };
+        self.fail_as_unavailable(format!("{}(_, {level}, {name})", call.name), libc::ENOPROTOOPT)
+    }
+
+    fn listed(&self, fd: Fd) -> Option<Listed> {
+        self.machine.with(|state| state.listed_socket(state.socket_of(fd)?))
+    }
+
+    /// Only the state is true. The rest describes a healthy connection on a local network.
+    fn tcp_info(&self, fd: Fd) -> Vec<u8> {
+        record!(libc::tcp_info {
+            tcpi_state: self.listed(fd).map_or(TcpState::Closed, |socket| socket.state) as u8,
+            tcpi_rto: 200_000,
+            tcpi_snd_mss: SEGMENT_BYTES,
+            tcpi_rcv_mss: SEGMENT_BYTES,
+            tcpi_rtt: 3_000,
+            tcpi_snd_cwnd: 10,
+        })
+    }
+
+    /// An `ioctl` on a socket that is not about interfaces.
+    pub(crate) fn control_socket(
+        &mut self,
+        call: &mut Call<'_>,
+        fd: Fd,
+        request: u32,
+        argument: Address,
+    ) -> Result {
+        let bytes = match (request.into(), self.listed(fd)) {
+            (libc::FIONREAD | libc::TIOCOUTQ, Some(Listed { state: TcpState::Listen, .. })) => {
+                return fail(libc::EINVAL);
+            }
+            (libc::FIONREAD, socket) => socket.map_or(0, |socket| socket.unread),
+            (libc::TIOCOUTQ, _) => {
+                return self.fail_as_unavailable("ioctl(_, SIOCOUTQ)".to_owned(), libc::ENOTTY);
+            }
+            _ => return fail(libc::ENOTTY),
+        };
+        call.write(argument, &(bytes as u32).to_le_bytes()).and(DONE)
     }
 
     /// Blocks a call that cannot proceed. `None` if the socket is nonblocking, or the timeout in its option
@@ -117,12 +309,12 @@ impl SimulatedSyscalls {
             return None;
         }
         let mut value = Vec::new();
-        self.socket(fd, OnSocket::Get { level: libc::SOL_SOCKET, name, value: &mut value }).ok()?;
-        let both = u128::from_le_bytes(*value.first_chunk()?);
-        if both == 0 {
+        self.on_socket(fd, OnSocket::Get { level: libc::SOL_SOCKET, name, value: &mut value }).ok()?;
+        let timeout = Duration::from_secs(field!(value, libc::timeval, tv_sec) as u64)
+            + Duration::from_micros(field!(value, libc::timeval, tv_usec) as u64);
+        if timeout.is_zero() {
             return Some(Outcome::Wait(None, OnSignal::MayRestart));
         }
-        let timeout = Duration::from_secs(both as u64) + Duration::from_micros((both >> 64) as u64);
         let until = call.since.unwrap_or(call.now).saturating_add(timeout);
         (call.now < until).then_some(Outcome::Wait(Some(until), OnSignal::Fails))
     }

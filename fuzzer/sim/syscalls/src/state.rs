@@ -1,7 +1,8 @@
 //! The state of one program on a node: its processes, and their simulated descriptors.
 
-use crate::call::{Call, Result};
-use crate::locks::Locks;
+use crate::call::{Call, Result, fail};
+use crate::file_state::{FileState, Inherited};
+use crate::node::NodeState;
 use libc::c_int;
 use misrule_abi::{self as abi, Fd, OnDescriptor, Status};
 use misrule_kernel::Machine;
@@ -10,7 +11,6 @@ use std::fmt;
 use std::fs::File;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use syscalls::Sysno;
 
@@ -22,8 +22,19 @@ pub(crate) enum Kind {
     Socket,
     Netlink,
     File,
+    /// A synthetic directory. Its descriptor in the kernel only gives it a number.
+    Synthetic,
     /// Its stand-in is a real epoll instance, which watches the real descriptors.
     Epoll,
+}
+
+/// A directory that is being read.
+#[derive(Default)]
+pub(crate) struct Listing {
+    pub(crate) entries: Vec<(Vec<u8>, Status)>,
+    pub(crate) position: usize,
+    /// The path of a synthetic directory.
+    pub(crate) path: PathBuf,
 }
 
 /// An open file description, which the duplicates of a descriptor share.
@@ -32,8 +43,7 @@ pub(crate) struct Open {
     copies: u32,
     /// Whether the program sees it as blocking. In the simulated kernel, all its sockets are nonblocking.
     pub(crate) blocks: bool,
-    /// The entries of a directory that is being read, and the position among them.
-    pub(crate) listing: (Vec<(Vec<u8>, Status)>, usize),
+    pub(crate) listing: Listing,
     /// The tracer's count of changes when a real epoll instance last had no event.
     pub(crate) quiet_at: Option<u64>,
 }
@@ -41,6 +51,7 @@ pub(crate) struct Open {
 #[derive(Clone)]
 pub(crate) struct Process {
     pub(crate) directory: PathBuf,
+    pub(crate) inherited: Inherited,
     /// The kernel's descriptor for each stand-in.
     pub(crate) descriptors: BTreeMap<c_int, Fd>,
 }
@@ -59,14 +70,13 @@ pub struct SimulatedSyscalls {
     pub(crate) machine: Arc<Machine>,
     pub(crate) processes: BTreeMap<u32, Process>,
     pub(crate) open: BTreeMap<Fd, Open>,
+    pub(crate) files: FileState,
     /// For each thread that waits in a transfer: the address of its buffer, and the bytes that are done.
     pub(crate) progress: BTreeMap<u32, (u64, usize)>,
     /// For each thread that waits in a poll: the tracer's count of changes when it last asked Linux.
     pub(crate) polled_at: BTreeMap<u32, u64>,
-    pub(crate) locks: Locks,
+    pub(crate) node: NodeState,
     pub(crate) segments: Vec<Segment>,
-    /// Keeps its Unix sockets apart from all others on the machine.
-    pub(crate) prefix: String,
     /// Whether the program keeps running after a crash point. A client does: it stands for a program on
     /// another machine, which still receives the replies sent before the crash.
     pub outlives_disk: bool,
@@ -89,21 +99,16 @@ impl fmt::Debug for SimulatedSyscalls {
 
 impl SimulatedSyscalls {
     /// A program that has yet to start.
-    pub fn new(machine: Arc<Machine>, locks: Locks) -> Self {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
+    pub fn new(machine: Arc<Machine>, node: NodeState) -> Self {
         Self {
             machine,
             processes: BTreeMap::new(),
             open: BTreeMap::new(),
+            files: FileState::default(),
             progress: BTreeMap::new(),
             polled_at: BTreeMap::new(),
-            locks,
+            node,
             segments: Vec::new(),
-            prefix: format!(
-                "\0misrule{:06x}{:08x}",
-                std::process::id(),
-                COUNT.fetch_add(1, Ordering::Relaxed)
-            ),
             outlives_disk: false,
             stalled_until: Duration::ZERO,
             crashed: None,
@@ -120,7 +125,25 @@ impl SimulatedSyscalls {
         }
     }
 
+    /// Fails a call that Linux has, and keeps its name in case the program needs it.
+    pub(crate) fn fail_as_unavailable<T>(&mut self, call: String, code: c_int) -> Result<T> {
+        self.unavailable.insert(call);
+        fail(code)
+    }
+
+    /// Gives a new process the working directory and the descriptors of its parent.
+    pub(crate) fn inherit(&mut self, parent: u32, child: u32) {
+        self.inherit_mappings(parent, child);
+        let parent = self.process(parent).clone();
+        self.process(child).directory = parent.directory;
+        self.process(child).inherited = parent.inherited;
+        for (number, fd) in parent.descriptors {
+            self.copy(child, number, fd);
+        }
+    }
+
     pub(crate) fn end(&mut self, process: u32) {
+        self.leave_files(process);
         self.forget(process, |_| true);
         self.processes.remove(&process);
     }
@@ -139,9 +162,11 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn process(&mut self, id: u32) -> &mut Process {
-        self.processes
-            .entry(id)
-            .or_insert_with(|| Process { directory: DATA.into(), descriptors: BTreeMap::new() })
+        self.processes.entry(id).or_insert_with(|| Process {
+            directory: DATA.into(),
+            inherited: Inherited::default(),
+            descriptors: BTreeMap::new(),
+        })
     }
 
     pub(crate) fn opened(&mut self, fd: Fd) -> &mut Open {
@@ -161,11 +186,13 @@ impl SimulatedSyscalls {
         let closes = (flags & libc::O_CLOEXEC) as u64;
         let made = match kind {
             Kind::Epoll => call.real(Sysno::epoll_create1, &[closes]),
-            Kind::Socket | Kind::Netlink | Kind::File => call.real(Sysno::eventfd2, &[0, closes]),
+            Kind::Socket | Kind::Netlink | Kind::File | Kind::Synthetic => {
+                call.real(Sysno::eventfd2, &[0, closes])
+            }
         };
         let number = made.inspect_err(|_| _ = self.on(fd, OnDescriptor::Close))?;
         let blocks = flags & libc::O_NONBLOCK == 0;
-        self.open.insert(fd, Open { kind, copies: 0, blocks, listing: (Vec::new(), 0), quiet_at: None });
+        self.open.insert(fd, Open { kind, copies: 0, blocks, listing: Listing::default(), quiet_at: None });
         self.copy(call.process, number as c_int, fd);
         Ok(number)
     }
@@ -173,7 +200,7 @@ impl SimulatedSyscalls {
     pub(crate) fn copy(&mut self, process: u32, number: c_int, fd: Fd) {
         self.opened(fd).copies += 1;
         if let Some(replaced) = self.process(process).descriptors.insert(number, fd) {
-            self.release(replaced);
+            self.release(process, replaced);
         }
     }
 
@@ -181,19 +208,20 @@ impl SimulatedSyscalls {
     pub(crate) fn forget(&mut self, process: u32, is_closed: impl Fn(c_int) -> bool) {
         let all = &mut self.process(process).descriptors;
         for (_, fd) in all.extract_if(.., |number, _| is_closed(*number)).collect::<Vec<_>>() {
-            // Closing any descriptor of a file gives up the locks of the process.
-            let is_closed = |inode| self.status_of(fd).is_ok_and(|status| status.inode == inode);
-            self.locks.owners().retain(|inode, owner| owner.process != process || !is_closed(*inode));
-            self.release(fd);
+            self.release(process, fd);
         }
     }
 
-    fn release(&mut self, fd: Fd) {
+    fn release(&mut self, process: u32, fd: Fd) {
+        let file = self.open_file(fd);
         let open = self.opened(fd);
         open.copies -= 1;
         if open.copies == 0 {
             self.open.remove(&fd);
             _ = self.on(fd, OnDescriptor::Close);
+        }
+        if let Some(file) = file {
+            self.release_locks(process, file);
         }
     }
 }

@@ -1,198 +1,277 @@
 //! Reads and writes, of files and of sockets.
 
-use crate::call::{Call, Error, Result, count, fail};
-use crate::sockets::address_at;
+use crate::buffer::Buffer;
+use crate::call::{Address, Call, Error, Result, count, fail};
+use crate::file_state::{LENGTH_MAX, OpenFile, Partial};
 use crate::state::{Kind, SimulatedSyscalls};
-use crate::{layout, netlink};
-use libc::{EAGAIN, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int};
-use misrule_abi::{Fd, OnDescriptor, OnSocket};
-use misrule_tracer::Outcome;
-use syscalls::Sysno as S;
+use crate::status::SECTOR;
+use libc::{EAGAIN, EBADF, EINVAL, ESPIPE, RWF_APPEND, RWF_DSYNC, RWF_SYNC, c_int};
+use misrule_abi::OnDescriptor;
+use misrule_kernel::files::{FileType, Mode};
+use misrule_tracer::{OnSignal, Outcome, POLL_INTERVAL};
+use misrule_world::DiskHandle;
 
-/// One call takes at most this much from a socket. Any datagram is shorter.
-const RECEIVED_MAX: usize = 128 << 10;
-/// The offsets of `msg_namelen` and `msg_controllen` in a `msghdr`, and of `msg_len` in an `mmsghdr`.
-const NAME_LENGTH: u64 = 8;
-const CONTROL_LENGTH: u64 = 40;
-const MESSAGE_LENGTH: u64 = 56;
+/// The position by which `preadv2` and `pwritev2` mean that of the descriptor.
+const CURRENT: u64 = u64::MAX;
 
-/// The arguments of any such call.
-struct Transfer {
-    /// The address and the length of each part of the buffer.
-    parts: Vec<(u64, usize)>,
-    position: Option<u64>,
-    flags: c_int,
-    /// The address of the peer's `sockaddr`, or 0; and its length, or for a read the address of its length.
-    peer: (u64, u64),
-    header: Option<u64>,
-    writes: bool,
-}
-
-fn parts(call: &Call<'_>, list: u64, count: u64) -> Result<Vec<(u64, usize)>> {
-    if count > libc::UIO_MAXIOV as u64 {
-        return fail(libc::EINVAL);
+impl SimulatedSyscalls {
+    pub(crate) fn read(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length: usize,
+    ) -> Result {
+        self.read_into(call, number, Buffer::at(address, length), None)
     }
-    let words = call.words(list, 2 * count as usize)?;
-    Ok(words.as_chunks().0.iter().map(|[address, length]| part(*address, *length)).collect())
-}
 
-/// Limits a part to 1 GiB. Linux also transfers less than 2 GiB in one call.
-fn part(address: u64, length: u64) -> (u64, usize) {
-    (address, length.min(1 << 30) as usize)
-}
+    pub(crate) fn readv(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        vectors: Address,
+        count: usize,
+    ) -> Result {
+        self.read_into(call, number, Buffer::of_vectors(call, vectors, count)?, None)
+    }
 
-impl Transfer {
-    fn of(call: &Call<'_>) -> Result<Self> {
-        let [_, second, third, fourth, fifth, sixth] = call.arguments;
-        let plain = Self {
-            parts: vec![part(second, third)],
-            position: matches!(call.name, S::pread64 | S::preadv | S::pwrite64 | S::pwritev)
-                .then_some(fourth),
-            flags: 0,
-            peer: (0, 0),
-            header: None,
-            writes: matches!(
-                call.name,
-                S::write | S::writev | S::pwrite64 | S::pwritev | S::sendto | S::sendmsg | S::sendmmsg
-            ),
+    pub(crate) fn pread64(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length: usize,
+        position: u64,
+    ) -> Result {
+        self.read_into(call, number, Buffer::at(address, length), Some(position))
+    }
+
+    pub(crate) fn preadv(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        vectors: Address,
+        count: usize,
+        position: u64,
+    ) -> Result {
+        self.read_into(call, number, Buffer::of_vectors(call, vectors, count)?, Some(position))
+    }
+
+    pub(crate) fn write(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length: usize,
+    ) -> Result {
+        self.write_from(call, number, Buffer::at(address, length), None)
+    }
+
+    pub(crate) fn writev(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        vectors: Address,
+        count: usize,
+    ) -> Result {
+        self.write_from(call, number, Buffer::of_vectors(call, vectors, count)?, None)
+    }
+
+    pub(crate) fn pwrite64(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        address: Address,
+        length: usize,
+        position: u64,
+    ) -> Result {
+        self.write_from(call, number, Buffer::at(address, length), Some(position))
+    }
+
+    pub(crate) fn pwritev(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        vectors: Address,
+        count: usize,
+        position: u64,
+    ) -> Result {
+        self.write_from(call, number, Buffer::of_vectors(call, vectors, count)?, Some(position))
+    }
+
+    pub(crate) fn preadv2(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        vectors: Address,
+        count: usize,
+        position: u64,
+        _high: u64,
+        flags: c_int,
+    ) -> Result {
+        self.check_flags(call, number, position, flags)?;
+        self.read_into(
+            call,
+            number,
+            Buffer::of_vectors(call, vectors, count)?,
+            (position != CURRENT).then_some(position),
+        )
+    }
+
+    pub(crate) fn pwritev2(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        vectors: Address,
+        count: usize,
+        position: u64,
+        _high: u64,
+        flags: c_int,
+    ) -> Result {
+        self.check_flags(call, number, position, flags)?;
+        let buffer = Buffer::of_vectors(call, vectors, count)?;
+        let at = (position != CURRENT).then_some(position);
+        let Some(file) = self.usable_file(call, number)? else {
+            return self.write_from(call, number, buffer, at);
         };
-        Ok(match call.name {
-            S::readv | S::writev | S::preadv | S::pwritev => {
-                Self { parts: parts(call, second, third)?, ..plain }
-            }
-            S::sendto | S::recvfrom => Self { flags: call.int(3), peer: (fifth, sixth), ..plain },
-            S::sendmsg | S::recvmsg | S::sendmmsg | S::recvmmsg => {
-                let header = call.words(second, 4)?;
-                Self {
-                    parts: parts(call, header[2], header[3])?,
-                    flags: call.int(if matches!(call.name, S::sendmsg | S::recvmsg) { 2 } else { 3 }),
-                    peer: (header[0], if plain.writes { header[1] } else { second + NAME_LENGTH }),
-                    header: Some(second),
-                    ..plain
-                }
-            }
-            _ => plain,
-        })
+        // The flags are those of `open`, for one call.
+        let appends = file.mode.appends || flags & RWF_APPEND != 0;
+        let syncs = file.mode.syncs || flags & (RWF_DSYNC | RWF_SYNC) != 0;
+        self.on_files(|state| state.mode(file.id).map(|mode| *mode = Mode { appends, syncs, ..file.mode }))?;
+        let result = self.write_from(call, number, buffer, at);
+        self.on_files(|state| state.mode(file.id).map(|mode| *mode = file.mode)).and(result)
     }
 
-    fn len(&self) -> usize {
-        self.parts.iter().map(|(_, length)| length).sum()
-    }
-
-    fn skip(&mut self, mut count: usize) {
-        for (address, length) in &mut self.parts {
-            let skipped = count.min(*length);
-            *address += skipped as u64;
-            *length -= skipped;
-            count -= skipped;
+    fn check_flags(&mut self, call: &Call<'_>, number: c_int, position: u64, flags: c_int) -> Result<()> {
+        // It could block in Linux. The C library then uses `readv` or `writev`.
+        if position == CURRENT && self.find(call, number).is_none() {
+            return self.fail_as_unavailable(format!("{} on a pipe or a real file", call.name), libc::ENOSYS);
         }
-    }
-
-    fn gather(&self, call: &Call<'_>) -> Result<Vec<u8>> {
-        let parts = self.parts.iter().map(|(address, length)| call.bytes(*address, *length));
-        Ok(parts.collect::<Result<Vec<_>>>()?.concat())
-    }
-
-    fn scatter(&self, call: &Call<'_>, mut bytes: &[u8]) -> Result<()> {
-        for (address, length) in &self.parts {
-            let (part, rest) = bytes.split_at(bytes.len().min(*length));
-            call.write(*address, part)?;
-            bytes = rest;
+        let never_waits =
+            self.usable_file(call, number)?.is_some_and(|file| file.file_type == FileType::Regular);
+        let known = libc::RWF_HIPRI
+            | RWF_DSYNC
+            | RWF_SYNC
+            | RWF_APPEND
+            | if never_waits { libc::RWF_NOWAIT } else { 0 };
+        if flags & !known != 0 {
+            return self
+                .fail_as_unavailable(format!("{} with the flags {flags:#x}", call.name), libc::EOPNOTSUPP);
         }
         Ok(())
     }
+
+    fn read_into(&mut self, call: &mut Call<'_>, number: c_int, buffer: Buffer, at: Option<u64>) -> Result {
+        let Some((fd, kind)) = self.find(call, number) else { return call.leave() };
+        if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
+            return self.read_socket(call, fd, buffer);
+        }
+        let file = self.file_to_transfer(call, number, kind, at)?;
+        if !file.mode.reads {
+            return fail(EBADF);
+        }
+        if file.file_type == FileType::Fifo {
+            return self.read_fifo(call, file, &buffer);
+        }
+        if self.is_direct(file, &buffer) {
+            let start = at.map_or_else(|| self.position(file), Ok)?;
+            if !is_aligned(&buffer, start) && start < self.status_of(fd)?.len {
+                return fail(EINVAL);
+            }
+        }
+        let mut out = vec![0; buffer.len()];
+        let read = self.on(fd, OnDescriptor::Read { out: &mut out, at })?;
+        buffer.scatter(call, &out[..read]).map(|()| count(read))
+    }
+
+    fn write_from(&mut self, call: &mut Call<'_>, number: c_int, buffer: Buffer, at: Option<u64>) -> Result {
+        let Some((fd, kind)) = self.find(call, number) else { return call.leave() };
+        if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
+            return self.write_socket(call, fd, buffer);
+        }
+        let file = self.file_to_transfer(call, number, kind, at)?;
+        if !file.mode.writes {
+            return fail(EBADF);
+        }
+        if file.file_type == FileType::Fifo {
+            return self.write_fifo(call, file, &buffer);
+        }
+        let start = at.map_or_else(|| self.position(file), Ok)?;
+        if start + buffer.len() as u64 > LENGTH_MAX {
+            return fail(libc::EFBIG);
+        }
+        if self.is_direct(file, &buffer)
+            && !is_aligned(&buffer, if file.mode.appends { self.status_of(fd)?.len } else { start })
+        {
+            return fail(EINVAL);
+        }
+        match self.wait_for_disk(call, file) {
+            Some(wait) => Ok(wait),
+            None => self.on(fd, OnDescriptor::Write { bytes: &buffer.gather(call)?, at }).map(count),
+        }
+    }
+
+    fn file_to_transfer(
+        &self,
+        call: &Call<'_>,
+        number: c_int,
+        kind: Kind,
+        at: Option<u64>,
+    ) -> Result<OpenFile> {
+        if at.is_some_and(|at| i64::try_from(at).is_err()) {
+            return fail(EINVAL);
+        }
+        match self.usable_file(call, number)? {
+            Some(file) if at.is_none() || file.file_type != FileType::Fifo => Ok(file),
+            None if kind == Kind::Synthetic => fail(libc::EISDIR),
+            _ => fail(if at.is_some() { ESPIPE } else { EINVAL }),
+        }
+    }
+
+    fn is_direct(&self, file: OpenFile, buffer: &Buffer) -> bool {
+        file.flags & libc::O_DIRECT != 0 && buffer.len() > 0 && self.is_on_disk(file)
+    }
+
+    /// How a write to a regular file waits, if it must.
+    pub(crate) fn wait_for_disk(&self, call: &Call<'_>, file: OpenFile) -> Option<Outcome> {
+        // A full disk ends the execution after this step. Until then it must not take all real memory.
+        if DiskHandle::default().is_full() {
+            return Some(Outcome::Wait(Some(call.now + POLL_INTERVAL), OnSignal::Restarts));
+        }
+        self.stall_of(call, file).filter(|_| file.mode.syncs)
+    }
+
+    /// Repeats `part`, which gets the count of bytes that are done, until `length` are done or it returns 0.
+    /// At `EAGAIN` the call blocks with `wait`, and continues later.
+    pub(crate) fn in_parts(
+        &mut self,
+        call: &mut Call<'_>,
+        length: usize,
+        wait: Option<Outcome>,
+        mut part: impl FnMut(&mut Self, &mut Call<'_>, usize) -> Result<usize>,
+    ) -> Result {
+        let is_retry = self.files.partial.get(&call.thread).is_some_and(|it| it.arguments == call.arguments);
+        let earlier = if is_retry { self.files.partial.remove(&call.thread) } else { None };
+        let mut done = earlier.map_or(0, |earlier| earlier.done);
+        while done < length {
+            match (part(self, call, done), wait) {
+                (Ok(0), _) => break,
+                (Ok(more), _) => done += more,
+                (Err(Error::Code(EAGAIN)), Some(wait)) if done == 0 => return Ok(wait),
+                (Err(Error::Code(EAGAIN)), Some(Outcome::Wait(until, _))) => {
+                    self.files.partial.insert(call.thread, Partial { arguments: call.arguments, done });
+                    // `EINTR` would tell the caller that nothing is done.
+                    return Ok(Outcome::Wait(until, OnSignal::Restarts));
+                }
+                (Err(Error::Code(_)), _) if done > 0 => break,
+                (Err(error), _) => return Err(error),
+            }
+        }
+        Ok(count(done))
+    }
 }
 
-impl SimulatedSyscalls {
-    pub(crate) fn transfer(&mut self, call: &mut Call<'_>) -> Result {
-        let Some((fd, kind)) = self.find(call, call.int(0)) else {
-            return Ok(if call.tracee.is_known() { Outcome::Unhandled } else { Outcome::Pass });
-        };
-        let transfer @ Transfer { position: at, .. } = Transfer::of(call)?;
-        if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
-            return match (self.exchange(call, fd, transfer)?, call.name) {
-                // These calls may transfer fewer messages than they are given, so one is enough.
-                (Outcome::Return(length), S::sendmmsg | S::recvmmsg) => call
-                    .write(call.arguments[1] + MESSAGE_LENGTH, &(length as u32).to_le_bytes())
-                    .map(|()| count(1)),
-                (outcome, _) => Ok(outcome),
-            };
-        }
-        if !transfer.writes {
-            let mut out = vec![0; transfer.len()];
-            let read = self.on(fd, OnDescriptor::Read { out: &mut out, at })?;
-            return transfer.scatter(call, &out[..read]).map(|()| count(read));
-        }
-        match self.stall(call).filter(|_| self.machine.with(|state| state.syncs_writes(fd))) {
-            Some(wait) => Ok(wait),
-            None => self.on(fd, OnDescriptor::Write { bytes: &transfer.gather(call)?, at }).map(count),
-        }
-    }
-
-    /// A socket that blocks sends all its bytes, and may wait several times for that.
-    fn exchange(&mut self, call: &Call<'_>, fd: Fd, mut transfer: Transfer) -> Result {
-        let buffer = call.arguments[1];
-        let mut done =
-            self.progress.remove(&call.thread).filter(|(at, _)| *at == buffer).map_or(0, |(_, done)| done);
-        transfer.skip(done);
-        let error = loop {
-            match if transfer.writes {
-                self.send(call, fd, &transfer)
-            } else {
-                self.receive(call, fd, &transfer)
-            } {
-                Ok((more, true)) if more > 0 && more < transfer.len() => {
-                    done += more;
-                    transfer.skip(more);
-                }
-                Ok((more, _)) => return Ok(count(done + more)),
-                Err(Error::Code(code)) => break code,
-                Err(other) => return Err(other),
-            }
-        };
-        let timeout = if transfer.writes { libc::SO_SNDTIMEO } else { libc::SO_RCVTIMEO };
-        let may_wait = error == EAGAIN && transfer.flags & MSG_DONTWAIT == 0;
-        match self.wait(call, fd, timeout).filter(|_| may_wait) {
-            Some(wait) => {
-                self.progress.insert(call.thread, (buffer, done));
-                Ok(wait)
-            }
-            None if done > 0 => Ok(count(done)),
-            None => fail(error),
-        }
-    }
-
-    /// Like `receive`, returns a count of bytes, and whether the call continues with the rest.
-    fn send(&self, call: &Call<'_>, fd: Fd, transfer: &Transfer) -> Result<(usize, bool)> {
-        if self.open[&fd].kind == Kind::Netlink {
-            return Ok((self.answer_netlink(call, fd, &transfer.gather(call)?)?, false));
-        }
-        let (address, length) = transfer.peer;
-        let to =
-            (address != 0 && length as u32 != 0).then(|| address_at(call, address, length)).transpose()?;
-        let sent =
-            self.socket(fd, OnSocket::Send { bytes: &transfer.gather(call)?, to, flags: transfer.flags })?;
-        Ok((sent, self.open[&fd].blocks))
-    }
-
-    fn receive(&self, call: &Call<'_>, fd: Fd, transfer: &Transfer) -> Result<(usize, bool)> {
-        let mut out = vec![0; transfer.len().min(RECEIVED_MAX)];
-        if out.is_empty() && matches!(call.name, S::read | S::readv) {
-            return Ok((0, false));
-        }
-        let mut from = None;
-        let flags = transfer.flags & !MSG_WAITALL | MSG_TRUNC;
-        let whole = self.socket(fd, OnSocket::Receive { out: &mut out, from: &mut from, flags })?;
-        out.truncate(whole);
-        transfer.scatter(call, &out)?;
-        let sender =
-            if self.open[&fd].kind == Kind::Netlink { netlink::address(0) } else { layout::of_address(from) };
-        call.write_sized(transfer.peer.0, transfer.peer.1, &sender)?;
-        if let Some(header) = transfer.header {
-            let flags = if out.len() < whole { MSG_TRUNC } else { 0 };
-            call.write(header + CONTROL_LENGTH, &layout::record(12, &[(8, 4, flags as u64)]))?;
-        }
-        let wants_all = transfer.flags & (MSG_WAITALL | MSG_PEEK) == MSG_WAITALL && from.is_none();
-        Ok((if transfer.flags & MSG_TRUNC == 0 { out.len() } else { whole }, wants_all))
-    }
+/// Whether `O_DIRECT` allows a transfer at this position.
+fn is_aligned(buffer: &Buffer, position: u64) -> bool {
+    buffer.is_aligned(SECTOR) && position.is_multiple_of(SECTOR)
 }
