@@ -126,3 +126,14 @@ fn a_node_finds_code_in_the_real_tmp_but_no_data() {
     let is_hidden = error.contains("FileNotFoundError") && error.contains("the host's /tmp/");
     assert_eq!(is_hidden, left.starts_with("/tmp"), "{error}");
 }
+
+/// A call that misrule lacks would excuse the failures of the server that such a script starts.
+#[test]
+#[ignore = "slow"]
+fn the_usual_commands_of_a_start_script_lack_nothing() {
+    let script = "mkdir d; echo a >d/f; chmod 651 d/f; sed -i s/a/b/ d/f; cp -a d e; mv e /dev/shm; \
+                  install d/f g; tar cf t d; tar xf t; cat g; ls -l /dev/shm/e; exit 1";
+    let store = Store::new("syncs").with("node", &format!("sh -ec '{script}'"));
+    let error = text(&store.on_steps("replay", "").stderr);
+    assert!(error.contains("-rw-r-x--x") && !error.contains("lacks"), "{error}");
+}

@@ -2,6 +2,7 @@
 
 use crate::arguments::PathArgument;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::layout::field;
 use crate::lookup::{Found, Intent};
 use crate::paths::changed_location;
 use crate::state::SimulatedSyscalls;
@@ -20,6 +21,25 @@ fn read_name(call: &Call<'_>, address: Address) -> Result<Vec<u8>> {
 
 fn read_value(call: &Call<'_>, address: Address, size: usize) -> Result<Vec<u8>> {
     if size > SIZE_MAX { fail(libc::E2BIG) } else { call.bytes(address, size) }
+}
+
+/// A `posix_acl_xattr_entry`.
+#[repr(C)]
+struct ListEntry {
+    tag: u16,
+    permissions: u16,
+    id: u32,
+}
+
+/// The permissions of an access control list that has entries only for the owner, the group and all others.
+fn as_permissions(list: &[u8]) -> Option<u32> {
+    const VERSION: u32 = 2;
+    const OWNER_GROUP_OTHERS: [u16; 3] = [0x01, 0x04, 0x20];
+    let entries = list.strip_prefix(&VERSION.to_le_bytes())?.chunks_exact(size_of::<ListEntry>());
+    let is_plain = entries.clone().map(|entry| field!(entry, ListEntry, tag)).eq(OWNER_GROUP_OTHERS);
+    is_plain.then(|| {
+        entries.fold(0, |all, entry| all << 3 | u32::from(field!(entry, ListEntry, permissions) & 0o7))
+    })
 }
 
 /// Without room, the caller asks only for the size.
@@ -204,11 +224,21 @@ impl SimulatedSyscalls {
         let name = read_name(call, name)?;
         let mut all = self.extended(&found)?;
         let location = changed_location(found)?;
+        let inode = self.on_files(|state| state.existing(&location))?;
+        if name.starts_with(b"system.posix_acl_") && value.is_none() {
+            return DONE;
+        }
+        // `cp -p` and `sed -i` set a mode in this way.
+        if let Some(permissions) = value.as_deref().and_then(as_permissions)
+            && name == b"system.posix_acl_access"
+        {
+            let mode = self.status_at(&location)?.mode & !0o777 | permissions;
+            return self.on_files(|state| state.set_permissions(inode, mode)).and(DONE);
+        }
         if !name.starts_with(b"user.") {
             let what = format!("the attribute {}", String::from_utf8_lossy(&name));
             return self.fail_as_unavailable(what, libc::EOPNOTSUPP);
         }
-        let inode = self.on_files(|state| state.existing(&location))?;
         if !matches!(self.on_files(|state| state.file_type(inode))?, FileType::Regular | FileType::Directory)
         {
             return fail(libc::EPERM);
