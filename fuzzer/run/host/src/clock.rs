@@ -1,6 +1,8 @@
 //! Wall time and CPU time. Executions read neither.
 
+use crate::process::{Stat, children, read_of_each_thread};
 use misrule_interpose::snapshots;
+use misrule_world::programs::ORPHANS_CPU_TIME;
 use rustix::time::{ClockId, clock_gettime};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -28,18 +30,25 @@ impl Stopwatch {
 }
 
 /// CPU time that all threads of this process have used since it started, with the process that holds its
-/// snapshots.
+/// snapshots, or the programs that are its nodes.
 pub fn cpu_seconds() -> f64 {
     let own = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
-    (own + snapshots::cpu_time()).as_secs_f64()
+    let others = ORPHANS_CPU_TIME.get().map_or_else(snapshots::cpu_time, |of_orphans| {
+        let process = std::process::id();
+        of_orphans() + Stat::of(process).map(|stat| cpu_time_below(process, &stat)).unwrap_or_default()
+    });
+    (own + others).as_secs_f64()
 }
 
-/// Like [`cpu_seconds`] for another process, with a resolution of 10 ms. Snapshot processes that have ended
-/// are not counted. `None` without Linux's `/proc`.
+/// Like [`cpu_seconds`] for another process, with a resolution of 10 ms. It lacks the programs that were
+/// killed together with their parents. `None` without Linux's `/proc`.
 pub fn cpu_time_of(process: u32) -> Option<Duration> {
-    let (_, own) = name_and_cpu_time(process)?;
-    let holders = snapshot_holders(process).into_iter().filter_map(name_and_cpu_time);
-    Some(own + holders.map(|(_, time)| time).sum())
+    Stat::of(process).map(|stat| stat.cpu_time + cpu_time_below(process, &stat))
+}
+
+/// The CPU time of all descendants. `stat` is read first, so a child that ends meanwhile never counts twice.
+fn cpu_time_below(process: u32, stat: &Stat) -> Duration {
+    stat.reaped_cpu_time + children(process).into_iter().filter_map(cpu_time_of).sum()
 }
 
 /// How long the threads of another process were ready to run and waited for a processor, as far as Linux
@@ -53,25 +62,9 @@ pub fn time_waited_by(process: u32) -> Duration {
 }
 
 fn snapshot_holders(process: u32) -> Vec<u32> {
-    let is_holder = |child: &u32| {
-        name_and_cpu_time(*child).is_some_and(|(name, _)| name.as_bytes() == snapshots::NAME.to_bytes())
-    };
-    let children: String = read_of_each_thread(process, "children").collect();
-    children.split_whitespace().filter_map(|child| child.parse().ok()).filter(is_holder).collect()
-}
-
-fn read_of_each_thread(process: u32, file: &'static str) -> impl Iterator<Item = String> {
-    let threads = std::fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten();
-    threads.filter_map(move |thread| std::fs::read_to_string(thread.path().join(file)).ok())
-}
-
-fn name_and_cpu_time(process: u32) -> Option<(String, Duration)> {
-    let stat = std::fs::read(format!("/proc/{process}/stat")).ok()?;
-    // The name, field 2, may hold any bytes. Fields 14 and 15 are the ticks in user and in kernel mode.
-    let stat = String::from_utf8_lossy(&stat);
-    let (name, rest) = stat.split_once('(')?.1.rsplit_once(')')?;
-    let ticks: Option<u64> = rest.split_whitespace().skip(11).take(2).map(|it| it.parse::<u64>().ok()).sum();
-    Some((name.to_owned(), Duration::from_millis(ticks? * 10)))
+    let is_holder =
+        |child: &u32| Stat::of(*child).is_some_and(|stat| stat.name.as_bytes() == snapshots::NAME.to_bytes());
+    children(process).into_iter().filter(is_holder).collect()
 }
 
 /// Sleeps for `time`.

@@ -31,7 +31,10 @@ pub fn connect(beat: fn() -> bool, every: Duration) {
         last_sent: Stopwatch::start(),
         is_stopped: false,
     }));
-    cancel::pulse_with(|| _ = outside(is_stopped));
+    cancel::pulse_with(|| {
+        crate::startup::poll();
+        outside(is_stopped);
+    });
 }
 
 /// Clears the request to stop, which applies to one order only.

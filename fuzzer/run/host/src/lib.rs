@@ -10,7 +10,10 @@ pub mod files;
 pub mod heartbeat;
 pub mod interrupt;
 pub mod numbers;
+pub mod process;
+pub mod project;
 pub mod session;
+pub mod startup;
 pub mod text;
 #[cfg(feature = "command-line")]
 pub mod toml_file;

@@ -1,0 +1,99 @@
+//! Reads the targets that `misrule.toml` names. `fuzz` reads and checks the other keys of a campaign.
+
+use super::{FILE, NamedTarget, settings};
+use crate::exit::Error;
+use crate::files::read_text;
+use crate::numbers;
+use crate::session::Session;
+use crate::toml_file::{self, Source, Value, scalar};
+use std::path::Path;
+use toml::de::{DeTable, DeValue};
+
+/// The campaigns of a file.
+///
+/// # Errors
+/// The text is not TOML, or has a key outside all campaigns.
+pub fn campaigns<'a>(source: &Source<'a>) -> Result<DeTable<'a>, Error> {
+    let file = source.parse()?;
+    if let Some((key, _)) = file.iter().find(|(_, value)| !value.get_ref().is_table()) {
+        let problem = format!("`{}` is not in a campaign; put it below a line like [nightly]", key.get_ref());
+        return Err(source.error(&key.span(), &problem));
+    }
+    Ok(file)
+}
+
+/// The targets of all campaigns of a project.
+///
+/// # Errors
+/// The first mistake in the file, with its position.
+pub fn named_targets(session: &Session<'_>, project: &Path) -> Result<Vec<NamedTarget>, Error> {
+    selected(session, project, |_| true)
+}
+
+/// The target of the campaign `name` in the project of `path`. `None` for the name of a registered target.
+///
+/// # Errors
+/// The first mistake in that campaign, with its position.
+pub fn named_target(session: &Session<'_>, path: &Path, name: &str) -> Result<Option<NamedTarget>, Error> {
+    let Some(project) = super::of(session, path).filter(|_| session.target(name).is_err()) else {
+        return Ok(None);
+    };
+    Ok(selected(session, &project, |known| known == name)?.pop())
+}
+
+fn selected(
+    session: &Session<'_>,
+    project: &Path,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Result<Vec<NamedTarget>, Error> {
+    let path = project.join(FILE);
+    let source = Source { name: &path.display().to_string(), text: &read_text(session, &path)? };
+    let mut all = Vec::new();
+    for (name, table) in &campaigns(&source)? {
+        let Some(table) = table.get_ref().as_table().filter(|_| is_wanted(name.get_ref())) else { continue };
+        source.check_keys(table)?;
+        let get = |key: &str| table.iter().find(|(it, _)| toml_file::key(it.get_ref()) == key).map(|it| it.1);
+        let text_of = |key: &str| get(key).map(|value| text(&source, value)).transpose();
+        let target = match (text_of("target")?, session.target_or_only(None)) {
+            (Some(target), _) => target,
+            (None, Ok(only)) => only.name.to_owned(),
+            (None, Err(error)) => return Err(source.error(&name.span(), &error.to_string())),
+        };
+        all.push(NamedTarget {
+            name: name.get_ref().to_string(),
+            project: project.to_owned(),
+            set: get("set").map_or(Ok(Vec::new()), |value| set(session, &source, &target, value))?,
+            target,
+            contract: text_of("contract")?,
+            faults: text_of("faults")?.map(|faults| settings::faults_from(session, project, &faults)),
+        });
+    }
+    Ok(all)
+}
+
+fn text(source: &Source<'_>, value: &Value<'_>) -> Result<String, Error> {
+    scalar(value.get_ref()).ok_or_else(|| source.error(&value.span(), "this must be a string or a number"))
+}
+
+fn set(
+    session: &Session<'_>,
+    source: &Source<'_>,
+    target: &str,
+    value: &Value<'_>,
+) -> Result<Vec<(String, String)>, Error> {
+    let one = |value: &Value<'_>| text(source, value).map(|text| (text, value.span()));
+    let written = match value.get_ref() {
+        DeValue::Table(table) => settings::of(source, table)?,
+        DeValue::Array(list) => list.iter().map(one).collect::<Result<_, _>>()?,
+        _ => vec![one(value)?],
+    };
+    let checked = |setting: &str| {
+        let (name, value) = numbers::setting(setting)?;
+        // The target may be one of another program.
+        if let Ok(target) = session.target(target) {
+            settings::check(target, &format!("{name}={value}"))?;
+        }
+        Ok((toml_file::key(&name), value))
+    };
+    written.iter().map(|(text, at)| checked(text).map_err(|why: String| source.error(at, &why))).collect()
+}
