@@ -196,6 +196,7 @@ fn bug(table: &Table<'_>, default: Option<Budget>) -> Result<Bug, Error> {
         budget: budget(table)?.or(default).ok_or_else(missing)?,
         tier,
         options: options(table)?,
+        scripts: Vec::new(),
         at: table.at.clone(),
     })
 }

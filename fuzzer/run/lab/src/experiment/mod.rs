@@ -7,6 +7,7 @@
 pub(crate) mod directory;
 pub(crate) mod file;
 pub(crate) mod machine;
+pub(crate) mod named;
 pub(crate) mod reach;
 pub(crate) mod row;
 pub(crate) mod spec;
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use spec::Specification;
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// An experiment as its file has it, defaults filled in.
@@ -60,6 +62,9 @@ pub(crate) struct Bug {
     pub(crate) tier: Option<String>,
     #[serde(flatten)]
     pub(crate) options: Options,
+    /// The directories in which its nodes look for scripts. Empty unless they are programs.
+    #[serde(skip)]
+    pub(crate) scripts: Vec<PathBuf>,
     /// Its position in the file.
     #[serde(skip)]
     pub(crate) at: Range<usize>,
@@ -108,7 +113,7 @@ pub(crate) struct Options {
 pub(crate) enum Budget {
     /// Wall time.
     Milliseconds(u64),
-    /// CPU time of the campaign's process, with its startup.
+    /// CPU time of the campaign's process and its nodes, with its startup.
     CpuMilliseconds(u64),
     /// This many executions.
     Executions(u64),

@@ -1,6 +1,7 @@
 //! Typed access to the tables of an experiment file, with a position for each error.
 
 use misrule_host::exit::Error;
+use misrule_host::project::settings;
 pub(super) use misrule_host::toml_file::Source;
 use misrule_host::toml_file::{self, Value, scalar};
 use std::ops::Range;
@@ -108,7 +109,7 @@ impl<'a> Table<'a> {
         list.iter().map(one).collect()
     }
 
-    /// A table of texts and whole numbers.
+    /// A table of texts and whole numbers. Settings may also be tables, as in `misrule.toml`.
     pub(super) fn pairs(&self, key: &str) -> Result<Vec<(String, String)>, Error> {
         let Some(value) = self.get(key) else { return Ok(Vec::new()) };
         let table = value.get_ref().as_table();
@@ -116,7 +117,9 @@ impl<'a> Table<'a> {
             .ok_or_else(|| self.wrong(value, &format!("`{key}` must be a table: {{ name = \"value\" }}")))?;
         let one = |(name, value): (&Spanned<_>, &'a Value<'a>)| {
             let text = match value.get_ref() {
+                DeValue::String(text) if key == "set" && text.contains('\n') => settings::one_line(text),
                 DeValue::String(text) => text.to_string(),
+                DeValue::Table(_) if key == "set" => settings::json(&self.source, value)?.to_string(),
                 DeValue::Integer(number) if number.radix() == 10 => number.as_str().to_owned(),
                 _ => return Err(self.wrong(value, "must be a text or a whole number")),
             };

@@ -31,7 +31,7 @@ median, max   executions that reached a point
 ///
 /// A lens (a coverage signal) is too fine if it has more than 5,000 coverage points, or if coverage still
 /// grows almost linearly after a million steps. It is too coarse if half of its points were each reached by
-/// half of the measured executions.
+/// half of the measured executions. For servers and Maelstrom programs, 20 measured executions are enough.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule lens runs/omnipaxos/latest\n  \
                   misrule lens --json runs/first runs/second")]
@@ -66,7 +66,8 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     }
     let read = |shown: &PathBuf| {
         let record = Record::read(&session.at(shown), shown)?;
-        Ok(RunReport::of(shown.display().to_string(), record))
+        let is_slow = session.target(&record.run.target).is_ok_and(|it| it.capabilities().is_slow);
+        Ok(RunReport::of(shown.display().to_string(), record, is_slow))
     };
     let runs = arguments.runs.iter().map(read).collect::<Result<Vec<RunReport>, Error>>()?;
     if arguments.json {
@@ -109,15 +110,15 @@ struct RunReport {
 }
 
 impl RunReport {
-    fn of(shown: String, record: Record) -> Self {
+    fn of(shown: String, record: Record, is_slow: bool) -> Self {
         let lens = |(position, name): (usize, &String)| {
             let own = record.facets.iter().filter(|facet| usize::from(facet.lens) == position);
             let facets: Vec<(Facet, Assessment)> =
-                own.map(|facet| (facet.clone(), verdict::facet(&record, facet))).collect();
+                own.map(|facet| (facet.clone(), verdict::facet(&record, facet, is_slow))).collect();
             LensReport {
                 name: name.clone(),
                 keys_beyond: record.run.keys_beyond[position],
-                assessment: verdict::lens(&record, position),
+                assessment: verdict::lens(&record, position, is_slow),
                 facets,
             }
         };
@@ -280,13 +281,13 @@ mod tests {
 
     fn report(text: &str) -> bool {
         let Ok(record) = Record::parse(text) else { return false };
-        let report = RunReport::of("r".to_owned(), record);
+        let report = RunReport::of("r".to_owned(), record, false);
         !report.in_words().is_empty() && report.as_json().is_object()
     }
 
     #[test]
     fn the_legend_explains_the_columns() {
-        let text = RunReport::of("r".to_owned(), Record::parse(FILE).unwrap()).in_words();
+        let text = RunReport::of("r".to_owned(), Record::parse(FILE).unwrap(), false).in_words();
         let header = text.lines().find(|line| line.starts_with("lens ")).unwrap();
         for column in ["1k", "points", "90 % by", "growth", "once", "median"] {
             assert!(header.contains(column), "{column}: {text}");
@@ -298,7 +299,7 @@ mod tests {
     #[test]
     fn columns_before_the_first_sample_have_no_number() {
         let record = Record::parse(&FILE.replace(":90,", ":12500,")).unwrap();
-        let text = RunReport::of("r".to_owned(), record).in_words();
+        let text = RunReport::of("r".to_owned(), record, false).in_words();
         let row = text.lines().find(|line| line.starts_with("pairs@impl")).unwrap();
         assert_eq!(row.split_whitespace().collect::<Vec<_>>()[2..5], ["-", "-", "2"]);
     }

@@ -7,6 +7,8 @@ use misrule_files::lenses::{Facet, Record};
 pub(crate) const POINTS_MAX: u64 = 5_000;
 /// Shorter runs do not show whether a lens saturates.
 pub(crate) const STEPS_MIN: u64 = 1_000_000;
+/// The same for a slow target, which would need hours for that many steps.
+const EXECUTIONS_MIN: u64 = 20;
 /// Coverage grows almost linearly if its growth exponent is at least this. The threshold was chosen, not
 /// measured.
 pub(crate) const GROWTH_LINEAR: f64 = 0.75;
@@ -27,6 +29,8 @@ pub(crate) enum Verdict {
     Coarse(u64),
     /// The run is shorter than [`STEPS_MIN`], or has too few executions.
     NotEnough,
+    /// The run of a slow target has measured only this many executions.
+    FewExecutions(u64),
     /// Neither too coarse nor too fine.
     Fits,
 }
@@ -38,7 +42,7 @@ impl Verdict {
             Self::Never => "never",
             Self::Many(_) | Self::Growing(_) => "too-fine",
             Self::Coarse(_) => "too-coarse",
-            Self::NotEnough => "unknown",
+            Self::NotEnough | Self::FewExecutions(_) => "unknown",
             Self::Fits => "fits",
         }
     }
@@ -59,6 +63,9 @@ impl Verdict {
             }
             Self::NotEnough => {
                 format!("not enough to tell: it takes {STEPS_MIN} steps in several executions")
+            }
+            Self::FewExecutions(count) => {
+                format!("not enough to tell: it takes {EXECUTIONS_MIN} measured executions, and has {count}")
             }
             Self::Fits => "its coverage levels off, and distinguishes executions".to_owned(),
         }
@@ -95,17 +102,17 @@ impl Assessment {
 }
 
 /// Checks one facet.
-pub(crate) fn facet(record: &Record, facet: &Facet) -> Assessment {
-    inspect(record, &|lens, number| (lens, number) == (facet.lens, facet.number), &[facet])
+pub(crate) fn facet(record: &Record, facet: &Facet, is_slow: bool) -> Assessment {
+    inspect(record, &|lens, number| (lens, number) == (facet.lens, facet.number), &[facet], is_slow)
 }
 
 /// Checks the facets of a lens together. The lens is too coarse only if every facet is.
-pub(crate) fn lens(record: &Record, lens: usize) -> Assessment {
+pub(crate) fn lens(record: &Record, lens: usize, is_slow: bool) -> Assessment {
     let facets: Vec<&Facet> = record.facets.iter().filter(|facet| usize::from(facet.lens) == lens).collect();
-    inspect(record, &|position, _| usize::from(position) == lens, &facets)
+    inspect(record, &|position, _| usize::from(position) == lens, &facets, is_slow)
 }
 
-fn inspect(record: &Record, counts: &dyn Fn(u8, u8) -> bool, facets: &[&Facet]) -> Assessment {
+fn inspect(record: &Record, counts: &dyn Fn(u8, u8) -> bool, facets: &[&Facet], is_slow: bool) -> Assessment {
     let over_time: Vec<(u64, u64)> = record
         .samples
         .iter()
@@ -114,13 +121,15 @@ fn inspect(record: &Record, counts: &dyn Fn(u8, u8) -> bool, facets: &[&Facet]) 
             (sample.steps, cells.map(|(.., cells)| u64::from(*cells)).sum())
         })
         .collect();
-    let growth = growth(&over_time);
+    let growth = if is_slow { share_reached_once(facets) } else { growth(&over_time) };
+    let measured = record.run.executions_entering;
     let (steps, cells) = over_time.last().copied().unwrap_or_default();
-    let coarse = |facet: &&Facet| facet.median.saturating_mul(2) >= record.run.executions_entering;
+    let coarse = |facet: &&Facet| facet.median.saturating_mul(2) >= measured;
     let verdict = match growth {
         _ if cells == 0 => Verdict::Never,
         _ if cells > POINTS_MAX => Verdict::Many(cells),
-        _ if steps < STEPS_MIN => Verdict::NotEnough,
+        _ if is_slow && measured < EXECUTIONS_MIN => Verdict::FewExecutions(measured),
+        _ if !is_slow && steps < STEPS_MIN => Verdict::NotEnough,
         None => Verdict::NotEnough,
         Some(power) if power >= GROWTH_LINEAR => Verdict::Growing(power),
         Some(_) if facets.iter().all(coarse) => {
@@ -141,6 +150,15 @@ fn growth(over_time: &[(u64, u64)]) -> Option<f64> {
     let (steps_from, cells_from) = *from?;
     (steps_from > 0)
         .then(|| (cells as f64 / cells_from as f64).ln() / (steps as f64 / steps_from as f64).ln())
+}
+
+/// Estimates the growth exponent without samples, of which a slow target has few. Leaving out one of `n`
+/// executions loses `once / n` points on average. That is the slope, so the exponent is `once / points`.
+#[expect(clippy::cast_precision_loss, reason = "far below 2^52 cells")]
+fn share_reached_once(facets: &[&Facet]) -> Option<f64> {
+    let once: f64 = facets.iter().filter_map(|facet| facet.executions.first()).map(|it| *it as f64).sum();
+    let points: f64 = facets.iter().flat_map(|facet| &facet.executions).map(|it| *it as f64).sum();
+    (points > 0.0).then(|| once / points)
 }
 
 #[cfg(test)]
@@ -177,7 +195,7 @@ mod tests {
             // With the square root of the steps.
             (&[(1_000, 1), (500_000, 500), (2_000_000, 1_000)][..], 1, "fits"),
         ] {
-            let assessment = lens(&run(over_time, median), 0);
+            let assessment = lens(&run(over_time, median), 0, false);
             assert_eq!(assessment.verdict.word(), word, "{over_time:?} {median}");
             assert!(!assessment.verdict.reason().is_empty());
         }
@@ -185,7 +203,7 @@ mod tests {
 
     #[test]
     fn growth_is_the_power_of_the_steps() {
-        let assessment = lens(&run(&[(1_000, 1), (500_000, 500), (2_000_000, 2_000)], 1), 0);
+        let assessment = lens(&run(&[(1_000, 1), (500_000, 500), (2_000_000, 2_000)], 1), 0, false);
         assert_eq!(assessment.verdict, Verdict::Growing(assessment.growth.unwrap()));
         assert!((assessment.growth.unwrap() - 1.0).abs() < 1e-9);
         assert_eq!(

@@ -5,7 +5,7 @@ use crate::experiment::directory::{ENVIRONMENT, ExperimentDirectory};
 use crate::experiment::file::File;
 use crate::experiment::machine::Record;
 use crate::experiment::row::Row;
-use crate::experiment::{Experiment, spec};
+use crate::experiment::{Experiment, named, spec};
 use misrule_host::exit::Error;
 use misrule_host::files::read_text;
 use misrule_host::session::Session;
@@ -38,8 +38,9 @@ impl Source {
         let text = read_text(session, path)?;
         let plan = plan.map_or_else(|| plan_of(session, path), |plan| Ok(plan.to_owned()))?;
         let mut experiment = File::read(&plan.display().to_string(), read_text(session, &plan)?)?.experiment;
-        // Only the registration needs the specifications.
-        if let Err(error) = spec::read(session, &mut experiment, plan.parent().unwrap_or(Path::new(""))) {
+        // Only the registration needs the specifications and the settings.
+        let read = spec::read(session, &mut experiment, plan.parent().unwrap_or(Path::new("")));
+        if let Err(error) = read.and_then(|()| named::resolve(session, &mut experiment, &plan)) {
             session.warn(&error.to_string())?;
         }
         let rows = rows::read(&path.display().to_string(), &text, &experiment)?;

@@ -8,7 +8,7 @@ use misrule_files::folder::{FAILURES, Name};
 use misrule_files::progress::read_status;
 use misrule_host::clock::{self, Stopwatch};
 use misrule_host::files::quoted;
-use misrule_host::{exit, interrupt};
+use misrule_host::{exit, interrupt, project};
 use misrule_search::until::FailureNames;
 use misrule_world::renamed;
 use serde_json::Value;
@@ -96,7 +96,8 @@ impl<'a> Running<'a> {
         let limit = in_wall_time(budget).time().map_or(TIME_MAX, |time| time + time / 2 + GRACE);
         let elapsed = self.stopwatch.elapsed();
         if elapsed >= self.next_sample {
-            self.cpu_time = self.cpu_time.max(clock::cpu_time_of(self.child.id()));
+            self.cpu_time =
+                self.cpu_time.max(clock::cpu_time_of(self.child.id())).max(self.reported_cpu_time());
             // So the time of a crash or of the budget's end is off by at most 1%, or one tick.
             self.next_sample = elapsed + elapsed / 100;
         }
@@ -179,6 +180,15 @@ impl<'a> Running<'a> {
         summary["failures"] = vec![failure].into();
         let row = row_from_summary(&self.planned, &summary, true, crashed.clone());
         if row.end == End::Found || row.overran { row } else { crashed }
+    }
+
+    /// The CPU time in the campaign's status. Only that includes the programs that a node's script started.
+    fn reported_cpu_time(&self) -> Option<Duration> {
+        if self.planned.cell.cell.bug.scripts.is_empty() {
+            return None;
+        }
+        let (status, _) = read_status(&self.folder.join("run")).ok()?;
+        Duration::try_from_secs_f64(status.cpu_seconds?).ok()
     }
 
     /// Interrupts the campaign once its CPU budget is spent. The runner measures that time itself, so that it
@@ -305,6 +315,7 @@ fn process(planned: &Planned<'_>, core: Option<usize>, folder: &Path) -> io::Res
         }
         None => Command::new(program),
     };
+    project::pass_scripts(&mut command, &planned.cell.cell.bug.scripts);
     command.envs(&planned.cell.cell.bug.env);
     // Files, because a pipe would need a reader while it runs.
     command.stdin(Stdio::null()).current_dir(folder);

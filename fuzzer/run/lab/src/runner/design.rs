@@ -4,8 +4,9 @@ use crate::experiment::reach::{granularity, is_guided_by};
 use clap::Args;
 use misrule_files::resolve;
 use misrule_host::exit::Error;
+use misrule_host::project::{self, NamedTarget};
 use misrule_host::session::Session;
-use misrule_host::{files, numbers};
+use misrule_host::{files, numbers, toml_file};
 use misrule_models::stable_hash;
 use misrule_search::SHAPE;
 use misrule_world::{Setup, Target};
@@ -28,7 +29,7 @@ const BUDGET_MIN: Duration = Duration::from_millis(100);
 const NEUTRAL: &str = "happens-before";
 
 /// The flags that describe an experiment without a file.
-#[derive(Debug, Default, PartialEq, Args)]
+#[derive(Clone, Debug, Default, PartialEq, Args)]
 pub(super) struct Design {
     /// CPU time that all campaigns together search for; measuring them takes extra [default: 3m]
     #[arg(long, value_parser = numbers::some_time, help_heading = HEADING)]
@@ -62,6 +63,13 @@ impl Design {
         let name = path.to_string_lossy();
         // A program often has the name of its target, and may be in this directory.
         let is_text = || fs::read_to_string(session.at(path)).is_ok();
+        if !is_text()
+            && let Some(named) = project::named_target(session, Path::new(""), &name)?
+        {
+            project::prefer_scripts_of(session, Some(&named.project));
+            let target = session.target(&named.target)?;
+            return self.with_defaults(named).save(target, out, session);
+        }
         match session.target(&name) {
             Ok(target) if !is_text() => self.save(target, out, session),
             Err(error) if !name.contains(['.', '/']) && !session.at(path).exists() => {
@@ -72,6 +80,16 @@ impl Design {
                 "--time, --lens, --set, --contract, --faults and --seed are for a target; edit {name} instead"
             ))),
         }
+    }
+
+    /// Takes from a campaign of `misrule.toml` what the command line leaves open.
+    fn with_defaults(&self, named: NamedTarget) -> Self {
+        let mut design = self.clone();
+        let is_open = |name: &String| self.set.iter().all(|(given, _)| toml_file::key(given) != *name);
+        design.set.extend(named.set.into_iter().filter(|(name, _)| is_open(name)));
+        design.contract = design.contract.or(named.contract);
+        design.faults = design.faults.or(named.faults);
+        design
     }
 
     fn save(&self, target: &Target, out: Option<&Path>, session: &mut Session<'_>) -> Result<PathBuf, Error> {
@@ -128,12 +146,6 @@ impl Design {
         session: &mut Session<'_>,
     ) -> Result<(Vec<String>, Vec<String>), Error> {
         let name = target.name;
-        if target.capabilities().starts_programs {
-            return Err(Error::Usage(format!(
-                "the nodes of `{name}` are processes, whose CPU time an experiment cannot count; write an \
-                 experiment file with a `budget` (docs/guides/experiments.md)"
-            )));
-        }
         let settings = resolve::settings(target, &self.set)?;
         let contract = resolve::contract(target.contract, self.contract.as_deref())?;
         let full = |names: &str| {

@@ -16,7 +16,7 @@ use crate::experiment::directory::ExperimentDirectory;
 use crate::experiment::file::{File, TIERS};
 use crate::experiment::machine::{self, Record};
 use crate::experiment::row::{End, Row};
-use crate::experiment::spec;
+use crate::experiment::{named, spec};
 use clap::Args;
 use design::Design;
 use misrule_host::clock::Stopwatch;
@@ -57,7 +57,9 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// make one arm per combination.
 ///
 /// `cpu-budget` in place of `budget` counts the CPU time of each campaign's process, so the machine may be
-/// busy. `seconds` are then CPU seconds. It does not count nodes that are processes.
+/// busy. `seconds` are then CPU seconds. Nodes that are programs count too.
+///
+/// A bug's `target` may be a campaign of misrule.toml, which supplies `set`, `contract` and `faults`.
 ///
 /// In a row, `registration` is the hash of the plan, which covers specifications but only the names of
 /// programs and fault files. `end` is `found`, `censored` (out of budget) or `lost` (died; delete the
@@ -76,7 +78,7 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
                   misrule experiment benches/experiments/strategies.toml --out runs/strategies\n  \
                   misrule experiment benches/ladder.toml --tier seconds")]
 pub struct Arguments {
-    /// A target, or an experiment file; optional if only one target is registered
+    /// A target, a campaign of misrule.toml, or an experiment file; optional if only one target is registered
     #[arg(value_name = "TARGET_OR_FILE")]
     file: Option<PathBuf>,
     /// Directory for the results; created if missing [default: runs/experiment/NAME]
@@ -111,6 +113,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     let name = shown.display().to_string();
     let mut file = File::read(&name, files::read_text(session, &shown)?)?;
     spec::read(session, &mut file.experiment, shown.parent().unwrap_or(Path::new("")))?;
+    named::resolve(session, &mut file.experiment, &shown)?;
     let folder = folder(arguments, &shown, session)?;
     let base = path.parent().unwrap_or(Path::new("")).to_owned();
     let cells = cells(arguments, &file, &base, session)?;

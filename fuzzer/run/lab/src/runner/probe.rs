@@ -5,6 +5,7 @@ use crate::experiment::file::File;
 use crate::experiment::spec::Flags;
 use crate::experiment::{Bug, Cell};
 use misrule_host::exit::{Error, UNWRITTEN, USAGE};
+use misrule_host::project::pass_scripts;
 use misrule_host::session::Session;
 use misrule_search::until;
 use serde_json::Value;
@@ -59,6 +60,7 @@ fn one<'a>(
     let ask = |words: &[String]| {
         let _ = fs::remove_dir_all(&out);
         let mut probe = Command::new(&program);
+        pass_scripts(&mut probe, &bug.scripts);
         probe.args(words).args(&spec.run).envs(&bug.env);
         probe.args(["--seed", "1", "--executions", "1", "--json", "--quiet", "--out"]).arg(&out);
         let output = probe.current_dir(scratch).stdin(Stdio::null()).output();
@@ -108,6 +110,7 @@ fn check_measure(file: &File, bug: &Bug, program: &Path, run: &Path) -> Result<(
         return Ok(());
     }
     let mut probe = Command::new(program);
+    pass_scripts(&mut probe, &bug.scripts);
     probe.arg("lens").arg(run).args(["--measure", &bug.measure.join(","), "--measure-steps", "0"]);
     let output = probe.envs(&bug.env).stdin(Stdio::null()).output()?;
     if output.status.code() == Some(USAGE.into()) {

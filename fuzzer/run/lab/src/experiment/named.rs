@@ -1,0 +1,37 @@
+//! Lets a bug name a campaign of `misrule.toml` as its target, and finds the scripts of its nodes.
+
+use super::Experiment;
+use misrule_files::resolve;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_host::{project, toml_file};
+use std::path::{Path, PathBuf};
+
+/// Completes the bugs of the experiment in `file`. They get copies of their campaigns' settings, so the
+/// registration changes if those do.
+pub(crate) fn resolve(session: &Session<'_>, experiment: &mut Experiment, file: &Path) -> Result<(), Error> {
+    for bug in &mut experiment.bugs {
+        let mut scripts = Vec::new();
+        if let Some(named) = project::named_target(session, file, &bug.target)? {
+            bug.target = named.target;
+            for (name, value) in named.set {
+                if bug.set.keys().all(|own| toml_file::key(own) != name) {
+                    bug.set.insert(name, value);
+                }
+            }
+            bug.contract = bug.contract.take().or(named.contract);
+            if let (None, Some(faults)) = (&bug.options.faults, named.faults) {
+                // Campaigns run in another directory, where they would not find a file of faults.
+                bug.options.faults = Some(resolve::faults(session, &faults)?.to_string());
+            }
+            scripts.push(named.project);
+        }
+        if session.target(&bug.target).is_ok_and(|target| target.capabilities().starts_programs) {
+            scripts.extend(file.parent().map(Path::to_owned));
+            scripts.extend(project::of(session, file));
+            scripts.push(PathBuf::new());
+            bug.scripts = scripts.iter().map(|directory| project::whole_path(session, directory)).collect();
+        }
+    }
+    Ok(())
+}
