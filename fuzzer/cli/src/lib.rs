@@ -38,10 +38,11 @@ pub use former::*;
 pub use misrule_test::*;
 
 use clap::error::ErrorKind;
+use config::Expanded;
 use exit::Error;
-use misrule_campaign::{minimizing, pool};
+use misrule_campaign::{Named, minimizing, pool};
 use misrule_files::{failures, folder, named, resolve, schedules, shown};
-use misrule_host::{build, clock, interrupt, numbers, session};
+use misrule_host::{build, clock, interrupt, numbers, project, session, startup};
 use serde_json::json;
 use session::{Quiet, Screen, Session};
 use std::ffi::OsString;
@@ -91,6 +92,7 @@ fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) 
             error.code()
         })
     };
+    project::inherit_scripts();
     let is_worker = pool::is_worker();
     let code =
         catch_unwind(AssertUnwindSafe(|| if is_worker { work(&mut session) } else { command(&mut session) }));
@@ -110,8 +112,8 @@ fn run(session: &mut Session<'_>, typed: &[OsString]) -> u8 {
     let result = match legacy::rewrite(session, &mut arguments)
         .and_then(|()| config::expand(session, &mut arguments))
     {
-        Ok(true) => Ok(exit::OK),
-        Ok(false) => command(session, &arguments)
+        Ok(Expanded::Printed) => Ok(exit::OK),
+        Ok(Expanded::Run(named)) => command(session, &arguments, named)
             .map_err(|error| config::with_position(session, typed, &error).unwrap_or(error)),
         Err(error) => Err(error),
     };
@@ -127,9 +129,13 @@ fn run(session: &mut Session<'_>, typed: &[OsString]) -> u8 {
 }
 
 /// Parses a command line whose named campaign has been expanded, and runs the command.
-fn command(session: &mut Session<'_>, arguments: &[OsString]) -> Result<u8, Error> {
+fn command(session: &mut Session<'_>, arguments: &[OsString], named: Option<Named>) -> Result<u8, Error> {
+    if session.program.is_some() && !arguments.iter().any(|argument| argument == "--quiet") {
+        startup::watch(startup::print);
+        misrule_world::cancel::pulse_with(startup::poll);
+    }
     match commands::Cli::parse_line(arguments) {
-        Ok(cli) => cli.run(session),
+        Ok(cli) => cli.run(session, named),
         Err(error) if matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion) => {
             write!(session.out, "{}", error.render()).map(|()| exit::OK).map_err(Error::from)
         }

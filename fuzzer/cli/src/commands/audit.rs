@@ -33,7 +33,7 @@ const LINE_EVERY: Duration = Duration::from_secs(5);
                   misrule audit kv --executions 20000 --steps 300 --faults heavy --json\n  \
                   misrule audit mine --contract block=page --disks explicit-sync,posix-min")]
 pub(super) struct Arguments {
-    /// The target; optional if only one is registered
+    /// The target, or a campaign of misrule.toml; optional if only one is registered
     #[arg(help_heading = TARGET)]
     target: Option<String>,
     /// Executions per disk

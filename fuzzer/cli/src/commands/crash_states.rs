@@ -15,7 +15,6 @@ use misrule_engine::{CrashCounts, CrashOptions, CrashReport, crash_states};
 use misrule_files::spec::evaluated;
 use misrule_report::terminal::{self, grouped};
 use misrule_world::text::choice_line;
-use misrule_world::{Choice, whole_core};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -37,7 +36,8 @@ const LINE_EVERY: Duration = Duration::from_secs(5);
                   misrule crash-states mine --schedule w.schedule --crashes 2   # again in each recovery"
 )]
 pub(super) struct Arguments {
-    /// The target [default: the schedule's]
+    /// The target, or a campaign of misrule.toml, whose settings override the schedule's
+    /// [default: the schedule's]
     #[arg(help_heading = TARGET)]
     target: Option<String>,
     /// The workload: a schedule that passes
@@ -92,7 +92,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     // A server's checkers see only replies, so without the final reads they would miss every lost write.
     if loaded.target.capabilities().has_cluster_timers {
-        let recover = missing_recovery(&loaded);
+        let recover = loaded.missing_recovery();
         loaded.file.schedule.choices.extend(recover);
     }
     if session.program.is_some() {
@@ -135,20 +135,13 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(code)
 }
 
-/// The liveness phase of all nodes, if the target has one and the workload has none.
-fn missing_recovery(loaded: &Loaded<'_>) -> Option<Choice> {
-    let has_one = matches!(loaded.file.schedule.choices.last(), Some(Choice::Recover { .. }));
-    let core = whole_core(loaded.run.vocabulary().nodes);
-    (loaded.run.recovery().is_some() && !has_one).then_some(Choice::Recover { core })
-}
-
 /// A warning if the liveness phases after the crashes were missing or had no verdict.
 fn unchecked(loaded: &Loaded<'_>, counts: &CrashCounts) -> Option<String> {
     if counts.inconclusive > 0 {
         let states = terminal::counted(counts.inconclusive, "state");
         return Some(format!("the liveness phase was inconclusive for {states}"));
     }
-    let line = choice_line(loaded.run.vocabulary(), missing_recovery(loaded)?);
+    let line = choice_line(loaded.run.vocabulary(), loaded.missing_recovery()?);
     Some(format!(
         "only the rest of the workload ran after each restart; to check that the nodes serve again, end it \
          with `{line}`"

@@ -9,9 +9,11 @@ use crate::session::Session;
 use crate::{named, shown};
 use clap::Args;
 use misrule_engine::Fingerprint;
+use misrule_files::described::{Described, Tie};
 use misrule_files::listing::schedules_in;
 use misrule_files::spec::Spec;
 use misrule_host::files::read_text;
+use misrule_host::project;
 use misrule_world::{Comment, CommentPlace, Expectation};
 use serde_json::json;
 use std::path::{Path, PathBuf};
@@ -49,18 +51,19 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let mut loaded = schedules::load_with(session, &source, None, spec.as_ref())?;
     misrule_files::commands::announce(session, &loaded)?;
     let shown = follow(session, &mut loaded, spec.is_some())?;
+    let corpus = tie_to_project(session, &mut loaded, &source).join("corpus").join(loaded.target.name);
     let Expectation::Fail { property, fingerprint } = &loaded.file.header.expect else {
         let text = format!("{}: no failure: its header has no line `expect fail`", loaded.path);
         return Err(Error::Input(text));
     };
     let id: String = fingerprint.chars().take(8).collect();
-    let name = arguments.name.clone().unwrap_or_else(|| free_name(session, &loaded, property, &id));
+    let name = arguments.name.clone().unwrap_or_else(|| free_name(session, &loaded, &corpus, property, &id));
     if name.is_empty() || name != safe(&name) {
         return Err(Error::Usage(format!(
             "--name {name}: use letters, digits, `-` and `_`, at most {SAFE_MAX}"
         )));
     }
-    let kept = in_corpus(&loaded, &name);
+    let kept = in_corpus(&corpus, &name);
     let path = session.at(&kept);
     if path.symlink_metadata().is_ok() {
         return Err(Error::Usage(format!("{} exists; choose another name with --name", kept.display())));
@@ -96,8 +99,30 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(crate::exit::OK)
 }
 
-fn in_corpus(loaded: &Loaded<'_>, name: &str) -> PathBuf {
-    Path::new("corpus").join(loaded.target.name).join(format!("{name}.schedule"))
+fn in_corpus(corpus: &Path, name: &str) -> PathBuf {
+    corpus.join(format!("{name}.schedule"))
+}
+
+/// Makes the schedule of a server name its campaign in misrule.toml. Returns the directory whose corpus that
+/// campaign reads, which is the working directory for a campaign without a name.
+fn tie_to_project(session: &Session<'_>, loaded: &mut Loaded<'_>, source: &Path) -> PathBuf {
+    let of_run = Tie::of_failure(&session.at(source), &loaded.setup.settings);
+    let project = project::here(session).unwrap_or_default();
+    if !loaded.target.capabilities().has_cluster_timers {
+        return of_run.map(|_| project).unwrap_or_default();
+    }
+    let campaigns = project::named_targets(session, &project).unwrap_or_default();
+    // The run may come from another project.
+    let of_run = of_run.filter(|tie| campaigns.is_empty() || campaigns.iter().any(|it| it.name == tie.name));
+    let by_commands = || {
+        let Described { mut tie, changed, .. } =
+            Described::find(&loaded.text(), loaded.target, &campaigns).ok()??;
+        tie.except.extend(changed);
+        Some(tie)
+    };
+    let Some(tie) = of_run.or_else(by_commands) else { return PathBuf::new() };
+    tie.put(&mut loaded.file);
+    project
 }
 
 /// A schedule in the directory of `kept` that equals `text`, apart from comment lines.
@@ -110,9 +135,9 @@ fn copy_beside(session: &Session<'_>, kept: &Path, text: &str) -> Option<PathBuf
 }
 
 /// The default name, with a number if another schedule has it: two bugs may share a fingerprint.
-fn free_name(session: &Session<'_>, loaded: &Loaded<'_>, property: &str, id: &str) -> String {
+fn free_name(session: &Session<'_>, loaded: &Loaded<'_>, corpus: &Path, property: &str, id: &str) -> String {
     let has_another = |name: &str| {
-        let path = in_corpus(loaded, name);
+        let path = in_corpus(corpus, name);
         let is_same = |kept: Loaded<'_>| kept.file.schedule == loaded.file.schedule;
         session.at(&path).exists() && !schedules::load_with(session, &path, None, None).is_ok_and(is_same)
     };

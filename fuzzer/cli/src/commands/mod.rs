@@ -34,6 +34,7 @@ use crate::exit::Error;
 use crate::session::Session;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use flags::SpecFlags;
+use misrule_campaign::Named;
 use misrule_host::session::{word, write_json};
 #[cfg(feature = "lab")]
 use misrule_lab as lab;
@@ -93,12 +94,12 @@ impl Cli {
         Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
     }
 
-    /// Runs the command and returns its exit code.
-    pub(crate) fn run(&self, session: &mut Session<'_>) -> Result<u8, Error> {
+    /// Runs the command and returns its exit code. `named` is the campaign that its options come from.
+    pub(crate) fn run(&self, session: &mut Session<'_>, named: Option<Named>) -> Result<u8, Error> {
         match &self.command {
             Command::New(arguments) => new::run(arguments, session),
             Command::List(arguments) => list::run(arguments, session),
-            Command::Fuzz(arguments) => fuzz::run(arguments, session),
+            Command::Fuzz(arguments) => fuzz::run(arguments, session, named),
             Command::Maelstrom(arguments) => maelstrom::run(arguments, session),
             Command::Status(arguments) => status::run(arguments, session),
             Command::Plot(arguments) => plot::run(arguments, session),

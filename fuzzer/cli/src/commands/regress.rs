@@ -3,12 +3,14 @@
 use super::fuzz::WorkerFlags;
 use super::{SpecFlags, write_json};
 use crate::clock::Stopwatch;
+use crate::config::tests_of;
 use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN};
 use crate::folder::write;
 use crate::session::Session;
 use crate::{interrupt, numbers};
 use clap::Args;
 use misrule_campaign::regress::{Repairing, Tested, junit, repair_all, replay_all, schedules_below};
+use misrule_host::project;
 use misrule_report::terminal::clean;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -22,6 +24,9 @@ use std::time::Duration;
 /// for a new failure, 3 if one passes now, has drifted or diverged, and 65 if a file cannot be read; the
 /// others are replayed all the same.
 ///
+/// A server is tested as misrule.toml describes it now. Its schedules end with a liveness phase, and have
+/// drifted if their requests are no longer served. If one does not fail, its neighbors run too.
+///
 /// If a directory has a file named OPTIONAL, its schedules are skipped by a build that lacks their target.
 #[derive(Debug, Args)]
 #[command(
@@ -30,9 +35,9 @@ use std::time::Duration;
                   changes with git diff"
 )]
 pub(super) struct Arguments {
-    /// Directory with schedules, at any depth; or one schedule
-    #[arg(value_name = "DIR", default_value = "corpus")]
-    folder: PathBuf,
+    /// Directory with schedules, at any depth; or one schedule [default: corpus, here or beside misrule.toml]
+    #[arg(value_name = "DIR")]
+    folder: Option<PathBuf>,
     /// Also write the results to FILE, as JUnit XML for CI systems
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
@@ -45,6 +50,10 @@ pub(super) struct Arguments {
     /// Search at most TIME for each repair
     #[arg(long, requires = "repair", default_value = "30s", value_parser = numbers::some_time)]
     time: Duration,
+    /// Run N variants of a server's schedule, with other seeds, waits and roles of nodes [default: 6 for each
+    /// node, at most 18]
+    #[arg(long, value_name = "N", value_parser = numbers::amount::<u32>)]
+    neighbors: Option<u32>,
     /// Record that schedules pass now: their bugs are fixed, and they become guards. Also writes repairs
     #[arg(long, conflicts_with = "spec")]
     update: bool,
@@ -54,13 +63,17 @@ pub(super) struct Arguments {
     ///
     /// `outcome` is `fails-as-recorded`, `passes-as-recorded`, `passes-now`, `updated`, `repairable`,
     /// `repaired`, `fails-otherwise`, `drifted`, `diverged` (another trace hash), `unknown`, `unreadable` or
-    /// `skipped`. `diff` is the repair, as a unified diff.
+    /// `skipped`. `diff` is the repair, as a unified diff. For a server, `campaign` is its name in
+    /// misrule.toml, or null if the recorded commands ran; `neighbors` counts the variants that ran; and
+    /// `saved` is a schedule of the execution that failed.
     #[arg(long)]
     json: bool,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let files = schedules_below(session, std::slice::from_ref(&arguments.folder))?;
+    let folder = arguments.folder.clone().unwrap_or_else(|| project::directory(session, "corpus"));
+    let files = schedules_below(session, &[folder])?;
+    let files = tests_of(session, &files, arguments.neighbors, arguments.repair)?;
     let spec = arguments.spec.read(session)?;
     let watch = Stopwatch::start();
     let limits = arguments.workers.limits();
@@ -116,13 +129,16 @@ fn counts(tested: &[Tested]) -> BTreeMap<&'static str, u64> {
 
 fn as_json(tested: &[Tested], seconds: f64) -> Value {
     let results = tested.iter().map(|tested| {
-        let Tested { file, outcome, text, seconds, diff, .. } = tested;
+        let Tested { file, outcome, text, seconds, diff, ran, .. } = tested;
         json!({
             "file": file,
             "outcome": outcome.word_and_code().0,
             "text": text,
             "seconds": seconds,
             "diff": diff,
+            "campaign": ran.campaign,
+            "neighbors": ran.neighbors,
+            "saved": ran.saved,
         })
     });
     json!({

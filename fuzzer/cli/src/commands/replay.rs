@@ -8,7 +8,7 @@ use crate::session::Session;
 use crate::shown;
 use clap::Args;
 use misrule_campaign::Limits;
-use misrule_campaign::regress::{Outcome, Tested, replay_all};
+use misrule_campaign::regress::{Outcome, Test, Tested, replay_all};
 use misrule_engine::Recovered;
 use misrule_files::commands;
 use misrule_host::numbers;
@@ -91,6 +91,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             return Ok(INTERRUPTED);
         }
         commands::announce(session, &loaded)?;
+        // Explaining a failure opens the target again, and the files may be of several projects.
+        misrule_host::project::find_scripts_near(session, loaded.path.as_ref());
         if loaded.ends_process() && session.program.is_some() {
             let Some((code, object)) = replay_ending(arguments, &loaded, session)? else {
                 return Ok(INTERRUPTED);
@@ -136,8 +138,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         write_json(session, &object)?;
     }
     if several && !arguments.json {
-        let files = arguments.files.len();
-        writeln!(session.out, "files={files} failed={failed} diverged={diverged}")?;
+        writeln!(session.out, "files={} failed={failed} diverged={diverged}", arguments.files.len())?;
     }
     Ok(match (failed, diverged, unknown) {
         (0, 0, 0) => OK,
@@ -206,8 +207,13 @@ fn replay_ending(
         session
             .warn("this schedule ends its process, so --log, --full, --until and --break have no effect")?;
     }
-    let tested =
-        replay_all(session, &[PathBuf::from(&loaded.path)], Limits::default(), false, loaded.spec.as_ref())?;
+    let tested = replay_all(
+        session,
+        &[Test { file: PathBuf::from(&loaded.path), server: None }],
+        Limits::default(),
+        false,
+        loaded.spec.as_ref(),
+    )?;
     let Some(Tested { outcome, text, error, .. }) = tested.first() else { return Ok(None) };
     error.clone().map_or(Ok(()), |text| Err(Error::Input(text)))?;
     let (verdict, code) = match outcome {

@@ -5,7 +5,10 @@
 //! change here.
 
 mod secret;
-mod settings;
+mod servers;
+mod targets;
+
+pub(crate) use servers::tests_of;
 
 use crate::commands::Cli;
 use crate::exit::Error;
@@ -13,22 +16,21 @@ use crate::session::{Session, plain, write_json};
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory};
-use misrule_campaign::CAMPAIGN;
+use misrule_campaign::{CAMPAIGN, Named};
+use misrule_files::described::Tie;
 use misrule_host::files::{place, read_text};
+use misrule_host::project::{self, FILE, campaigns, settings};
 use misrule_host::toml_file::{self, Source, scalar};
+use misrule_world::Target;
 use serde_json::{Map, Value, json};
 use std::ffi::{OsStr, OsString};
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::slice;
 use toml::de::{DeTable, DeValue};
 
-/// The file, in the directory that also has `corpus/`.
-const FILE: &str = "misrule.toml";
-
 /// The command that runs campaigns.
 const FUZZ: &str = "fuzz";
-const CHECK: &str = "check";
 
 /// The flag whose value may hold a password.
 const JOIN: &str = "join";
@@ -39,9 +41,19 @@ const SET: &str = "set";
 /// Flags that belong to one run and not to a campaign.
 const NOT_KEYS: [&str; 4] = ["help", "version", "print-config", "resume"];
 
-/// Replaces the name of a campaign in `arguments` with the campaign's options. With `--print-config`, prints
-/// all options and returns true: nothing is left to run.
-pub(crate) fn expand(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<bool, Error> {
+/// Flags whose values are paths. In the file, they start at its directory.
+const PATHS: [&str; 4] = ["corpus", "out", "spec", "spec-config"];
+
+/// What is left to do with a command line.
+pub(crate) enum Expanded {
+    /// Run it. If it is `fuzz`, its options may come from a named campaign.
+    Run(Option<Named>),
+    /// Nothing: `--print-config` has printed all options.
+    Printed,
+}
+
+/// Replaces the name of a campaign in `arguments` with the campaign's options.
+pub(crate) fn expand(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<Expanded, Error> {
     expand_or_print(session, arguments).map_err(|error| match error {
         Error::Usage(text) => Error::Usage(secret::message(&text)),
         Error::Input(text) => Error::Input(secret::message(&text)),
@@ -49,20 +61,19 @@ pub(crate) fn expand(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -
     })
 }
 
-fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<bool, Error> {
+fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<Expanded, Error> {
     let mut command = Cli::command();
     // The caller parses the arguments too, and reports what is wrong with them.
-    let Ok(mut matches) = command.try_get_matches_from_mut(arguments.iter()) else { return Ok(false) };
-    if let Some(given) = matches.subcommand_matches(CHECK) {
-        return expand_check(session, &command, given, arguments).map(|()| false);
-    }
-    let Some(mut given) = matches.subcommand_matches(FUZZ).cloned() else { return Ok(false) };
+    let Ok(mut matches) = command.try_get_matches_from_mut(arguments.iter()) else {
+        return Ok(Expanded::Run(None));
+    };
+    let Some(mut given) = matches.subcommand_matches(FUZZ).cloned() else {
+        return targets::expand(session, &command, &matches, arguments).map(|()| Expanded::Run(None));
+    };
     let folder = given.get_one::<PathBuf>("resume");
-    let path = folder.map_or_else(|| PathBuf::from(FILE), |folder| folder.join(CAMPAIGN));
-    let is_there = folder.is_some() || session.at(&path).exists();
-    let text = if is_there { read_text(session, &path)? } else { String::new() };
-    let source = Source { name: &path.display().to_string(), text: &text };
-    let file = parse(&source)?;
+    let read = ConfigFile::of_fuzz(session, &given)?;
+    let source = read.source();
+    let file = campaigns(&source)?;
     let campaign = match (folder, given.get_one::<String>("target")) {
         (Some(folder), Some(target)) => {
             let text = format!(
@@ -75,12 +86,18 @@ fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> 
         (None, Some(name)) => Campaign::find(session, &source, &file, name)?,
         (None, None) => None,
     };
+    let named = campaign.as_ref().and_then(|campaign| campaign.named(session, &command, &given, &read.base));
+    if let Some(named) = &named {
+        project::prefer_scripts_of(session, Some(&named.project));
+    }
     if let Some(campaign) = &campaign {
         given.remove_one::<String>("target");
-        matches = campaign.apply(session, &command, &given, arguments)?;
+        matches = campaign.apply(session, &command, &given, &read.base, arguments)?;
     }
     let is_printed = given.get_flag("print_config");
-    let Some(result) = matches.subcommand_matches(FUZZ).filter(|_| is_printed) else { return Ok(false) };
+    let Some(result) = matches.subcommand_matches(FUZZ).filter(|_| is_printed) else {
+        return Ok(Expanded::Run(named));
+    };
     let header = campaign.as_ref().map_or("my-campaign", |campaign| &source.text[campaign.at.clone()]);
     let count = |matches: &ArgMatches, arg: &Arg| matches.get_raw(arg.get_id().as_str()).map(Iterator::count);
     let origin = |arg: &Arg| match campaign.as_ref().and_then(|campaign| campaign.line(arg)) {
@@ -92,31 +109,44 @@ fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> 
         None => "default".to_owned(),
     };
     print(session, header, flags(&command), result, origin)?;
-    Ok(true)
+    Ok(Expanded::Printed)
 }
 
-/// Expands a campaign's name for `check`, which takes only its target, settings, contract and faults.
-fn expand_check(
-    session: &Session<'_>,
-    command: &Command,
-    given: &ArgMatches,
-    arguments: &mut Vec<OsString>,
-) -> Result<(), Error> {
-    let name = given.get_one::<String>("target").filter(|name| session.target(name).is_err());
-    let Some(name) = name.filter(|_| session.at(FILE.as_ref()).exists()) else { return Ok(()) };
-    let text = read_text(session, FILE.as_ref())?;
-    let source = Source { name: FILE, text: &text };
-    let file = parse(&source)?;
-    let Some(campaign) = Campaign::find(session, &source, &file, name)? else { return Ok(()) };
-    let mut items = campaign.items(command)?;
-    items.retain(|item| {
-        item.arg.is_positional()
-            || [SET, "contract", "faults"].contains(&key(item.arg)) && item.applies(given)
-    });
-    if let Some(at) = arguments.iter().position(|argument| argument == name.as_str()) {
-        arguments.splice(at..=at, items.iter().map(|item| argument(item.arg, item.value.as_ref())));
+/// A file with campaigns. It is empty if there is none.
+#[derive(Default)]
+struct ConfigFile {
+    /// The directory at which its paths start.
+    base: PathBuf,
+    name: String,
+    text: String,
+}
+
+impl ConfigFile {
+    fn read(session: &Session<'_>, path: &Path, base: PathBuf) -> Result<Self, Error> {
+        Ok(Self { base, name: path.display().to_string(), text: read_text(session, path)? })
     }
-    Ok(())
+
+    fn of_project(session: &Session<'_>) -> Result<Self, Error> {
+        let Some(project) = project::here(session) else { return Ok(Self::default()) };
+        Self::read(session, &project.join(FILE), project)
+    }
+
+    fn of_fuzz(session: &Session<'_>, given: &ArgMatches) -> Result<Self, Error> {
+        if let Some(run) = given.get_one::<PathBuf>("resume") {
+            return Self::read(session, &run.join(CAMPAIGN), PathBuf::new());
+        }
+        // A file further up may belong to another program, so it is read only for a name that needs it.
+        let is_needed = given.get_one::<String>("target").is_some_and(|name| session.target(name).is_err());
+        if is_needed || session.at(FILE.as_ref()).exists() {
+            Self::of_project(session)
+        } else {
+            Ok(Self::default())
+        }
+    }
+
+    fn source(&self) -> Source<'_> {
+        Source { name: &self.name, text: &self.text }
+    }
 }
 
 /// Adds the position in misrule.toml to a target's error about a setting, if the value came from the `set`
@@ -125,8 +155,10 @@ pub(crate) fn with_position(session: &Session<'_>, typed: &[OsString], error: &E
     let Error::Usage(problem) = error else { return None };
     // The error of a target is only text.
     let (path, _) = problem.strip_prefix("setting `")?.split_once("`: ")?;
-    let matches = Cli::command().try_get_matches_from(typed).ok()?;
-    let given = matches.subcommand_matches(FUZZ).or(matches.subcommand_matches(CHECK))?;
+    let command = Cli::command();
+    let matches = command.clone().try_get_matches_from(typed).ok()?;
+    let (inner, given) = targets::innermost(&command, &matches);
+    let target = targets::target_of(&command, &matches).filter(|_| targets::has_flag(inner, SET))?;
     let name = path.split('.').next()?;
     if given
         .get_raw(SET)
@@ -136,22 +168,12 @@ pub(crate) fn with_position(session: &Session<'_>, typed: &[OsString], error: &E
     {
         return None;
     }
-    let text = read_text(session, FILE.as_ref()).ok()?;
-    let source = Source { name: FILE, text: &text };
-    let file = parse(&source).ok()?;
-    let campaign = Campaign::find(session, &source, &file, given.get_one::<String>("target")?).ok()??;
+    let read = ConfigFile::of_project(session).ok()?;
+    let source = read.source();
+    let file = campaigns(&source).ok()?;
+    let campaign = Campaign::find(session, &source, &file, &target).ok()??;
     let (_, table) = campaign.options.iter().find(|(key, _)| toml_file::key(key.get_ref()) == SET)?;
     Some(source.error(&settings::position_of(table.get_ref().as_table()?, path)?, problem))
-}
-
-/// The campaigns of a file.
-fn parse<'a>(source: &Source<'a>) -> Result<DeTable<'a>, Error> {
-    let file = source.parse()?;
-    if let Some((key, _)) = file.iter().find(|(_, value)| !value.get_ref().is_table()) {
-        let problem = format!("`{}` is not in a campaign; put it below a line like [nightly]", key.get_ref());
-        return Err(source.error(&key.span(), &problem));
-    }
-    Ok(file)
 }
 
 /// The flags of `fuzz`, and its target.
@@ -260,16 +282,28 @@ impl<'a> Campaign<'a> {
         Some(place(self.source.text, name.span().start).0)
     }
 
-    /// Rebuilds `arguments` from the command line and, for all other flags, from the campaign. Returns them
-    /// parsed.
-    fn apply(
+    /// The campaign of `misrule.toml` that `fuzz` starts or resumes.
+    fn named(
         &self,
         session: &Session<'_>,
         command: &Command,
         given: &ArgMatches,
-        arguments: &mut Vec<OsString>,
-    ) -> Result<ArgMatches, Error> {
-        let items = self.items(command)?;
+        base: &Path,
+    ) -> Option<Named> {
+        if let Some(run) = given.get_one::<PathBuf>("resume") {
+            let project = project::here(session).or_else(|| project::of(session, run)).unwrap_or_default();
+            return Some(Named { tie: Tie::of_run(&session.at(run))?, project });
+        }
+        let items = self.items(session, command, base).ok()?;
+        let dropped = items.into_iter().filter(|item| key(item.arg) == SET && !item.applies(given));
+        let typed = given.get_raw(SET).into_iter().flatten().map(|it| it.to_string_lossy().into_owned());
+        let except = dropped.map(|item| item.value).chain(typed).map(|it| settings::name_of(&it)).collect();
+        let tie = Tie { name: given.get_one::<String>("target")?.clone(), except };
+        Some(Named { tie, project: base.to_owned() })
+    }
+
+    /// The campaign's target, which must have the settings among `items`.
+    fn target<'s>(&self, session: &Session<'s>, items: &[Item<'_>]) -> Result<&'s Target, Error> {
         let target = items.iter().find(|item| item.arg.is_positional());
         let known = session.target_or_only(target.map(|item| item.value.as_str())).map_err(|error| {
             self.source.error(target.map_or(&self.at, |item| &item.at), &error.to_string())
@@ -277,6 +311,21 @@ impl<'a> Campaign<'a> {
         for item in items.iter().filter(|item| item.is_of_table) {
             settings::check(known, &item.value).map_err(|problem| self.source.error(&item.at, &problem))?;
         }
+        Ok(known)
+    }
+
+    /// Rebuilds `arguments` from the command line and, for all other flags, from the campaign. Returns them
+    /// parsed.
+    fn apply(
+        &self,
+        session: &Session<'_>,
+        command: &Command,
+        given: &ArgMatches,
+        base: &Path,
+        arguments: &mut Vec<OsString>,
+    ) -> Result<ArgMatches, Error> {
+        let items = self.items(session, command, base)?;
+        self.target(session, &items)?;
         arguments.truncate(1);
         arguments.push(FUZZ.into());
         for arg in flags(command).filter(|arg| is_given(given, arg)) {
@@ -290,7 +339,12 @@ impl<'a> Campaign<'a> {
     }
 
     /// The values of the campaign. Checks only their types; clap checks the rest.
-    fn items<'b>(&self, command: &'b Command) -> Result<Vec<Item<'b>>, Error> {
+    fn items<'b>(
+        &self,
+        session: &Session<'_>,
+        command: &'b Command,
+        base: &Path,
+    ) -> Result<Vec<Item<'b>>, Error> {
         self.source.check_keys(self.options)?;
         let mut items = Vec::new();
         for (name, value) in self.options {
@@ -309,6 +363,8 @@ impl<'a> Campaign<'a> {
                 let text = match (value.get_ref(), scalar(value.get_ref())) {
                     (DeValue::Boolean(false), _) if !takes_values => continue,
                     (DeValue::Boolean(true), _) if !takes_values => String::new(),
+                    (_, Some(text)) if PATHS.contains(&key(arg)) => base.join(text).display().to_string(),
+                    (_, Some(text)) if key(arg) == "faults" => settings::faults_from(session, base, &text),
                     (_, Some(text)) if takes_values => text,
                     _ => {
                         let expected = match (takes_values, is_list(arg)) {

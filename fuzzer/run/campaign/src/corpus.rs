@@ -13,7 +13,6 @@ use misrule_models::stable_hash;
 use misrule_search::Entry;
 use misrule_world::{Expectation, Target};
 use serde::{Deserialize, Serialize};
-use std::path::Path;
 
 /// The files as they were when the campaign began. Workers get this copy, so the directory may change
 /// meanwhile.
@@ -29,7 +28,7 @@ impl Corpus {
     pub(crate) fn read(session: &Session<'_>, plan: &Plan<'_>) -> Result<Self, Error> {
         let mut corpus = Self::default();
         let own = commands::of(plan.target, &plan.options.set);
-        for path in schedules_in(session, &Path::new("corpus").join(plan.target.name))? {
+        for path in schedules_in(session, &plan.options.project().join("corpus").join(plan.target.name))? {
             let bytes = folder::read(session, &path)?;
             let header = schedules::header_of(&bytes).filter(|header| header.target == plan.target.name);
             if coverage::is_named_by_content(&path)

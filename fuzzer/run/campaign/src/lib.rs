@@ -53,7 +53,7 @@ pub mod watch;
 pub mod watchdog;
 
 pub use builder::Campaign;
-pub use options::{Audience, Limits, Options, Start};
+pub use options::{Audience, Limits, Named, Options, Start};
 pub use plan::{CAMPAIGN, Plan};
 pub use result::{CampaignFailure, CampaignResult};
 pub use run::{Finished, pull, run, run_after_steady};

@@ -1,12 +1,13 @@
 //! The options of a campaign, which mirror the flags of `fuzz`.
 
+use misrule_files::described::Tie;
 use misrule_files::spec::{Given, Spec};
 use misrule_host::session::Session;
 use misrule_search::{Conformance, RecoveryWhen, SnapshotUse};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// The options of a campaign. `None` stands for the default of the target or the strategy;
@@ -107,6 +108,18 @@ pub struct Options {
     /// Whether to show no progress.
     #[serde(skip)]
     pub quiet: bool,
+    /// The campaign of `misrule.toml` that these options come from.
+    #[serde(skip)]
+    pub named: Option<Named>,
+}
+
+/// A campaign of `misrule.toml`.
+#[derive(Clone, Debug)]
+pub struct Named {
+    /// Its name, and the settings that the command line overrides.
+    pub tie: Tie,
+    /// The directory of that file.
+    pub project: PathBuf,
 }
 
 /// How many workers there are, and what each may use.
@@ -204,11 +217,17 @@ impl Default for Options {
             public: false,
             audience: Audience::Terminal,
             quiet: false,
+            named: None,
         }
     }
 }
 
 impl Options {
+    /// The directory with the campaign's scripts and its `corpus/`.
+    pub(crate) fn project(&self) -> &Path {
+        self.named.as_ref().map_or(Path::new(""), |named| &named.project)
+    }
+
     /// Whether steps, executions or time are limited.
     pub fn has_budget(&self) -> bool {
         self.steps.is_some() || self.executions.is_some() || self.time.is_some()

@@ -330,6 +330,7 @@ impl<'a> Plan<'a> {
             "commit": build::commit(),
             "libafl": LIBAFL_VERSION,
             "target": self.target.name,
+            "campaign": options.named.as_ref().map(|named| &named.tie),
             "target_version": self.target.version,
             "seed": options.seed,
             "shards": options.shards,

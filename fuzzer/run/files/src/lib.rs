@@ -4,7 +4,7 @@
 //! | to | use |
 //! | --- | --- |
 //! | find, read, replay and print a schedule | [`named`], [`listing`], [`schedules`], [`shown`] |
-//! | open a target as a header or a flag says | [`resolve`], [`spec`], [`commands`] |
+//! | open a target as a header or a flag says | [`resolve`], [`spec`], [`commands`], [`described`] |
 //! | make a run directory, and save failures in it | [`folder`], [`failures`] |
 //! | record how a campaign goes | [`status`], [`progress`], [`lenses`] |
 //! | read what earlier releases wrote | [`upgrade`], `early_run` |
@@ -14,6 +14,7 @@
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
 pub mod commands;
+pub mod described;
 mod early_run;
 pub mod failures;
 pub mod folder;

@@ -37,8 +37,9 @@ fn numbered(session: &Session<'_>, file: &Path) -> Option<PathBuf> {
 /// run that has one. If several failures of that run share the fingerprint, returns the first.
 fn find(session: &Session<'_>, wanted: &str) -> Result<PathBuf, Error> {
     let mut all = Vec::new();
-    for target in directories(&session.at(Path::new("runs"))) {
-        let runs = Path::new("runs").join(target);
+    let root = misrule_host::project::directory(session, "runs");
+    for target in directories(&session.at(&root)) {
+        let runs = root.join(target);
         for run in directories(&session.at(&runs)) {
             let failures = runs.join(&run).join(Layout::of(&session.at(&runs.join(&run))).failures);
             let names = directories(&session.at(&failures));

@@ -1,5 +1,6 @@
 //! Reads, replays, checks and prints schedule files.
 
+use crate::described::Described;
 use crate::folder;
 use crate::named;
 use crate::renumber::renumber;
@@ -9,11 +10,12 @@ use crate::upgrade::{Origin, Upgraded, add_former_settings, former_settings, upg
 use misrule_engine::{Fingerprint, RecoveryEnd, Replay, Source, Step, replay_recorded};
 use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
 use misrule_host::files::quoted;
+use misrule_host::project;
 use misrule_host::session::Session;
 use misrule_world::text::{self, HeaderLines, ParseError, SpecLines};
 use misrule_world::{
-    Contract, Expectation, Header, Run, Schedule, ScheduleFile, SettingError, Settings, Setup, Target,
-    Vocabulary,
+    Choice, Contract, Expectation, Header, Run, Schedule, ScheduleFile, SettingError, Settings, Setup,
+    Target, Vocabulary, whole_core,
 };
 use std::path::Path;
 
@@ -57,6 +59,7 @@ pub fn load_with<'a>(
     let path = &named::schedule(session, given)?;
     let shown = path.display().to_string();
     let bytes = folder::read(session, path)?;
+    project::find_scripts_near(session, path);
     let spec = spec.map_or_else(|| spec_of(session, path, &bytes), |spec| Ok(Some(spec.clone())))?;
     parse(shown, &bytes, spec, |name| {
         let target = session.target(name)?;
@@ -64,13 +67,27 @@ pub fn load_with<'a>(
     })
 }
 
+/// Like [`load_with`], for the server that `misrule.toml` describes. The recorded one may no longer exist, so
+/// it is never opened.
+pub fn load_described<'a>(
+    session: &Session<'a>,
+    path: &Path,
+    spec: Option<&Spec>,
+    described: Option<&Described>,
+) -> Result<Loaded<'a>, Error> {
+    project::prefer_scripts_of(session, described.map(|it| Path::new(&it.project)));
+    let Some(described) = described else { return load_with(session, path, None, spec) };
+    project::find_scripts_near(session, path);
+    let bytes = folder::read(session, path)?;
+    let spec = spec.map_or_else(|| spec_of(session, path, &bytes), |spec| Ok(Some(spec.clone())))?;
+    parse_with(path.display().to_string(), &bytes, spec, Some(&described.settings), |name| {
+        session.target(name)
+    })
+}
+
 /// Like [`load`] for a file that another build has written. Settings that are gone are left out, and the
 /// choices may have names that only the returned vocabulary has.
 pub fn load_foreign<'a>(session: &Session<'a>, path: &Path) -> Result<(Loaded<'a>, Vocabulary), Error> {
-    if let Ok(loaded) = load(session, path, None) {
-        let vocabulary = loaded.run.vocabulary().clone();
-        return Ok((loaded, vocabulary));
-    }
     let shown = path.display().to_string();
     let bytes = folder::read(session, path)?;
     let bad = |error| Error::parse(&shown, &error);
@@ -137,6 +154,17 @@ pub fn parse<'a>(
     spec: Option<Spec>,
     find: impl FnOnce(&str) -> Result<&'a Target, Error>,
 ) -> Result<Loaded<'a>, Error> {
+    parse_with(shown, bytes, spec, None, find)
+}
+
+/// Like [`parse`]. `settings` replace those of the header.
+fn parse_with<'a>(
+    shown: String,
+    bytes: &[u8],
+    spec: Option<Spec>,
+    settings: Option<&[(String, String)]>,
+    find: impl FnOnce(&str) -> Result<&'a Target, Error>,
+) -> Result<Loaded<'a>, Error> {
     let bad = |error: &ParseError| Error::parse(&shown, error);
     let text = text::utf8(bytes).map_err(|error| bad(&error))?;
     let (mut header, body) = text::parse_header(text).map_err(|error| bad(&error))?;
@@ -144,6 +172,9 @@ pub fn parse<'a>(
     let at =
         |line: usize, column: usize, text: &str| Error::Input(format!("{shown}:{line}:{column}: {text}"));
     let target = find(&header.target).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    if let Some(settings) = settings {
+        header.settings = settings.to_vec();
+    }
     let stated = header.settings.len();
     add_former_settings(target, &mut header);
     let is_former = |(name, value): &&(String, String)| target.former_defaults.contains(&(name, value));
@@ -219,6 +250,13 @@ impl Loaded<'_> {
         renumber(&mut self.file, &before, self.run.vocabulary()).map_err(|error| {
             Error::Usage(format!("{} does not fit these settings: expected {}", self.path, error.expected))
         })
+    }
+
+    /// The liveness phase of all nodes, if the target has one and the schedule does not end with any.
+    pub fn missing_recovery(&self) -> Option<Choice> {
+        let has_one = matches!(self.file.schedule.choices.last(), Some(Choice::Recover { .. }));
+        let core = whole_core(self.run.vocabulary().nodes);
+        (self.run.recovery().is_some() && !has_one).then_some(Choice::Recover { core })
     }
 
     /// The text of the file, with the specification that follows it now.

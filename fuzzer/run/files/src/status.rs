@@ -1,5 +1,6 @@
 //! The status of a campaign: the content of `status.json`, and a line of `stats.jsonl`.
 
+use misrule_host::process;
 use misrule_report::Exercised;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -47,6 +48,30 @@ pub struct Status {
     pub ended: Option<String>,
     /// Distinct warnings so far.
     pub warnings: Vec<String>,
+    /// The CPU time of this session with its nodes, if it has no workers.
+    pub cpu_seconds: Option<f64>,
+    /// The process that runs the campaign.
+    pub process: Option<Process>,
+}
+
+/// Identifies a process, also to a reader on another machine.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Process {
+    namespace: String,
+    id: u32,
+    started: u64,
+}
+
+impl Process {
+    /// This process. `None` without Linux's `/proc`.
+    pub fn own() -> Option<Self> {
+        let id = std::process::id();
+        Some(Self { namespace: process::namespace()?, id, started: process::started(id)? })
+    }
+
+    fn has_ended(&self) -> bool {
+        process::namespace().as_ref() == Some(&self.namespace) && process::has_ended(self.id, self.started)
+    }
 }
 
 impl Status {
@@ -62,7 +87,7 @@ impl Status {
 
     /// Whether the campaign is still running, given the age of its status file.
     pub fn is_running(&self, age: Duration) -> bool {
-        self.ended.is_none() && age < SILENCE_MAX
+        self.ended.is_none() && age < SILENCE_MAX && !self.process.as_ref().is_some_and(Process::has_ended)
     }
 }
 

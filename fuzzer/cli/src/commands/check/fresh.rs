@@ -61,6 +61,7 @@ fn ask(
 ) -> Result<Option<Vec<String>>, Error> {
     let Some(program) = session.program.clone() else { return Ok(None) };
     let mut command = Command::new(program);
+    misrule_host::project::share_scripts(&mut command);
     command.args(["check", target.name, "--fresh", &execution.to_string()]);
     command.args(["--executions", &arguments.executions(target).to_string()]);
     command.args(["--steps", &arguments.steps(target).to_string(), "--seed", &arguments.seed.to_string()]);

@@ -10,7 +10,7 @@ use crate::numbers;
 use crate::session::Session;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args};
-use misrule_campaign::{Audience, Finished, Limits, Options, Start};
+use misrule_campaign::{Audience, Finished, Limits, Named, Options, Start};
 use misrule_search::{Conformance, RecoveryWhen, SnapshotUse};
 use serde_json::Value;
 use std::path::PathBuf;
@@ -268,6 +268,7 @@ impl Arguments {
             public: self.public,
             audience: audience(self.json),
             quiet: self.quiet,
+            named: None,
         }
     }
 }
@@ -280,9 +281,13 @@ pub(super) fn audience(json: bool) -> Audience {
     if json { Audience::Json } else { Audience::Terminal }
 }
 
-pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+pub(super) fn run(
+    arguments: &Arguments,
+    session: &mut Session<'_>,
+    named: Option<Named>,
+) -> Result<u8, Error> {
     let target = session.target_or_only(arguments.target.as_deref())?;
-    let finished = misrule_campaign::run(session, target, &arguments.options())?;
+    let finished = misrule_campaign::run(session, target, &Options { named, ..arguments.options() })?;
     print(session, &finished)
 }
 

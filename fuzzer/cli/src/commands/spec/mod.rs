@@ -39,7 +39,7 @@ enum Command {
 
 #[derive(Debug, Args)]
 struct Check {
-    /// The target; optional if only one is registered
+    /// The target, or a campaign of misrule.toml; optional if only one is registered
     #[arg(help_heading = TARGET)]
     target: Option<String>,
     /// The TLA+ module with the mapping

@@ -2,14 +2,18 @@
 //!
 //! This is the work of one worker. `regress` hands the schedules out.
 
+mod comments;
 mod passed;
 mod prune;
 mod repair;
 mod search;
+mod server;
 mod states;
 
 pub use repair::Repairing;
+pub use server::{Ran, ServerTest};
 
+use crate::coverage::file::is_seed;
 use misrule_engine::Fingerprint;
 use misrule_files::schedules::{self, Checked, Loaded};
 use misrule_files::shown;
@@ -21,6 +25,7 @@ use misrule_host::session::Session;
 use misrule_world::text::{parse_header, utf8};
 use misrule_world::{Expectation, Violation};
 use serde::{Deserialize, Serialize};
+use server::Testing;
 use states::record_states;
 use std::path::Path;
 
@@ -81,7 +86,7 @@ pub struct Tested {
     /// The outcome of its replay.
     pub outcome: Outcome,
     /// A message that starts with the file's path. Empty if the schedule behaves as recorded and nothing has
-    /// changed.
+    /// changed, except for a server.
     pub text: String,
     /// The duration of the replay and any repair.
     pub seconds: f64,
@@ -89,6 +94,8 @@ pub struct Tested {
     pub error: Option<String>,
     /// What a repair changes, as a unified diff.
     pub diff: Option<String>,
+    /// What has run, if the schedule is of a server.
+    pub ran: Ran,
 }
 
 impl Tested {
@@ -110,17 +117,28 @@ pub(crate) fn test(
     path: &Path,
     update: bool,
     spec: Option<&Spec>,
+    server: Option<&ServerTest>,
     alive: &mut dyn FnMut(),
 ) -> Result<Tested, Error> {
     let watch = Stopwatch::start();
     let mut ended_in = None;
-    let (outcome, text) = match schedules::load_with(session, path, None, spec) {
+    let described = server.and_then(ServerTest::described);
+    let mut ran = Ran { campaign: described.map(|it| it.tie.name.clone()), ..Ran::default() };
+    let loaded = match server.map(|how| &how.described) {
+        Some(Err(why)) => Err(Error::Input(format!("{}: {why}", path.display()))),
+        _ => schedules::load_described(session, path, spec, described),
+    };
+    let (outcome, mut text) = match loaded {
         Ok(mut loaded) => {
-            let checked = loaded.replay(false, &mut |_, _| alive());
-            let result = checked.evaluated().and_then(|checked| {
-                let result = conclude(session, path, &mut loaded, &checked, update);
-                passed::check(&mut loaded, &checked.replay, result, alive)
-            });
+            // A coverage corpus is too large for neighbors, and guards no bug.
+            let result = if let Some(how) = server.filter(|_| !is_seed(&loaded.file)) {
+                Testing { session, path, loaded: &mut loaded, how, update, ran: &mut ran, alive }.run()
+            } else {
+                loaded.replay(false, &mut |_, _| alive()).evaluated().and_then(|checked| {
+                    let result = conclude(session, path, &mut loaded, &checked, update);
+                    passed::check(&mut loaded, &checked.replay, result, alive)
+                })
+            };
             match result {
                 Ok(result) => result,
                 Err(error @ Error::Write(_)) => return Err(error),
@@ -136,6 +154,9 @@ pub(crate) fn test(
             None => (Outcome::Unreadable, error.to_string()),
         },
     };
+    if let Some(how) = server.filter(|how| how.described.is_ok() && !text.is_empty()) {
+        text = format!("{text}. {}", ran.in_words(how));
+    }
     Ok(Tested {
         file: path.display().to_string(),
         outcome,
@@ -143,6 +164,7 @@ pub(crate) fn test(
         seconds: watch.elapsed().as_secs_f64(),
         error: ended_in,
         diff: None,
+        ran,
     })
 }
 
@@ -195,14 +217,14 @@ pub(crate) fn died(session: &Session<'_>, path: &Path, violation: &Violation, se
         Ok(expect) => failing(&file, &expect, violation),
         Err(error) => (Outcome::Unreadable, error.to_string()),
     };
-    Tested { file, outcome, text, seconds, error: None, diff: None }
+    Tested { file, outcome, text, seconds, error: None, diff: None, ran: Ran::default() }
 }
 
 /// The result for a schedule whose nodes are processes and kept their worker waiting for too long.
 pub(crate) fn too_slow(path: &Path, seconds: f64) -> Tested {
     let file = path.display().to_string();
     let text = format!("{file}: inconclusive: a step took too long for --hang-after");
-    Tested { file, outcome: Outcome::Unknown, text, seconds, error: None, diff: None }
+    Tested { file, outcome: Outcome::Unknown, text, seconds, error: None, diff: None, ran: Ran::default() }
 }
 
 fn compare_with_header(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {

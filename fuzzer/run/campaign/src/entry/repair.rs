@@ -1,8 +1,9 @@
 //! Repairs a schedule of the regression corpus that no longer fits, and shows the difference.
 
+use super::comments::move_comments;
 use super::search::{Repair, Search, Wanted};
 use super::states::{Recorder, States, record_states};
-use super::{Outcome, Tested, failing, test};
+use super::{Outcome, ServerTest, Tested, failing, test};
 use crate::coverage::is_valid_request;
 use misrule_engine::{Fingerprint, Script};
 use misrule_files::schedules::{self, Loaded};
@@ -11,9 +12,9 @@ use misrule_host::exit::Error;
 use misrule_host::files::{read, rewrite};
 use misrule_host::session::Session;
 use misrule_world::text::choice_line;
-use misrule_world::{Choice, Comment, CommentPlace, Expectation, Schedule, Vocabulary};
+use misrule_world::{Choice, Expectation, Schedule, Vocabulary};
 use serde::{Deserialize, Serialize};
-use similar::{Algorithm, DiffTag, TextDiff, capture_diff_slices};
+use similar::TextDiff;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
@@ -34,17 +35,30 @@ impl Repairing {
         session: &Session<'_>,
         path: &Path,
         tested: &Tested,
+        server: Option<&ServerTest>,
         alive: &mut dyn FnMut(),
     ) -> Result<Tested, Error> {
         let since = Stopwatch::start();
-        let loaded = schedules::load_foreign(session, path).ok().filter(|(loaded, _)| !loaded.ends_process());
+        let described = server.and_then(ServerTest::described);
+        let loaded = match schedules::load_described(session, path, None, described) {
+            _ if server.is_some_and(|how| how.described.is_err()) => None,
+            // The test of a server's guard has tried its neighbors as repairs.
+            Ok(loaded) if server.is_some() && loaded.wanted().is_none() => None,
+            Ok(loaded) => {
+                let written = loaded.run.vocabulary().clone();
+                Some((loaded, written))
+            }
+            Err(_) if described.is_some() => None,
+            Err(_) => schedules::load_foreign(session, path).ok(),
+        };
+        let loaded = loaded.filter(|(loaded, _)| !loaded.ends_process());
         let repaired = loaded.and_then(|(loaded, written)| {
             FileRepair { how: self, session, path, loaded, written, tested }.repair(alive)
         });
         let updates = self.update && tested.outcome != Outcome::Unreadable;
         let done = match repaired {
             Some(done) => done,
-            None if updates => test(session, path, true, None, alive)?,
+            None if updates => test(session, path, true, None, server, alive)?,
             None if tested.outcome == Outcome::Unreadable => {
                 tested.unrepaired("it has an error to correct first")
             }
@@ -250,25 +264,5 @@ impl FileRepair<'_, '_> {
             None => (Outcome::Repairable, "--update writes it".to_owned()),
         };
         Tested { diff: Some(diff), ..self.result(outcome, format!("{path}: {what}; {next}")) }
-    }
-}
-
-/// Moves each comment along with its line. If the line is gone, the comment gets a line of its own in that
-/// place.
-fn move_comments(comments: &mut [Comment], old: &[String], new: &[String]) {
-    // `places[n]` has the number of new lines that correspond to the first `n` old lines, and whether old
-    // line `n` still has a counterpart.
-    let mut places = vec![(0, true)];
-    for change in capture_diff_slices(Algorithm::Myers, old, new) {
-        let (tag, from, to) = change.as_tag_tuple();
-        let is_paired = |at: usize| tag == DiffTag::Equal || at < to.len();
-        places.extend((0..from.len()).map(|at| (to.end.min(to.start + at + 1), is_paired(at))));
-    }
-    for comment in comments {
-        let (after, is_kept) = places.get(comment.after).copied().unwrap_or((new.len(), false));
-        comment.after = after;
-        if !is_kept {
-            comment.place = CommentPlace::OwnLine;
-        }
     }
 }

@@ -1,11 +1,11 @@
 //! Distributes file jobs over workers. If a job kills its worker, the other jobs continue.
 
-use super::{Answer, Event, FileJob, Order, Outcome, Pool};
+use super::{Answer, Event, FileJob, Order, Outcome, Pool, Progress};
 use crate::options::Limits;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
-use misrule_host::interrupt;
 use misrule_host::session::Session;
+use misrule_host::{interrupt, startup};
 use misrule_world::Violation;
 use std::collections::BTreeMap;
 
@@ -46,6 +46,10 @@ pub(crate) fn run_file_jobs(
         }
         let Some((worker, event)) = pool.next()? else { continue };
         let outcome = match event {
+            Event::Progress(Progress::Starting(note)) if worker == 0 => {
+                startup::print(&note);
+                continue;
+            }
             Event::Progress(_) => continue,
             Event::Answer(Answer::FileJob(outcome)) => Ok(outcome.map_err(Error::Write)?),
             Event::Died(violation) => Err(violation),

@@ -1,7 +1,7 @@
 //! File jobs: work on one file each, outside a campaign.
 
 use crate::coverage::{Measure, Measured, Opened};
-use crate::entry::{self, Repairing, Tested};
+use crate::entry::{self, Repairing, ServerTest, Tested};
 use misrule_files::spec::Spec;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
@@ -15,9 +15,9 @@ use std::path::Path;
 pub(crate) enum FileJob {
     /// Replay a file and compare it with its header; with `update`, record that it passes now. `spec`
     /// replaces its own.
-    Replay { file: OsString, update: bool, spec: Option<Spec> },
+    Replay { file: OsString, update: bool, spec: Option<Spec>, server: Option<ServerTest> },
     /// Repair a file whose replay gave `tested`.
-    Repair { file: OsString, tested: Tested, how: Repairing },
+    Repair { file: OsString, tested: Tested, how: Repairing, server: Option<ServerTest> },
     /// Execute a file of a coverage corpus.
     Measure { how: Measure, file: OsString, keep: Option<BTreeSet<Point>> },
 }
@@ -44,13 +44,15 @@ impl FileJob {
         alive: &mut dyn FnMut(),
     ) -> Result<Outcome, String> {
         let outcome = match self {
-            Self::Replay { file, update, spec } => {
-                entry::test(session, Path::new(&file), update, spec.as_ref(), alive).map(Outcome::Tested)
+            Self::Replay { file, update, spec, server } => {
+                entry::test(session, Path::new(&file), update, spec.as_ref(), server.as_ref(), alive)
+                    .map(Outcome::Tested)
             }
-            Self::Repair { file, tested, how } => {
-                how.repair(session, Path::new(&file), &tested, alive).map(Outcome::Tested)
+            Self::Repair { file, tested, how, server } => {
+                how.repair(session, Path::new(&file), &tested, server.as_ref(), alive).map(Outcome::Tested)
             }
             Self::Measure { how, file, keep } => {
+                misrule_host::project::find_scripts_near(session, Path::new(&file));
                 match how.run(session, Path::new(&file), keep.as_ref(), opened, alive) {
                     Err(error @ Error::Write(_)) => Err(error),
                     measured => Ok(Outcome::Measured(measured.map_err(|error| error.to_string()))),

@@ -2,7 +2,7 @@
 
 use super::frame::{Kind, read_frame, write_frame};
 use super::protocol::{Progress, REPORT_EVERY};
-use misrule_host::heartbeat;
+use misrule_host::{heartbeat, startup};
 use misrule_search::codec::encode;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::fs::File;
@@ -62,6 +62,7 @@ impl Pipes {
         rustix::stdio::dup2_stdout(rustix::stdio::stderr())?;
         let _ = HEARTBEAT_PIPES.set(Self { input: input.try_clone()?, output: output.try_clone()? });
         heartbeat::connect(beat, REPORT_EVERY);
+        startup::watch(send_note);
         Ok(Self { input, output })
     }
 
@@ -85,6 +86,12 @@ impl Pipes {
 
 /// A copy of the pipes, for heartbeats in the middle of an execution.
 static HEARTBEAT_PIPES: OnceLock<Pipes> = OnceLock::new();
+
+/// Sends a note on a slow startup, from the middle of an execution like a heartbeat.
+fn send_note(note: &str) {
+    let Some(Pipes { output, .. }) = HEARTBEAT_PIPES.get() else { return };
+    let _ = write_frame(&mut &*output, Kind::Progress, &encode(&Progress::Starting(note.to_owned())));
+}
 
 /// Sends a heartbeat. Returns whether a request to stop has arrived.
 ///

@@ -223,7 +223,9 @@ impl Processes {
     }
 
     fn spawn(&mut self, slot: usize) -> io::Result<Worker> {
-        let mut child = Command::new(running(&self.program))
+        let mut command = Command::new(running(&self.program));
+        misrule_host::project::share_scripts(&mut command);
+        let mut child = command
             .arg0(&self.program)
             .arg(ARGUMENT)
             .stdin(Stdio::piped())

@@ -74,6 +74,8 @@ pub(crate) enum Order {
 pub(crate) enum Progress {
     /// A replay or an execution still runs.
     Alive,
+    /// A note on a cluster that is slow to start.
+    Starting(String),
     /// How far a task is.
     Task(misrule_search::Progress),
     /// An execution failed.

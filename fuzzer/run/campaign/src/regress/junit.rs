@@ -15,7 +15,7 @@ pub fn junit(tested: &[Tested], program: &str) -> String {
     for suite in tested.chunk_by(|a, b| folder(a) == folder(b)) {
         let name = safe(&folder(&suite[0]));
         let _ = writeln!(out, "  <testsuite name=\"{name}\"{}>", totals(suite));
-        for Tested { file, outcome, text, seconds, .. } in suite {
+        for Tested { file, outcome, text, seconds, ran, .. } in suite {
             let test = Path::new(file).file_name().unwrap_or_default().to_string_lossy();
             let test = safe(&test);
             let _ = write!(out, "    <testcase classname=\"{name}\" name=\"{test}\" time=\"{seconds:.3}\"");
@@ -30,6 +30,7 @@ pub fn junit(tested: &[Tested], program: &str) -> String {
             }
             let element = if code == INPUT { "error" } else { "failure" };
             let text = safe(text);
+            let file = ran.saved.as_ref().unwrap_or(file);
             let next = safe(&format!("{program} replay {}", quoted(file)));
             let _ =
                 writeln!(out, ">\n      <{element} type=\"{word}\" message=\"{text}\">{next}</{element}>");

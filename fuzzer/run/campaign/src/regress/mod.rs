@@ -3,7 +3,7 @@
 
 mod junit;
 
-pub use crate::entry::{Outcome, Repairing, Tested};
+pub use crate::entry::{Outcome, Ran, Repairing, ServerTest, Tested};
 pub use junit::junit;
 
 use crate::entry;
@@ -17,24 +17,39 @@ use misrule_host::session::Session;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+/// A schedule to test.
+pub struct Test {
+    /// Its path as given.
+    pub file: PathBuf,
+    /// How to test it, if it is of a server. Otherwise it is only replayed.
+    pub server: Option<ServerTest>,
+}
+
 /// Replays all files and returns what they showed, in their order; fewer after Ctrl-C. With `update`, a
 /// schedule that passes now records that. `spec` replaces the specification of each.
 pub fn replay_all(
     session: &Session<'_>,
-    files: &[PathBuf],
+    tests: &[Test],
     limits: Limits,
     update: bool,
     spec: Option<&Spec>,
 ) -> Result<Vec<Tested>, Error> {
     let starts_programs: Vec<bool> =
-        files.iter().map(|file| schedules::starts_programs(session, file)).collect();
-    let job = |at: usize| FileJob::Replay { file: files[at].clone().into(), update, spec: spec.cloned() };
+        tests.iter().map(|test| schedules::starts_programs(session, &test.file)).collect();
+    let job = |at: usize| FileJob::Replay {
+        file: tests[at].file.clone().into(),
+        update,
+        spec: spec.cloned(),
+        server: tests[at].server.clone(),
+    };
     let mut tested = BTreeMap::new();
     run_file_jobs(session, limits, &starts_programs, &job, &mut |at, outcome, seconds| {
         let result = match outcome {
             Ok(outcome) => as_tested(outcome)?,
-            Err(death) if starts_programs[at] && was_silent(&death) => entry::too_slow(&files[at], seconds),
-            Err(death) => entry::died(session, &files[at], &death, seconds),
+            Err(death) if starts_programs[at] && was_silent(&death) => {
+                entry::too_slow(&tests[at].file, seconds)
+            }
+            Err(death) => entry::died(session, &tests[at].file, &death, seconds),
         };
         tested.insert(at, result);
         Ok(())
@@ -45,7 +60,7 @@ pub fn replay_all(
 /// Repairs those of the replayed files that need it. Ctrl-C leaves the others as they were tested.
 pub fn repair_all(
     session: &Session<'_>,
-    files: &[PathBuf],
+    tests: &[Test],
     tested: &mut [Tested],
     limits: Limits,
     how: Repairing,
@@ -55,9 +70,10 @@ pub fn repair_all(
     let open: Vec<(usize, Tested)> =
         tested.iter().cloned().enumerate().filter(|(_, it)| is_open(it)).collect();
     let starts_programs: Vec<bool> =
-        open.iter().map(|(at, _)| schedules::starts_programs(session, &files[*at])).collect();
+        open.iter().map(|(at, _)| schedules::starts_programs(session, &tests[*at].file)).collect();
     let job = |at: usize| FileJob::Repair {
-        file: files[open[at].0].clone().into(),
+        file: tests[open[at].0].file.clone().into(),
+        server: tests[open[at].0].server.clone(),
         tested: open[at].1.clone(),
         how,
     };

@@ -34,6 +34,10 @@ impl Identity {
     pub(super) fn of(session: &Session<'_>, plan: &Plan<'_>, corpus: &[Loaded<'_>]) -> Result<Self, Error> {
         let program = session.program.clone().unwrap_or_default();
         let executable = programs::hash(running(&program));
+        let mut out = std::io::sink();
+        let mut err = std::io::sink();
+        let folder = session.at(plan.options.project());
+        let in_project = Session { folder, ..Session::silent(&[], &mut out, &mut err) };
         Ok(Self {
             target: plan.target.name.to_owned(),
             // Budgets, and options that affect only speed, are not part of the identity.
@@ -47,7 +51,7 @@ impl Identity {
                 ..plan.options.clone()
             },
             executable: executable.map_err(|error| Error::unreadable(&program, &error))?,
-            programs: programs::files(session, &commands::of(plan.target, &plan.options.set)),
+            programs: programs::files(&in_project, &commands::of(plan.target, &plan.options.set)),
             corpus: corpus::hash(corpus),
             seeds: None,
         })

@@ -303,6 +303,12 @@ impl<'m, 's> Supervisor<'m, 's> {
         let work = self.assignments.get(&worker).and_then(Assignment::work);
         let result = match progress {
             Progress::Alive => Ok(()),
+            Progress::Starting(note) => {
+                let is_first =
+                    self.activity.running.is_empty() && self.activity.executions.values().all(|it| *it == 0);
+                let is_shown = is_first && *self.activity.starting.get_or_insert(worker) == worker;
+                if is_shown { self.view.note(&note) } else { Ok(()) }
+            }
             Progress::Task(progress) => {
                 self.activity.running.insert(worker, progress);
                 Ok(())

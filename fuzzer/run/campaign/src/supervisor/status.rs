@@ -7,7 +7,7 @@ use crate::goals::Unreached;
 use crate::plan::Plan;
 use crate::problems;
 use misrule_files::folder::id;
-use misrule_files::status::{Status, WorkerStatus};
+use misrule_files::status::{Process, Status, WorkerStatus};
 use misrule_host::exit::Error;
 use misrule_report::Exercised;
 use misrule_search::{Campaign, Outcome, Progress, Summary, Work};
@@ -25,6 +25,8 @@ pub(super) struct Activity {
     /// Counts of faults, requests, goals and model steps, as of the last generation.
     exercised: Vec<Exercised>,
     guiding: Vec<String>,
+    /// The worker whose slow startup is shown. The others start the same cluster.
+    pub(super) starting: Option<usize>,
 }
 
 impl Activity {
@@ -72,6 +74,8 @@ impl Supervisor<'_, '_> {
             warnings: self.activity.problems.clone(),
             exercised: self.activity.exercised.clone(),
             workers: (0..self.plan.workers.max(1)).map(|worker| self.worker(worker)).collect(),
+            cpu_seconds: self.now().cpu_seconds,
+            process: Process::own(),
             ..Status::default()
         }
     }

@@ -1,0 +1,188 @@
+//! Regression tests of servers, and the commands that take a server from misrule.toml.
+
+use super::ROOT;
+use crate::common::{Folder, json, text, until};
+use serde_json::Value;
+use std::fs;
+use std::process::{Command, Output, Stdio};
+
+const GUARD: &str = "corpus/server/a.schedule";
+const PUT: &str = "request 1 put k0=7 client=1; timer 1 replies";
+
+/// A project whose campaigns `other` and `s` run `guarded.py`.
+struct Project {
+    folder: Folder,
+    python: String,
+}
+
+impl Project {
+    fn new(name: &str) -> Self {
+        let asked =
+            Command::new("python3").args(["-c", "import sys; print(sys.executable, end='')"]).output();
+        let project = Self { folder: Folder::new(name), python: text(&asked.unwrap().stdout) };
+        fs::create_dir_all(project.folder.path().join("corpus/server")).unwrap();
+        fs::copy(format!("{ROOT}/tests/servers/guarded.py"), project.folder.path().join("s.py")).unwrap();
+        project.describe(1, "");
+        project
+    }
+
+    fn describe(&self, nodes: u8, flags: &str) {
+        let campaign = |name, flags| {
+            format!(
+                "[{name}]\ntarget = 'server'\n[{name}.set]\nnodes = {nodes}\nnode = '{} -S s.py {name}'\n\
+                 flags = '{flags}'\nclient = 'http:80'\nrequests.get.send = 'GET /{{key}}'\n\
+                 requests.put.send = 'PUT /{{key}}/{{value}}'\n",
+                self.python
+            )
+        };
+        self.write("misrule.toml", &(campaign("other", "") + &campaign("s", flags)));
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        fs::write(self.folder.path().join(name), text).unwrap();
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.folder.path().join(name)).unwrap()
+    }
+
+    /// Writes a guard whose recorded command is gone.
+    fn guard(&self, steps: &str) {
+        let header = "misrule schedule 2\ntarget server 0.1.0\nset node=gone\ncontract tcp,ordered\nseed 1";
+        self.write(
+            GUARD,
+            &format!("{header}\nexpect pass\n# misrule.toml: [s]\n{}\n", steps.replace("; ", "\n")),
+        );
+    }
+
+    /// A command in a directory below the project's.
+    fn command(&self, line: &str) -> Command {
+        let mut command = self.folder.command(line);
+        command.current_dir(self.folder.path().join("corpus"));
+        command
+    }
+
+    fn run(&self, line: &str) -> Output {
+        self.command(line).output().unwrap()
+    }
+
+    #[track_caller]
+    fn regress(&self, flags: &str, outcome: &str) -> Value {
+        let all = json(&self.run(&format!("regress --workers 1 --json {flags}")));
+        assert_eq!(all["results"][0]["outcome"], outcome, "{all}");
+        all["results"][0].clone()
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_guard_tests_the_described_server_and_reads_its_data_back() {
+    let project = Project::new("described");
+    project.guard(&format!("{PUT}; crash 1"));
+    project.regress("--neighbors 0 --update", "passes-as-recorded");
+    project.describe(1, "lazy");
+    let failed = project.regress("", "fails-otherwise");
+    let replay = |file: &str| project.run(&format!("replay --no-trace {file}")).status.code();
+    assert_eq!((replay(failed["saved"].as_str().unwrap()), replay("server/a.schedule")), (Some(1), Some(0)));
+    let outside = project
+        .command("regress --workers 1")
+        .arg(project.folder.path().join(GUARD))
+        .current_dir("/")
+        .output();
+    assert!(text(&outside.unwrap().stdout).contains("which has changed `flags`"));
+    let kept = project.read(GUARD);
+    let unnamed = kept.replace("# misrule.toml: [s]", "");
+    for (schedule, outcome, says) in [
+        (kept.replace("[s]", "[s] except flags"), "passes-as-recorded", "own `flags`"),
+        (kept.replace("[s]", "[renamed]"), "unreadable", "no server [renamed]"),
+        (unnamed.replace("s.py s", "s.py third"), "passes-as-recorded", "NOT a server of misrule.toml"),
+        (unnamed, "fails-otherwise", "[s] of"),
+    ] {
+        project.write(GUARD, &schedule);
+        let result = project.regress("--neighbors 0", outcome);
+        assert!(result["text"].as_str().unwrap().contains(says), "{result}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_guard_whose_write_is_refused_has_drifted_and_a_neighbor_waits_longer() {
+    let project = Project::new("refused");
+    project.guard(&format!("crash 1; restart 1; timer 1 100ms; {PUT}; crash 1"));
+    project.describe(1, "slow");
+    project.regress("--neighbors 0", "drifted");
+    project.guard(&format!("# served put=2; {PUT}; crash 1; restart 1; {PUT}; crash 1"));
+    project.regress("--neighbors 0 --update", "drifted");
+    project.regress("--neighbors 1 --repair --update", "repaired");
+    project.regress("--neighbors 0", "passes-as-recorded");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_neighbor_finds_a_bug_that_has_moved_to_another_node() {
+    let project = Project::new("moved");
+    project.guard("crash 1");
+    project.describe(3, "{name} n2");
+    let failed = project.regress("", "fails-otherwise");
+    assert!(project.run(&format!("keep --name b {}", failed["saved"].as_str().unwrap())).status.success());
+    // The bug is known now.
+    project.regress("--neighbors 1", "passes-as-recorded");
+    project.describe(3, "{name} n3");
+    assert_eq!(project.regress("server/b.schedule", "fails-as-recorded")["neighbors"], 1);
+    project.regress("server/b.schedule --update", "repaired");
+    assert_eq!(project.run("replay --no-trace server/b.schedule").status.code(), Some(1));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_kept_failure_keeps_the_settings_of_the_command_line() {
+    let project = Project::new("kept");
+    let line = "fuzz s --set flags=lazy --seed 1 --executions 50 --workers 1 --no-explain --out ../r --json";
+    let found = json(&project.run(line));
+    project.run(&format!("keep --name a {}", found["failures"][0]["path"].as_str().unwrap()));
+    assert!(project.read(GUARD).contains("# misrule.toml: [s] except flags\n"));
+    project.regress("", "fails-as-recorded");
+    assert!(text(&project.run("lens ../r").stdout).contains("it takes 20 measured executions"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn commands_and_experiments_know_the_server_and_count_its_time() {
+    let project = Project::new("named");
+    for line in [
+        "list s",
+        "audit --out s s --executions 1 --steps 2 --disks ordered",
+        "check s --executions 1 --steps 2",
+    ] {
+        let output = project.run(line);
+        assert!(output.status.success(), "{line}: {output:?}");
+    }
+    let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nexecutions = 1\n[[arm]]\nguidance = 'rounds'\n\
+                [[bug]]\ntarget = 's'\nfaults = 'none'\nset.goals.opens = 'opens'";
+    project.write("plan.toml", plan);
+    let planned = project.run("experiment ../plan.toml --workers 1 --dry-run");
+    assert!(planned.status.success(), "{planned:?}");
+    // The shell stays the server's parent, and is killed with it.
+    let [idle, busy] = ["", "busy"].map(|quirk| {
+        let mut fuzz =
+            project.command("fuzz s --faults none --executions 1 --steps-max 1 --workers 0 --json");
+        fuzz.arg(format!("--set=node=sh -c '\"$@\"; exit' sh {} -S s.py {quirk}", project.python));
+        json(&fuzz.output().unwrap())["cpu_seconds"].as_f64().unwrap()
+    });
+    assert!(busy > idle + 0.04, "{busy} {idle}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stopped_startup_shows_its_log_and_a_killed_campaign_is_not_running() {
+    let project = Project::new("stuck");
+    let line = "fuzz s --set flags=stuck --set patience=3600 --workers 1";
+    let errors = text(&project.run(&format!("{line} --time 2s")).stderr);
+    assert!(errors.contains("the cluster was stopped") && errors.contains("opens its files"), "{errors}");
+    let mut campaign = project.command(&format!("{line} --out r")).stdout(Stdio::null()).spawn().unwrap();
+    let is_running = || json(&project.run("status r --json"))["running"] == true;
+    let has_run = until(|| project.folder.path().join("corpus/r/status.json").exists()) && is_running();
+    campaign.kill().unwrap();
+    campaign.wait().unwrap();
+    assert!(has_run && !is_running());
+}

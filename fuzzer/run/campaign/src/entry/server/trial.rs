@@ -1,0 +1,104 @@
+//! Executes a server's schedule and its neighbors.
+
+use super::neighbor::Neighbor;
+use super::served::{Counter, Served, Service};
+use misrule_engine::{Chooser, Execution, FULL, IfDisabled, Mode, RecoveryEnd, TailChooser, execute};
+use misrule_files::schedules::Loaded;
+use misrule_files::spec;
+use misrule_host::exit::Error;
+use misrule_world::{Choice, Report};
+
+/// One execution.
+pub(super) struct Trial {
+    pub(super) seed: u64,
+    pub(super) execution: Execution,
+    pub(super) service: Service,
+}
+
+impl Trial {
+    /// Executes the schedule as it is written.
+    pub(super) fn of_schedule(loaded: &mut Loaded<'_>, alive: &mut dyn FnMut()) -> Result<Self, Error> {
+        let schedule = loaded.file.schedule.clone();
+        let mut tail = TailChooser::of(&schedule);
+        let tail = tail.as_mut().map(|tail| tail as &mut dyn Chooser);
+        Self::run(loaded, loaded.file.header.seed, &schedule.choices, tail, alive)
+    }
+
+    fn run(
+        loaded: &mut Loaded<'_>,
+        seed: u64,
+        choices: &[Choice],
+        chooser: Option<&mut dyn Chooser>,
+        alive: &mut dyn FnMut(),
+    ) -> Result<Self, Error> {
+        let mode = Mode { seed, watch: FULL, if_disabled: IfDisabled::Skip };
+        let mut counter = Counter::new(alive);
+        let mut execution = Execution::default();
+        execute(
+            &mut *loaded.run,
+            mode,
+            choices,
+            chooser,
+            &mut counter,
+            &mut Report::default(),
+            &mut execution,
+        );
+        execution.violation.iter().try_for_each(|it| spec::evaluated(loaded.spec.as_ref(), it))?;
+        Ok(Self { seed, execution, service: counter.service })
+    }
+}
+
+/// What the neighbors of a schedule have shown.
+#[derive(Default)]
+pub(super) struct Neighborhood {
+    pub(super) ran: u32,
+    pub(super) inconclusive: u32,
+    /// How many showed a failure that another schedule records.
+    pub(super) known: u32,
+    /// A neighbor with the recorded failure, or else the first with a new one.
+    pub(super) failing: Option<Trial>,
+    /// The first neighbor that passes with its requests served.
+    pub(super) passing: Option<Trial>,
+}
+
+impl Neighborhood {
+    /// Runs up to `count` neighbors of `choices`. `known` has the fingerprints of the server's open bugs.
+    pub(super) fn search(
+        loaded: &mut Loaded<'_>,
+        choices: &[Choice],
+        count: u32,
+        known: &[String],
+        alive: &mut dyn FnMut(),
+    ) -> Result<Self, Error> {
+        let recover = *loaded.file.schedule.choices.last().expect("it ends with a liveness phase");
+        let recorded = Served::recorded(&loaded.file);
+        let mut found = Self::default();
+        for number in 0..count {
+            let mut neighbor = Neighbor::new(number, loaded.file.header.seed, choices, loaded.run.enabled());
+            let end = [neighbor.cast(recover)];
+            found.ran += 1;
+            let trial = match Trial::run(loaded, neighbor.seed, &end, Some(&mut neighbor), alive) {
+                Ok(trial) => trial,
+                Err(error @ Error::Write(_)) => return Err(error),
+                // A neighbor may reach a call that is not simulated. That is no fault of the schedule.
+                Err(_) => {
+                    found.inconclusive += 1;
+                    continue;
+                }
+            };
+            let has_passed = trial.execution.recovery.is_some_and(|it| it.end == RecoveryEnd::Progressed);
+            match trial.execution.fingerprint().map(|fingerprint| fingerprint.to_string()) {
+                Some(shown) if loaded.wanted().map_or(!known.contains(&shown), |wanted| wanted == shown) => {
+                    found.failing = Some(trial);
+                    break;
+                }
+                Some(shown) if known.contains(&shown) => found.known += 1,
+                Some(_) => _ = found.failing.get_or_insert(trial),
+                None if !has_passed => found.inconclusive += 1,
+                None if trial.service.shortfall(recorded.as_ref()).is_some() => {}
+                None => _ = found.passing.get_or_insert(trial),
+            }
+        }
+        Ok(found)
+    }
+}
