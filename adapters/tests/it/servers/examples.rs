@@ -42,7 +42,7 @@ fn example_fails(folder: &Folder, name: &str, flags: &str, property: &str) -> St
 fn a_new_project_passes_and_etcd_fails_without_its_syncs() {
     let folder = Folder::new("etcd");
     assert!(folder.run("new cluster --kind server").status.success());
-    for line in ["regress", "check etcd --executions 1 --steps 10 --set nodes=1"] {
+    for line in ["regress --neighbors 1", "check etcd --executions 1 --steps 10 --set nodes=1"] {
         let output = folder.command(line).current_dir(folder.path().join("cluster")).output().unwrap();
         assert!(output.status.success(), "{output:?}");
     }

@@ -4,6 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 mod examples;
+mod guards;
 
 use crate::common::{Folder, json, text};
 use serde_json::{Value, json};

@@ -1,5 +1,6 @@
 //! The command that starts a node.
 
+use misrule_world::programs::{ORPHANS_CPU_TIME, search_path};
 use rustix::fs::{Access, access};
 use std::cell::OnceCell;
 use std::ffi::OsStr;
@@ -47,6 +48,7 @@ impl Program {
     /// # Errors
     /// The command is malformed, or its program, interpreter or script is missing.
     pub fn parse(command: &str, is_own: &dyn Fn(&str) -> bool) -> Result<Self, String> {
+        let _ = ORPHANS_CPU_TIME.set(misrule_tracer::orphans_cpu_time);
         let words = shlex::split(command).ok_or("a quote is not closed")?;
         let program = words.first().ok_or("the command is empty")?;
         let place =
@@ -58,8 +60,7 @@ impl Program {
         let script = words[1..].iter().find(|word| !word.starts_with('-'));
         let is_script =
             |word: &&String| !word.contains([' ', ':']) && SCRIPTS.iter().any(|end| word.ends_with(end));
-        if let Some(script) =
-            script.filter(is_script).filter(|word| !is_own(word) && !Path::new(word).exists())
+        if let Some(script) = script.filter(is_script).filter(|word| !is_own(word) && !located(word).exists())
         {
             return Err(format!("there is no file `{script}`"));
         }
@@ -67,7 +68,7 @@ impl Program {
         let of_script = interpreter(&place).and_then(|interpreter| executable(&interpreter));
         let shim = if is_shim(&place) { Some(1) } else { of_script.filter(is_shim).map(|_| 0) };
         let whole = |(at, word): (usize, String)| {
-            let path = Path::new(&word);
+            let path = located(&word);
             // A folder that is named without a slash is no file that the program reads, but perhaps a
             // subcommand.
             let is_path = word.contains('/') || at > 0 && (path.is_file() || word == ".");
@@ -110,11 +111,20 @@ impl Program {
     }
 }
 
+/// The file that a word of a command may name: in the project, or in the working directory.
+fn located(word: &str) -> PathBuf {
+    let path = search_path();
+    let here = PathBuf::new();
+    let mut places = path.before.iter().chain([&here]).chain(&path.after).map(|folder| folder.join(word));
+    places.find(|place| place.exists()).unwrap_or_else(|| word.into())
+}
+
 /// Where a shell would find the program.
 fn executable(program: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").filter(|_| !program.contains('/')).unwrap_or_default();
-    // A program with a slash is relative to the working directory, as if `PATH` had one empty entry.
-    let mut places = std::env::split_paths(&path).map(|folder| folder.join(program));
+    // A program with a slash is not searched for, as if `PATH` had one empty entry.
+    let program = if program.contains('/') { located(program) } else { program.into() };
+    let mut places = std::env::split_paths(&path).map(|folder| folder.join(&program));
     places.find(|place| place.is_file() && access(place, Access::EXEC_OK).is_ok())
 }
 

@@ -7,6 +7,7 @@ use misrule_models::stable_hash;
 use misrule_protocols::Labels;
 use misrule_tracer::Inexact;
 use misrule_workloads::{Counts, Invocation, Workload};
+use misrule_world::programs::Startup;
 use misrule_world::{Call, NodeId, Violation, log, observe};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -154,11 +155,25 @@ impl Execution {
     }
 
     pub(crate) fn log(&self, node: NodeId, text: impl Display) {
-        log::line(format_args!(
-            "n{} {}.{:03} {text}",
-            node + 1,
-            self.now.as_secs(),
-            self.now.subsec_millis()
-        ));
+        let line =
+            format_args!("n{} {}.{:03} {text}", node + 1, self.now.as_secs(), self.now.subsec_millis());
+        log::line(line);
+        if self.stage != Stage::Ready {
+            Startup::Logged(line).report();
+        }
+    }
+
+    /// How far step 0 has come, for a user who waits.
+    pub(crate) fn startup(&self) -> Startup<'static> {
+        let awaited = match self.stage {
+            Stage::Syncing(_) | Stage::Ready => return Startup::Ended,
+            _ if self.violation.is_some() => return Startup::Ended,
+            _ if self.is_over() => return Startup::Stopped,
+            Stage::Logging(0) => "its programs",
+            Stage::Logging(_) => "a line that matches `ready`",
+            Stage::Setup(_) => "`setup` to succeed",
+            Stage::Probing(..) => "a request to succeed",
+        };
+        Startup::Waits { now: self.now, awaited }
     }
 }

@@ -99,6 +99,7 @@ impl NodeStep<'_> {
         self.execution.stage = match (self.execution.stage, &config.setup) {
             (Stage::Ready, ..) => return,
             (Stage::Syncing(nodes), ..) => {
+                self.execution.startup().report();
                 _ = self.node.machine.with(State::sync_all);
                 if nodes == 1 << me { Stage::Ready } else { Stage::Syncing(nodes & !(1 << me)) }
             }

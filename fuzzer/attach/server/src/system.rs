@@ -214,6 +214,9 @@ fn inner_choice(
     links: &Messages<'_, Message>,
 ) -> Option<Choice> {
     execution.is_unwatched |= cancel::requested();
+    if execution.stage != Stage::Ready {
+        execution.startup().report();
+    }
     if execution.is_over() {
         return None;
     }

@@ -43,6 +43,8 @@ mod outcome;
 mod panics;
 mod predicates;
 mod profile;
+#[doc(hidden)]
+pub mod programs;
 mod recovery;
 #[doc(hidden)]
 pub mod renamed;

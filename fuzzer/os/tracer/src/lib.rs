@@ -17,9 +17,11 @@
     path = "portable.rs"
 )]
 mod linux;
+mod orphans;
 mod step;
 
 pub use linux::*;
+pub use orphans::orphans_cpu_time;
 pub use step::{BYTES_MAX, Cause, End, Identity, Inexact, POLL_INTERVAL, Reading, Step, Stepped};
 
 use std::ffi::OsStr;

@@ -1,0 +1,56 @@
+//! Connects the targets that start programs with the command that runs them. Neither depends on the other,
+//! and nothing here is part of a schedule. For misrule's other crates; it may change in any release.
+
+use std::fmt::Arguments;
+use std::path::PathBuf;
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+
+/// The directories in which a target looks for the files that its commands name, when it is opened.
+#[derive(Debug)]
+pub struct SearchPath {
+    /// These are searched before the working directory.
+    pub before: Vec<PathBuf>,
+    /// These are searched after it.
+    pub after: Vec<PathBuf>,
+}
+
+/// The search path of this process.
+pub fn search_path() -> MutexGuard<'static, SearchPath> {
+    static PATH: Mutex<SearchPath> = Mutex::new(SearchPath { before: Vec::new(), after: Vec::new() });
+    PATH.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Returns the CPU time of killed programs that Linux does not add to this process. It is set once a target
+/// has a program to start.
+pub static ORPHANS_CPU_TIME: OnceLock<fn() -> Duration> = OnceLock::new();
+
+/// An event of step 0, in which a cluster starts.
+#[derive(Clone, Copy, Debug)]
+pub enum Startup<'a> {
+    /// The cluster is not ready yet.
+    Waits {
+        /// The simulated time.
+        now: Duration,
+        /// What must happen next, in words that follow "waits for".
+        awaited: &'static str,
+    },
+    /// A program has logged this line.
+    Logged(Arguments<'a>),
+    /// misrule has stopped the cluster before it was ready.
+    Stopped,
+    /// The cluster is ready, or has failed with a message of its own.
+    Ended,
+}
+
+/// Shows a slow startup to the user.
+pub static STARTUP_LISTENER: OnceLock<fn(Startup<'_>)> = OnceLock::new();
+
+impl Startup<'_> {
+    /// Passes the event to the listener, if there is one.
+    pub fn report(self) {
+        if let Some(listener) = STARTUP_LISTENER.get() {
+            listener(self);
+        }
+    }
+}
