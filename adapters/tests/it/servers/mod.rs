@@ -5,6 +5,8 @@
 
 mod examples;
 mod machine;
+mod guards;
+mod files;
 
 use crate::common::{Folder, json, text};
 use serde_json::{Value, json};
@@ -283,8 +285,8 @@ fn a_template_that_would_give_false_failures_is_an_error() {
 #[test]
 #[ignore = "slow"]
 fn nightly_a_full_disk_and_an_endless_loop_leave_the_execution_undecided() {
-    let fills = "import time\nfor name in range(10, 50):\n  open(str(name), 'wb').write(b'x' * (4 << \
-        20))\n  time.sleep(.05)";
+    let fills = "import os\nf = os.open('f', os.O_CREAT | os.O_RDWR | os.O_SYNC)\n\
+        while True: os.write(f, bytes(1 << 20))";
     for program in [fills, "while True: pass"] {
         let steps = "request 1 run; timer 1 3s; timer 1 3s; recover 1";
         assert_eq!(Store::new("syncs").running(program).verdict(steps), "unknown", "{program}");
@@ -292,7 +294,7 @@ fn nightly_a_full_disk_and_an_endless_loop_leave_the_execution_undecided() {
     let store = Store::new("syncs").running(fills);
     let setup = format!("{} run.py", store.python);
     let output = store.with("setup", &setup).on_steps("replay", "");
-    assert!(output.status.code() == Some(65) && text(&output.stderr).contains("128 MiB"), "{output:?}");
+    assert!(output.status.code() == Some(65) && text(&output.stderr).contains("4 GiB"), "{output:?}");
 }
 
 #[test]
@@ -314,7 +316,7 @@ fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
         ("node", "sh -c 'echo panic: why; seq -f %099g 200; exit 2'", 65, "its log says: panic: why"),
         ("node", "perl -e 'syscall(206, 1, 0)'", 65, "it has tried io_setup, which misrule lacks"),
         ("requests.get.send", "GET /", 64, "a table as JSON"),
-        ("node", "mkfifo pipe", 65, "`mkfifo` called mknodat("),
+        ("node", "sh -c ': >x; ./x'", 65, "`sh` called execve(\"./x\", "),
         ("node", "sleep {nmae}", 64, "setting `node`: nothing here is called {nmae}"),
         ("node", "sleep 1 2>&1", 64, "needs a shell"),
         ("client", "http:81", 65, "port 81: connection refused"),

@@ -176,7 +176,7 @@ impl NodeStep<'_> {
         self.execution.record(self.node.me).has_disk_failed = self.has_disk_failed();
         self.execution.is_full |= self.cx.disk().is_full();
         if self.execution.is_full && self.execution.stage != Stage::Ready {
-            let why = "a node's files have grown beyond the 128 MiB that misrule simulates";
+            let why = "a node's files have grown beyond the 4 GiB that misrule simulates";
             self.execution.abort(format!("before the cluster was ready, {why}"));
         }
     }
