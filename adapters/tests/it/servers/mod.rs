@@ -4,9 +4,11 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 mod examples;
-mod machine;
-mod guards;
+mod faults;
 mod files;
+mod guards;
+mod machine;
+mod passes;
 
 use crate::common::{Folder, json, text};
 use serde_json::{Value, json};
@@ -24,6 +26,7 @@ struct Store {
     /// The interpreter itself: a shim takes far longer.
     python: String,
     settings: BTreeMap<&'static str, String>,
+    contract: String,
 }
 
 impl Store {
@@ -33,8 +36,16 @@ impl Store {
         let python = text(&python.unwrap().stdout);
         let node = format!("{python} {ROOT}/tests/servers/store.py {how}");
         let requests = json!({ "get": { "send": "GET /{key}" }, "put": { "send": "PUT /{key}/{value}" } });
-        let store = Self { folder: Folder::new("store"), python, settings: BTreeMap::new() };
+        let contract = "tcp,ordered,media=no-space".to_owned();
+        let store = Self { folder: Folder::new("store"), python, settings: BTreeMap::new(), contract };
         store.with("nodes", &1).with("node", &node).with("client", &"http:80").with("requests", &requests)
+    }
+
+    /// One node of `moody.py`, under today's rules.
+    fn moody(habits: &str) -> Self {
+        let store = Self::new(habits);
+        let node = store.settings["node"].replace("store.py", "moody.py");
+        store.with("node", &node).with("rules", &4).with("patience", &2)
     }
 
     fn with(mut self, name: &'static str, value: &dyn ToString) -> Self {
@@ -53,8 +64,7 @@ impl Store {
         for (name, value) in &self.settings {
             writeln!(schedule, "set {name}={value}").unwrap();
         }
-        writeln!(schedule, "contract tcp,ordered,media=no-space\nseed 1\n\n{}", steps.replace("; ", "\n"))
-            .unwrap();
+        writeln!(schedule, "contract {}\nseed 1\n\n{}", self.contract, steps.replace("; ", "\n")).unwrap();
         fs::write(self.folder.path().join("steps.schedule"), schedule).unwrap();
         self.folder.run(&format!("{command} steps.schedule"))
     }
@@ -240,7 +250,9 @@ fn a_jump_moves_only_the_time_of_day() {
     let program = "import time\nbefore = time.time(), time.monotonic()\ntime.sleep(2)\n\
         print(round(time.time() - before[0]), round(time.monotonic() - before[1]))";
     let store = Store::new("syncs").with("jumps", &60).running(program);
-    assert_eq!(store.printed("request 1 run; request 1 clock-back 60; timer 1 3s"), ["-58 2"]);
+    for jump in ["clock-jump 1 -60", "request 1 clock-back 60"] {
+        assert_eq!(store.printed(&format!("request 1 run; {jump}; timer 1 3s")), ["-58 2"]);
+    }
 }
 
 #[test]

@@ -1,16 +1,20 @@
 //! Sends the workload's requests through a node's client, and handles the replies.
 
-use crate::client::error;
-use crate::config::{Client, STATUS};
-use crate::execution::{Open, Purpose};
+use crate::client::{Connections, Surroundings, error};
+use crate::config::{Client, STATUS, is_write};
+use crate::execution::{Open, Purpose, TICK};
 use crate::node::{NodeStep, Role};
 use crate::probes::is_served;
+use misrule_kernel::State;
 use misrule_workloads::{Invocation, Reply, WELL_FORMED, wrong_type};
 use misrule_world::{Answer, Call, Numbering};
 use serde_json::{Value, json};
 use std::time::Duration;
 
 const STATUS_EVERY: Duration = Duration::from_millis(500);
+/// A client acts this long after it gets a request or a reply, as if it were on another machine. Otherwise a
+/// whole transaction would end before the next one begins.
+const LATENCY: Duration = TICK;
 
 impl NodeStep<'_> {
     pub(crate) fn request(&mut self, call: Call, operation: u8, argument: u32) {
@@ -33,55 +37,110 @@ impl NodeStep<'_> {
             request,
         );
         self.execution.last_requests.insert(client, self.execution.last_id);
+        self.count_overlaps();
     }
 
-    pub(crate) fn send(&mut self, purpose: Purpose, operation: &str, mut request: Value) {
-        let node = self.node.me;
+    /// Hands a request to the node's client.
+    pub(crate) fn send(&mut self, purpose: Purpose, operation: &'static str, mut request: Value) {
         self.execution.last_id += 1;
         let id = self.execution.last_id;
-        let kind = request["type"].as_str().unwrap_or_default().to_owned();
-        self.execution
-            .open
-            .insert(id, Open { purpose, node, kind, until: self.execution.now + self.config.timeout });
-        match &self.config.client {
-            Client::Program(programs) => {
-                if self.program(Role::Client).is_none() {
-                    self.launch(Role::Client, programs);
-                }
-                request["msg_id"] = id.into();
-                self.program(Role::Client)
-                    .iter_mut()
-                    .for_each(|client| client.input.extend(format!("{request}\n").bytes()));
+        let mut open = Open {
+            purpose,
+            node: self.node.me,
+            kind: request["type"].as_str().unwrap_or_default().to_owned(),
+            is_write: is_write(&request),
+            has_overlapped: false,
+            until: self.execution.now + self.config.timeout,
+            unsent: None,
+        };
+        if let Client::Program(programs) = &self.config.client {
+            if self.program(Role::Client).is_none() {
+                self.launch(Role::Client, programs);
             }
-            Client::BuiltIn { protocol, port, templates } => {
-                // The protocol has only `add`, with a negative delta.
-                if let Some(delta) = request["delta"].as_i64() {
-                    request["delta"] = delta.abs().into();
-                }
-                let sent = templates.get(operation).ok_or_else(|| "no such request".to_owned()).and_then(
-                    |template| {
-                        let bytes = template.encode(*protocol, &request, node)?;
-                        let sent = self.node.machine.with(|state| {
-                            self.node.connections.send(state, *port, id, &bytes, template, request)
-                        });
-                        sent.map_err(|error| format!("port {port}: {}", error.kind()))
-                    },
-                );
-                if let Err(why) = sent {
-                    self.handle_reply(id, error(true, why));
-                }
+            request["msg_id"] = id.into();
+            self.program(Role::Client)
+                .iter_mut()
+                .for_each(|client| client.input.extend(format!("{request}\n").bytes()));
+        } else {
+            // The protocol has only `add`, with a negative delta.
+            if let Some(delta) = request["delta"].as_i64() {
+                request["delta"] = delta.abs().into();
             }
+            open.unsent = Some((operation, request));
+        }
+        self.execution.open.insert(id, open);
+        if self.config.has_v3_rules || matches!(purpose, Purpose::Status) {
+            self.transmit_request(id);
+        } else {
+            self.node.client_acts_at.get_or_insert(self.execution.now + LATENCY);
+        }
+    }
+
+    /// Lets the client act, if its latency has passed. Returns whether it did.
+    pub(crate) fn run_client(&mut self) -> bool {
+        let now = self.execution.now;
+        if self.config.has_v3_rules {
+            return self.run(Role::Client);
+        }
+        if self.node.client_acts_at.take_if(|time| *time <= now).is_none() {
+            if self.program(Role::Client).as_ref().is_some_and(|client| client.can_run(now)) {
+                self.node.client_acts_at.get_or_insert(now + LATENCY);
+            }
+            return false;
+        }
+        let own = self.execution.open.iter().filter(|(_, open)| open.node == self.node.me);
+        for id in own.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.transmit_request(id);
+        }
+        self.run(Role::Client);
+        true
+    }
+
+    /// Lets a built-in client send a request, unless it has done so.
+    fn transmit_request(&mut self, id: u64) {
+        let Client::BuiltIn { templates, .. } = &self.config.client else { return };
+        let unsent = self.execution.open.get_mut(&id).and_then(|open| open.unsent.take());
+        let Some((operation, request)) = unsent else { return };
+        let sent = self.with_connections(|connections, state, around| {
+            connections.send(state, around, id, templates.get(operation).ok_or("no such request")?, request)
+        });
+        if let Some(Err(why)) = sent {
+            self.handle_reply(id, error(true, why));
+        }
+    }
+
+    /// `None` if the client is a program.
+    fn with_connections<R>(
+        &mut self,
+        act: impl FnOnce(&mut Connections, &mut State, &Surroundings<'_>) -> R,
+    ) -> Option<R> {
+        let Client::BuiltIn { protocol, port, .. } = self.config.client else { return None };
+        let around = Surroundings {
+            protocol,
+            port,
+            me: self.node.me,
+            follows_redirects: !self.config.has_v3_rules,
+            ends_of: &|node| self.execution.records[usize::from(node)].ends,
+        };
+        Some(self.node.machine.with(|state| act(&mut self.node.connections, state, &around)))
+    }
+
+    fn count_overlaps(&mut self) {
+        let is_of_workload = |open: &Open| matches!(open.purpose, Purpose::Workload(..));
+        if self.execution.open.values().filter(|open| is_of_workload(open)).count() < 2 {
+            return;
+        }
+        for open in self.execution.open.values_mut().filter(|open| is_of_workload(open)) {
+            self.execution.server_counts.overlapping += u64::from(!open.has_overlapped);
+            open.has_overlapped = true;
         }
     }
 
     /// Handles replies, times out late requests, and polls the server's status.
     pub(crate) fn poll_requests(&mut self) {
         let now = self.execution.now;
-        if let Client::BuiltIn { protocol, .. } = self.config.client {
-            for (id, reply) in self.node.machine.with(|state| self.node.connections.replies(state, protocol))
-            {
-                self.handle_reply(id, reply);
-            }
+        for (id, reply) in self.with_connections(Connections::replies).unwrap_or_default() {
+            self.handle_reply(id, reply);
         }
         let late =
             self.execution.open.iter().filter(|(_, open)| open.node == self.node.me && open.until <= now);
@@ -109,12 +168,20 @@ impl NodeStep<'_> {
     }
 
     fn handle_reply(&mut self, id: u64, mut reply: Value) {
-        let Some(Open { purpose, node, kind, .. }) = self.execution.open.remove(&id) else { return };
+        let Some(Open { purpose, node, kind, is_write, .. }) = self.execution.open.remove(&id) else {
+            return;
+        };
         let text = reply["text"].as_str().map_or_else(|| reply.to_string(), str::to_owned);
         let class = Reply::of(&kind, &reply);
         let is_served = is_served(class);
+        self.execution.writes += u32::from(is_write && class == Reply::Ok);
+        if class == Reply::Ok && kind == "read" {
+            self.execution.has_found_value |= !reply["value"].is_null();
+            self.execution.last_read.clone_from(&text);
+        }
         let (call, invocation) = match purpose {
-            Purpose::Status => return text.lines().for_each(|line| self.read(line)),
+            Purpose::Survey => return self.surveyed(is_served),
+            Purpose::Status => return text.lines().for_each(|line| self.read(Role::Server, line)),
             Purpose::Probe => return self.probed(class, &reply["value"], &text),
             Purpose::Workload(call, invocation) => (call, invocation),
         };
@@ -126,7 +193,7 @@ impl NodeStep<'_> {
             self.execution.counts.succeeded(invocation.operation, self.execution.has_had_fault);
         }
         // Servers keep no counter before its first change.
-        if self.config.entry.name.ends_with("counter") && reply.get("value") == Some(&Value::Null) {
+        if self.config.is_counter() && reply.get("value") == Some(&Value::Null) {
             reply["value"] = 0.into();
         }
         let checked = match class {

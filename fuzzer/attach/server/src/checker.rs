@@ -9,8 +9,8 @@ use misrule_models::{Key, NodeId, stable_hash};
 use misrule_workloads::ExecutionCounter;
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
-    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Setup, Tally, bits,
-    cancel,
+    Checker, Choice, Direction, DiskOutcome, Enabled, Recovering, Recovers, Recovery, Report, Role, Seen,
+    Setup, Tally, bits, cancel,
 };
 use std::cell::RefCell;
 use std::mem::take;
@@ -42,6 +42,21 @@ impl ServerChecker {
             driver: RefCell::default(),
             undecided: ExecutionCounter::default(),
             unwatched: ExecutionCounter::default(),
+        }
+    }
+
+    fn note_fault(&self, choice: Choice) {
+        use DiskOutcome::{NoSpace, ReadError, ShortRead, ShortWrite, WriteError};
+        let execution = &mut *self.execution.borrow_mut();
+        execution.has_had_fault |= choice.role().is_of_fault();
+        if let Some(fault) = choice.server_fault().filter(|_| choice.role() == Role::Fault) {
+            *execution.server_counts.faults.entry(fault.kind).or_default() += 1;
+        }
+        // After these faults, the server knows exactly what its files hold.
+        if let Choice::Disk { node, outcome, .. } = choice
+            && !matches!(outcome, WriteError | NoSpace | ShortWrite | ReadError | ShortRead)
+        {
+            execution.record(node).has_corrupting_fault = true;
         }
     }
 
@@ -79,7 +94,7 @@ impl Checker<Servers> for ServerChecker {
     }
 
     fn after(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
-        self.execution.borrow_mut().has_had_fault |= seen.choice.kind().is_fault();
+        self.note_fault(seen.choice);
         if let Choice::Recover { core } = seen.choice {
             self.driver.replace(RecoveryDriver::new(self.execution.borrow().now, core));
         }
@@ -107,6 +122,7 @@ impl Checker<Servers> for ServerChecker {
         undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
         let mut tally = Tally { undecided, ..Tally::default() };
         self.execution.borrow().counts.add_to(self.config.entry, &mut tally);
+        self.execution.borrow().server_counts.add_to(&mut tally);
         tally
     }
 }
@@ -128,7 +144,11 @@ impl Recovers<Servers> for ServerChecker {
 
     fn waits_for(&self, _now: &Recovering<'_, Servers>, node: NodeId) -> String {
         let error = self.execution.borrow_mut().record(node).error.clone();
-        format!("a request that succeeds (its last got: {:.200})", error.unwrap_or_default())
+        let what = if self.driver.borrow().is_writing() { "write" } else { "request" };
+        match error {
+            Some(error) => format!("a {what} that succeeds (its last got: {error:.200})"),
+            None => "nothing: it serves".to_owned(),
+        }
     }
 
     fn direct(&self, _now: &Recovering<'_, Servers>, enabled: &Enabled) -> Option<Direction> {

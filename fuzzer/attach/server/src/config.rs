@@ -71,7 +71,13 @@ pub(crate) fn settings() -> Vec<Setting> {
             "quiet",
             "with log, it lists the system calls that Linux answers",
         ),
-        Setting::integer("rules", 3, 3, 3, "the version of the workloads' rules"),
+        Setting::integer(
+            "rules",
+            3,
+            4,
+            4,
+            "with 3, clients have no latency and follow no redirects, as in old schedules",
+        ),
     ];
     for setting in workloads().flat_map(|entry| (entry.settings)()) {
         if all.iter().all(|known| known.name != setting.name) {
@@ -93,7 +99,7 @@ pub(crate) enum Client {
 pub(crate) enum OperatorAction {
     Kill,
     /// Shifts the time of day by the request's argument, in seconds, times this sign.
-    ShiftDate(i64),
+    ShiftDate(i32),
     Run(&'static str, Programs),
 }
 
@@ -113,6 +119,10 @@ pub(crate) struct Config {
     pub(crate) may_lack: Option<Regex>,
     pub(crate) patterns: Patterns,
     pub(crate) logs_packets: bool,
+    /// The workload's first operation that writes.
+    pub(crate) write_operation: u8,
+    /// Whether clients act at once and follow no redirects, and step 0 asks only one node.
+    pub(crate) has_v3_rules: bool,
     pub(crate) timeout: Duration,
     pub(crate) patience: Duration,
 }
@@ -252,9 +262,8 @@ impl Reader<'_> {
     /// Adds the operators' operations to those of the workload.
     fn actions(&self, operations: &mut Vec<Operation>) -> Result<Vec<OperatorAction>, SetupError> {
         let jumps = self.settings.integer("jumps") as u32;
-        let jump =
-            |name| Operation { name, argument: Argument::Below(jumps + 1), weight: u16::from(jumps > 0) };
-        // A kill is a fault, so the search draws it by the weight of crashes.
+        let jump = |name| Operation { name, argument: Argument::Below(jumps + 1), weight: 0 };
+        // Schedules before format 6 spell these faults as requests. The search no longer draws them so.
         operations.extend([
             Operation { name: "kill", argument: Argument::None, weight: 0 },
             jump("clock-ahead"),
@@ -282,6 +291,18 @@ pub(crate) fn sample(entry: &Entry, settings: &Settings, operation: u8) -> Value
     let invocation =
         Invocation { call: 0, client: 0, node: 0, operation, argument: 0, names: Numbering::FromOne };
     (entry.make)(settings).request(invocation).unwrap_or_default()
+}
+
+/// Whether the request changes data if it succeeds.
+pub(crate) fn is_write(request: &Value) -> bool {
+    let writes_in = |all: &Vec<Value>| all.iter().any(|operation| operation[0] != "r");
+    matches!(request["type"].as_str(), Some("write" | "cas" | "add" | "send" | "generate"))
+        || request["txn"].as_array().is_some_and(writes_in)
+}
+
+fn write_operation(entry: &Entry, settings: &Settings) -> u8 {
+    let mut operations = 0..entry.operations.len() as u8;
+    operations.find(|operation| is_write(&sample(entry, settings, *operation))).expect("each workload writes")
 }
 
 impl Config {
@@ -341,6 +362,8 @@ impl Config {
             may_lack: reader.pattern("may-lack")?,
             patterns: Patterns { goals: goals?, never: never?, view: view?, events: events? },
             logs_packets: settings.word("packets") == "log",
+            write_operation: write_operation(entry, settings),
+            has_v3_rules: settings.integer("rules") == 3,
             timeout: Duration::from_millis(settings.integer("timeout")),
             patience: Duration::from_secs(settings.integer("patience")),
         })
@@ -351,8 +374,39 @@ impl Config {
         self.entry.converges.or(self.entry.linearizable.then_some(0))
     }
 
+    pub(crate) fn is_counter(&self) -> bool {
+        self.entry.name.ends_with("counter")
+    }
+
+    /// Whether a built-in client takes a set or a sum from a part of the reply.
+    pub(crate) fn reads_by_pointer(&self) -> bool {
+        let Client::BuiltIn { templates, .. } = &self.client else { return false };
+        templates.get("read").is_some_and(Template::has_pointer)
+    }
+
+    /// How many nodes serve when all is well.
+    pub(crate) fn serving(&self) -> u32 {
+        match self.settings.integer("serving") as u32 {
+            0 => self.vocabulary.nodes.into(),
+            count => count.min(self.vocabulary.nodes.into()),
+        }
+    }
+
     /// How long nodes may take to serve, at the start and after faults.
     pub(crate) fn outage_max(&self) -> Duration {
         5 * self.patience
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Settings, settings, workloads, write_operation};
+
+    #[test]
+    fn each_workload_has_a_write_for_the_liveness_phase() {
+        let settings = Settings::resolve(&settings(), &[]).unwrap();
+        let names =
+            workloads().map(|entry| entry.operations[usize::from(write_operation(entry, &settings))].name);
+        assert_eq!(names.collect::<Vec<_>>().join(" "), "add add send put add write-all write-all generate");
     }
 }

@@ -3,6 +3,7 @@
 use crate::blame::Blame;
 use crate::config::Config;
 use crate::output::TracedLog;
+use crate::patterns::Unmatched;
 use crate::probes::Probe;
 use misrule_kernel::Machine;
 use misrule_models::stable_hash;
@@ -10,7 +11,8 @@ use misrule_protocols::Labels;
 use misrule_tracer::Inexact;
 use misrule_workloads::{Counts, Invocation, Workload};
 use misrule_world::programs::Startup;
-use misrule_world::{Call, NodeId, Violation, log, observe};
+use misrule_world::{Call, NodeId, ServerCounts, Violation, log, observe};
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::hash::Hash;
@@ -29,6 +31,8 @@ pub(crate) enum Stage {
     Setup(Duration),
     /// This node makes the next of the probes, from this time on.
     Probing(NodeId, Duration),
+    /// All nodes are asked whether they serve, until enough do or until this time.
+    Surveying(Duration),
     /// Bit set of the nodes that have yet to sync their disks, as Linux would have long before a fault.
     Syncing(u64),
     Ready,
@@ -39,6 +43,7 @@ pub(crate) enum Stage {
 pub(crate) enum Purpose {
     Workload(Call, Invocation),
     Probe,
+    Survey,
     Status,
 }
 
@@ -48,7 +53,12 @@ pub(crate) struct Open {
     pub(crate) node: NodeId,
     /// The request's `type`.
     pub(crate) kind: String,
+    pub(crate) is_write: bool,
+    /// Whether it was open at the same time as another request of the workload.
+    pub(crate) has_overlapped: bool,
     pub(crate) until: Duration,
+    /// The operation and the body, until a built-in client has sent them.
+    pub(crate) unsent: Option<(&'static str, Value)>,
 }
 
 /// The state of a node that survives its restarts, or that other nodes need.
@@ -60,11 +70,29 @@ pub(crate) struct NodeRecord {
     pub(crate) starts: [u32; 3],
     /// The sum of its clock's jumps, in nanoseconds.
     pub(crate) jumped: i64,
+    /// How often its server has ended while the node had power.
+    pub(crate) ends: u32,
+    /// During a graceful stop, when the server gets `SIGKILL`.
+    pub(crate) stops_by: Option<Duration>,
+    /// Whether the disk has failed since the server last started.
     pub(crate) has_disk_failed: bool,
+    /// Whether the schedule has given it a disk fault that can leave wrong data behind.
+    pub(crate) has_corrupting_fault: bool,
+    /// Whether its files may be wrong through no fault of the server.
+    pub(crate) has_bad_data: bool,
+    /// How often its server has exited since then.
+    pub(crate) refusals: u32,
     /// A count of the packets that the node has sent, which decays over time.
     pub(crate) sent: u32,
     /// The error of the node's last request.
     pub(crate) error: Option<String>,
+}
+
+impl NodeRecord {
+    /// Whether the server is right to exit, or not to serve.
+    pub(crate) fn may_refuse(&self) -> bool {
+        self.has_disk_failed || self.has_bad_data
+    }
 }
 
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
@@ -98,6 +126,18 @@ pub(crate) struct Execution {
     /// Whether a read has returned a well-formed value. After that, a malformed one is the server's fault,
     /// not the client's.
     pub(crate) has_read: bool,
+    /// Whether any read has returned something other than null.
+    pub(crate) has_found_value: bool,
+    /// The server's reply to the last read that succeeded.
+    pub(crate) last_read: String,
+    /// How many writes have succeeded, probes included.
+    pub(crate) writes: u32,
+    /// Bit set of the nodes that served in step 0.
+    pub(crate) served_at_start: u64,
+    /// Whether an operator's command has run, or a server has exited as `may-exit` allows.
+    pub(crate) has_been_operated: bool,
+    /// The patterns that have had no line to work on yet.
+    pub(crate) unmatched: Unmatched,
     pub(crate) has_had_fault: bool,
     pub(crate) inexact: Option<Inexact>,
     pub(crate) digest: u64,
@@ -106,10 +146,11 @@ pub(crate) struct Execution {
     pub(crate) shapes: BTreeSet<(u8, u64)>,
     /// Statistics over all executions.
     pub(crate) counts: Counts,
+    pub(crate) server_counts: ServerCounts,
 }
 
 impl Execution {
-    pub(crate) fn new(config: &Config, mut counts: Counts) -> Self {
+    pub(crate) fn new(config: &Config, mut counts: Counts, server_counts: ServerCounts) -> Self {
         counts.reset();
         let nodes = config.vocabulary.nodes;
         Self {
@@ -133,17 +174,28 @@ impl Execution {
             is_full: false,
             // The probes read a register.
             has_read: config.entry.linearizable,
+            has_found_value: false,
+            last_read: String::new(),
+            writes: 0,
+            served_at_start: 0,
+            has_been_operated: false,
+            unmatched: Unmatched::default(),
             has_had_fault: false,
             inexact: None,
             digest: 0,
             labels: Labels::with_resp(),
             shapes: BTreeSet::new(),
             counts,
+            server_counts,
         }
     }
 
     pub(crate) fn record(&mut self, node: NodeId) -> &mut NodeRecord {
         &mut self.records[usize::from(node)]
+    }
+
+    pub(crate) fn has_failed_disk(&self) -> bool {
+        self.records.iter().any(NodeRecord::may_refuse)
     }
 
     pub(crate) fn is_over(&self) -> bool {
@@ -179,6 +231,7 @@ impl Execution {
             Stage::Logging(_) => "a line that matches `ready`",
             Stage::Setup(_) => "`setup` to succeed",
             Stage::Probing(..) => "a request to succeed",
+            Stage::Surveying(_) => "the other nodes to serve",
         };
         Startup::Waits { now: self.now, awaited }
     }

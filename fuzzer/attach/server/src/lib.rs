@@ -13,7 +13,9 @@ mod calls;
 mod checker;
 mod client;
 mod config;
+mod data_loss;
 mod execution;
+mod faults;
 mod node;
 mod output;
 mod patterns;
@@ -27,6 +29,7 @@ mod template;
 use checker::{LENS, ServerChecker};
 use config::Config;
 use misrule_history::specifications::Named;
+use misrule_world::programs::PROCESSOR_FEATURES;
 use misrule_world::{Capabilities, Control, SetupError, Target, outside, target};
 use system::Servers;
 
@@ -39,6 +42,7 @@ pub fn server() -> Target {
                 "servers need `ptrace`, which this machine or a debugger forbids".to_owned(),
             ));
         }
+        PROCESSOR_FEATURES.get_or_init(|| outside(misrule_tracer::processor_features));
         let servers = Servers::new(config);
         let checker = ServerChecker::new(&servers, setup);
         Ok((servers, checker))
@@ -56,6 +60,7 @@ pub fn server() -> Target {
     .specification(Named::KeyValue)
     .lenses(&[LENS])
     .properties(&[node::RUNS, patterns::CLEAN, recovery::WRITES_SURVIVE])
+    .formerly("rules", "3")
     .steps_max(120);
     for property in config::workloads().flat_map(|entry| entry.properties) {
         if !target.properties.contains(property) {

@@ -23,6 +23,8 @@ const LINES: u8 = 1;
 pub(crate) const PACKETS: u8 = 2;
 /// After an allowed exit, a server is restarted after this long, as a service manager would do.
 const RESTART_AFTER: Duration = Duration::from_secs(1);
+/// A server that has exited this often over bad data is not restarted, since each start costs CPU time.
+const REFUSALS_MAX: u32 = 3;
 /// After this many rounds, time passes even if the node's programs keep waking each other.
 const ROUNDS_MAX: u32 = 64;
 
@@ -64,8 +66,13 @@ pub(crate) struct Node {
     pub(crate) may_exit: bool,
     /// The name of the last command.
     pub(crate) operator: &'static str,
+    /// When the client next acts on the requests and replies that have come.
+    pub(crate) client_acts_at: Option<Duration>,
+    /// When step 0 next asks whether the node serves.
+    pub(crate) surveys_at: Duration,
+    pub(crate) is_paused: bool,
     pub(crate) stalled_until: Duration,
-    /// The value of the draw `disorder`, and `Execution::waits` when it was drawn. It applies until that
+    /// The value of the fault `disorder`, and `Execution::waits` when it began. It applies until that
     /// count changes.
     pub(crate) disorder: Option<(u32, u32)>,
 }
@@ -100,6 +107,8 @@ impl NodeStep<'_> {
         if role == Role::Server {
             self.execution.now += TICK * (3 + (identity.seed % 16) as u32);
             self.begin();
+            // A disk error excuses only the process that has met it.
+            self.execution.record(me).has_disk_failed = false;
         }
         let program = &programs[usize::from(me)];
         match Running::start(program, &self.node.machine, &self.node.locks, &self.node.clock, identity) {
@@ -115,11 +124,13 @@ impl NodeStep<'_> {
         if role == Role::Server {
             self.node.fields.fill(String::new());
             self.node.may_exit = false;
-            self.node.connections.mark_server_ended();
+            let record = self.execution.record(self.node.me);
+            record.ends += 1;
+            record.stops_by = None;
         }
     }
 
-    /// A random value for the current millisecond, if the draw `disorder` applies to the node.
+    /// A random value for the current millisecond, if the fault `disorder` applies to the node.
     pub(crate) fn disorder(&self) -> Option<u64> {
         let (draw, _) = self.node.disorder.filter(|(_, waits)| *waits == self.execution.waits)?;
         Some(mix(u64::from(draw) << 48 ^ self.execution.now.as_millis() as u64))
@@ -143,13 +154,14 @@ impl NodeStep<'_> {
 
     /// Runs the node's programs until all are blocked.
     pub(crate) fn settle(&mut self) {
+        self.enforce_stop();
         if self.node.starts_at.take_if(|time| *time <= self.execution.now).is_some() {
             self.launch(Role::Server, &self.config.server);
         }
         for _ in 0..ROUNDS_MAX {
             self.prepare_cluster();
             self.poll_requests();
-            let ran = [Role::Client, Role::Server, Role::Command].map(|role| self.run(role));
+            let ran = [self.run_client(), self.run(Role::Server), self.run(Role::Command)];
             if !ran.contains(&true) || self.execution.is_over() {
                 break;
             }
@@ -165,15 +177,13 @@ impl NodeStep<'_> {
             self.execution.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
     }
 
-    /// Whether the node's disk has failed, in this step or an earlier one.
-    fn has_disk_failed(&mut self) -> bool {
-        self.cx.disk().has_met_fault() || self.execution.record(self.node.me).has_disk_failed
-    }
-
     /// Records disk failures and a full disk. Call this after the step's last disk operation, which is when
     /// the world checks too.
     fn note_disk(&mut self) {
-        self.execution.record(self.node.me).has_disk_failed = self.has_disk_failed();
+        let has_met_fault = self.cx.disk().has_met_fault();
+        let record = self.execution.record(self.node.me);
+        record.has_disk_failed |= has_met_fault;
+        record.has_bad_data |= has_met_fault && record.has_corrupting_fault;
         self.execution.is_full |= self.cx.disk().is_full();
         if self.execution.is_full && self.execution.stage != Stage::Ready {
             let why = "a node's files have grown beyond the 4 GiB that misrule simulates";
@@ -182,11 +192,13 @@ impl NodeStep<'_> {
     }
 
     /// Runs the program with this role if it can run, and returns whether it did.
-    fn run(&mut self, role: Role) -> bool {
+    pub(crate) fn run(&mut self, role: Role) -> bool {
         let now = self.execution.now;
         let me = self.node.me;
         let order = self.disorder();
-        let has_stopped = self.execution.is_over() || role != Role::Client && self.cx.disk().has_crashed();
+        let has_stopped = self.execution.is_over()
+            || role != Role::Client && self.cx.disk().has_crashed()
+            || role == Role::Server && self.node.is_paused;
         let Some(running) =
             self.node.programs[role as usize].as_mut().filter(|it| !has_stopped && it.can_run(now))
         else {
@@ -238,11 +250,12 @@ impl NodeStep<'_> {
         self.execution.shapes.insert((LINES, shape(line)));
         self.node.may_exit |= role == Role::Server
             && self.config.may_exit.as_ref().is_some_and(|pattern| pattern.is_match(line));
-        self.read(line);
+        self.read(role, line);
     }
 
     /// Matches a line of a log or of a status against the patterns.
-    pub(crate) fn read(&mut self, line: &str) {
+    pub(crate) fn read(&mut self, role: Role, line: &str) {
+        self.execution.unmatched.read(line, role == Role::Server, &mut self.execution.server_counts);
         self.config.patterns.read(line, self.node.me, &mut self.node.fields);
         if self.execution.violation.is_none() {
             self.execution.violation = self.config.patterns.violation(line, self.node.me);
@@ -256,7 +269,10 @@ impl NodeStep<'_> {
 
     fn ended(&mut self, role: Role, status: ExitStatus) {
         let me = self.node.me;
-        let is_allowed = self.node.may_exit || self.has_disk_failed();
+        let may_exit = self.node.may_exit;
+        let record = self.execution.record(me);
+        let is_allowed = may_exit || record.may_refuse() || self.cx.disk().has_met_fault();
+        let is_stopping = record.stops_by.is_some();
         let (tail, log) =
             self.program(role).as_ref().map(|it| (it.tail(), it.last_lines())).unwrap_or_default();
         let stack = self.program(role).as_ref().map(Running::stack).unwrap_or_default();
@@ -265,9 +281,18 @@ impl NodeStep<'_> {
         match role {
             Role::Command => self.command_ended(status.success(), &how),
             Role::Client => self.execution.abort(format!("the client on n{} {how}", me + 1)),
+            // A server that was told to end may do so in any way. What counts is that it starts again.
+            Role::Server if is_stopping => {
+                self.execution.log(me, "the server has stopped");
+                self.node.starts_at = Some(self.execution.now + TICK);
+            }
             Role::Server if is_allowed => {
                 self.execution.log(me, format_args!("the server {}", describe_exit(status)));
-                self.node.starts_at = Some(self.execution.now + RESTART_AFTER);
+                self.execution.has_been_operated |= may_exit;
+                let time = self.execution.now + RESTART_AFTER;
+                let record = self.execution.record(me);
+                record.refusals += u32::from(record.has_bad_data && !may_exit);
+                self.node.starts_at = (record.refusals < REFUSALS_MAX).then_some(time);
             }
             Role::Server if self.execution.stage != Stage::Ready => {
                 self.execution
@@ -286,13 +311,15 @@ impl NodeStep<'_> {
     /// When the node has something to do by itself.
     pub(crate) fn due(&self) -> Option<Duration> {
         let now = self.execution.now;
-        let Node { programs, machine, starts_at, status_at, me, .. } = &*self.node;
-        let programs =
-            programs.iter().flatten().map(|it| if it.can_run(now) { Some(now) } else { it.last.due });
+        let Node { machine, starts_at, status_at, client_acts_at, is_paused, me, .. } = &*self.node;
+        let [client, server, command] = self.node.programs.each_ref().map(Option::as_ref);
+        let programs = [client, server.filter(|_| !is_paused), command].into_iter().flatten();
+        let programs = programs.map(|it| if it.can_run(now) { Some(now) } else { it.last.due });
+        let stops_by = self.execution.records[usize::from(*me)].stops_by;
         let kernel = machine.with(|state| if state.has_late() { Some(now) } else { state.deadline() });
         let requests = self.execution.open.values().filter(|open| open.node == *me).map(|open| open.until);
         let due = programs
-            .chain([kernel, *starts_at, *status_at, self.next_preparation()])
+            .chain([kernel, *starts_at, *status_at, *client_acts_at, stops_by, self.next_preparation()])
             .flatten()
             .chain(requests)
             .min()?;

@@ -3,7 +3,7 @@
 use misrule_models::stable_hash;
 use misrule_world::goals::{Kind, Line};
 use misrule_world::observe::{self, Datum};
-use misrule_world::{NodeId, Violation};
+use misrule_world::{NodeId, ServerCounts, Violation};
 use regex_lite::Regex;
 
 pub(crate) const CLEAN: (&str, &str) = ("log-is-clean", "No line of a log matches an expression of `never`.");
@@ -16,6 +16,36 @@ pub(crate) struct Patterns {
     pub(crate) never: Named,
     pub(crate) view: Named,
     pub(crate) events: Named,
+}
+
+/// The patterns that have seen nothing in this execution, each with its name in the settings.
+#[derive(Default)]
+pub(crate) struct Unmatched(Vec<(String, Option<Regex>)>);
+
+impl Unmatched {
+    pub(crate) fn begin(patterns: &Patterns, counts: &mut ServerCounts) -> Self {
+        let mut all = Vec::new();
+        for (table, named) in [("view", &patterns.view), ("events", &patterns.events)] {
+            all.extend(
+                named.iter().map(|(name, pattern)| (format!("{table}.{name}"), Some(pattern.clone()))),
+            );
+        }
+        // `never` should not match, but it needs lines of the server to look at.
+        all.extend((!patterns.never.is_empty()).then(|| ("never".to_owned(), None)));
+        for (name, _) in &all {
+            *counts.patterns.entry(name.clone()).or_default() += 1;
+        }
+        Self(all)
+    }
+
+    pub(crate) fn read(&mut self, line: &str, is_of_server: bool, counts: &mut ServerCounts) {
+        let sees = |(_, pattern): &mut (String, Option<Regex>)| {
+            pattern.as_ref().map_or(is_of_server, |pattern| pattern.is_match(line))
+        };
+        for (name, _) in self.0.extract_if(.., sees) {
+            *counts.matched.entry(name).or_default() += 1;
+        }
+    }
 }
 
 /// A number, if the text is one.

@@ -43,15 +43,21 @@ impl Probe {
         matches!(self.wanted, Expected::Match).then(Self::put)
     }
 
+    /// The request that shows whether a node serves.
+    pub(crate) fn read(config: &Config) -> Self {
+        let read = config.read_operation().unwrap_or(0);
+        let request = if config.entry.name.starts_with("txn") {
+            json!({ "type": "txn", "txn": [["r", 0, null]] })
+        } else {
+            sample(config.entry, &config.settings, read)
+        };
+        Self { operation: config.entry.operations[usize::from(read)].name, request, wanted: Expected::Served }
+    }
+
     pub(crate) fn all(config: &Config) -> Vec<Self> {
         let probe = |operation, request, wanted| Self { operation, request, wanted };
-        let read = config.read_operation().unwrap_or(0);
-        let name = config.entry.operations[usize::from(read)].name;
-        if config.entry.name.starts_with("txn") {
-            return vec![probe(name, json!({ "type": "txn", "txn": [["r", 0, null]] }), Expected::Served)];
-        }
         if !config.entry.linearizable {
-            return vec![probe(name, sample(config.entry, &config.settings, read), Expected::Served)];
+            return vec![Self::read(config)];
         }
         let cas = |from| json!({ "type": "cas", "key": KEY, "from": from, "to": VALUE + 1 });
         let mut all = vec![

@@ -1,11 +1,14 @@
 //! The end of each execution: faults stop, and clients ask all nodes in rounds.
 //!
-//! Some node must serve again, and the execution passes only if all do, or as many as `serving` says. If the
-//! workload keeps a set or a sum, each node that serves must also show all of it.
+//! First all nodes must serve again, or as many as `serving` says. If the workload keeps a set or a sum, each
+//! node that serves must also show all of it. Then some node must take a write. Writes come last, because
+//! they could hide a loss.
 
 use crate::config::Config;
 use crate::execution::Execution;
-use misrule_world::{Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, Violation, bits};
+use misrule_world::{
+    Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
+};
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -15,20 +18,46 @@ pub(crate) const WRITES_SURVIVE: (&str, &str) =
 /// The timers for the pause between rounds: at first, and later.
 const PAUSES: [u8; 2] = [Cluster::SECOND, Cluster::SECOND + 1];
 
+/// What the rounds are for.
+#[derive(Default)]
+enum Stage {
+    #[default]
+    Reading,
+    Writing,
+    /// Data seems to be lost, but the read's `value` has never found anything. A new write and more reads
+    /// tell whether the server or that pointer is wrong.
+    TestingPointer(Violation),
+}
+
+#[derive(Clone, Copy)]
+enum Request {
+    Read { node: NodeId, key: u8 },
+    Write { node: NodeId },
+}
+
 #[derive(Default)]
 pub(crate) struct RecoveryDriver {
+    stage: Stage,
+    /// When the stage began.
     begun: Duration,
     core: u64,
-    /// The nodes that this round has yet to ask, each with a key.
-    left: VecDeque<(NodeId, u8)>,
+    /// The requests that this round has yet to make.
+    left: VecDeque<Request>,
+    /// The rounds of this stage.
     rounds: u32,
     /// The data that a serving node is missing, and since when.
     lacking: Option<(String, Duration)>,
+    /// How many writes had succeeded when the first round began.
+    earlier_writes: u32,
 }
 
 impl RecoveryDriver {
     pub(crate) fn new(begun: Duration, core: u32) -> Self {
         Self { begun, core: core.into(), ..Self::default() }
+    }
+
+    pub(crate) fn is_writing(&self) -> bool {
+        matches!(self.stage, Stage::Writing)
     }
 
     pub(crate) fn next(
@@ -42,72 +71,170 @@ impl RecoveryDriver {
         }
         let first = self.core.trailing_zeros() as NodeId;
         let wait = |timer| Direction::Step(Choice::Timer { node: first, timer });
-        let operation = config.read_operation().unwrap_or(0);
-        // Requests that write could conflict in every round, so they take turns.
-        let may_ask = config.read_operation().is_some() || enabled.clients_waiting == 0;
-        if let Some(client) = bits(enabled.clients_free()).next().filter(|_| may_ask)
-            && let Some((node, key)) = self.left.pop_front()
-        {
-            let argument = Keyed { key, ..Keyed::default() }.argument();
-            return if config.entry.linearizable {
-                Direction::Step(Choice::Request { node, operation, client, argument })
-            } else {
-                Direction::Request { node, operation, client }
-            };
+        if let Some(node) = bits(enabled.paused() & self.core).next() {
+            return Direction::Step(ServerFault::Resume.at(node, 0));
+        }
+        // A server that is still shutting down would answer from memory.
+        if bits(self.core & enabled.awake()).any(|node| execution.record(node).stops_by.is_some()) {
+            self.begun = execution.now;
+            return wait(Cluster::SECOND);
+        }
+        if self.has_written(execution) {
+            self.left.retain(|request| matches!(request, Request::Read { .. }));
+        }
+        if let Some(request) = self.request(config, enabled) {
+            return request;
         }
         if enabled.clients_waiting != 0 {
             return wait(Cluster::REPLIES);
         }
         if self.rounds == 0 {
             execution.workload.begin_recovery();
+            self.earlier_writes = execution.writes;
         } else if let Some(end) = self.verdict(config, execution) {
             return execution.workload.final_check().map_or(end, Direction::Failed);
         }
-        let keys =
-            if let Argument::Keyed { keys, .. } = config.entry.operations[usize::from(operation)].argument {
-                keys
-            } else {
-                1
-            };
-        self.left = bits(self.core).flat_map(|node| (0..keys).map(move |key| (node, key))).collect();
-        self.rounds += 1;
-        execution.failing = 0;
-        wait(PAUSES[usize::from(self.rounds > 3)])
+        self.plan_round(config, execution);
+        // The nodes have just answered, so the first write need not wait.
+        let at_once =
+            if self.is_writing() && self.rounds == 1 { self.request(config, enabled) } else { None };
+        at_once.unwrap_or_else(|| wait(PAUSES[usize::from(self.rounds > 3)]))
     }
 
-    fn verdict(&mut self, config: &Config, execution: &Execution) -> Option<Direction> {
+    fn has_written(&self, execution: &Execution) -> bool {
+        execution.writes > self.earlier_writes
+    }
+
+    fn plan_round(&mut self, config: &Config, execution: &mut Execution) {
+        debug_assert!(self.left.is_empty(), "a round begins after the last one");
+        let keys = match config.entry.operations[usize::from(config.read_operation().unwrap_or(0))].argument {
+            Argument::Keyed { keys, .. } => keys,
+            _ => 1,
+        };
+        if !matches!(self.stage, Stage::Reading) {
+            self.left.extend(bits(self.core).map(|node| Request::Write { node }));
+        }
+        if !self.is_writing() {
+            let reads = |node| (0..keys).map(move |key| Request::Read { node, key });
+            self.left.extend(bits(self.core).flat_map(reads));
+        }
+        self.rounds += 1;
+        execution.failing = 0;
+    }
+
+    /// The round's next request, if a client may make it now.
+    fn request(&mut self, config: &Config, enabled: &Enabled) -> Option<Direction> {
+        // Requests that write could conflict in every round, so they take turns.
+        let only_reads = matches!(self.stage, Stage::Reading) && config.read_operation().is_some();
+        let client =
+            bits(enabled.clients_free()).next().filter(|_| only_reads || enabled.clients_waiting == 0)?;
+        let (node, operation, argument) = match self.left.pop_front()? {
+            Request::Read { node, key } => {
+                let argument =
+                    config.entry.linearizable.then(|| Keyed { key, ..Keyed::default() }.argument());
+                (node, config.read_operation().unwrap_or(0), argument)
+            }
+            // A random delta may be 0, which no read would show.
+            Request::Write { node } => (node, config.write_operation, config.is_counter().then_some(1)),
+        };
+        Some(match argument {
+            Some(argument) => Direction::Step(Choice::Request { node, operation, client, argument }),
+            None => Direction::Request { node, operation, client },
+        })
+    }
+
+    fn enter(&mut self, stage: Stage, now: Duration) {
+        self.stage = stage;
+        self.begun = now;
+        self.rounds = 0;
+    }
+
+    /// The end of the phase, if the last round has decided it.
+    fn verdict(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
+        let passed = execution.now.saturating_sub(self.begun);
+        match &self.stage {
+            Stage::Reading => self.after_reads(config, execution),
+            Stage::Writing if self.has_written(execution) => Some(Direction::Progressed),
+            // If no write has ever worked, its request may be wrong.
+            Stage::Writing if execution.has_failed_disk() || execution.writes == 0 => {
+                (passed >= config.patience).then_some(Direction::Inconclusive)
+            }
+            Stage::Writing => (passed >= config.outage_max()).then(|| stall(config)),
+            Stage::TestingPointer(loss) if execution.has_found_value => Some(Direction::Failed(loss.clone())),
+            Stage::TestingPointer(_) if passed < config.patience => None,
+            Stage::TestingPointer(_) if self.has_written(execution) => {
+                Some(Direction::Failed(unsupported(format!(
+                    "setting `requests.read.value`: it finds nothing even after a write, in the reply {:.200}",
+                    execution.last_read
+                ))))
+            }
+            Stage::TestingPointer(_) => Some(Direction::Inconclusive),
+        }
+    }
+
+    fn after_reads(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
         let now = execution.now;
+        let passed = now.saturating_sub(self.begun);
         let serving = self.core & !execution.failing;
         let lacks = bits(serving)
             .find_map(|node| Some(format!("n{} lacks {}", node + 1, execution.workload.missing_at(node)?)));
-        let wanted = match config.settings.integer("serving") as u32 {
-            0 => self.core.count_ones(),
-            count => count.min(self.core.count_ones()),
-        };
         match (lacks, &self.lacking) {
             (Some(lacks), Some((known, since))) if lacks == *known => {
-                let time = now.saturating_sub(*since);
-                let text =
-                    format!("{lacks}, after {} s without faults", now.saturating_sub(self.begun).as_secs());
-                return (time >= config.patience)
-                    .then(|| Direction::Failed(Violation::new("workload", WRITES_SURVIVE.0, text)));
+                if now.saturating_sub(*since) < config.patience {
+                    return None;
+                }
+                let text = format!("{lacks}, after {} s without faults", passed.as_secs());
+                let loss = Violation::new("workload", WRITES_SURVIVE.0, text);
+                if execution.has_found_value || !config.reads_by_pointer() {
+                    return Some(Direction::Failed(loss));
+                }
+                self.enter(Stage::TestingPointer(loss), now);
+                return None;
             }
             (Some(lacks), _) => self.lacking = Some((lacks, now)),
-            (None, _) if serving.count_ones() >= wanted => return Some(Direction::Progressed),
-            // The data on the nodes that do not serve is unknown.
-            (None, _) if serving != 0 => {
-                return (now >= self.begun + config.patience).then_some(Direction::Inconclusive);
+            (None, _) if serving.count_ones() >= config.serving().min(self.core.count_ones()) => {
+                // The only node that takes writes may be outside the core.
+                if self.has_written(execution) || !self.is_whole(execution) {
+                    return Some(Direction::Progressed);
+                }
+                self.enter(Stage::Writing, now);
+                return None;
             }
+            (None, _) if serving != 0 => return self.with_too_few(config, execution),
             (None, _) => {}
         }
         // A server may refuse to serve from a disk that has failed.
-        let is_excused =
-            self.lacking.is_some() || execution.records.iter().any(|record| record.has_disk_failed);
-        let end = if is_excused {
-            Direction::Inconclusive
-        } else {
-            Direction::Stalled(format!("{} s", config.outage_max().as_secs()))
-        };
-        (now >= self.begun + config.outage_max()).then_some(end)
+        let is_excused = self.lacking.is_some() || execution.has_failed_disk();
+        (passed >= config.outage_max())
+            .then(|| if is_excused { Direction::Inconclusive } else { stall(config) })
     }
+
+    /// The verdict while some nodes serve, but too few.
+    fn with_too_few(&self, config: &Config, execution: &mut Execution) -> Option<Direction> {
+        let passed = execution.now.saturating_sub(self.begun);
+        let absent = self.core & execution.failing;
+        // An operator may have taken a node out of service on purpose.
+        let is_excused = execution.has_been_operated
+            || !self.is_whole(execution)
+            || bits(absent).any(|node| execution.record(node).may_refuse());
+        // Without this evidence, it may be normal that only a leader serves.
+        if !is_excused && execution.served_at_start.count_ones() >= config.serving() {
+            return (passed >= config.outage_max()).then(|| stall(config));
+        }
+        if passed < config.patience {
+            return None;
+        }
+        for node in bits(absent).filter(|_| !is_excused) {
+            *execution.server_counts.stayed_out.entry(node).or_default() += 1;
+        }
+        Some(Direction::Inconclusive)
+    }
+
+    fn is_whole(&self, execution: &Execution) -> bool {
+        self.core.count_ones() as usize == execution.records.len()
+    }
+}
+
+fn stall(config: &Config) -> Direction {
+    Direction::Stalled(format!("{} s", config.outage_max().as_secs()))
 }

@@ -19,6 +19,8 @@ use std::time::Duration;
 
 /// The delay before retrying a failed probe, and a failed setup command.
 const RETRY: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(1));
+/// How long step 0 waits for further nodes to serve, once the first one does.
+const SURVEY_MAX: Duration = Duration::from_secs(3);
 
 /// Hooks that do nothing: servers are child processes, so no thread of this process belongs to a node.
 struct NoRuntime;
@@ -72,6 +74,9 @@ impl Node {
             locks: Locks::default(),
             operator: "",
             status_at: has_status.then_some(now),
+            client_acts_at: None,
+            surveys_at: now,
+            is_paused: false,
             stalled_until: Duration::ZERO,
             disorder: None,
         }
@@ -80,22 +85,28 @@ impl Node {
 
 impl NodeStep<'_> {
     /// Fills the empty disk of a node.
-    pub(crate) fn install_files(&mut self) {
+    pub(crate) fn install_files(&mut self) -> Result<(), String> {
         self.node.machine.with(|state| {
             _ = state.make_directory(Place { at: None, path: DATA.as_bytes() });
             for (path, contents) in &self.config.files {
-                if let Err(error) =
-                    install(state, &format!("{DATA}/{path}"), &contents[usize::from(self.node.me)])
-                {
-                    self.execution.abort(format!("setting `files.{path}`: {}", std::io::Error::from(error)));
-                }
+                install(state, &format!("{DATA}/{path}"), &contents[usize::from(self.node.me)])
+                    .map_err(|error| format!("setting `files.{path}`: {}", std::io::Error::from(error)))?;
             }
             _ = state.sync_all();
-        });
+            Ok(())
+        })
     }
 
     pub(crate) fn next_preparation(&self) -> Option<Duration> {
-        (self.execution.stage != Stage::Ready).then(|| self.execution.now + RETRY.0)
+        match self.execution.stage {
+            Stage::Ready => None,
+            Stage::Probing(node, time)
+                if node == self.node.me && time < Duration::MAX && !self.config.has_v3_rules =>
+            {
+                Some(time)
+            }
+            _ => Some(self.execution.now + RETRY.0),
+        }
     }
 
     /// Does the node's part of the stage.
@@ -110,6 +121,7 @@ impl NodeStep<'_> {
                 _ = self.node.machine.with(State::sync_all);
                 if nodes == 1 << me { Stage::Ready } else { Stage::Syncing(nodes & !(1 << me)) }
             }
+            (Stage::Surveying(until), ..) => return self.survey(until),
             (stage, ..) if now > config.outage_max() => return self.abort_start(stage),
             (Stage::Logging(0), Some(_)) => Stage::Setup(now),
             (Stage::Logging(0), None) => Stage::Probing(0, now),
@@ -147,9 +159,35 @@ impl NodeStep<'_> {
         } else if self.execution.probes.len() > 1 {
             self.execution.probes.remove(0);
             Stage::Probing(me, self.execution.now)
+        } else if self.config.has_v3_rules {
+            self.syncing()
         } else {
-            Stage::Syncing((1 << self.cx.nodes()) - 1)
+            self.execution.served_at_start = 1 << me;
+            Stage::Surveying(self.execution.now + SURVEY_MAX)
         };
+    }
+
+    fn syncing(&self) -> Stage {
+        Stage::Syncing((1 << self.cx.nodes()) - 1)
+    }
+
+    /// Finds out how many nodes serve when all is well, which is what the liveness phase may ask for.
+    fn survey(&mut self, until: Duration) {
+        let now = self.execution.now;
+        let served = self.execution.served_at_start;
+        if served.count_ones() >= self.config.serving() || now >= until {
+            self.execution.open.retain(|_, open| !matches!(open.purpose, Purpose::Survey));
+            self.execution.stage = self.syncing();
+        } else if served >> self.node.me & 1 == 0 && self.node.surveys_at <= now {
+            self.node.surveys_at = Duration::MAX;
+            let Probe { operation, request, .. } = Probe::read(self.config);
+            self.send(Purpose::Survey, operation, request);
+        }
+    }
+
+    pub(crate) fn surveyed(&mut self, is_served: bool) {
+        self.execution.served_at_start |= u64::from(is_served) << self.node.me;
+        self.node.surveys_at = self.execution.now + RETRY.0;
     }
 
     fn abort_start(&mut self, stage: Stage) {

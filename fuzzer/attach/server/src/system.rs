@@ -3,16 +3,16 @@
 use crate::config::{Config, OperatorAction};
 use crate::execution::{Execution, Stage, TICK};
 use crate::node::{Message, Node, NodeStep, PACKETS, Role};
-use crate::patterns::{datum, report_operator, shape};
+use crate::patterns::{Unmatched, datum, report_operator, shape};
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_models::stable_hash;
 use misrule_tracer::{Inexact, Series};
 use misrule_workloads::Counts;
-use misrule_world::observe::Datum;
+use misrule_world::observe::{self, Datum};
 use misrule_world::{
-    BootError, Choice, Cluster, Context, Enabled, Fields, Input, Messages, NodeId, System, Timing,
-    Vocabulary, bits, cancel, mix, outside,
+    BootError, Choice, Cluster, Context, Enabled, Fields, Input, Messages, NodeId, ServerCounts, ServerFault,
+    System, Timing, Vocabulary, bits, cancel, mix, outside,
 };
 use std::cell::RefCell;
 use std::fmt::Display;
@@ -46,7 +46,8 @@ impl Fields for View {
 
 impl Servers {
     pub(crate) fn new(config: Config) -> Self {
-        let execution = Rc::new(RefCell::new(Execution::new(&config, Counts::default())));
+        let execution =
+            Rc::new(RefCell::new(Execution::new(&config, Counts::default(), ServerCounts::default())));
         Self {
             kinds: KINDS.map(|name| config.vocabulary.kind(name).unwrap_or_default()),
             config: config.into(),
@@ -56,32 +57,37 @@ impl Servers {
 }
 
 impl NodeStep<'_> {
-    fn take_draws(&mut self) {
-        if let Some(time) = self.cx.fixed_draw(Cluster::STALL) {
-            self.node.stalled_until = self.execution.now + Duration::from_millis(time.into());
-        }
-        if let Some(draw) = self.cx.fixed_draw(Cluster::DISORDER) {
-            self.node.disorder = Some((draw, self.execution.waits));
-        }
-    }
-
     /// Calls a function on a node's kernel. `None` if the node is down.
     fn with_kernel<R>(&self, node: NodeId, ask: impl FnOnce(&mut State) -> R) -> Option<R> {
         Some(self.execution.records[usize::from(node)].machine.upgrade()?.with(ask))
     }
 
+    /// Resets the connections on which peers still send to the node as it was before its power loss.
+    fn reset_connections(&mut self) {
+        let me = self.node.me;
+        let now = self.execution.now;
+        for other in 0..self.cx.nodes() {
+            let learn = |state: &mut State| {
+                if self.config.has_v3_rules {
+                    return (state.resets_from(me), None);
+                }
+                (state.peer_restarted(me, now), state.deadline())
+            };
+            let (resets, deadline) = self.with_kernel(other, learn).unwrap_or_default();
+            let due = &mut self.execution.record(other).due;
+            *due = due.take().into_iter().chain(deadline).min();
+            for reset in resets {
+                self.transmit(other, reset);
+            }
+        }
+    }
+
     fn operate(&mut self, action: &OperatorAction, argument: u32) {
         let now = self.execution.now;
         match action {
-            OperatorAction::Kill => {
-                self.kill(Role::Server);
-                self.node.starts_at = Some(now);
-                self.execution.has_had_fault = true;
-            }
+            OperatorAction::Kill => self.inject(ServerFault::Kill, 0),
             OperatorAction::ShiftDate(sign) => {
-                let by = sign * i64::from(argument) * 1_000_000_000;
-                self.execution.record(self.node.me).jumped += by;
-                _ = self.node.clock.shift_date(by);
+                self.inject(ServerFault::ClockJump, (sign * argument.cast_signed()).cast_unsigned());
             }
             OperatorAction::Run(name, programs) => {
                 let patience = self.config.patience;
@@ -89,6 +95,7 @@ impl NodeStep<'_> {
                     self.kill(Role::Command);
                     self.launch(Role::Command, programs);
                     self.node.operator = name;
+                    self.execution.has_been_operated = true;
                 }
             }
         }
@@ -171,6 +178,15 @@ impl NodeStep<'_> {
                     Some((self.execution.now + Duration::from_millis(time), timer == Cluster::REPLIES));
                 self.execution.records.iter_mut().for_each(|record| record.sent >>= time / 500);
                 return self.cx.set_timer(timer);
+            }
+            Input::Request { operation, argument, .. }
+                if let Some(fault) = ServerFault::numbered(operation) =>
+            {
+                self.inject(fault, argument);
+                // The other faults take effect when time passes.
+                if !fault.restarts() {
+                    return self.end();
+                }
             }
             Input::Request { operation, argument, call, .. } => {
                 match (usize::from(operation).checked_sub(self.config.entry.operations.len()), call) {
@@ -265,7 +281,9 @@ impl System for Servers {
         let execution = &mut *self.execution.borrow_mut();
         let me = cx.me();
         if me == 0 && !cx.restarts() {
-            *execution = Execution::new(config, take(&mut execution.counts));
+            *execution =
+                Execution::new(config, take(&mut execution.counts), take(&mut execution.server_counts));
+            execution.unmatched = Unmatched::begin(&config.patterns, &mut execution.server_counts);
             config.patterns.declare();
             for action in &config.actions {
                 if let OperatorAction::Run(name, _) = action {
@@ -276,29 +294,15 @@ impl System for Servers {
         Ok(outside(|| {
             let mut node = Node::new(config, execution.now, cx);
             _ = node.clock.shift_date(execution.record(me).jumped);
+            execution.record(me).stops_by = None;
             execution.record(me).machine = Arc::downgrade(&node.machine);
             let mut step = NodeStep { node: &mut node, config, execution, cx };
             if step.cx.restarts() {
-                // Reset the connections on which peers still send to the node as it was before the crash.
-                for other in 0..step.cx.nodes() {
-                    let now = step.execution.now;
-                    let has_v3_rules = config.settings.integer("rules") == 3;
-                    let learn = |state: &mut State| {
-                        let resets =
-                            if has_v3_rules { state.resets_from(me) } else { state.peer_restarted(me, now) };
-                        (resets, state.deadline().filter(|_| !has_v3_rules))
-                    };
-                    let (resets, deadline) = step.with_kernel(other, learn).unwrap_or_default();
-                    let due = &mut step.execution.record(other).due;
-                    *due = due.take().into_iter().chain(deadline).min();
-                    for reset in resets {
-                        step.transmit(other, reset);
-                    }
-                }
+                step.reset_connections();
                 step.begin();
                 step.settle();
-            } else {
-                step.install_files();
+            } else if let Err(why) = step.install_files() {
+                step.execution.abort(why);
             }
             step.end();
             node
@@ -313,7 +317,9 @@ impl System for Servers {
             let series = step.execution.series.take();
             step.take_draws();
             step.begin();
+            let view = observe::is_followed().then(|| step.node.fields.clone());
             step.handle_input(input);
+            step.cx.tell_new_view(view.is_some_and(|view| view != step.node.fields));
             step.execution.series = series;
         });
     }

@@ -161,12 +161,13 @@ fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, Error> {
 /// The text of a minimized schedule, whose failure was found with the settings `as_found`.
 fn text(loaded: &Loaded<'_>, as_found: &Settings, choices: &[Choice], trace_hash: Option<String>) -> String {
     let Header { seed, expect, .. } = loaded.file.header.clone();
-    let file = ScheduleFile {
+    let mut file = ScheduleFile {
         header: Header { trace_hash, ..schedules::header(loaded.target, &loaded.setup, seed, expect) },
         schedule: Schedule { choices: choices.to_vec(), tail: None },
         comments: shrunk::comments(&Shrunk::between(as_found, &loaded.setup.settings)),
         lines: Vec::new(),
     };
+    misrule_files::processor::record(loaded.target, &mut file);
     schedules::print_file(&*loaded.run, &file, loaded.spec.as_ref())
 }
 

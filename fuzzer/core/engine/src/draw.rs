@@ -4,6 +4,7 @@
 use crate::draw_clients::{self, Operations};
 use crate::draw_disk;
 use crate::draw_links::{self, Pending};
+use crate::draw_servers;
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, MessageId, NodeId, Rng};
 
 /// Each execution multiplies the weights of these kinds by one of their factors. No fixed rate suits all
@@ -229,6 +230,8 @@ impl ChoiceGenerator {
             ChoiceKind::Heal => draw_links::heal(enabled, rng, &mut self.pending),
             ChoiceKind::Clog => draw_links::clog(&self.faults, enabled, rng, &mut self.pending),
             ChoiceKind::Unclog => draw_links::unclog(enabled, rng, &mut self.pending),
+            // The draws of servers are only the earlier spellings of two of their faults.
+            ChoiceKind::Draw if enabled.cluster().is_some() => draw_servers::any(&self.faults, enabled, rng),
             ChoiceKind::Draw => {
                 let name = rng.below(enabled.draws.len() as u32) as u8;
                 let node = rng.below(u32::from(enabled.nodes)) as NodeId;

@@ -21,6 +21,7 @@ mod draw;
 mod draw_clients;
 mod draw_disk;
 mod draw_links;
+mod draw_servers;
 mod execute;
 mod execution;
 pub mod explain;
@@ -44,6 +45,7 @@ pub use crash_states::{BrokenStates, CrashCounts, CrashOptions, CrashReport, cra
 pub use draw::ChoiceGenerator;
 pub use draw_clients::draw_argument;
 pub use draw_disk::{draw_keep, draw_outcome, draw_power_loss};
+pub use draw_servers::draw_server_fault;
 pub use execute::{Chooser, IfDisabled, Mode, TailChooser, apart, execute, execute_explicit, resume};
 pub use execution::{Execution, Recovered, RecoveryEnd, Unwatched, Watcher};
 pub use failure::{Failure, Opened, Profile, Shrunk};

@@ -19,10 +19,10 @@ fn step_kind(choice: Choice) -> Option<StepKind> {
     let number = match choice {
         Choice::Deliver(id) => id.kind,
         Choice::Timer { .. } | Choice::Local { .. } | Choice::Request { .. } => choice.about().1,
-        _ if choice.kind().row().role == Role::Fault => 0,
+        _ if choice.role() == Role::Fault => 0,
         _ => return None,
     };
-    Some((choice.kind() as u8, number))
+    Some((choice.kind_number(), number))
 }
 
 /// The kinds of steps in a failing schedule, and the kind of the step that fails.

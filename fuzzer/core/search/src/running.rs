@@ -237,7 +237,7 @@ impl TaskRunner<'_> {
             .campaign
             .setup_of(combination)
             .is_ok_and(|own| entry.setup.settings == own.settings && entry.setup.contract == own.contract);
-        let fits_profile = choices.iter().all(|choice| self.campaign.options.faults.draws(choice.kind()));
+        let fits_profile = choices.iter().all(|choice| self.campaign.options.faults.draws_choice(*choice));
         if has_same_setup && fits_profile && !setup.lenses.is_empty() {
             // With another seed, processes would have other timeouts.
             self.fuzz.feed(

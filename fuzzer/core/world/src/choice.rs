@@ -381,7 +381,7 @@ impl Choice {
 
     /// The node whose code the choice runs.
     pub fn caller(&self) -> Option<NodeId> {
-        self.node().filter(|_| self.kind().row().when == When::Call)
+        self.node().filter(|_| self.kind().row().when == When::Call || self.server_fault().is_some())
     }
 
     /// The choice's node, or both ends of its link. Nodes in a request's argument or in a recovery's core are

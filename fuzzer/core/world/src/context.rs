@@ -53,6 +53,8 @@ pub(crate) struct CallState {
     pub(crate) cut_off: u64,
     /// The state of the system's own clock, if this call has reported it.
     pub(crate) timing: Option<Timing>,
+    /// Whether a server's last call changed its view.
+    pub(crate) has_new_view: bool,
     /// Set if the system is a cluster of actors.
     pub(crate) actors: Option<Box<ActorState>>,
 }
@@ -102,6 +104,13 @@ impl<M> Context<M> {
     #[doc(hidden)]
     pub fn tell_timing(&mut self, timing: Timing) {
         self.call_state.timing = Some(timing);
+    }
+
+    /// Says whether this call has changed the view, so that a specification sees an inner choice that did.
+    /// For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn tell_new_view(&mut self, is_new: bool) {
+        self.call_state.has_new_view = is_new;
     }
 
     /// Like [`draw`](Self::draw), if a choice has fixed the number. Otherwise nothing is drawn.
@@ -202,6 +211,7 @@ impl CallState {
             restarts: false,
             cut_off: 0,
             timing: None,
+            has_new_view: false,
             actors: None,
         }
     }

@@ -52,6 +52,9 @@ mod report;
 mod rng;
 mod run;
 mod schedule;
+mod server_contract;
+mod server_counts;
+mod server_fault;
 mod settings;
 mod setup;
 mod shape;
@@ -115,6 +118,10 @@ pub use report::{Change, Effect, Report, TraceStep, Violation, Watch};
 pub use rng::{Rng, mix};
 pub use run::{About, FaultCount, Run, Snapshot};
 pub use schedule::{Comment, CommentPlace, Expectation, Header, STEPS_MAX, Schedule, ScheduleFile, Tail};
+#[doc(hidden)]
+pub use server_counts::ServerCounts;
+#[doc(hidden)]
+pub use server_fault::{InjectedFault, ServerFault};
 #[doc(hidden)]
 pub use settings::TOKIO_RULES;
 pub use settings::{Setting, SettingError, SettingKind, Settings};

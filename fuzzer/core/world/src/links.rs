@@ -90,6 +90,10 @@ pub struct Links {
     pub(crate) has_processes: bool,
     /// For `Enabled::timing`, likewise.
     pub(crate) timing: Option<Timing>,
+    /// For `Enabled::paused`, likewise.
+    pub(crate) paused: u64,
+    /// Bit set of the servers whose disk was wiped or damaged.
+    pub(crate) lost_data: u64,
     /// For `Enabled::last_argument`, likewise.
     pub(crate) last_argument: Option<(Argument, u32)>,
     /// For `Seen::members`, likewise: bit set of the nodes that are outside their cluster.
@@ -107,6 +111,8 @@ crate::clone_in_place!(Links {
     has_long_calls,
     has_processes,
     timing,
+    paused,
+    lost_data,
     last_argument,
     absent,
     last_call
@@ -126,6 +132,8 @@ impl Links {
             has_long_calls: false,
             has_processes: false,
             timing: None,
+            paused: 0,
+            lost_data: 0,
             last_argument: None,
             absent: 0,
             last_call: LastCall::default(),
@@ -136,6 +144,8 @@ impl Links {
         self.step = 0;
         self.last = LastStep::default();
         self.timing = None;
+        self.paused = 0;
+        self.lost_data = 0;
         self.last_argument = None;
         self.absent = 0;
         for link in &mut self.all {

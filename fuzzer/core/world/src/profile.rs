@@ -1,7 +1,8 @@
 //! Fault profiles: which faults are drawn, and how often.
 
-use crate::choice::{ChoiceKind, Role};
+use crate::choice::{Choice, ChoiceKind, Role};
 use crate::rng::Rng;
+use crate::server_fault::ServerFault;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -80,7 +81,10 @@ impl FaultKind {
 
 /// The weight of each kind of fault, on the same scale as the weights of other choices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct FaultWeights([u16; FaultKind::COUNT]);
+pub struct FaultWeights([u16; FaultKind::COUNT + ServerFault::ALL.len()]);
+
+/// The entry of a server's fault that the profile does not name.
+const UNNAMED: u16 = u16::MAX;
 
 /// The base weight of slow links in a swarm. Their default of 0 could not be scaled.
 const SLOW_IN_SWARM: u16 = 1_000;
@@ -114,6 +118,32 @@ impl FaultWeights {
         self
     }
 
+    /// The weight of a server's fault. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn of_server_fault(&self, kind: ServerFault) -> u32 {
+        let like = FaultKind::One(kind.scaled_by());
+        let scaled = || (self.of(like) * u32::from(ServerFault::WEIGHT)).div_ceil(like.weight().into());
+        self.named(kind).map_or_else(scaled, u32::from)
+    }
+
+    /// Like [`draws`](Self::draws), and also right for a server's fault.
+    #[doc(hidden)]
+    pub fn draws_choice(&self, choice: Choice) -> bool {
+        match choice.server_fault() {
+            Some(fault) => self.of_server_fault(fault.kind) > 0,
+            None => self.draws(choice.kind()),
+        }
+    }
+
+    fn named(&self, kind: ServerFault) -> Option<u16> {
+        Some(self.0[FaultKind::COUNT + kind as usize]).filter(|weight| *weight != UNNAMED)
+    }
+
+    pub(crate) fn with_server_fault(mut self, kind: ServerFault, weight: u16) -> Self {
+        self.0[FaultKind::COUNT + kind as usize] = weight.min(Self::MAX);
+        self
+    }
+
     /// The default with every fault scaled.
     fn scaled(part: u16, whole: u16) -> Self {
         FaultKind::all()
@@ -140,7 +170,8 @@ impl FaultWeights {
 impl Default for FaultWeights {
     /// The weights of the default profile.
     fn default() -> Self {
-        FaultKind::all().fold(Self([0; FaultKind::COUNT]), |weights, kind| weights.with(kind, kind.weight()))
+        let empty = Self(std::array::from_fn(|at| if at < FaultKind::COUNT { 0 } else { UNNAMED }));
+        FaultKind::all().fold(empty, |weights, kind| weights.with(kind, kind.weight()))
     }
 }
 
@@ -189,6 +220,12 @@ impl FaultProfile {
         self == Self::Swarm || self.weights(&mut Rng::new(0)).draws(kind)
     }
 
+    /// Like [`draws`](Self::draws), and also right for a server's fault.
+    #[doc(hidden)]
+    pub fn draws_choice(self, choice: Choice) -> bool {
+        self == Self::Swarm || self.weights(&mut Rng::new(0)).draws_choice(choice)
+    }
+
     /// The weights for one execution. Only a swarm draws from `rng`.
     pub fn weights(self, rng: &mut Rng) -> FaultWeights {
         match self {
@@ -212,6 +249,12 @@ impl fmt::Display for FaultProfile {
         for kind in FaultKind::all() {
             if weights.of(kind) != u32::from(kind.weight()) {
                 write!(f, "{between}{}={}", kind.name(), weights.of(kind))?;
+                between = ",";
+            }
+        }
+        for kind in ServerFault::faults() {
+            if let Some(weight) = weights.named(kind) {
+                write!(f, "{between}{}={weight}", kind.word())?;
                 between = ",";
             }
         }

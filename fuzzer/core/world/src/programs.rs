@@ -1,5 +1,5 @@
 //! Connects the targets that start programs with the command that runs them. Neither depends on the other,
-//! and nothing here is part of a schedule. For misrule's other crates; it may change in any release.
+//! and nothing here changes an execution's choices. For misrule's other crates; it may change in any release.
 
 use std::fmt::Arguments;
 use std::path::PathBuf;
@@ -24,6 +24,9 @@ pub fn search_path() -> MutexGuard<'static, SearchPath> {
 /// Returns the CPU time of killed programs that Linux does not add to this process. It is set once a target
 /// has a program to start.
 pub static ORPHANS_CPU_TIME: OnceLock<fn() -> Duration> = OnceLock::new();
+
+/// The features of the processor that servers see. It is set once a target of servers has been opened.
+pub static PROCESSOR_FEATURES: OnceLock<Vec<&'static str>> = OnceLock::new();
 
 /// An event of step 0, in which a cluster starts.
 #[derive(Clone, Copy, Debug)]

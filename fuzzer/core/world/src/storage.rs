@@ -5,6 +5,7 @@
 //! documentation.
 
 use crate::outcome::DiskOutcome;
+use crate::server_contract::ServerContract;
 use std::fmt;
 
 /// The guarantees of a disk. A preset fills in all fields, and further words change single ones.
@@ -131,6 +132,8 @@ pub struct Media {
     outcomes: u16,
     /// The most media faults in one execution, on all nodes together.
     pub budget: u8,
+    /// This is here because no other part of a released `Contract` can gain a field.
+    pub(crate) servers: ServerContract,
 }
 
 impl Media {
@@ -310,7 +313,8 @@ impl StorageContract {
     /// Applies one word. `None` if it is not about the disk.
     pub(crate) fn put(&mut self, part: &str) -> Option<()> {
         if let Some((preset, _)) = DiskPreset::ALL.iter().find(|(_, known)| *known == part) {
-            *self = preset.fields();
+            let media = Media { servers: self.media.servers, ..Media::default() };
+            *self = Self { media, ..preset.fields() };
             return Some(());
         }
         let (field, value) = part.split_once('=')?;
@@ -325,7 +329,7 @@ impl StorageContract {
             "names" => self.names = named(NAMES, value)?,
             "sync-fail" => self.sync_fail = named(SYNC_FAIL, value)?,
             "lies" => self.lies = named(LIES, value)?,
-            "media" => self.media = media(value, self.media.budget)?,
+            "media" => self.media = media(value, self.media)?,
             "media-budget" => {
                 self.media.budget = value.parse().ok().filter(|budget| *budget > 0)?;
             }
@@ -374,7 +378,7 @@ fn block(value: &str) -> Option<u32> {
     }
 }
 
-fn media(value: &str, budget: u8) -> Option<Media> {
+fn media(value: &str, Media { budget, servers, .. }: Media) -> Option<Media> {
     let mut outcomes = 0;
     if value != "none" {
         for part in value.split('+') {
@@ -389,7 +393,7 @@ fn media(value: &str, budget: u8) -> Option<Media> {
     } else {
         budget
     };
-    Some(Media { outcomes, budget })
+    Some(Media { outcomes, budget, servers })
 }
 
 impl fmt::Display for StorageContract {

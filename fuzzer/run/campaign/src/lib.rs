@@ -42,6 +42,7 @@ pub mod regress;
 mod regressions;
 mod result;
 mod run;
+pub mod server_problems;
 pub mod steady;
 mod store;
 mod supervisor;

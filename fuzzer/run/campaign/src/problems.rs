@@ -8,8 +8,8 @@ use misrule_report::Exercised;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, RecoveryWhen, Summary};
 use misrule_world::{
-    Batches, ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Survive, Target, Traffic,
-    whole_core,
+    Batches, ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, ServerCounts, Survive, Target,
+    Traffic, whole_core,
 };
 use std::collections::BTreeMap;
 
@@ -287,6 +287,8 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
         let why = if count.applied > 0 { String::new() } else { why(kind, count.drawn) };
         (kind.word().to_owned(), count.applied, why)
     });
+    let of_servers = ServerCounts::take(&mut summary.tally.clone()).faults.into_iter();
+    let faults = faults.chain(of_servers.map(|(kind, count)| (kind.word().to_owned(), count, String::new())));
     let named = |counts: &[(&'static str, u64)]| {
         counts.iter().map(|(name, count)| ((*name).to_owned(), *count, String::new())).collect()
     };

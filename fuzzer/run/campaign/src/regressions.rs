@@ -119,10 +119,10 @@ fn why_impossible(plan: &Plan<'_>, loaded: &Loaded<'_>) -> Option<String> {
     }
     let is_drawn = |choice: &Choice| match choice {
         Choice::Recover { .. } => plan.options.recovery != RecoveryWhen::Never,
-        _ => plan.search.faults.draws(choice.kind()),
+        _ => plan.search.faults.draws_choice(*choice),
     };
     // The minimizer may have added a fault.
     let is_own = loaded.file.comments.iter().any(|comment| comment.text == plan.found_with());
     let undrawn = loaded.file.schedule.choices.iter().find(|choice| !is_own && !is_drawn(choice))?;
-    Some(format!("it has a `{}`, which this campaign leaves out", undrawn.kind().word()))
+    Some(format!("it has a `{}`, which this campaign leaves out", undrawn.word()))
 }

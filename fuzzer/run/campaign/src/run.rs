@@ -8,6 +8,7 @@ use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
 use crate::pool::{CampaignConfig, Pool};
 use crate::problems;
+use crate::server_problems;
 use crate::steady::{SteadyExecution, SteadyOptions};
 use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
@@ -26,6 +27,7 @@ use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_report::terminal::counted;
 use misrule_search::{Campaign, Outcome};
+use misrule_world::ServerCounts;
 use misrule_world::{Target, Traffic};
 use std::time::Duration;
 
@@ -52,6 +54,8 @@ pub struct Finished<'a> {
     pub followed: Option<Followed>,
     /// The message and request counts of nodes that are processes.
     pub traffic: Traffic,
+    /// The further counts of nodes that are servers.
+    pub servers: Option<ServerCounts>,
     /// The additions to the coverage corpus.
     pub growth: Growth,
     /// The verdict.
@@ -332,6 +336,8 @@ fn conclude<'a>(
     let Ended { mut outcome, mut saved, witness, moment, growth, can_resume, error, missing, .. } = ended;
     let writes_files = Traffic::has_file_write(&outcome.summary.tally);
     let traffic = Traffic::take(&mut outcome.summary.tally);
+    let is_of_servers = plan.target.capabilities().has_cluster_timers;
+    let servers = is_of_servers.then(|| ServerCounts::take(&mut outcome.summary.tally));
     let followed = Followed::take(&mut outcome.summary, &plan);
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);
     let summary = &outcome.summary;
@@ -348,7 +354,10 @@ fn conclude<'a>(
     let may_pass = !outcome.interrupted && !has_failed;
     problems.extend(problems::never_drawn(summary, &plan).into_iter().filter(|_| may_pass));
     problems.extend(problems::never_deferred(summary, &plan).filter(|_| may_pass));
-    let idle = problems::decided_nothing(summary, &plan, &all_traffic).filter(|_| may_pass);
+    problems
+        .extend(servers.iter().filter(|_| may_pass).flat_map(|it| server_problems::unexercised(it, summary)));
+    let idle = servers.as_ref().and_then(|counts| server_problems::stayed_out(counts, summary));
+    let idle = idle.or_else(|| problems::decided_nothing(summary, &plan, &all_traffic)).filter(|_| may_pass);
     let silence = problems::silence(summary, &plan).filter(|_| may_pass);
     let steady_verdict = steady.as_ref().map_or(Verdict::Pass, SteadyExecution::verdict);
     let unchecked = followed.as_ref().and_then(Followed::unchecked).filter(|_| may_pass);
@@ -373,10 +382,7 @@ fn conclude<'a>(
         let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure));
         errors.extend(failure.and_then(|failure| saved.finish(&folder, failure.count).err()));
     }
-    errors.extend(plan.write_manifest(&folder, Some(verdict.word_and_code().0)).err());
-    let lenses = Record::of(plan.target.name, &plan.search.guidance, summary).text();
-    errors.extend(lenses.and_then(|text| write(&folder.path.join(LENSES), &text)).err());
-    errors.extend(write_report(session, &folder).err());
+    errors.extend(write_results(session, &plan, &folder, summary, verdict));
     problems.extend(errors.iter().map(Error::to_string));
     Finished {
         plan,
@@ -388,6 +394,7 @@ fn conclude<'a>(
         witness,
         followed,
         traffic,
+        servers,
         growth,
         verdict,
         problems,
@@ -396,4 +403,20 @@ fn conclude<'a>(
         cpu_seconds: moment.cpu_seconds,
         can_resume,
     }
+}
+
+/// Writes the manifest, the record of lenses and the page. Each is tried even if another cannot be written.
+fn write_results(
+    session: &Session<'_>,
+    plan: &Plan<'_>,
+    folder: &Folder,
+    summary: &misrule_search::Summary,
+    verdict: Verdict,
+) -> Vec<Error> {
+    let mut errors = Vec::new();
+    errors.extend(plan.write_manifest(folder, Some(verdict.word_and_code().0)).err());
+    let lenses = Record::of(plan.target.name, &plan.search.guidance, summary).text();
+    errors.extend(lenses.and_then(|text| write(&folder.path.join(LENSES), &text)).err());
+    errors.extend(write_report(session, folder).err());
+    errors
 }

@@ -21,6 +21,7 @@ pub mod folder;
 pub mod lenses;
 pub mod listing;
 pub mod named;
+pub mod processor;
 pub mod progress;
 mod renumber;
 pub mod resolve;

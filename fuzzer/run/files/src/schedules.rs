@@ -345,6 +345,7 @@ impl Loaded<'_> {
         let header = &self.file.header;
         let mut notes = self.origin.notes(&replay.trace_hash);
         notes.extend(self.spec_note());
+        notes.extend(crate::processor::difference(self.target, &self.file));
         let other_version =
             header.version != self.target.version && former_settings(self.target, header).is_none();
         if other_version {

@@ -1,8 +1,9 @@
 //! Converts the simulator's choices into those of reports, which have names in place of numbers.
 
-use misrule_report::{Choice as Named, Link, Sent};
+use misrule_report::{Choice as Named, Link, Sent, ServerFault as NamedFault};
 use misrule_world::{
-    Argument, Capabilities, Choice, Cluster, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, Vocabulary,
+    Argument, Capabilities, Choice, Cluster, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, ServerFault,
+    Vocabulary,
 };
 
 /// The choice with the target's names. `sent_at` is the step that sent its message, if it has one.
@@ -20,6 +21,9 @@ pub fn named(
     };
     let among = |names: &[&str], at: u8| or_number(names.get(usize::from(at)).copied(), at);
     match choice {
+        _ if let Some(it) = choice.server_fault() => {
+            Named::Server { node: it.node, fault: server_fault(it.kind, it.value) }
+        }
         Choice::Deliver(id) => Named::Deliver(sent(id)),
         Choice::Drop(id) => Named::Drop(sent(id)),
         Choice::Duplicate(id) => Named::Duplicate(sent(id)),
@@ -46,7 +50,7 @@ pub fn named(
         Choice::Unclog { from, to } => Named::Unclog(Link { from, to }),
         Choice::Disk { node, outcome, at } => Named::Disk { node, outcome: outcome.word().to_owned(), at },
         Choice::Draw { node, name: Cluster::STALL, value } if has_cluster_timers => {
-            Named::Stall { node, milliseconds: value }
+            Named::Server { node, fault: server_fault(ServerFault::Stall, value) }
         }
         Choice::Draw { node, name, value } => {
             let draw = vocabulary.draws.get(usize::from(name));
@@ -57,6 +61,20 @@ pub fn named(
             let beyond = misrule_world::CORE_NODES_MAX..vocabulary.nodes;
             Named::Recover { core: misrule_world::bits(core).chain(beyond).collect() }
         }
+    }
+}
+
+fn server_fault(kind: ServerFault, value: u32) -> NamedFault {
+    match kind {
+        ServerFault::Pause => NamedFault::Pause,
+        ServerFault::Resume => NamedFault::Resume,
+        ServerFault::Stall => NamedFault::Stall { milliseconds: value },
+        ServerFault::Disorder => NamedFault::Disorder,
+        ServerFault::Kill => NamedFault::Kill,
+        ServerFault::Stop => NamedFault::Stop,
+        ServerFault::ClockJump => NamedFault::ClockJump { seconds: value.cast_signed() },
+        ServerFault::Wipe => NamedFault::Wipe,
+        ServerFault::Damage => NamedFault::Damage,
     }
 }
 

@@ -14,8 +14,8 @@ pub enum Choice {
     Timer { node: u8, name: String },
     /// Servers run for this long, or until no client waits.
     Wait { time: Option<String> },
-    /// The syncs of a server hang for this long.
-    Stall { node: u8, milliseconds: u32 },
+    /// A fault of a server begins or ends.
+    Server { node: u8, fault: ServerFault },
     /// A node runs an internal action.
     Local { node: u8, name: String },
     /// A node gets an operation with its argument, `put k0=7`, from a client or from outside.
@@ -47,6 +47,37 @@ pub enum Choice {
     Jump { node: u8, ticks: i32 },
     /// Faults stop, and these nodes must make progress.
     Recover { core: Vec<u8> },
+}
+
+/// What happens to a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the variants are the words of schedules")]
+pub enum ServerFault {
+    Pause,
+    Resume,
+    Stall { milliseconds: u32 },
+    Disorder,
+    Kill,
+    Stop,
+    ClockJump { seconds: i32 },
+    Wipe,
+    Damage,
+}
+
+impl ServerFault {
+    fn word(self) -> &'static str {
+        match self {
+            Self::Pause => "pause",
+            Self::Resume => "resume",
+            Self::Stall { .. } => "stall",
+            Self::Disorder => "disorder",
+            Self::Kill => "kill",
+            Self::Stop => "stop",
+            Self::ClockJump { .. } => "clock-jump",
+            Self::Wipe => "wipe",
+            Self::Damage => "damage",
+        }
+    }
 }
 
 /// One direction between two nodes.
@@ -111,7 +142,11 @@ impl Choice {
             Self::Clog(link) => ("clog", Role::Fault, On::Link(*link)),
             Self::Unclog(link) => ("unclog", Role::EndOfFault, On::Link(*link)),
             Self::Disk { .. } => ("disk", Role::Fault, On::Other),
-            Self::Draw { .. } | Self::Stall { .. } => ("draw", Role::Protocol, On::Other),
+            Self::Server { fault: fault @ ServerFault::Resume, .. } => {
+                (fault.word(), Role::EndOfFault, On::Other)
+            }
+            Self::Server { fault, .. } => (fault.word(), Role::Fault, On::Other),
+            Self::Draw { .. } => ("draw", Role::Protocol, On::Other),
             Self::Jump { .. } => ("jump", Role::Fault, On::Other),
             Self::Recover { .. } => ("recover", Role::Protocol, On::Other),
         }

@@ -45,7 +45,7 @@ mod values;
 pub mod words;
 
 pub use campaign::{Advice, Campaign, Exercised, FailureEntry, campaign_page};
-pub use choice::{Choice, Link, Sent};
+pub use choice::{Choice, Link, Sent, ServerFault};
 pub use explained::{failure, note};
 pub use html::{escape, html_page, live_data, live_page, page_start, prose};
 pub use share::wilson;

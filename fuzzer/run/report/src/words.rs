@@ -1,6 +1,6 @@
 //! Steps and values in words.
 
-use crate::choice::{Choice, Link, Sent};
+use crate::choice::{Choice, Link, Sent, ServerFault};
 use crate::contrast::contrast;
 use crate::values::{Field, Step};
 
@@ -24,7 +24,10 @@ pub fn event(step: &Step) -> String {
         Choice::Duplicate(sent) => format!("{} is copied", route(step, sent)),
         Choice::Timer { name, .. } => format!("{name} (timer)"),
         Choice::Wait { time } => format!("all run {}", span(time.as_deref())),
-        Choice::Stall { milliseconds, .. } => format!("syncs hang for {milliseconds}ms"),
+        Choice::Server { fault, .. } => match server_fault(*fault) {
+            (Some(part), what) => format!("{part} {what}"),
+            (None, what) => what,
+        },
         Choice::Local { name, .. } => disconnection(step).unwrap_or(name).clone(),
         Choice::Request { operation, client: Some(by), .. } => format!("{} asks: {operation}", client(*by)),
         Choice::Request { operation, client: None, .. } => format!("asked: {operation}"),
@@ -64,9 +67,10 @@ pub fn sentence(step: &Step) -> String {
         Choice::Drop(_) | Choice::Duplicate(_) | Choice::Abandon { .. } => event(step),
         Choice::Timer { node: at, name } => format!("Timer `{name}` fires at {}", node(*at)),
         Choice::Wait { time } => format!("All nodes run {}", span(time.as_deref())),
-        Choice::Stall { node: at, milliseconds } => {
-            format!("The syncs of {} hang for {milliseconds}ms", node(*at))
-        }
+        Choice::Server { node: at, fault } => match server_fault(*fault) {
+            (Some(part), what) => format!("The {part} of {} {what}", node(*at)),
+            (None, what) => format!("{} {what}", node(*at)),
+        },
         Choice::Local { node: at, .. } if let Some(what) = disconnection(step) => {
             format!("{} is {what}", node(*at))
         }
@@ -92,6 +96,21 @@ pub fn sentence(step: &Step) -> String {
         Choice::Draw { node: at, name, value } => format!("{} will draw `{name} = {value}`", node(*at)),
         Choice::Jump { node: at, ticks } => format!("The clock of {} jumps by {ticks:+} ticks", node(*at)),
         Choice::Recover { core } => format!("Faults stop. {} must make progress", nodes(step, core)),
+    }
+}
+
+/// The part of the node that a fault acts on, unless that is the server itself, and what happens to it.
+fn server_fault(fault: ServerFault) -> (Option<&'static str>, String) {
+    match fault {
+        ServerFault::Pause => (None, "is paused".to_owned()),
+        ServerFault::Resume => (None, "runs again".to_owned()),
+        ServerFault::Stall { milliseconds } => (Some("syncs"), format!("hang for {milliseconds}ms")),
+        ServerFault::Disorder => (Some("threads"), "race".to_owned()),
+        ServerFault::Kill => (None, "is killed and restarts".to_owned()),
+        ServerFault::Stop => (None, "gets SIGTERM".to_owned()),
+        ServerFault::ClockJump { seconds } => (Some("clock"), format!("jumps by {seconds:+}s")),
+        ServerFault::Wipe => (None, "restarts on an empty disk".to_owned()),
+        ServerFault::Damage => (None, "restarts with a damaged file".to_owned()),
     }
 }
 

@@ -81,11 +81,15 @@ impl<'a> Response<'a> {
         }
     }
 
+    /// The value of the first header with this name.
+    pub fn header(&self, name: &str) -> Option<&'a [u8]> {
+        self.headers.iter().find(|header| header.name.eq_ignore_ascii_case(name)).map(|header| header.value)
+    }
+
     /// Whether the connection takes another request.
     pub fn keeps_alive(&self) -> bool {
-        let connection = self.headers.iter().find(|header| header.name.eq_ignore_ascii_case("connection"));
         self.minor_version == 1
-            && !connection.is_some_and(|header| header.value.eq_ignore_ascii_case(b"close"))
+            && !self.header("connection").is_some_and(|it| it.eq_ignore_ascii_case(b"close"))
     }
 }
 

@@ -8,13 +8,18 @@ use std::fmt::Write;
 /// A response with more headers is invalid.
 const HEADERS_MAX: usize = 128;
 
-/// The bytes for `METHOD PATH BODY`.
-pub(super) fn request(text: &str, headers: &BTreeMap<String, String>) -> Result<Vec<u8>, String> {
+/// The bytes for `METHOD PATH BODY`. A redirect gives a `new_path`.
+pub(super) fn request(
+    text: &str,
+    headers: &BTreeMap<String, String>,
+    new_path: Option<&str>,
+) -> Result<Vec<u8>, String> {
     let (method, rest) = text.trim().split_once(' ').unwrap_or_default();
     let (path, body) = rest.trim().split_once(char::is_whitespace).unwrap_or((rest.trim(), ""));
     if !path.starts_with('/') || !method.bytes().all(|byte| byte.is_ascii_uppercase()) {
         return Err("`send` must be a method, a path and perhaps a body, as in `GET /keys/{key}`".to_owned());
     }
+    let path = new_path.unwrap_or(path);
     let body = body.trim();
     let kind =
         if body.starts_with(['{', '[']) { "application/json" } else { "application/x-www-form-urlencoded" };
@@ -30,8 +35,8 @@ pub(super) fn request(text: &str, headers: &BTreeMap<String, String>) -> Result<
     Ok(format!("{head}\r\n{body}").into_bytes())
 }
 
-/// The status, the body, and whether the connection takes another request.
-pub(super) fn response(mut bytes: &[u8], has_ended: bool) -> Result<(u16, Vec<u8>, bool), ParseError> {
+/// The head of the response, and the bytes after it.
+pub(super) fn final_head(mut bytes: &[u8]) -> Result<(Response<'_>, &[u8]), ParseError> {
     let mut head = Response::parse(bytes, HEADERS_MAX)?;
     // Interim responses come before the real one. After 101 the connection no longer speaks HTTP.
     while matches!(head.status, 100 | 102..200) {
@@ -41,7 +46,14 @@ pub(super) fn response(mut bytes: &[u8], has_ended: bool) -> Result<(u16, Vec<u8
     if head.status < 200 {
         return Err(ParseError::Invalid);
     }
-    let body = head.framing()?.body(&bytes[head.length..], has_ended, HEADERS_MAX)?;
+    let rest = &bytes[head.length..];
+    Ok((head, rest))
+}
+
+/// The status, the body, and whether the connection takes another request.
+pub(super) fn response(bytes: &[u8], has_ended: bool) -> Result<(u16, Vec<u8>, bool), ParseError> {
+    let (head, rest) = final_head(bytes)?;
+    let body = head.framing()?.body(rest, has_ended, HEADERS_MAX)?;
     Ok((head.status, body, head.keeps_alive()))
 }
 

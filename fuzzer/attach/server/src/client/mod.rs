@@ -1,6 +1,7 @@
 //! The built-in clients. They use the sockets of their node's kernel directly, and need no process.
 
 mod http;
+mod redirect;
 mod template;
 
 pub(crate) use template::{Protocol, Template, error};
@@ -8,27 +9,46 @@ pub(crate) use template::{Protocol, Template, error};
 use misrule_kernel::net::{self, Family, SocketId};
 use misrule_kernel::{Errno, State};
 use misrule_protocols::ParseError;
+use misrule_world::NodeId;
+use redirect::Redirect;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 /// The client gives up on a longer reply.
 const REPLY_MAX: usize = 16 << 20;
+/// Nodes that disagree on their leader can send a client in a circle.
+const REDIRECTS_MAX: u8 = 5;
+
+/// What a client needs to know of its cluster.
+pub(crate) struct Surroundings<'a> {
+    pub(crate) protocol: Protocol,
+    pub(crate) port: u16,
+    pub(crate) me: NodeId,
+    pub(crate) follows_redirects: bool,
+    /// How often a node's server has ended.
+    pub(crate) ends_of: &'a dyn Fn(NodeId) -> u32,
+}
 
 /// A request that waits for its reply.
 struct Exchange {
     socket: SocketId,
+    /// The request, while a redirect's connection is not open yet.
+    unsent: Option<Vec<u8>>,
     received: Vec<u8>,
     template: Template,
     request: Value,
-    /// Whether the server has ended meanwhile.
-    has_server_ended: bool,
+    redirects: u8,
+    peer: SocketAddr,
+    /// The peer's node, and how often its server had ended when the request began.
+    server: (NodeId, u32),
 }
 
-/// The connections of one node to its own server. Each has one request at a time.
+/// The connections of one node's client. Each has one request at a time.
 #[derive(Default)]
 pub(crate) struct Connections {
+    /// These lead to the node's own server.
     idle: Vec<SocketId>,
     open: BTreeMap<u64, Exchange>,
 }
@@ -41,16 +61,34 @@ fn connect(state: &mut State, ip: IpAddr, port: u16) -> Result<SocketId, Errno> 
 }
 
 impl Connections {
-    /// Sends a request. After an error, the server has definitely not received it.
+    /// Sends a request to the node's own server. After an error, the server has definitely not received it.
     pub(crate) fn send(
         &mut self,
         state: &mut State,
-        port: u16,
+        around: &Surroundings<'_>,
         id: u64,
-        bytes: &[u8],
         template: &Template,
         request: Value,
-    ) -> io::Result<()> {
+    ) -> Result<(), String> {
+        let Surroundings { protocol, port, me, ends_of, .. } = *around;
+        let bytes = template.encode(protocol, &request, me)?;
+        let socket =
+            self.transmit(state, port, &bytes).map_err(|why| format!("port {port}: {}", why.kind()))?;
+        let exchange = Exchange {
+            socket,
+            unsent: None,
+            received: Vec::new(),
+            template: template.clone(),
+            request,
+            redirects: 0,
+            peer: (state.own_address(Family::V4), port).into(),
+            server: (me, ends_of(me)),
+        };
+        self.open.insert(id, exchange);
+        Ok(())
+    }
+
+    fn transmit(&mut self, state: &mut State, port: u16, bytes: &[u8]) -> io::Result<SocketId> {
         let (closed, idle) = self.idle.iter().partition(|socket| state.readiness(**socket).is_readable);
         self.idle = idle;
         for socket in closed {
@@ -62,22 +100,7 @@ impl Connections {
                 .or_else(|_| connect(state, state.own_address(Family::V4), port))?,
         };
         state.send(socket, bytes, None).inspect_err(|_| state.close_socket(socket))?;
-        self.open.insert(
-            id,
-            Exchange {
-                socket,
-                received: Vec::new(),
-                template: template.clone(),
-                request,
-                has_server_ended: false,
-            },
-        );
-        Ok(())
-    }
-
-    /// The server has ended, so a reply without a length may be truncated.
-    pub(crate) fn mark_server_ended(&mut self) {
-        self.open.values_mut().for_each(|exchange| exchange.has_server_ended = true);
+        Ok(socket)
     }
 
     /// Closes the connections of requests that nobody waits for.
@@ -89,43 +112,84 @@ impl Connections {
 
     /// The complete replies, in the format of a client program. Their field `text` has the server's own
     /// reply.
-    pub(crate) fn replies(&mut self, state: &mut State, protocol: Protocol) -> Vec<(u64, Value)> {
+    pub(crate) fn replies(&mut self, state: &mut State, around: &Surroundings<'_>) -> Vec<(u64, Value)> {
         let mut replies = Vec::new();
-        self.open.retain(|id, Exchange { socket, received, template, request, has_server_ended }| {
-            if !state.readiness(*socket).is_readable {
-                return true;
-            }
-            let mut buffer = [0; 4_096];
-            let last = loop {
-                match state.receive(*socket, &mut buffer, false) {
-                    Ok((count @ 1.., _)) => received.extend(&buffer[..count]),
-                    other => break other,
-                }
-            };
-            let has_ended = last != Err(Errno::WOULD_BLOCK);
-            let is_whole = last.is_ok() && !*has_server_ended;
-            let (reply, is_reusable) = match template.decode(protocol, request, received, is_whole) {
-                Ok(decoded) => decoded,
-                Err(ParseError::Incomplete) if !has_ended && received.len() < REPLY_MAX => return true,
-                Err(_) => (
-                    error(
-                        false,
-                        format_args!(
-                            "the connection ended after \"{:.200}\"",
-                            received.escape_ascii().to_string()
-                        ),
-                    ),
-                    false,
-                ),
-            };
-            if is_reusable {
-                self.idle.push(*socket);
+        self.open.retain(|id, exchange| {
+            let Some((reply, is_reusable)) = exchange.poll(state, around) else { return true };
+            if is_reusable && exchange.redirects == 0 {
+                self.idle.push(exchange.socket);
             } else {
-                state.close_socket(*socket);
+                state.close_socket(exchange.socket);
             }
             replies.push((*id, reply));
             false
         });
         replies
+    }
+}
+
+impl Exchange {
+    /// The reply, once there is one, and whether the connection takes another request.
+    fn poll(&mut self, state: &mut State, around: &Surroundings<'_>) -> Option<(Value, bool)> {
+        let ready = state.readiness(self.socket);
+        if let Some(bytes) = self.unsent.take_if(|_| ready.is_writable || ready.is_readable) {
+            let sent =
+                state.connect(self.socket, self.peer).and_then(|()| state.send(self.socket, &bytes, None));
+            let why = io::Error::from(sent.err()?).kind();
+            return Some((error(false, format_args!("redirected to {}: {why}", self.peer)), false));
+        }
+        if !ready.is_readable {
+            return None;
+        }
+        let mut buffer = [0; 4_096];
+        let last = loop {
+            match state.receive(self.socket, &mut buffer, false) {
+                Ok((count @ 1.., _)) => self.received.extend(&buffer[..count]),
+                other => break other,
+            }
+        };
+        if around.follows_redirects && self.follow_redirect(state, around).is_some() {
+            return self.poll(state, around);
+        }
+        let has_ended = last != Err(Errno::WOULD_BLOCK);
+        // If the server has ended, a reply without a length may be truncated.
+        let is_whole = last.is_ok() && (around.ends_of)(self.server.0) == self.server.1;
+        match self.template.decode(around.protocol, &self.request, &self.received, is_whole) {
+            Ok(decoded) => Some(decoded),
+            Err(ParseError::Incomplete) if !has_ended && self.received.len() < REPLY_MAX => None,
+            Err(_) => {
+                let start = self.received.escape_ascii().to_string();
+                Some((error(false, format_args!("the connection ended after \"{start:.200}\"")), false))
+            }
+        }
+    }
+
+    /// Connects to the node that the reply names, if it names one.
+    fn follow_redirect(&mut self, state: &mut State, around: &Surroundings<'_>) -> Option<()> {
+        // A status belongs to the node that was asked.
+        if self.redirects == REDIRECTS_MAX || self.request["type"] == "status" {
+            return None;
+        }
+        let redirect = match around.protocol {
+            Protocol::Http => Redirect::of_http(&self.received, self.request["type"] == "read"),
+            Protocol::Resp => Redirect::of_resp(&self.received, self.template.commands()),
+        }?;
+        let ip = match &redirect.host {
+            Some(host) => *state.addresses(host.trim_matches(['[', ']'])).first()?,
+            // The server may listen on only one of its node's addresses.
+            None => state.peer_address(self.socket).map_or(self.peer.ip(), |peer| peer.ip()),
+        };
+        let node = state.node_at(ip)?;
+        self.template.redirect(redirect.clone());
+        self.unsent = Some(self.template.encode(around.protocol, &self.request, around.me).ok()?);
+        self.peer = (ip, redirect.port.unwrap_or(self.peer.port())).into();
+        self.server = (node, (around.ends_of)(node));
+        self.redirects += 1;
+        self.received.clear();
+        state.close_socket(self.socket);
+        self.socket = state.new_socket(net::Protocol::Tcp, Family::of(ip));
+        // `poll` learns the outcome.
+        _ = state.connect(self.socket, self.peer);
+        Some(())
     }
 }

@@ -1,6 +1,7 @@
 //! Encodes a built-in client's request for one operation, and decodes the reply.
 
 use super::http;
+use super::redirect::Redirect;
 use crate::template::{fill, of_node};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use misrule_protocols::{ParseError, resp};
@@ -51,14 +52,15 @@ impl TryFrom<String> for Pointer {
 }
 
 impl Pointer {
-    fn find(&self, path: &str, value: &Value) -> Value {
+    /// `read` turns the strings that it finds into values.
+    fn find(&self, path: &str, value: &Value, read: fn(&[u8]) -> Value) -> Value {
         let (first, rest) = path.split_once("/*").unwrap_or((path, ""));
         match value.pointer(first) {
-            Some(Value::Array(all)) => all.iter().map(|each| self.find(rest, each)).collect(),
+            Some(Value::Array(all)) => all.iter().map(|each| self.find(rest, each, read)).collect(),
             Some(Value::String(text)) if self.is_base64 => {
-                BASE64_STANDARD.decode(text).map_or_else(|_| json!(text), |bytes| parsed(&bytes))
+                BASE64_STANDARD.decode(text).map_or_else(|_| json!(text), |bytes| read(&bytes))
             }
-            Some(Value::String(text)) => parsed(text.as_bytes()),
+            Some(Value::String(text)) => read(text.as_bytes()),
             other => other.cloned().unwrap_or_default(),
         }
     }
@@ -71,6 +73,21 @@ fn parsed(bytes: &[u8]) -> Value {
     })
 }
 
+/// Different IDs must stay different, so only the usual spelling of an integer becomes a number.
+fn verbatim(bytes: &[u8]) -> Value {
+    let text = lossless(bytes);
+    match text.trim_end().parse::<i64>() {
+        Ok(number) if number.to_string() == text.trim_end() => number.into(),
+        _ if text.is_empty() => Value::Null,
+        _ => text.into(),
+    }
+}
+
+/// The bytes as text, with escapes if they are not UTF-8.
+fn lossless(bytes: &[u8]) -> String {
+    str::from_utf8(bytes).map_or_else(|_| bytes.escape_ascii().to_string(), str::to_owned)
+}
+
 #[derive(Clone, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a table with `send`")]
 pub(crate) struct Template {
@@ -81,6 +98,8 @@ pub(crate) struct Template {
     ok: Option<Pattern>,
     absent: Option<Pattern>,
     refused: Option<Pattern>,
+    #[serde(skip)]
+    redirect: Redirect,
 }
 
 /// Maelstrom's codes.
@@ -105,7 +124,7 @@ fn json_of(value: &resp::Value<'_>, is_ok: &mut bool) -> Value {
     *is_ok &= !matches!(value, resp::Value::Error(_));
     match value {
         resp::Value::Null => Value::Null,
-        resp::Value::Text(text) | resp::Value::Error(text) => String::from_utf8_lossy(text).into(),
+        resp::Value::Text(text) | resp::Value::Error(text) => lossless(text).into(),
         resp::Value::List(all) => all.iter().map(|each| json_of(each, is_ok)).collect(),
     }
 }
@@ -120,6 +139,28 @@ fn commands(text: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Template {
+    /// Whether `value` selects a part of the reply.
+    pub(crate) fn has_pointer(&self) -> bool {
+        self.value.as_ref().is_some_and(|pointer| !pointer.path.is_empty())
+    }
+
+    /// Changes the request as a redirect asks.
+    pub(super) fn redirect(&mut self, redirect: Redirect) {
+        if let (Some(host), Some(port)) = (&redirect.host, redirect.port) {
+            self.headers.insert("host".to_owned(), format!("{host}:{port}"));
+        }
+        self.redirect = redirect;
+    }
+
+    fn preface(&self) -> impl Iterator<Item = &str> {
+        self.redirect.is_asking.then_some("ASKING").into_iter()
+    }
+
+    /// The RESP commands, with their placeholders.
+    pub(super) fn commands(&self) -> impl Iterator<Item = &str> {
+        self.preface().chain(commands(&self.send))
+    }
+
     pub(crate) fn encode(
         &self,
         protocol: Protocol,
@@ -131,10 +172,14 @@ impl Template {
         let text = filled(&self.send)?;
         if protocol == Protocol::Http {
             let headers = self.headers.iter().map(|(name, value)| Ok((name.clone(), filled(value)?)));
-            return http::request(&text, &headers.collect::<Result<_, String>>()?);
+            return http::request(
+                &text,
+                &headers.collect::<Result<_, String>>()?,
+                self.redirect.path.as_deref(),
+            );
         }
         let mut out = String::new();
-        for command in commands(&text) {
+        for command in self.preface().chain(commands(&text)) {
             let words = shlex::split(command)
                 .filter(|words| !words.is_empty())
                 .ok_or("a line of `send` is no command, or has an open quote")?;
@@ -155,11 +200,16 @@ impl Template {
         if protocol == Protocol::Http {
             let (status, body, is_reusable) = http::response(bytes, has_ended)?;
             let text = format!("{status} {}", String::from_utf8_lossy(&body).trim());
-            return Ok(Response { text, value: parsed(&body), is_ok: status < 300, is_reusable });
+            // Without a pointer into it, a body such as `2.10` is text.
+            let is_json =
+                self.has_pointer() || body.trim_ascii().first().is_some_and(|it| b"{[\"".contains(it));
+            let value = if is_json { parsed(&body) } else { lossless(&body).into() };
+            return Ok(Response { text, value, is_ok: status < 300, is_reusable });
         }
+        self.preface().try_for_each(|_| resp::take_reply(&mut bytes).map(drop))?;
         let mut is_ok = true;
-        let all =
-            commands(&self.send).map(|_| resp::take(&mut bytes).map(|reply| json_of(&reply, &mut is_ok)));
+        let all = commands(&self.send)
+            .map(|_| resp::take_reply(&mut bytes).map(|reply| json_of(&reply, &mut is_ok)));
         let value = match <[Value; 1]>::try_from(all.collect::<Result<Vec<_>, _>>()?) {
             Ok([only]) => only,
             Err(all) => all.into(),
@@ -182,7 +232,8 @@ impl Template {
             && value.as_array().and_then(|all| all.last()).unwrap_or(&value).is_null();
         let pointer = self.value.clone().unwrap_or_default();
         let is_absent = is_match(&self.absent) == Some(true);
-        let value = if is_absent { Value::Null } else { pointer.find(&pointer.path, &value) };
+        let read = if request["type"] == "generate" { verbatim } else { parsed };
+        let value = if is_absent { Value::Null } else { pointer.find(&pointer.path, &value, read) };
         // In HTTP, an empty body means success.
         let is_null = value.is_null() && (protocol == Protocol::Resp || self.value.is_some());
         let reply = match request["type"].as_str().unwrap_or_default() {
@@ -196,6 +247,9 @@ impl Template {
                 json!({ "type": "error", "code": PRECONDITION_FAILED, "text": text })
             }
             "write" | "add" if ends_in_nil && self.ok.is_none() => error(false, &text),
+            "generate" if value.is_null() => {
+                error(false, format_args!("{text}, in which `value` finds no ID"))
+            }
             "generate" => json!({ "type": "generate_ok", "id": value, "text": text }),
             kind => json!({ "type": format!("{kind}_ok"), "value": value, "text": text }),
         };
@@ -223,7 +277,9 @@ mod tests {
             assert!(decode(&damaged).ok().is_none_or(|(reply, _)| reply["type"].is_string()));
         }
         let (reply, _) = decode(bytes.as_bytes()).unwrap();
-        reply.get("code").map_or(reply["value"].clone(), |code| code.to_string().into())
+        reply
+            .get("code")
+            .map_or(reply.get("id").unwrap_or(&reply["value"]).clone(), |code| code.to_string().into())
     }
 
     fn http(status: u16, body: &str) -> String {
@@ -242,6 +298,14 @@ mod tests {
             (json!({ "value": "/done" }), "cas", &http(200, "{}"), json!("22")),
             (json!({ "value": "/done" }), "cas", &http(503, "{}"), json!("13")),
             (json!({}), "cas", "HTTP/1.1 204 X\r\n\r\n", json!(null)),
+            (json!({}), "generate", &http(200, "2.10"), json!("2.10")),
+            (json!({}), "generate", &http(200, "21\n"), json!(21)),
+            (json!({ "value": "/id" }), "generate", &http(200, r#"{"id":"0e01"}"#), json!("0e01")),
+            (json!({ "value": "/id|base64" }), "generate", &http(200, r#"{"id":"/w=="}"#), json!("\\xff")),
+            (json!({ "value": "/typo" }), "generate", &http(200, r#"{"id":1}"#), json!("13")),
+            (json!({}), "generate", "+007\r\n", json!("007")),
+            (json!({}), "cas", "#f\r\n", json!("22")),
+            (json!({}), "read", ">1\r\n+news\r\n|1\r\n+ttl\r\n:9\r\n:5\r\n", json!(5)),
             (json!({}), "write", "*-1\r\n", json!("13")),
             (json!({}), "cas", ":0\r\n", json!("22")),
             (json!({}), "read", "*2\r\n$1\r\n5\r\n:6\r\n", json!([5, 6])),

@@ -7,6 +7,7 @@ use misrule_campaign::faults::never_happened;
 use misrule_campaign::followed::Followed;
 use misrule_campaign::goals::Witness;
 use misrule_campaign::problems::{faults, undecided};
+use misrule_campaign::server_problems::untested_faults;
 use misrule_campaign::watch::{self, REPORT};
 use misrule_campaign::{Finished, Plan};
 use misrule_files::failures::Saved;
@@ -14,7 +15,7 @@ use misrule_host::files::quoted;
 use misrule_models::Outcome as Event;
 use misrule_report::terminal::{clean, counted, grouped};
 use misrule_search::{Sample, SeedCounts, SnapshotUse, Summary};
-use misrule_world::{Requests, Traffic};
+use misrule_world::{FaultCount, Requests, ServerFault, Traffic};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
 
@@ -173,8 +174,9 @@ impl CampaignSummary<'_> {
         events.insert("steps_followed".to_owned(), tally.steps_followed.into());
         events.insert("steps_walked".to_owned(), tally.steps_walked.into());
         events.insert("deviations".to_owned(), deviations.into());
-        let faults: Vec<Value> = faults(summary)
-            .map(|(kind, c)| json!({ "kind": kind.word(), "drawn": c.drawn, "applied": c.applied }))
+        let faults: Vec<Value> = self
+            .faults()
+            .map(|(word, c)| json!({ "kind": word, "drawn": c.drawn, "applied": c.applied }))
             .collect();
         let counted = |(name, executions): (&str, u64)| json!({ "name": name, "executions": executions });
         let sometimes: Vec<Value> = tally.sometimes.iter().copied().map(counted).collect();
@@ -224,13 +226,32 @@ impl CampaignSummary<'_> {
             "verdict": self.0.verdict.word_and_code().0,
         });
         // The macro takes no more fields.
-        object["faults_untested"] = never_happened(summary, plan).into();
+        object["faults_untested"] = self.untested().into();
+        if let Some(servers) = &self.0.servers {
+            object["calls"]["overlapping"] = servers.overlapping.into();
+        }
         object["requests"] = self.requests();
         object["corpus"] = self.corpus().into();
         object["varied"] = varied::as_json(&plan.search.varied, summary);
         object["granularity"] = misrule_campaign::lenses::as_json(summary);
         self.add_time(&mut object);
         object
+    }
+
+    /// The word of each kind of fault, with its count.
+    fn faults(&self) -> impl Iterator<Item = (&'static str, FaultCount)> {
+        let of_servers = self.0.servers.iter().flat_map(|counts| {
+            let count = |kind| FaultCount { drawn: counts.of(kind), applied: counts.of(kind) };
+            ServerFault::faults().map(move |kind| (kind.word(), count(kind)))
+        });
+        faults(&self.0.outcome.summary).map(|(kind, count)| (kind.word(), count)).chain(of_servers)
+    }
+
+    /// The faults that were allowed, and never happened.
+    fn untested(&self) -> Vec<&'static str> {
+        let mut words = never_happened(&self.0.outcome.summary, &self.0.plan);
+        words.extend(self.0.servers.iter().flat_map(|counts| untested_faults(counts, &self.0.plan)));
+        words
     }
 
     /// How time has passed for nodes that are processes, and why their replays may differ.
@@ -418,20 +439,27 @@ impl CampaignSummary<'_> {
         }
         out.extend(self.0.followed.as_ref().map(Followed::in_words));
         out.push_str(&self.goal_words(program));
-        let faults: Vec<String> = faults(summary)
+        let faults: Vec<String> = self
+            .faults()
             .filter(|(_, count)| count.applied > 0)
-            .map(|(kind, count)| format!("{} {}", kind.word(), grouped(count.applied)))
+            .map(|(word, count)| format!("{word} {}", grouped(count.applied)))
             .collect();
         if !faults.is_empty() {
             let _ = writeln!(out, "faults     {}", faults.join(", "));
         }
-        let untested = never_happened(summary, &self.0.plan);
+        let untested = self.untested();
         // A failure ends a campaign early, and then the list says little.
         if !untested.is_empty() && self.0.saved.is_empty() {
             let _ = writeln!(out, "untested   {} (allowed, but never happened)", untested.join(", "));
         }
         out.push_str(&recovery_words(summary));
-        out.push_str(&(call_words(summary) + &traffic_words(&self.0.traffic) + &repeats_words(summary)));
+        out.push_str(&call_words(summary));
+        if let Some(servers) = &self.0.servers {
+            let [some, all] = [servers.overlapping, summary.calls.asked].map(grouped);
+            let _ =
+                writeln!(out, "overlap    {some} of {all} requests were open at the same time as another");
+        }
+        out.push_str(&(traffic_words(&self.0.traffic) + &repeats_words(summary)));
         // A single failure has just been printed in full, unless the campaign was resumed.
         if self.0.saved.len() > 1 || self.0.saved.iter().any(|saved| saved.text.is_empty()) {
             out.extend(self.0.saved.iter().map(failure_words));

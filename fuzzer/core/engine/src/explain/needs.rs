@@ -8,7 +8,8 @@ use crate::target::has_processes;
 use crate::watch::{FULL, watches};
 use misrule_history::sort::sort_by_number;
 use misrule_world::{
-    Choice, ChoiceKind, Cluster, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Timing, Watch, bits,
+    Choice, ChoiceKind, Cluster, LinkOrder, MessageId, NodeId, Numbering, Role, Run, ServerFault, Timing,
+    Watch, bits,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,9 +20,12 @@ type Link = (NodeId, NodeId);
 pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String> {
     let numbering = run.vocabulary().numbering();
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
-    for choice in replay.choices.iter().filter(|choice| choice.kind().row().role == Role::Fault) {
+    for choice in replay.choices.iter().filter(|choice| choice.role() == Role::Fault) {
         let (phrase, place) = match *choice {
             Choice::Clog { from, to } if from == to && has_processes(run) => ("a pause", numbering.name(to)),
+            _ if let Some(fault) = choice.server_fault() => {
+                (server_phrase(fault.kind), numbering.name(fault.node))
+            }
             _ => (phrase(choice.kind()), place(*choice, numbering)),
         };
         places.entry(phrase).or_default().insert(place);
@@ -109,16 +113,34 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
     execution.violation.as_ref().map(property) == replay.violation.as_ref().map(property)
 }
 
-/// The phrase and the node of a fault that processes express as a draw or a request.
+/// The phrase and the node of a fault that processes express as a draw or a request. Servers do that only in
+/// schedules before format 6.
 fn process_fault(choice: Choice, cluster: Option<&Cluster>) -> Option<(&'static str, NodeId)> {
     match choice {
         Choice::Draw { node, name: Cluster::STALL, .. } if cluster.is_some() => Some(("a slow sync", node)),
-        Choice::Request { node, operation, .. } if operation == cluster?.kill => Some(("a kill", node)),
+        Choice::Request { node, operation, .. } => match operation.checked_sub(cluster?.kill)? {
+            0 => Some((server_phrase(ServerFault::Kill), node)),
+            1 | 2 => Some((server_phrase(ServerFault::ClockJump), node)),
+            _ => None,
+        },
         Choice::Draw { node, name: Timing::HOLD | Timing::ORDER, .. } => Some(("threads that race", node)),
         Choice::Draw { node, name: Timing::OVERTAKE, .. } => {
             Some(("a link to a service that reorders", node))
         }
         _ => None,
+    }
+}
+
+fn server_phrase(kind: ServerFault) -> &'static str {
+    match kind {
+        ServerFault::Pause | ServerFault::Resume => "a pause",
+        ServerFault::Stall => "a slow sync",
+        ServerFault::Disorder => "threads that race",
+        ServerFault::Kill => "a kill",
+        ServerFault::Stop => "a graceful stop",
+        ServerFault::ClockJump => phrase(ChoiceKind::Jump),
+        ServerFault::Wipe => "a wiped disk",
+        ServerFault::Damage => "a damaged file",
     }
 }
 

@@ -115,7 +115,7 @@ pub(super) fn nearest(
         // Moving a request, or moving a step in front of a fault, would avoid the failure without explaining
         // it.
         let moves = row(step).role == Role::Protocol || row(step).kind == ChoiceKind::Local;
-        let is_fault = row(before).role.is_of_fault();
+        let is_fault = choices[before - 1].role().is_of_fault();
         (moves && !is_fault).then_some(Change::Earlier { step, before })
     };
     // A delivery in a recovery is not in the schedule, so it cannot move.

@@ -105,7 +105,7 @@ pub(super) fn of_races(trace: &Trace) -> Vec<usize> {
 }
 
 fn is_fault(step: &Step) -> bool {
-    step.choice.is_some_and(|choice| choice.kind().row().role.is_of_fault())
+    step.choice.is_some_and(|choice| choice.role().is_of_fault())
 }
 
 /// If step `at` is a crash point or a disk fault: the node's next call, in which it takes effect.

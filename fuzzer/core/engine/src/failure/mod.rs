@@ -17,8 +17,9 @@ use crate::minimize::{
 use crate::target::has_processes;
 use crate::varied::{Combination, Drawn};
 use crate::watch::{FULL, PLAIN, watches};
-use misrule_world::{Choice, ChoiceKind, Role, Run, Setup, Target, Violation, Watch};
+use misrule_world::{Choice, Role, Run, Setup, Target, Violation, Watch};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// A failed checker, minimized and classified. Later violations with the same fingerprint and a similar
 /// [`Profile`] are only counted.
@@ -84,18 +85,12 @@ pub struct Opened<'a> {
 }
 
 impl Failure {
-    /// The kinds of faults in the minimized schedule. If the schedule is minimal, the failure needs all of
+    /// The words of the faults in the minimized schedule. If the schedule is minimal, the failure needs all of
     /// them.
-    pub fn needs(&self) -> Vec<ChoiceKind> {
-        Self::faults_in(&self.minimized)
-    }
-
-    /// The kinds of faults in a schedule.
-    pub fn faults_in(choices: &[Choice]) -> Vec<ChoiceKind> {
-        let occurs = |kind: &ChoiceKind| {
-            kind.row().role == Role::Fault && choices.iter().any(|choice| choice.kind() == *kind)
-        };
-        ChoiceKind::all().filter(occurs).collect()
+    pub fn needs(&self) -> Vec<&'static str> {
+        let faults = self.minimized.iter().filter(|choice| choice.role() == Role::Fault);
+        let words: BTreeMap<_, _> = faults.map(|fault| (fault.kind_number(), fault.word())).collect();
+        words.into_values().collect()
     }
 
     /// A failure that is not minimized.

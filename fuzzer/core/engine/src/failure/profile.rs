@@ -3,12 +3,12 @@
 //! Minimized schedules of one bug differ too: one has a heartbeat where another has a request. So the kinds
 //! need only be mostly the same, and requests count as alike if one can replace the other.
 
-use super::Failure;
 use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
+use crate::minimize::item::faults;
 use crate::watch::watches;
-use misrule_world::{Choice, ChoiceKind, Run, Vocabulary};
+use misrule_world::{Choice, Run, Vocabulary};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -34,7 +34,7 @@ type Kinds = BTreeSet<Kind>;
 /// The kinds of faults and other steps that a failing schedule needs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Profile {
-    /// A bit for each [`ChoiceKind`].
+    /// A bit for each kind of fault.
     faults: u32,
     /// The kinds in the schedule, and in its variants that still fail with other operations.
     variants: BTreeSet<Kinds>,
@@ -45,9 +45,8 @@ impl Profile {
     pub fn of(run: &mut dyn Run, seed: u64, fingerprint: Fingerprint, choices: &[Choice]) -> Self {
         let others = with_other_operations(run, seed, fingerprint, choices);
         let all = others.iter().map(Vec::as_slice).chain([choices]);
-        let add = |set, kind: ChoiceKind| set | 1 << kind as u8;
         Self {
-            faults: Failure::faults_in(choices).into_iter().fold(0, add),
+            faults: faults(choices.iter().copied()),
             variants: all.map(|choices| kinds(run.vocabulary(), choices)).collect(),
         }
     }

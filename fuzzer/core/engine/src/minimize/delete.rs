@@ -17,7 +17,7 @@ const GRAIN: usize = 16;
 
 /// Choices that come from outside the protocol; deliveries and timers follow from them.
 fn is_external(choice: Choice) -> bool {
-    choice.kind().row().role != Role::Protocol
+    choice.role() != Role::Protocol
 }
 
 impl Search<'_> {

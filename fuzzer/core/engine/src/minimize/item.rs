@@ -46,7 +46,7 @@ pub(super) fn senders(items: &[Item]) -> Vec<Option<u64>> {
 }
 
 /// The kinds of faults among choices, as a bit set.
-pub(super) fn faults(choices: impl IntoIterator<Item = Choice>) -> u32 {
-    let kinds = choices.into_iter().map(|choice| choice.kind());
-    kinds.filter(|kind| kind.row().role == Role::Fault).fold(0, |set, kind| set | 1 << kind as u8)
+pub(crate) fn faults(choices: impl IntoIterator<Item = Choice>) -> u32 {
+    let faults = choices.into_iter().filter(|choice| choice.role() == Role::Fault);
+    faults.fold(0, |set, fault| set | 1 << fault.kind_number())
 }

@@ -13,7 +13,7 @@
 mod candidate;
 mod cone;
 mod delete;
-mod item;
+pub(crate) mod item;
 mod missing;
 mod mutate;
 mod nearby;

@@ -16,7 +16,7 @@ const STEPS_MIN: usize = 40;
 const MISSES_MAX: u32 = 40;
 
 fn is_fault(item: &Item) -> bool {
-    item.choice.kind().row().role.is_of_fault()
+    item.choice.role().is_of_fault()
 }
 
 /// The external choices, in groups that are deleted together, such as all cuts of one partition.

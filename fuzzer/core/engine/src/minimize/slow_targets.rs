@@ -124,7 +124,7 @@ impl Search<'_> {
     /// Deletes large chunks but keeps their faults, which affect all later steps. Also deletes requests
     /// alone, which preserves the timing.
     fn delete_between_faults(&mut self) {
-        let is_no_fault = |choice: Choice| !choice.kind().row().role.is_of_fault();
+        let is_no_fault = |choice: Choice| !choice.role().is_of_fault();
         let is_request = |choice| matches!(choice, Choice::Request { .. });
         for parts in [2, 4, 8, 16] {
             for among in [is_no_fault, is_request] {

@@ -8,41 +8,64 @@
 use super::connections::Connections;
 use super::tuning::{Chance, one_of};
 use super::{CompoundAction, Sampler, Tuning, workload};
-use misrule_engine::{ChoiceGenerator, draw_keep, draw_outcome, draw_power_loss};
-use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, Keep, NO_CLIENT, NodeId, Rng, bits};
+use misrule_engine::{ChoiceGenerator, draw_keep, draw_outcome, draw_power_loss, draw_server_fault};
+use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, Keep, NodeId, Rng, ServerFault, bits};
 use std::collections::VecDeque;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
     Partition,
     Delay,
-    Pause,
-    Kill,
+    Server(ServerFault),
     /// One node loses power. In an `Outage` all nodes do, and at a `CrashPoint` one does between two disk
     /// operations.
     PowerLoss,
     Outage,
     CrashPoint,
-    /// A node's syncs hang. It may lose power before they finish.
-    Stall,
     /// A disk operation fails, or only pretends to work. The node may lose power before a later sync repairs
     /// the damage.
     DiskError,
 }
 
-/// The faults, each with the kind of choice whose weight in the profile scales its chance.
-const FAULTS: [(Fault, ChoiceKind); 10] = [
-    (Fault::Partition, ChoiceKind::Cut),
-    (Fault::Partition, ChoiceKind::Cut),
-    (Fault::Delay, ChoiceKind::Clog),
-    (Fault::Pause, ChoiceKind::Clog),
-    (Fault::Kill, ChoiceKind::Crash),
-    (Fault::PowerLoss, ChoiceKind::Crash),
-    (Fault::Outage, ChoiceKind::Crash),
-    (Fault::CrashPoint, ChoiceKind::Crash),
-    (Fault::Stall, ChoiceKind::Crash),
-    (Fault::DiskError, ChoiceKind::Disk),
+const PAUSE: Fault = Fault::Server(ServerFault::Pause);
+/// The node may lose power before its syncs finish.
+const STALL: Fault = Fault::Server(ServerFault::Stall);
+
+/// The faults that an episode is built around.
+const FAULTS: [Fault; 13] = [
+    Fault::Partition,
+    Fault::Partition,
+    Fault::Delay,
+    PAUSE,
+    Fault::Server(ServerFault::Kill),
+    Fault::PowerLoss,
+    Fault::Outage,
+    Fault::CrashPoint,
+    STALL,
+    Fault::DiskError,
+    Fault::Server(ServerFault::Stop),
+    Fault::Server(ServerFault::Wipe),
+    Fault::Server(ServerFault::Damage),
 ];
+
+impl Fault {
+    /// Draws whether the fault happens. `chance` is for the default profile.
+    fn happens(self, chance: Chance, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> bool {
+        let kind = match self {
+            Self::Server(kind) => {
+                let part = chance.0 * generator.faults().of_server_fault(kind);
+                return enabled.contract.allows_server_fault(kind)
+                    && rng.chance(part, Chance::WHOLE * u32::from(ServerFault::WEIGHT));
+            }
+            Self::Partition | Self::Delay if enabled.nodes == 1 => return false,
+            Self::Partition => ChoiceKind::Cut,
+            Self::Delay => ChoiceKind::Clog,
+            Self::PowerLoss | Self::Outage | Self::CrashPoint => ChoiceKind::Crash,
+            Self::DiskError => ChoiceKind::Disk,
+        };
+        enabled.contract.allows(kind) && chance.hits_fault(kind, generator, rng)
+    }
+}
 
 /// A planned part of an episode. When it is due, it becomes a choice if it still applies.
 #[derive(Clone, Copy, Debug)]
@@ -55,7 +78,6 @@ enum Action {
     Wait(u8),
     Deliver,
     Inject(Fault, NodeId),
-    Disorder(NodeId),
     Heal,
     Restart(NodeId),
 }
@@ -109,11 +131,9 @@ impl Episodes {
     }
 
     fn draw_fault(&self, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Fault> {
-        (0..8).find_map(|_| {
-            let (fault, kind) = FAULTS[usize::from(rng.bit_of(self.faults & ((1 << FAULTS.len()) - 1))?)];
-            let is_possible = enabled.contract.allows(kind)
-                && (enabled.nodes > 1 || !matches!(fault, Fault::Partition | Fault::Delay));
-            (is_possible && Chance(24).hits_fault(kind, generator, rng)).then_some(fault)
+        (0..12).find_map(|_| {
+            let fault = FAULTS[usize::from(rng.bit_of(self.faults)?)];
+            fault.happens(Chance(24), generator, enabled, rng).then_some(fault)
         })
     }
 
@@ -128,6 +148,8 @@ impl Episodes {
 
     /// Plans a few deliveries or short waits, so that requests are still in progress afterward.
     fn interrupt(&mut self, rng: &mut Rng) {
+        // The requests take this long to reach their servers.
+        self.actions.push_back(MS_1);
         let action = one_of([Action::Deliver, MS_1, MS_1, MS_10, MS_100], rng);
         self.actions.extend((0..rng.below(4)).map(|_| action));
     }
@@ -147,9 +169,13 @@ impl Episodes {
         self.ask(None, rng);
         self.actions.push_back(REPLIES);
         // These faults hit later disk operations, so they are injected before the requests.
-        let hits_later_writes = matches!(fault, Some(Fault::CrashPoint | Fault::Stall | Fault::DiskError));
+        let hits_later_writes = matches!(fault, Some(Fault::CrashPoint | STALL | Fault::DiskError));
         self.actions.extend(inject.filter(|_| hits_later_writes));
-        self.actions.extend(rng.chance(1, 6).then_some(Action::Disorder(node)));
+        // These two accompany any other fault.
+        for (kind, chance) in [(ServerFault::Disorder, Chance(11)), (ServerFault::ClockJump, Chance(32))] {
+            let happens = Fault::Server(kind).happens(chance, generator, enabled, rng);
+            self.actions.extend(happens.then_some(Action::Inject(Fault::Server(kind), node)));
+        }
         if enabled.operations.iter().skip(cluster.kill.into()).any(|(weight, _)| *weight > 0)
             && rng.chance(1, 2)
         {
@@ -166,7 +192,7 @@ impl Episodes {
             Some(Fault::DiskError) if rng.chance(1, 2) => {
                 self.actions.extend([REPLIES, Action::Inject(Fault::PowerLoss, node)]);
             }
-            Some(Fault::Stall) if rng.chance(2, 3) => {
+            Some(STALL) if rng.chance(2, 3) => {
                 self.actions.extend([MS_100, Action::Inject(Fault::PowerLoss, node)]);
             }
             _ => self.actions.extend(inject.filter(|_| !hits_later_writes)),
@@ -178,7 +204,7 @@ impl Episodes {
         if rng.chance(3, 4) {
             self.pass_time(rng);
             self.ask(None, rng);
-            self.actions.extend([REPLIES, Action::Read, Action::Read]);
+            self.actions.extend([REPLIES, Action::Read, Action::Read, MS_1]);
         }
         if fault == Some(Fault::Outage) || !self.keep_fault.hits(rng) {
             self.plan_repair(node, generator, enabled, rng);
@@ -187,7 +213,10 @@ impl Episodes {
     }
 
     fn plan_repair(&mut self, victim: NodeId, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) {
-        self.actions.extend([Action::Heal, Action::Ask(Some(victim))]);
+        // A paused server finds the request waiting when it wakes.
+        self.actions.extend([Action::Heal, Action::Ask(Some(victim)), MS_1]);
+        let resume = Fault::Server(ServerFault::Resume);
+        self.actions.extend((0..enabled.nodes).map(|node| Action::Inject(resume, node)));
         // A node repairs its files when it starts.
         if Chance(8).hits_fault(ChoiceKind::Crash, generator, rng) {
             self.actions.extend([Action::Inject(Fault::CrashPoint, victim), Action::Restart(victim), MS_100]);
@@ -203,12 +232,13 @@ impl Episodes {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        // A request would wake a paused node.
-        let awake = enabled.awake();
+        let up = enabled.awake();
+        // A request to a paused server would mostly time out.
+        let awake = up & !enabled.paused();
         let read = enabled.cluster()?.read;
         match action {
             Action::Ask(node) => {
-                let node = node.filter(|node| awake >> node & 1 != 0).or_else(|| rng.bit_of(awake))?;
+                let node = node.filter(|node| up >> node & 1 != 0).or_else(|| rng.bit_of(awake))?;
                 request(node, |operation| !enabled.is_of_operator(operation), enabled, rng)
             }
             Action::Read => request(rng.bit_of(awake)?, |operation| Some(operation) == read, enabled, rng),
@@ -220,11 +250,6 @@ impl Episodes {
             Action::Wait(timer) => Some(Choice::Timer { node: bits(enabled.up).next()?, timer }),
             Action::Deliver => generator.of_kind(ChoiceKind::Deliver, enabled, rng),
             Action::Inject(fault, node) => self.inject(fault, node, enabled, rng),
-            Action::Disorder(node) => Some(Choice::Draw {
-                node,
-                name: Cluster::DISORDER,
-                value: rng.below(enabled.draws[usize::from(Cluster::DISORDER)]),
-            }),
             Action::Heal => {
                 self.connections.open(false, enabled);
                 None
@@ -247,23 +272,12 @@ impl Episodes {
                 }
                 None
             }
-            Fault::Pause => {
-                (!enabled.links.get(node, node).clog.on).then_some(Choice::Clog { from: node, to: node })
-            }
-            Fault::Stall => {
-                Some(Choice::Draw { node, name: Cluster::STALL, value: one_of([30, 500, 1_500, 4_000], rng) })
-            }
+            Fault::Server(kind) => draw_server_fault(kind, node, enabled, rng),
             Fault::DiskError => Some(Choice::Disk { node, outcome: draw_outcome(enabled, rng)?, at }),
             Fault::CrashPoint => {
                 enabled.has_crashes().then(|| Choice::CrashAt { node, at, keep: draw_keep(at.into(), rng) })
             }
             _ if !enabled.may_crash(node) => None,
-            Fault::Kill => Some(Choice::Request {
-                node,
-                operation: enabled.cluster()?.kill,
-                client: NO_CLIENT,
-                argument: 0,
-            }),
             // Linux delays writeback for half a minute, so losing all unsynced data is the common case.
             Fault::PowerLoss | Fault::Outage if rng.chance(1, 2) => {
                 Some(Choice::Crash { node, keep: Keep::NONE })
@@ -286,7 +300,7 @@ impl Sampler for Episodes {
                 self.plan(cluster, generator, enabled, rng);
                 None
             };
-            if let Some(choice) = choice.filter(|choice| generator.faults().draws(choice.kind())) {
+            if let Some(choice) = choice.filter(|choice| generator.faults().draws_choice(*choice)) {
                 return Some(choice);
             }
         }

@@ -4,6 +4,8 @@ mod clock;
 
 use crate::choice::ChoiceKind;
 use crate::renamed;
+use crate::server_contract::{self, ServerContract};
+use crate::server_fault::ServerFault;
 use crate::spelling::plain;
 use crate::storage::{self, DiskPreset, StorageContract};
 use crate::vocabulary::nearest;
@@ -131,7 +133,7 @@ impl Contract {
     pub fn words() -> impl Iterator<Item = (&'static str, &'static str)> {
         let disks = DiskPreset::ALL.iter().map(|(preset, word)| (*word, preset.about()));
         let more = clock::WORDS.into_iter().chain(disks).chain(storage::WORDS);
-        LINK_WORDS.into_iter().chain(NODE_WORDS).chain(more)
+        LINK_WORDS.into_iter().chain(NODE_WORDS).chain(more).chain(server_contract::WORDS)
     }
 
     /// The default for [`capacity`](Self::capacity).
@@ -152,6 +154,16 @@ impl Contract {
             ChoiceKind::Jump => self.clock.jumps > 0,
             _ => true,
         }
+    }
+
+    /// Whether a server can have that fault at all. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn allows_server_fault(&self, kind: ServerFault) -> bool {
+        self.servers().nodes_max(kind) > 0 && (self.down > 0 || !kind.restarts())
+    }
+
+    pub(crate) fn servers(&self) -> ServerContract {
+        self.disk.media.servers
     }
 
     fn contradiction(&self) -> Option<&'static str> {
@@ -231,7 +243,8 @@ impl Contract {
             self.down = any.or_else(|| number.parse().ok().filter(|down| (1..=63).contains(down)))?;
             return Some(());
         }
-        self.disk.put(part).or_else(|| self.clock.put(part)).or_else(|| self.links(part))
+        let own = self.disk.put(part).or_else(|| self.clock.put(part));
+        own.or_else(|| self.disk.media.servers.put(part)).or_else(|| self.links(part))
     }
 
     fn links(&mut self, part: &str) -> Option<()> {
@@ -309,7 +322,7 @@ impl fmt::Display for Contract {
             write!(f, "={}", self.duplicate_within)?;
         }
         write!(f, ",{}", self.disk)?;
-        write!(f, ",capacity={}{}", self.capacity, self.clock)?;
+        write!(f, ",capacity={}{}{}", self.capacity, self.clock, self.servers())?;
         match self.down {
             Self::ANY_NUMBER => Ok(()),
             0 => f.write_str(",no-crash"),

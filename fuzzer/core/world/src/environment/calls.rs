@@ -120,6 +120,7 @@ impl Environment {
             self.enabled.up |= 1 << node;
         } else {
             self.enabled.up &= !(1 << node);
+            self.enabled.links.paused &= !(1 << node);
         }
         // Messages for a node that is down stay on their links, but cannot be delivered.
         for from in 0..self.nodes() {

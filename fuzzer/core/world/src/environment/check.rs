@@ -23,6 +23,9 @@ impl Environment {
     pub(super) fn check(&self, choice: Choice) -> Checked {
         let contract = &self.enabled.contract;
         match choice {
+            _ if let Some(fault) = choice.server_fault() => {
+                self.enabled.refusal_of(fault).map_or(Ok(()), Err)
+            }
             Choice::Deliver(_) | Choice::Jump { .. } => Ok(()),
             Choice::Timer { node, timer } => self.check_timer(node, timer),
             Choice::Local { node, step } => self.check_local(node, step),

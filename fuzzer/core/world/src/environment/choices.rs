@@ -82,6 +82,7 @@ impl Environment {
     ) -> Result<Next, Effect> {
         self.check(choice).map_err(Effect::Skipped)?;
         match choice {
+            _ if let Some(fault) = choice.server_fault() => return Ok(self.inject(fault)),
             Choice::Request { node, operation, argument, client } => {
                 return Ok(Next::Handle(node, self.request(node, operation, argument, client)));
             }

@@ -24,6 +24,7 @@ mod messages;
 mod observing;
 mod recover;
 mod review;
+mod servers;
 mod snapshot;
 mod threads;
 mod time;

@@ -7,6 +7,7 @@ use crate::clients::{Answer, Call, ClientEvent};
 use crate::observe::{Datum, Event, Observer, Step, StepKind, Values, error, error_of, events, kept};
 use crate::panics::guard;
 use crate::report::{Report, Watch};
+use crate::server_fault::ServerFault;
 use crate::system::Input;
 use crate::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
 use misrule_interpose::CHECKER;
@@ -177,6 +178,42 @@ impl Environment {
         self.observing = Some(observing);
     }
 
+    /// Shows the observer an inner choice that emitted events or changed a view, as a step of its own node.
+    /// Servers wait for seconds in one step, and an invariant may be false for only a part of that time.
+    pub(crate) fn observe_inner(
+        &mut self,
+        data: &dyn StepData,
+        node: NodeId,
+        has_new_view: bool,
+        report: &mut Report,
+    ) {
+        let is_wait = matches!(data.input(), Some(Input::Timer(_)));
+        let is_shown = is_wait && report.violation.is_none() && self.enabled.cluster().is_some();
+        let Some(mut observing) = self.observing.take_if(|it| it.follows && is_shown) else { return };
+        events::take(&mut observing.events);
+        // A crash point takes effect inside the wait, but ends no step.
+        let died = std::mem::take(&mut self.died);
+        if (has_new_view || !observing.events.is_empty()) && self.step_number() >= observing.first_shown {
+            let shown = guard(CHECKER, || self.show(&mut observing, data, Some(node), false, None, report));
+            if let Err(unwound) = shown {
+                checker_failed(*unwound, report);
+            }
+        }
+        self.died = died;
+        observing.events.clear();
+        self.observing = Some(observing);
+    }
+
+    /// The number of the step that the observer is about to see. Inner choices run before theirs has ended.
+    fn step_number(&self) -> u32 {
+        self.enabled.last().number + u32::from(self.is_inner)
+    }
+
+    /// The fault of a server that came as a request for this operation.
+    fn server_fault(&self, operation: u8) -> Option<ServerFault> {
+        self.enabled.cluster().and(ServerFault::numbered(operation))
+    }
+
     fn show(
         &self,
         observing: &mut Observing,
@@ -196,10 +233,11 @@ impl Environment {
         if let Some(reason) = lost {
             observer.lose_track(reason);
         }
+        let fault = report.choice.server_fault();
         // Returns whether the observer accepts the step.
         let mut follow = |node, sent: Range<usize>, events: &[Event]| {
             let step = Step {
-                number: self.enabled.last().number,
+                number: self.step_number(),
                 kind: if self.died { StepKind::Died } else { kind },
                 during: kind,
                 node,
@@ -215,7 +253,9 @@ impl Environment {
             report.violation.get_or_insert(violation);
             false
         };
-        if let Some(node) = node {
+        // Like a fault of a link, one that only changes a server's timing is no step of the specification.
+        let is_silent = fault.is_some_and(|it| !it.kind.restarts() && it.kind != ServerFault::ClockJump);
+        if let Some(node) = node.filter(|_| !is_silent) {
             follow(node, 0..data.sent(), events);
         }
         // Servers keep running after the last start until they are ready. Those events belong to that start.
@@ -240,6 +280,9 @@ impl Environment {
             Input::Message { .. } => self.vocabulary.kind_name(data.kind(StepMessage::Got)),
             Input::Timer(timer) => timers.get(usize::from(timer)).copied(),
             Input::Local(step) => locals.get(usize::from(step)).copied(),
+            Input::Request { operation, .. } if let Some(fault) = self.server_fault(operation) => {
+                Some(fault.word())
+            }
             Input::Request { operation, .. } => Some(operations.get(usize::from(operation))?.name),
         }
     }
@@ -301,8 +344,13 @@ impl Values for StepValues<'_> {
         match self.data.input() {
             Some(Input::Message { from, .. }) => self.message(StepMessage::Got, from, self.node),
             Some(Input::Request { operation, argument, call, retry }) => {
-                let operation = self.env.vocabulary.operations[usize::from(operation)];
-                let fields = of_call(operation.name, arguments(operation.argument, argument), call);
+                let fields = if let Some(fault) = self.env.server_fault(operation) {
+                    let value = (fault.value_max() > 0).then(|| Datum::Int(argument.cast_signed().into()));
+                    of_call(fault.word(), value.into_iter().collect(), None)
+                } else {
+                    let operation = self.env.vocabulary.operations[usize::from(operation)];
+                    of_call(operation.name, arguments(operation.argument, argument), call)
+                };
                 Datum::record(fields.into_iter().chain([("retry", retry.into())]))
             }
             _ => Datum::record([("tag", "".into())]),
@@ -315,7 +363,8 @@ impl Values for StepValues<'_> {
     }
 
     fn answers(&self) -> Datum {
-        Datum::sequence(self.env.clients.events.iter().filter_map(|event| {
+        // The answers of a wait are shown once, at its end.
+        Datum::sequence(self.env.clients.events.iter().filter(|_| !self.env.is_inner).filter_map(|event| {
             let ClientEvent::Answered { call, answer } = *event else { return None };
             Some(Datum::record(of_answer(call, answer)))
         }))

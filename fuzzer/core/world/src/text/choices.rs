@@ -3,6 +3,7 @@
 use super::error::ParseError;
 use super::format_1::{Dialect, Position};
 use super::scan::{Word, Words, is_digits};
+use super::server_faults::print_value;
 use crate::choice::{Choice, ChoiceKind, MessageId};
 use crate::clients::NO_CLIENT;
 use crate::keep::Keep;
@@ -16,10 +17,13 @@ use misrule_models::NodeId;
 /// One choice as a line of a schedule, without the line end. A number that the vocabulary has no word for is
 /// written as `?7`, which does not read back.
 pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
-    let word = choice.kind().word();
+    let word = choice.word();
     let numbering = vocabulary.numbering();
     let number = |node| numbering.number(node);
     match choice {
+        _ if let Some(fault) = choice.server_fault() => {
+            format!("{word} {}{}", number(fault.node), print_value(fault))
+        }
         Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) => {
             let count = match id.count().checked_sub(MessageId::COPY) {
                 Some(copy) => format!("copy-{copy}"),

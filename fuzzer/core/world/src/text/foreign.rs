@@ -9,7 +9,7 @@ use crate::names::kept;
 use crate::vocabulary::{Argument, DrawName, KeyedValues, Operation, Vocabulary};
 
 /// The most nodes and clients of any target.
-const WIDEST: u8 = 64;
+pub(super) const WIDEST: u8 = 64;
 
 /// The forms of arguments, each with its widest range.
 const FORMS: [Argument; 5] = [

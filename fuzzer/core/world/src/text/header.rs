@@ -3,7 +3,7 @@
 use super::error::{ParseError, ParseErrorKind};
 use super::format_1::Dialect;
 use super::scan::{Content, Line, Lines, Word, Words, is_digits};
-use super::{FORMAT, FORMAT_WITH_FIELDS, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, LIMITS, Limits};
+use super::{FORMAT, FORMAT_WITH_SENT, FORMAT_WITH_SERVER_FAULTS, FORMAT_WITH_SPEC, LIMITS, Limits};
 use crate::contract::{Contract, ContractError};
 use crate::schedule::{Comment, CommentPlace, Expectation, Header};
 use crate::spelling::plain;
@@ -136,12 +136,13 @@ fn format_line(words: &mut Words<'_>) -> Result<u64, ParseError> {
     }
     // A number beyond 64 bits counts as a newer format too.
     let number = format.text.parse().unwrap_or(u64::MAX);
-    if number > FORMAT_WITH_FIELDS {
-        return Err(
-            format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {FORMAT_WITH_FIELDS}"))
-        );
+    if number > FORMAT_WITH_SERVER_FAULTS {
+        return Err(format.error_of(
+            ParseErrorKind::NewerFormat { number },
+            format!("format {FORMAT_WITH_SERVER_FAULTS}"),
+        ));
     }
-    format.number(1, FORMAT_WITH_FIELDS, "a format")
+    format.number(1, FORMAT_WITH_SERVER_FAULTS, "a format")
 }
 
 /// Reads the rest of `spec`, then `spec-config` and `checkers`, and returns the number of the first line too.

@@ -1,4 +1,4 @@
-//! The text form of schedules, formats 2 to 5 (`docs/reference/formats.md`): made to be read, written and
+//! The text form of schedules, formats 2 to 6 (`docs/reference/formats.md`): made to be read, written and
 //! reviewed by people.
 //!
 //! The words of choices depend on the target and its settings, so text is read in two stages:
@@ -17,6 +17,7 @@ mod parse;
 mod print;
 mod profile;
 mod scan;
+mod server_faults;
 
 #[cfg(test)]
 mod tests;
@@ -43,8 +44,12 @@ pub const FORMAT_WITH_SPEC: u64 = 3;
 pub const FORMAT_WITH_SENT: u64 = 4;
 
 /// The format of a schedule whose target has [typed requests](crate::TargetBuilder::on_request). It may have
-/// all that the earlier formats have, and is the newest that this build reads.
+/// all that the earlier formats have.
 pub const FORMAT_WITH_FIELDS: u64 = 5;
+
+/// The format of a schedule that names a fault of servers, such as `kill` or `no-pause`. It may have all that
+/// the earlier formats have, and is the newest that this build reads.
+pub const FORMAT_WITH_SERVER_FAULTS: u64 = 6;
 
 /// The longest text that is read, in bytes: 64 MiB.
 pub const TEXT_BYTES_MAX: usize = 64 << 20;

@@ -7,8 +7,10 @@ use super::format_1::{Dialect, Written};
 use super::header::{Body, parse_header};
 use super::profile;
 use super::scan::{Content, Word, Words, is_digits};
+use super::server_faults::parse_value;
 use crate::choice::{Choice, ChoiceKind};
 use crate::schedule::{Comment, CommentPlace, Header, STEPS_MAX, ScheduleFile, Tail};
+use crate::server_fault::ServerFault;
 use crate::vocabulary::Vocabulary;
 
 /// Reads a schedule whose target is known: [`parse_header`] and [`parse_body`] in one.
@@ -104,6 +106,13 @@ fn read_line(
     words.next();
     if word.is("tail") {
         file.schedule.tail = Some(tail(&mut words)?);
+    } else if let Some(kind) = ServerFault::ALL.into_iter().find(|kind| word.is(kind.word())) {
+        // Another build may have had more nodes.
+        let widest = wider.map(|wider| Vocabulary { nodes: foreign::WIDEST, ..wider.clone() });
+        let vocabulary = widest.as_ref().unwrap_or(vocabulary);
+        let node = Reader { words: &mut words, vocabulary, dialect, hint, position: None }.node()?;
+        file.schedule.choices.push(kind.at(node, parse_value(kind, &mut words)?));
+        file.lines.push(words.line().number);
     } else {
         let kind = choice_kind(word)?;
         let arguments = words;
@@ -152,6 +161,7 @@ fn choice_kind(word: Word<'_>) -> Result<ChoiceKind, ParseError> {
         ));
     }
     let known = ChoiceKind::all().map(ChoiceKind::word).chain(["tail"]);
+    let known = known.chain(ServerFault::ALL.map(ServerFault::word));
     Err(word.error("a choice").near(word.text, known))
 }
 

@@ -1,10 +1,13 @@
 //! Writes schedules.
 
 use super::choices::choice_line;
-use super::{FORMAT, FORMAT_WITH_FIELDS, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, SpecLines};
+use super::{
+    FORMAT, FORMAT_WITH_FIELDS, FORMAT_WITH_SENT, FORMAT_WITH_SERVER_FAULTS, FORMAT_WITH_SPEC, SpecLines,
+};
 use crate::choice::Choice;
 use crate::keep::Keep;
 use crate::schedule::{Comment, CommentPlace, Expectation, Header, ScheduleFile, Tail};
+use crate::server_contract::ServerContract;
 use crate::vocabulary::Vocabulary;
 use std::fmt::Write as _;
 
@@ -63,7 +66,10 @@ fn oldest_format(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary: &Voc
     let keeps_sent = |choice: &Choice| {
         matches!(choice, Choice::Crash { keep: Keep::SENT, .. } | Choice::CrashAt { keep: Keep::SENT, .. })
     };
+    let has_server_faults = file.schedule.choices.iter().any(|choice| choice.server_fault().is_some())
+        || file.header.contract.split(',').any(|word| ServerContract::default().put(word).is_some());
     match spec {
+        _ if has_server_faults => FORMAT_WITH_SERVER_FAULTS,
         _ if vocabulary.operations.iter().any(|it| it.argument.shape().is_some()) => FORMAT_WITH_FIELDS,
         _ if file.schedule.choices.iter().any(keeps_sent) => FORMAT_WITH_SENT,
         Some(_) => FORMAT_WITH_SPEC,

@@ -4,6 +4,7 @@ use super::TEXT_BYTES_MAX;
 use super::error::ParseError;
 use super::scan::{Content, Line, Lines, Word, is_digits};
 use crate::profile::{FaultKind, FaultProfile, FaultWeights};
+use crate::server_fault::ServerFault;
 
 /// How many profiles a file may hold.
 const PROFILES_MAX: usize = 1_000;
@@ -33,7 +34,7 @@ pub(super) fn faults(word: Word<'_>) -> Result<FaultProfile, ParseError> {
 fn weights(
     list: Word<'_>,
     base: FaultWeights,
-    seen: &mut Vec<FaultKind>,
+    seen: &mut Vec<&'static str>,
 ) -> Result<FaultWeights, ParseError> {
     // Digits after a comma are not a second fault. Somebody wrote `1,000` or `0,5`.
     if let Some(part) = list.parts().skip(1).find(|part| is_digits(part.text)) {
@@ -46,18 +47,21 @@ fn weights(
 fn weight(
     part: Word<'_>,
     weights: FaultWeights,
-    seen: &mut Vec<FaultKind>,
+    seen: &mut Vec<&'static str>,
 ) -> Result<FaultWeights, ParseError> {
     let (name, number) = part.split_once("=").ok_or_else(|| part.error("a fault like `drop=40`"))?;
-    let known = FaultKind::all().find(|kind| name.is(kind.name()));
-    let kind =
-        known.ok_or_else(|| name.error("a fault").near(name.text, FaultKind::all().map(FaultKind::name)))?;
-    if seen.contains(&kind) {
+    let names = || FaultKind::all().map(FaultKind::name).chain(ServerFault::faults().map(ServerFault::word));
+    let known = names().find(|known| name.is(known));
+    let known = known.ok_or_else(|| name.error("a fault").near(name.text, names()))?;
+    if seen.contains(&known) {
         return Err(name.error("each fault once"));
     }
-    seen.push(kind);
-    let weight = number.number(0, u64::from(FaultWeights::MAX), "a weight")?;
-    Ok(weights.with(kind, weight as u16))
+    seen.push(known);
+    let weight = number.number(0, u64::from(FaultWeights::MAX), "a weight")? as u16;
+    Ok(match ServerFault::faults().find(|kind| kind.word() == known) {
+        Some(kind) => weights.with_server_fault(kind, weight),
+        None => weights.with(FaultKind::named(known).expect("the name is known"), weight),
+    })
 }
 
 /// Reads a file of profiles. Each has a line `[name]`, then lines like `drop = 40`. A fault without a line

@@ -181,7 +181,10 @@ impl<S: System, J: Checker<S>> World<S, J> {
         {
             outer.get_or_insert_with(|| self.env.begin_inner(report));
             match self.env.apply_inner(choice, &mut self.cx.call_state, &mut self.cx.contents, report) {
-                Next::Handle(node, input) => self.handle_input(node, input, report),
+                Next::Handle(node, input) => {
+                    self.handle_input(node, input, report);
+                    self.observe_inner(node, report);
+                }
                 Next::Done => {}
                 _ => unreachable!("an inner choice is enabled"),
             }
@@ -284,6 +287,17 @@ impl<S: System, J: Checker<S>> World<S, J> {
 
     #[inline(never)]
     fn review(&mut self, node: Option<NodeId>, is_first: bool, node_failed: bool, report: &mut Report) {
+        let (env, step) = self.finished_step();
+        env.review(&step, node, is_first, node_failed, report);
+    }
+
+    fn observe_inner(&mut self, node: NodeId, report: &mut Report) {
+        let has_new_view = self.cx.call_state.has_new_view;
+        let (env, step) = self.finished_step();
+        env.observe_inner(&step, node, has_new_view, report);
+    }
+
+    fn finished_step(&mut self) -> (&mut Environment, FinishedStep<'_, S, J>) {
         let step = FinishedStep {
             system: &self.system,
             checker: &self.checker,
@@ -292,7 +306,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             input: self.input.as_ref(),
             sends: &self.sends,
         };
-        self.env.review(&step, node, is_first, node_failed, report);
+        (&mut self.env, step)
     }
 }
 

@@ -113,6 +113,9 @@ impl Tasks {
     /// Kills all its processes, and waits until they are gone.
     pub(super) fn kill(&mut self) {
         self.threads.clear();
+        for process in self.processes.values().filter(|process| process.tid != self.root) {
+            crate::orphans::count(process.tid.0);
+        }
         let mut left = std::mem::take(&mut self.early);
         left.extend(std::mem::take(&mut self.processes).values().map(|process| process.tid));
         for tid in &left {

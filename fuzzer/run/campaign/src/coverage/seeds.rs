@@ -99,6 +99,7 @@ pub(super) fn read(
     let drawn = ChoiceKind::all().filter(|kind| faults.draws(*kind)).collect::<Vec<_>>();
     let mut used = BTreeSet::new();
     script.retain(|choice| drawn.contains(&choice.kind()) && is_valid_request(*choice, own, &mut used));
+    script.retain(|choice| choice.server_fault().is_none() || faults.draws_choice(*choice));
     Ok((Seed { draws: file.header.seed, script, ..Seed::default() }, file))
 }
 

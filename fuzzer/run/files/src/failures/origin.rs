@@ -60,6 +60,8 @@ impl<'a> Origin<'a> {
         let header = self.header.clone();
         let comments = self.comments.clone();
         let schedule = Schedule { choices: choices.to_vec(), tail: None };
-        schedules::print_file(run, &ScheduleFile { header, schedule, comments, lines: Vec::new() }, self.spec)
+        let mut file = ScheduleFile { header, schedule, comments, lines: Vec::new() };
+        crate::processor::record(self.target, &mut file);
+        schedules::print_file(run, &file, self.spec)
     }
 }

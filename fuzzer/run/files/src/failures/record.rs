@@ -78,7 +78,7 @@ impl Record {
             property: report.property.clone(),
             detail: failure.violation.detail.clone(),
             message: failure.violation.message.clone(),
-            faults: failure.needs().iter().map(|kind| kind.word().to_owned()).collect(),
+            faults: failure.needs().into_iter().map(str::to_owned).collect(),
             explanation: (&report.explanation).into(),
             class: report.class.clone(),
             evidence: report.evidence.clone(),

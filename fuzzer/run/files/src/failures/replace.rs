@@ -71,7 +71,7 @@ pub fn shorten_record(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Mini
     record.steps_minimized = shorter.choices.len();
     record.minimal = shorter.minimal;
     record.executions_minimize += shorter.executions;
-    record.faults.retain(|fault| shorter.choices.iter().any(|choice| choice.kind().word() == fault));
+    record.faults.retain(|fault| shorter.choices.iter().any(|choice| choice.word() == fault));
     write(&folder.failure(&name.to_string()).join(RECORD), &pretty(&record.json()))
 }
 

@@ -6,7 +6,7 @@ mod detect;
 mod tests;
 
 use misrule_search::LIBAFL_VERSION;
-use misrule_world::text::FORMAT_WITH_FIELDS;
+use misrule_world::text::FORMAT_WITH_SERVER_FAULTS;
 use std::path::Path;
 use std::sync::{LazyLock, OnceLock};
 
@@ -66,7 +66,7 @@ pub fn version() -> String {
 /// What `--version` prints after the name.
 pub static LONG: LazyLock<String> = LazyLock::new(|| {
     format!(
-        "{} ({}, libafl {LIBAFL_VERSION}, schedule format {FORMAT_WITH_FIELDS})",
+        "{} ({}, libafl {LIBAFL_VERSION}, schedule format {FORMAT_WITH_SERVER_FAULTS})",
         env!("CARGO_PKG_VERSION"),
         commit()
     )

@@ -72,6 +72,9 @@ pub(super) fn simpler(items: &[Item], at: usize, operations: &Operations) -> Vec
             now.into_iter().chain(keeps).chain(earlier.map(|at| Choice::CrashAt { node, at, keep })).collect()
         }
         Choice::Disk { node, outcome, at } if at > 1 => vec![Choice::Disk { node, outcome, at: 1 }],
+        _ if let Some(fault) = choice.server_fault() => {
+            (fault.value > 0).then(|| fault.kind.at(fault.node, 0)).into_iter().collect()
+        }
         Choice::Draw { node, name, value } if value > 0 => vec![Choice::Draw { node, name, value: 0 }],
         Choice::Jump { node, ticks } => smaller_numbers(ticks.unsigned_abs().into())
             .skip(1)

@@ -132,7 +132,7 @@ fn a_number_that_keeps_every_schedule_long_is_lowered_before_the_budget_ends() {
 fn a_setting_stays_if_the_failure_would_need_other_faults() {
     let failure = fully(&[("nodes", "5"), ("batch", "2"), ("guard", "on")], FaultProfile::Default);
     assert_eq!(shrunk(&failure), "nodes 5->3, padding 50->1, pings on->off");
-    assert_eq!(failure.needs(), [ChoiceKind::Crash]);
+    assert_eq!(failure.needs(), [ChoiceKind::Crash.word()]);
 }
 
 #[test]

@@ -38,15 +38,15 @@ fn first_lines() {
             "line 1, column 20: expected the end of the line, found `2`",
         ),
         (
-            "misrule schedule 6\nnew stuff",
+            "misrule schedule 7\nnew stuff",
             newer(6),
-            "line 1, column 18: format 6 is newer than this build, which reads format 5",
+            "line 1, column 18: format 7 is newer than this build, which reads format 6",
         ),
         (
             "misrule schedule 99999999999999999999999\n",
             newer(u64::MAX),
             "line 1, column 18: format 99999999999999999999999 is newer than this build, which \
-             reads format 5",
+             reads format 6",
         ),
         (
             "{\"failure\": 1}\n",

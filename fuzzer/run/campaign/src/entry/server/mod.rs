@@ -99,6 +99,7 @@ impl Testing<'_, '_> {
         }
         // The hash is of one build, and perhaps of fewer steps. A server is judged without it.
         self.loaded.file.header.trace_hash = None;
+        misrule_files::processor::record(self.loaded.target, &mut self.loaded.file);
         let checked = self.loaded.replay(false, &mut |_, _| (self.alive)()).evaluated()?;
         let (outcome, text) = compare_with_header(self.loaded, &checked);
         let replay = checked.replay;

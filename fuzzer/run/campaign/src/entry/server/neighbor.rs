@@ -4,7 +4,7 @@
 //! minimized schedule has no slack for any of that.
 
 use misrule_engine::Chooser;
-use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, NodeId, Rng, Run, bits, mix};
+use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, NodeId, Rng, Run, ServerFault, bits, mix};
 use std::collections::VecDeque;
 
 // Positions in `Cluster::WAITS`.
@@ -138,8 +138,11 @@ impl Neighbor {
 /// Whether a cluster may need time after this fault or operator's request. A fault that waits for a disk
 /// operation is meant for the next request, so no time may pass after it.
 fn unsettles(choice: Choice) -> bool {
-    let is_armed = matches!(choice, Choice::CrashAt { .. } | Choice::Disk { .. });
-    choice.kind() == ChoiceKind::Request || choice.kind().is_fault() && !is_armed
+    let is_armed = matches!(choice, Choice::CrashAt { .. } | Choice::Disk { .. })
+        || choice
+            .server_fault()
+            .is_some_and(|it| matches!(it.kind, ServerFault::Stall | ServerFault::Disorder));
+    choice.kind() == ChoiceKind::Request || choice.role().is_of_fault() && !is_armed
 }
 
 /// The roles and the pace of a neighbor, and whether it keeps the schedule's seed.

@@ -1,0 +1,100 @@
+//! Each fault of a server does what its word says, and can be counted and turned off alone.
+
+use super::{PUT, Store};
+use crate::common::{json, text};
+use serde_json::{Value, json};
+use std::fs;
+
+const WRITTEN: &str = "request 1 put k0=7 client=1; timer 1 replies";
+
+#[test]
+#[ignore = "slow"]
+fn a_paused_or_stalled_server_answers_once_that_ends() {
+    for (steps, is_answered) in [
+        (format!("pause 1; {PUT}; timer 1 1s"), false),
+        (format!("pause 1; {PUT}; timer 1 1s; resume 1; timer 1 10ms"), true),
+        ("pause 1; recover 1".to_owned(), true),
+        (format!("stall 1 500; {PUT}; timer 1 100ms"), false),
+        (format!("stall 1 500; {PUT}; timer 1 1s"), true),
+    ] {
+        let trace = text(&Store::new("syncs").with("rules", &4).on_steps("replay --full", &steps).stdout);
+        assert!(trace.contains("verdict=pass"), "{trace}");
+        assert_eq!(trace.contains("answered"), is_answered, "{trace}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_graceful_stop_runs_the_handler_and_a_kill_does_not() {
+    for (habits, fault, verdict) in [
+        ("", "stop 1", "pass"),
+        ("forgets-at-stop", "stop 1", "linearizable"),
+        ("forgets-at-stop", "kill 1", "pass"),
+        ("forgets-at-stop lingers", "stop 1", "pass"),
+    ] {
+        let steps = format!("{WRITTEN}; {fault}; recover 1");
+        assert_eq!(Store::moody(habits).verdict(&steps), verdict, "{habits}: {fault}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn data_is_lost_only_where_the_fault_model_allows_it() {
+    for (fault, word, need) in
+        [("wipe 1", "wipe=1", "a wiped disk (n1)"), ("damage 1 1", "damage=1", "a damaged file (n1)")]
+    {
+        let mut store = Store::moody("").running("print(sorted(__import__('os').listdir()))");
+        let steps = format!("{WRITTEN}; request 1 put k1=8 client=1; timer 1 replies; {fault}; recover 1");
+        assert_eq!(store.on_steps("replay", &steps).status.code(), Some(3), "{fault}");
+        store.contract = format!("tcp,ordered,{word}");
+        let report = text(&store.on_steps("replay", &steps).stdout);
+        assert!(report.contains("verdict=fail") && report.contains(need), "{report}");
+        // The configured files survive.
+        assert!(store.printed(&format!("{fault}; request 1 run; timer 1 1s"))[0].contains("run.py"));
+        let both = format!("{fault}; {}", fault.replacen('1', "2", 1));
+        assert_eq!(store.with("nodes", &2).on_steps("replay", &both).status.code(), Some(3), "{both}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_disk_error_excuses_only_the_exit_that_follows_it() {
+    let steps = format!("disk 1 no-space; {PUT}; timer 1 3s; request 1 put k0=13 client=1");
+    assert_eq!(Store::new("syncs").verdict(&steps), "node-runs");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_campaign_injects_and_counts_the_faults_that_it_is_asked_for() {
+    let drawn = |flags: &str| {
+        let store = Store::moody("").with("jumps", &60);
+        let summary = json(&store.fuzz(&format!("--workers 1 --steps 400 {flags}")));
+        assert_eq!(summary["verdict"], "pass", "{summary}");
+        let faults = summary["faults"].as_array().unwrap().iter();
+        faults.filter(|it| it["drawn"] != 0).map(|it| it["kind"].clone()).collect::<Value>()
+    };
+    assert_eq!(drawn("--faults none"), json!([]));
+    assert_eq!(drawn("--faults none --strategy random"), json!([]));
+    assert_eq!(
+        drawn("--contract no-crash --faults heavy"),
+        json!(["pause", "stall", "disorder", "clock-jump"])
+    );
+    assert_eq!(
+        drawn("--contract no-pause,no-clock-jump --faults crash=0,disorder=0,stop=40"),
+        json!(["stop"])
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_records_its_fault_and_its_processor() {
+    let store = Store::moody("forgets-at-stop");
+    let failure = &json(&store.fuzz("--workers 1 --executions 20 --faults crash=0,stop=60"))["failures"][0];
+    assert_eq!(failure["faults"], json!(["stop"]), "{failure}");
+    let path = failure["path"].as_str().unwrap();
+    let warnings = || text(&store.folder.run(&format!("replay {path}")).stderr);
+    assert!(!warnings().contains("processor"));
+    let file = store.folder.path().join(path);
+    fs::write(&file, fs::read_to_string(&file).unwrap().replace(" sse2 ", " sse9 ")).unwrap();
+    assert!(warnings().contains("other features: +sse2 -sse9"));
+}

@@ -1,0 +1,70 @@
+//! Carries out the faults that act on a server's processes, clock and files.
+
+use crate::node::{NodeStep, Role};
+use misrule_world::{Cluster, ServerFault};
+use std::time::Duration;
+
+impl NodeStep<'_> {
+    pub(crate) fn inject(&mut self, fault: ServerFault, value: u32) {
+        let now = self.execution.now;
+        let me = self.node.me;
+        self.execution.has_had_fault |= fault.restarts();
+        self.node.is_paused &= !fault.restarts();
+        match fault {
+            ServerFault::Pause => self.node.is_paused = true,
+            ServerFault::Resume => self.node.is_paused = false,
+            ServerFault::Stall => self.node.stalled_until = now + Duration::from_millis(value.into()),
+            ServerFault::Disorder => self.node.disorder = Some((value, self.execution.waits)),
+            ServerFault::Kill => self.restart_server(),
+            ServerFault::Stop => self.stop_server(),
+            ServerFault::ClockJump => {
+                let by = i64::from(value.cast_signed()) * 1_000_000_000;
+                self.execution.record(me).jumped += by;
+                _ = self.node.clock.shift_date(by);
+            }
+            ServerFault::Wipe | ServerFault::Damage => {
+                self.restart_server();
+                self.kill(Role::Command);
+                self.execution.record(me).has_bad_data = true;
+                if fault == ServerFault::Wipe { self.wipe_disk() } else { self.damage_file(value) }
+            }
+        }
+    }
+
+    /// Schedules before format 6 spell a stall and a disorder as draws.
+    pub(crate) fn take_draws(&mut self) {
+        for (draw, fault) in
+            [(Cluster::STALL, ServerFault::Stall), (Cluster::DISORDER, ServerFault::Disorder)]
+        {
+            if let Some(value) = self.cx.fixed_draw(draw) {
+                self.inject(fault, value);
+            }
+        }
+    }
+
+    fn restart_server(&mut self) {
+        self.kill(Role::Server);
+        self.node.starts_at = Some(self.execution.now);
+    }
+
+    fn stop_server(&mut self) {
+        let deadline = self.execution.now + self.config.patience;
+        let record = self.execution.record(self.node.me);
+        // Many servers take a second signal as an order to abort.
+        if let Some(server) = &mut self.node.programs[Role::Server as usize]
+            && record.stops_by.is_none()
+        {
+            server.terminate();
+            record.stops_by = Some(deadline);
+        }
+    }
+
+    /// Kills a server that has outlasted its graceful stop, as a service manager would.
+    pub(crate) fn enforce_stop(&mut self) {
+        let now = self.execution.now;
+        if self.execution.record(self.node.me).stops_by.is_some_and(|deadline| deadline <= now) {
+            self.execution.log(self.node.me, "the server has outlasted its SIGTERM, and gets SIGKILL");
+            self.restart_server();
+        }
+    }
+}

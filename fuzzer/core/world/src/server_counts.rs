@@ -1,0 +1,60 @@
+//! Counts that only servers have. Like [`Traffic`](crate::Traffic), they travel in the lists of a [`Tally`].
+
+use crate::names::kept;
+use crate::server_fault::ServerFault;
+use crate::tally::Tally;
+use misrule_models::NodeId;
+use std::collections::BTreeMap;
+
+const MARK: &str = "@server";
+
+/// What the executions of servers have exercised. For misrule's other crates; it may change in any release.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ServerCounts {
+    /// How often each fault was injected.
+    pub faults: BTreeMap<ServerFault, u64>,
+    /// Requests that were open at the same time as another one.
+    pub overlapping: u64,
+    /// For each pattern, such as `view.role`, the executions that had it.
+    pub patterns: BTreeMap<String, u64>,
+    /// For each pattern, the executions in which it had a line to work on.
+    pub matched: BTreeMap<String, u64>,
+    /// For each node, the liveness phases in which others served and it did not, without a known reason.
+    pub stayed_out: BTreeMap<NodeId, u64>,
+}
+
+impl ServerCounts {
+    /// Adds these counts to a tally.
+    pub fn add_to(&self, tally: &mut Tally) {
+        let mut counts = vec![("overlapping requests".to_owned(), self.overlapping)];
+        counts.extend(self.faults.iter().map(|(kind, count)| (format!("fault {}", kind.word()), *count)));
+        counts.extend(self.patterns.iter().map(|(name, count)| (format!("pattern {name}"), *count)));
+        counts.extend(self.matched.iter().map(|(name, count)| (format!("matched {name}"), *count)));
+        counts.extend(self.stayed_out.iter().map(|(node, count)| (format!("out {node}"), *count)));
+        let transitions = counts.into_iter().map(|(name, count)| (kept(&(name + MARK)), count)).collect();
+        tally.add(&Tally { transitions, ..Tally::default() });
+    }
+
+    /// Takes the counts out of a tally.
+    pub fn take(tally: &mut Tally) -> Self {
+        let mut counts = Self::default();
+        for (name, count) in tally.transitions.extract_if(.., |(name, _)| name.ends_with(MARK)) {
+            match name.trim_end_matches(MARK).split_once(' ').unwrap_or_default() {
+                ("fault", word) => {
+                    let kind = ServerFault::faults().find(|kind| kind.word() == word);
+                    counts.faults.extend(kind.zip(Some(count)));
+                }
+                ("pattern", name) => _ = counts.patterns.insert(name.to_owned(), count),
+                ("matched", name) => _ = counts.matched.insert(name.to_owned(), count),
+                ("out", node) => counts.stayed_out.extend(node.parse::<NodeId>().ok().zip(Some(count))),
+                _ => counts.overlapping = count,
+            }
+        }
+        counts
+    }
+
+    /// How often the fault was injected.
+    pub fn of(&self, kind: ServerFault) -> u64 {
+        self.faults.get(&kind).copied().unwrap_or(0)
+    }
+}

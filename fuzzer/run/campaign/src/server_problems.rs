@@ -1,0 +1,53 @@
+//! What a campaign of servers has left unchecked, although it found no failure.
+
+use crate::plan::Plan;
+use crate::vary;
+use misrule_report::terminal::grouped;
+use misrule_search::Summary;
+use misrule_world::{ServerCounts, ServerFault};
+
+/// Fewer requests are too few to say that none overlap.
+const REQUESTS_MIN: u64 = 100;
+
+/// Warnings about patterns that saw nothing, and about requests that never overlapped.
+pub(crate) fn unexercised(counts: &ServerCounts, summary: &Summary) -> Vec<String> {
+    let idle = counts.patterns.keys().filter(|name| !counts.matched.contains_key(*name));
+    let warning = |name: &String| match name.as_str() {
+        "never" => "the servers logged no line, so `never` checked nothing; make them log to standard \
+                    output or error, unbuffered"
+            .to_owned(),
+        name => format!("no line of a log ever matched `{name}`"),
+    };
+    let mut warnings: Vec<_> = idle.map(warning).collect();
+    if counts.overlapping == 0 && summary.calls.asked >= REQUESTS_MIN {
+        warnings.push("no two requests ever overlapped, so races between requests are untested".to_owned());
+    }
+    warnings
+}
+
+/// Why the campaign is inconclusive, if some nodes did not serve while others did.
+pub(crate) fn stayed_out(counts: &ServerCounts, summary: &Summary) -> Option<String> {
+    let one = |(node, phases): (&u8, &u64)| format!("n{} in {}", node + 1, grouped(*phases));
+    let nodes: Vec<_> = counts.stayed_out.iter().map(one).collect();
+    (!nodes.is_empty()).then(|| {
+        format!(
+            "inconclusive: not every node served after faults stopped ({} of {} liveness phases); if only \
+             some nodes are meant to serve, set `serving`",
+            nodes.join(", "),
+            grouped(summary.recovery.executions)
+        )
+    })
+}
+
+/// The faults that the campaign was allowed to inject, and that never happened.
+pub fn untested_faults(counts: &ServerCounts, plan: &Plan<'_>) -> Vec<&'static str> {
+    let contracts = vary::contracts(&plan.search.varied, plan.setup.contract);
+    let may_jump = plan.setup.settings.iter().any(|(name, value)| name == "jumps" && value != "0");
+    let is_allowed = |kind: &ServerFault| {
+        plan.search.faults.draws_choice(kind.at(0, 0))
+            && contracts.iter().any(|contract| contract.allows_server_fault(*kind))
+            && (may_jump || *kind != ServerFault::ClockJump)
+    };
+    let untested = ServerFault::faults().filter(is_allowed).filter(|kind| counts.of(*kind) == 0);
+    untested.map(ServerFault::word).collect()
+}
