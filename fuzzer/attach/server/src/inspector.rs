@@ -1,0 +1,71 @@
+//! Implements [`Inspector`] for servers, and records what it hands out.
+
+use crate::capture::{self, Capture};
+use crate::execution::Execution;
+use crate::node::{Node, NodeStep};
+use misrule_kernel::State;
+use misrule_kernel::net::Packet;
+use misrule_world::inspect::{Event, EventKind, Events, Inspector};
+use misrule_world::log;
+use std::cell::RefCell;
+
+pub(crate) struct ClusterInspector<'a> {
+    pub(crate) execution: &'a RefCell<Execution>,
+    /// `None` for a node that is down.
+    pub(crate) nodes: &'a [Option<Node>],
+}
+
+impl Inspector for ClusterInspector<'_> {
+    fn take_events(&self) -> Events {
+        let execution = &mut *self.execution.borrow_mut();
+        execution.events.take(execution.now)
+    }
+
+    fn start_capture(&self) -> Vec<u8> {
+        self.execution.borrow_mut().capture = Some(Capture::default());
+        capture::file_header(self.nodes.len())
+    }
+
+    fn take_packets(&self, step: u32) -> Vec<u8> {
+        self.execution.borrow_mut().capture.as_mut().map(|capture| capture.take(step)).unwrap_or_default()
+    }
+}
+
+impl NodeStep<'_> {
+    /// Records an event, if the execution is traced.
+    pub(crate) fn record_event(&mut self, kind: impl FnOnce() -> EventKind) {
+        if log::wanted() {
+            self.execution.events.push(Event { time: self.execution.now, node: self.node.me, kind: kind() });
+        }
+    }
+
+    /// Records the disk operations and the arrivals of packets since the last call.
+    pub(crate) fn record_io(&mut self) {
+        for line in self.cx.disk().take_inner_lines() {
+            self.record_event(|| EventKind::Disk(line));
+        }
+        if let Some(capture) = &mut self.execution.capture {
+            for arrival in self.node.machine.with(State::take_arrivals) {
+                capture.arrived(self.execution.now, self.node.me, arrival);
+            }
+        }
+    }
+
+    /// Records a packet for another node.
+    pub(crate) fn record_sent(&mut self, packet: &Packet) {
+        // The world discards what a node sends in the call in which it loses power.
+        if let Some(capture) = &mut self.execution.capture
+            && !self.cx.disk().has_crashed()
+        {
+            capture.sent(self.execution.now, self.node.me, packet);
+        }
+    }
+
+    /// Records the rest of a call into the node.
+    pub(crate) fn record_end(&mut self) {
+        self.record_io();
+        if self.cx.disk().has_crashed() {
+            self.record_event(|| EventKind::Crashed);
+        }
+    }
+}

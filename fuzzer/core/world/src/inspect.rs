@@ -1,0 +1,74 @@
+//! Lets reports and commands look into running servers. Nothing here changes an execution or its trace hash.
+//! For misrule's other crates; it may change in any release.
+
+use crate::clients::Call;
+use misrule_models::NodeId;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// A cluster of servers between two steps, from [`Run::inspector`](crate::Run::inspector).
+pub trait Inspector {
+    /// Takes the events since the last call. Only a traced execution has any.
+    fn take_events(&self) -> Events;
+
+    /// Makes the next execution record its packets. Returns the start of a pcapng file.
+    fn start_capture(&self) -> Vec<u8>;
+
+    /// Takes the packets since the last call, as the next part of that file. Their comment names `step`.
+    fn take_packets(&self, step: u32) -> Vec<u8>;
+}
+
+/// What happened inside one step of servers.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Events {
+    /// The simulated time at the end of the step.
+    pub until: Duration,
+    /// The events, in order.
+    pub list: Vec<Event>,
+    /// How many of the step's first disk operations the list omits.
+    pub omitted: u64,
+}
+
+/// An event inside a step.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Event {
+    /// The simulated time.
+    pub time: Duration,
+    /// The node.
+    pub node: NodeId,
+    /// What happened.
+    pub kind: EventKind,
+}
+
+/// What can happen inside a step.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the variants describe their fields")]
+pub enum EventKind {
+    /// A disk operation that is not among the step's effects.
+    Disk(String),
+    /// A client makes a request on these keys. `text` lists the parts of a transaction.
+    Asked { call: Call, keys: Vec<String>, text: Option<String> },
+    /// A request ends. `value` is the result of a read, or the text of an error.
+    Ended { call: Call, outcome: Outcome, value: Option<String> },
+    /// The workload's checker rejects the reply to this call.
+    Rejected(Call),
+    /// The server's command starts.
+    Started,
+    /// The node passes its crash point.
+    Crashed,
+}
+
+/// How a request has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// It has succeeded.
+    Ok,
+    /// A read has found no such key.
+    Missing,
+    /// A compare-and-set has found another value, or none.
+    Mismatch,
+    /// It has had no effect.
+    Failed,
+    /// It may or may not take effect.
+    Unknown,
+}
