@@ -6,6 +6,7 @@ use misrule_engine::{Class, Replay, Source, Trace, classify};
 use misrule_host::deadline::{Deadline, EXPLAIN_FOR};
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Field, Message, MessageOutcome, Step, words};
+use misrule_world::inspect::{Event, EventKind, Events, Outcome};
 use misrule_world::text::choice_line;
 use misrule_world::{Change, Choice, MessageId, Numbering, Run, Setup, Target, Violation, Vocabulary};
 
@@ -45,8 +46,39 @@ pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabula
         is_cut_by_crash: step.is_cut_by_crash,
         from_n0: numbering == Numbering::FromZero,
         shows_answers: has_cluster_timers,
+        events: step.events.as_ref().map(events),
     }
     .labelled(told.effects.first())
+}
+
+fn events(Events { until, list, omitted }: &Events) -> report::Events {
+    report::Events {
+        until: until.as_millis() as u64,
+        list: list.iter().map(event).collect(),
+        omitted: *omitted,
+    }
+}
+
+fn event(Event { time, node, kind }: &Event) -> report::Event {
+    use report::EventKind as Shown;
+    let kind = match kind.clone() {
+        EventKind::Disk(operation) => Shown::Disk(operation),
+        EventKind::Asked { call, keys, text } => Shown::Asked { call: call.to_string(), keys, text },
+        EventKind::Ended { call, outcome, value } => {
+            let outcome = match outcome {
+                Outcome::Ok => report::Outcome::Ok,
+                Outcome::Missing => report::Outcome::Missing,
+                Outcome::Mismatch => report::Outcome::Mismatch,
+                Outcome::Failed => report::Outcome::Failed,
+                Outcome::Unknown => report::Outcome::Unknown,
+            };
+            Shown::Ended { call: call.to_string(), outcome, value }
+        }
+        EventKind::Rejected(call) => Shown::Rejected(call.to_string()),
+        EventKind::Started => Shown::Started,
+        EventKind::Crashed => Shown::Crashed,
+    };
+    report::Event { time: time.as_millis() as u64, node: *node, kind }
 }
 
 fn field(node: Option<String>, change: &Change) -> Field {

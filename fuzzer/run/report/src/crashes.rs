@@ -5,10 +5,8 @@ use crate::values::Step;
 
 /// Phrases that say whether a crash cut the step short, and how many writes each crash lost.
 pub(crate) fn crash_effects(step: &Step) -> Vec<String> {
-    // A step of servers may run several nodes, so an effect names each node that crashes.
-    let names_crash = |effect: &String| effect.ends_with("passes its crash point");
     let mut phrases = Vec::new();
-    if step.is_cut_by_crash && !step.effects.iter().any(names_crash) {
+    if step.is_cut_by_crash && !step.effects.iter().any(|effect| names_crash(effect)) {
         phrases.push("crashes during this step".to_owned());
     }
     for effect in &step.effects {
@@ -19,6 +17,11 @@ pub(crate) fn crash_effects(step: &Step) -> Vec<String> {
         }
     }
     phrases
+}
+
+/// A step of servers may run several nodes, so an effect names each node that crashes.
+pub(crate) fn names_crash(effect: &str) -> bool {
+    effect.ends_with("passes its crash point")
 }
 
 /// The loss in an effect such as `disk kept 1 of 3 units not synced`. Each block, log record and directory

@@ -57,6 +57,8 @@ pub(crate) fn excerpt<'a>(steps: &'a [Step], relevant: &[usize]) -> Vec<Entry<'a
             break;
         }
     }
+    // The page opens on the last step, even if a long log in earlier ones has used up the room.
+    kept.extend(steps.len().checked_sub(1));
     let mut entries = Vec::with_capacity(kept.len());
     let mut next = 0;
     for at in kept {

@@ -6,10 +6,11 @@ use crate::excerpt::{Entry, excerpt, relevant_steps};
 use crate::explained;
 use crate::page_step::PageStep;
 use crate::terminal::Style;
+use crate::timeline::Timeline;
 use crate::values::{Failure, Step};
 use serde::Serialize;
 
-const STYLE: &str = include_str!("page/page.css");
+const STYLE: &str = concat!(include_str!("page/page.css"), include_str!("page/timeline.css"));
 /// The page's scripts, concatenated into one scope.
 const SCRIPT: &str = concat!(
     "(() => {\n\"use strict\";\n",
@@ -18,6 +19,7 @@ const SCRIPT: &str = concat!(
     include_str!("page/diagram.js"),
     include_str!("page/panel.js"),
     include_str!("page/story.js"),
+    include_str!("page/timeline.js"),
     include_str!("page/live.js"),
     include_str!("page/controls.js"),
     "})();\n"
@@ -88,6 +90,7 @@ struct Data<'a> {
     /// On a live page, the choices that can come next: as lines of a schedule, and as steps.
     choices: Option<Vec<&'a str>>,
     next: Vec<PageStep<'a>>,
+    timeline: Option<Timeline<'a>>,
 }
 
 /// The page of a failure.
@@ -142,6 +145,7 @@ fn data(failure: &Failure, choices: Option<&[Step]>) -> String {
         matter,
         choices: choices.map(|steps| steps.iter().map(|step| step.choice.as_str()).collect()),
         next: choices.unwrap_or_default().iter().map(PageStep::of).collect(),
+        timeline: Timeline::of(failure),
     };
     // Serializing strings, numbers and lists cannot fail.
     serde_json::to_string(&data).unwrap_or_default().replace('<', "\\u003c")

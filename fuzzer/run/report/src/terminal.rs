@@ -2,6 +2,7 @@
 //! target never reach the terminal.
 
 use crate::contrast::contrast;
+use crate::events::Events;
 use crate::values::{Field, Step};
 use crate::words::{answers, wrap};
 use std::fmt::Write;
@@ -187,7 +188,11 @@ impl Table {
         out.truncate(end);
         out.push('\n');
         if self.detail == Detail::Full {
-            for effect in &step.effects {
+            let timed = step.events.as_ref().map(Events::disk_lines).unwrap_or_default();
+            // Step 0 installs the nodes' files before any time passes.
+            let installed = step.effects.iter().take_while(|effect| effect.starts_with("disk ")).count();
+            let (before, after) = step.effects.split_at(installed);
+            for effect in before.iter().chain(&timed).chain(after) {
                 let _ = writeln!(out, "{:margin$}{}", "", self.style.paint(DIM, &clean(effect)));
             }
         }

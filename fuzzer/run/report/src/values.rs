@@ -1,6 +1,7 @@
 //! The plain values from which reports are made.
 
 use crate::choice::{Choice, Sent};
+use crate::events::Events;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -158,6 +159,9 @@ pub struct Step {
     /// shows a reply.
     #[serde(skip)]
     pub shows_answers: bool,
+    /// What happened inside the step, if the nodes are servers.
+    #[serde(skip)]
+    pub events: Option<Events>,
 }
 
 impl Step {

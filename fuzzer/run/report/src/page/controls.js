@@ -3,12 +3,12 @@
 const addressOf = step => `#${step.number}${step.passes ? "p" : ""}`;
 
 /** Selects a step and shows it, also where it was folded. */
-function select(step) {
+function select(step, { scrolls = true } = {}) {
   if (!step || step.left_out) return;
   Object.assign(view, { step, node: null });
   if (!rows.some(row => row.step === step)) reveal(step);
   showStep();
-  rows.find(row => row.step === step)?.element.scrollIntoView({ block: "nearest" });
+  if (scrolls) rows.find(row => row.step === step)?.element.scrollIntoView({ block: "nearest" });
   history.replaceState(null, "", addressOf(step));
 }
 
@@ -107,20 +107,25 @@ function drawMarks() {
   );
 }
 
-function fillFilters() {
-  const option = (value, text) => make("option", { value }, text);
-  const kinds = [...new Set(steps.map(step => step.kind).filter(Boolean))].sort();
+const option = (value, text) => make("option", { value }, text);
+
+function fillNodes(id) {
   fill(
-    "by-node",
+    id,
     option("", "all nodes"),
     Array.from({ length: nodeCount() }, (_, at) => option(at + 1, `n${numberOf(at + 1)}`)),
   );
+  byId(id).hidden = nodeCount() < 2;
+}
+
+function fillFilters() {
+  const kinds = [...new Set(steps.map(step => step.kind).filter(Boolean))].sort();
+  fillNodes("by-node");
   fill(
     "by-kind",
     option("", "all messages"),
     kinds.map(kind => option(kind, kind)),
   );
-  byId("by-node").hidden = nodeCount() < 2;
   byId("by-kind").hidden = !kinds.length;
   fill("cause", `Cause ${matter.size}`);
   fill("all", `All ${Math.max(0, data.total - 1)}`);
@@ -153,6 +158,7 @@ const KEYS = {
 
 function onKey(event) {
   if (event.ctrlKey || event.metaKey || event.altKey || byId("help").open) return;
+  if (event.target.matches("#timeline :is(input, select, #log)")) return;
   const isTyping = ["search", "by-node", "by-kind"].includes(event.target.id);
   if (isTyping && event.key !== "Escape") return;
   // Space and arrows keep their meaning on buttons and on the scrubber.
@@ -201,6 +207,7 @@ function listen() {
   addEventListener("resize", () => {
     if (innerWidth !== width) {
       width = innerWidth;
+      if (data.timeline) drawChart();
       drawTrace();
       showStep();
     }
@@ -218,6 +225,7 @@ function show(from) {
   drawHeader();
   drawStory();
   drawFault();
+  drawTimeline();
   drawClients();
   drawAbout();
   drawMarks();

@@ -29,10 +29,12 @@ function showStep() {
     stateSection(step, fields),
     messageSection(step),
     effectsSection(step),
+    diskSection(step),
     underWaySection(step),
   );
   byId("step").scrollTop = 0;
   showPlace(step);
+  showOnTimeline(step);
 }
 
 function notes(step) {
@@ -160,10 +162,14 @@ function effectsSection(step) {
   const sent = step.sent.map(message => messages.get(keyOf(message))).filter(message => message?.sent === step);
   const did = step.effects.filter(line => !/^(got|lost) \d/.test(line) && !(sent.length && line.startsWith("sent ")));
   return [
-    sent.length + did.length > 0 && section("What it did", list([...sent.map(sentLine), ...did])),
+    sent.length + did.length > 0 && section("What it did", list([...sent.map(sentLine), ...did.map(withReply)])),
     step.log.length > 0 && section("Log of the target", list(step.log)),
   ];
 }
+
+/** Gives an effect such as `c1#2 answered nothing` the words of the timeline. */
+const withReply = line =>
+  line.replace(/^(\S+) answered nothing$/, (_, call) => (replies.has(call) ? `${call}: ${replies.get(call)}` : line));
 
 const sentLine = ({ kind, to, taken, body }) =>
   make(

@@ -44,7 +44,7 @@ function drawStory() {
     explanation: { late, passing: nearest },
   } = data.failure;
   const end = byNumber.get(violates);
-  if (!end) return fill("story");
+  if (!end || data.timeline) return fill("story");
   const cards = late ? lateCards(late) : turningPoints(steps[0], end, 3);
   cards.push(endCard(end, late));
   if (nearest) {
@@ -123,8 +123,8 @@ function drawFault() {
 
 /** Calls of clients over time, with faults above them. */
 function drawClients() {
-  byId("clients").hidden = !operations.length;
-  if (!operations.length) return;
+  byId("clients").hidden = !operations.length || Boolean(data.timeline);
+  if (byId("clients").hidden) return;
   const place = step => (100 * step.at) / steps.length;
   const mark = step =>
     make(`button.mark${isViolation(step) ? ".bad" : ""}`, {

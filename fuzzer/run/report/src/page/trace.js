@@ -1,6 +1,6 @@
 // ---- The trace: what the steps of `data` say, and the state behind each ----
 
-let data, steps, passing, byNumber, messages, operations, matter;
+let data, steps, passing, byNumber, messages, operations, replies, matter;
 
 /** Reads `data` into the variables above. */
 function readTrace(from) {
@@ -13,6 +13,9 @@ function readTrace(from) {
   operations = [];
   steps.forEach(followMessages);
   steps.forEach(followClients);
+  // Effects say "nothing" both for a successful write and for a missing key.
+  replies = new Map(data.timeline?.calls.map(call => [call.name, call.reply]));
+  for (const one of operations) one.answer = replies.get(`${one.client}#${one.number}`) ?? one.answer;
 }
 
 /** A step with its position on the page. A gap gets the fields that it lacks. */

@@ -1,0 +1,95 @@
+//! The events inside a step of servers. Times are simulated milliseconds.
+
+use serde::Serialize;
+
+/// What happened inside one step.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Events {
+    /// The time at the end of the step.
+    pub until: u64,
+    /// The events, in order.
+    pub list: Vec<Event>,
+    /// How many of the step's first disk operations the list omits.
+    pub omitted: u64,
+}
+
+/// An event inside a step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Event {
+    /// Its time.
+    pub time: u64,
+    /// Its node, counted from 0.
+    pub node: u8,
+    /// What happened.
+    pub kind: EventKind,
+}
+
+/// What can happen inside a step. Calls have names such as `c1#2`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the variants describe their fields")]
+pub enum EventKind {
+    /// A disk operation that is not among the step's effects.
+    Disk(String),
+    /// The step's request is on these keys. `text` lists the parts of a transaction.
+    Asked { call: String, keys: Vec<String>, text: Option<String> },
+    /// A request ends, with the value that it has read or with the text of its error.
+    Ended { call: String, outcome: Outcome, value: Option<String> },
+    /// A checker rejects the reply to this call.
+    Rejected(String),
+    /// The server starts.
+    Started,
+    /// The node passes its crash point.
+    Crashed,
+}
+
+/// How a request has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+#[expect(missing_docs, reason = "`describe` has the words")]
+pub enum Outcome {
+    Ok,
+    Missing,
+    Mismatch,
+    Failed,
+    Unknown,
+}
+
+impl Outcome {
+    /// The reply in words, with the value of its event.
+    pub(crate) fn describe(self, value: Option<&str>) -> String {
+        let word = match self {
+            Self::Ok => return value.unwrap_or("ok").to_owned(),
+            Self::Missing => "no such key",
+            Self::Mismatch => "no match",
+            Self::Failed => "failed",
+            Self::Unknown => "unknown",
+        };
+        value.map_or_else(|| word.to_owned(), |error| format!("{word}: {error}"))
+    }
+}
+
+impl Events {
+    pub(crate) fn note_on_omitted(&self) -> Option<String> {
+        (self.omitted > 0)
+            .then(|| format!("(earlier disk operations of this step left out: {})", self.omitted))
+    }
+
+    /// A line for each disk operation, and for the replies and crashes between them.
+    pub(crate) fn disk_lines(&self) -> Vec<String> {
+        if !self.list.iter().any(|event| matches!(event.kind, EventKind::Disk(_))) {
+            return Vec::new();
+        }
+        let lines = self.list.iter().filter_map(|Event { time, node, kind }| {
+            let text = match kind {
+                EventKind::Disk(operation) => format!("disk {operation}"),
+                EventKind::Ended { call, outcome, value } => {
+                    format!("{call} ends: {}", outcome.describe(value.as_deref()))
+                }
+                EventKind::Crashed => "loses power".to_owned(),
+                EventKind::Asked { .. } | EventKind::Rejected(_) | EventKind::Started => return None,
+            };
+            Some(format!("n{} {}.{:03} {text}", node + 1, time / 1_000, time % 1_000))
+        });
+        self.note_on_omitted().into_iter().chain(lines).collect()
+    }
+}
