@@ -9,6 +9,7 @@ import sys
 import time
 
 from browser import Browser
+from server_page import write_server_page
 
 PICKED = "document.querySelector('.row.picked .number')?.textContent"
 ROWS = "document.querySelectorAll('.row[role=option]').length"
@@ -110,6 +111,46 @@ def quoted(browser, page):
     expect(browser, "document.querySelectorAll('#details li').length", 2)
 
 
+def timeline(browser, page):
+    """The page of a server opens on the failing key, and the log follows what is picked."""
+
+    def texts(selector):
+        return f"[...document.querySelectorAll({selector!r})].map(one => one.textContent)"
+
+    def box(selector):
+        return f"document.querySelector({selector!r}).getBoundingClientRect()"
+
+    browser.open(page.as_uri())
+    expect(browser, texts(".span .reply"), ["ok", "no such key"])
+    expect(browser, texts(".span.wrong .label"), ["c1#3 n1 get k0 \u2192 no such key"])
+    expect(browser, f"{box('.span.wrong')}.bottom < innerHeight - 56", True)
+    expect(browser, f"{box('#log')}.left > {box('#chart')}.right", True)
+    expect(browser, f"{box('.span.ok i')}.right < {box('.span.band i')}.left", True)
+    expect(browser, f"{texts('.span.band')}.slice(0, 2)", ["Links cut: n1\u2192n2", "n2 is paused"])
+    expect(browser, f"{box('.span.ok i')}.width > 10", True)
+    browser.click("#to-scale")
+    expect(browser, f"{box('.span.ok i')}.width > 10", False)
+    browser.click(".span.ok")
+    expect(browser, PICKED, "1")
+    during = f"{texts('.line.during')}.slice(0, 2).map(line => line.split(' n1 ')[1])"
+    expect(browser, during, ["disk write node/0 0+4", "stored 7"])
+    browser.click("#log-disk")
+    expect(browser, texts(".line.disk"), [])
+    browser.click("#by-key option[value='']")
+    expect(browser, texts(".span .reply"), ["ok", "unknown: no reply in time", "no such key"])
+    has_markup = f"{texts('.line')}.some(line => line.includes('<img'))"
+    expect(browser, has_markup, False)
+    browser.click("#log > .link")
+    expect(browser, has_markup, True)
+    expect(browser, "document.images.length", 0)
+    # Letters in the filter are no shortcuts.
+    browser.click("#log-search")
+    browser.press(*"stored 7")
+    expect(browser, f"{texts('.line')}.length", 1)
+    browser.open(page.as_uri() + "#2")
+    expect(browser, f"{texts('#step li')}.some(line => line.endsWith('n1 disk write node/0 0+4'))", True)
+
+
 def live(browser, misrule):
     """The page of `misrule explore`: clicks execute choices, and lead back."""
     explorer = subprocess.Popen([misrule, "explore", "canary-passes"], stdout=subprocess.PIPE, text=True)
@@ -131,14 +172,19 @@ def live(browser, misrule):
 def main():
     misrule, folder = sys.argv[1], pathlib.Path(sys.argv[2]).resolve()
     pictures = pathlib.Path(sys.argv[3]) if len(sys.argv) > 3 else None
+    write_server_page(misrule, folder / "server.html")
     with Browser() as browser:
         for page in sorted(folder.glob("*.html")):
             opens(browser, page, pictures)
-        for check, subject in [(keys, folder / "late.html"), (filters, folder / "late.html"), (links, folder / "late.html"), (quoted, folder / "quoted.html"), (live, misrule)]:
+        for check, subject in [
+            (keys, folder / "late.html"), (filters, folder / "late.html"), (links, folder / "late.html"),
+            (quoted, folder / "quoted.html"), (timeline, folder / "server.html"), (live, misrule),
+        ]:
             check(browser, subject)
             print(f"{check.__name__}: works")
         errors = browser.errors()
         assert not errors, errors
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -1,19 +1,20 @@
 //! `export`: a schedule's trace in the formats of other tools.
 
 mod edn;
+mod servers;
 #[cfg(feature = "tla")]
 mod tla;
 
 use super::{SpecFlags, word, write_json};
 use crate::exit::{Error, OK};
+use crate::schedules::{Checked, Loaded};
 use crate::session::Session;
-use crate::{folder, schedules, shown};
-use clap::builder::PossibleValue;
+use crate::{folder, numbers, schedules, shown};
 use clap::{Args, ValueEnum};
 use misrule_files::commands::check_consent;
-use misrule_report::Style;
 use misrule_report::export::{self, Trace};
 use misrule_report::terminal::{self, Detail};
+use misrule_report::{Failure, Style, html_page};
 use serde_json::json;
 use std::path::PathBuf;
 
@@ -36,6 +37,7 @@ use std::path::PathBuf;
                   misrule export found.schedule --as perfetto --out found.json\n  \
                   misrule export found.schedule --as edn --out history.edn\n  \
                   misrule export found.schedule --as tla --out for-tlc\n  \
+                  misrule export found.schedule --as pcapng --out found.pcapng\n  \
                   misrule export found.schedule --as test --function my_crate::target >> tests/found.rs"
 )]
 pub(super) struct Arguments {
@@ -47,6 +49,9 @@ pub(super) struct Arguments {
     /// New file for the result; for `--as tla`, a new directory [default: standard output]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
+    /// For `--as pcapng`: the last step to include [default: the last one]
+    #[arg(long, value_name = "STEP", value_parser = numbers::amount::<u32>)]
+    step: Option<u32>,
     /// For `--as test`: the function that returns your target, e.g. `my_crate::target` [default: `target` in
     /// crate TARGET]
     #[arg(long, value_name = "PATH")]
@@ -79,10 +84,27 @@ enum Format {
     Tla,
     /// What the clients saw, as a Jepsen history for Knossos and Elle
     Edn,
+    /// Page for a browser, like a failure's `failure.html`
+    Html,
+    /// The packets of servers and their clients, for Wireshark
+    Pcapng,
+}
+
+impl Format {
+    fn name(self) -> String {
+        self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+    }
+
+    fn is_for_servers(self) -> bool {
+        self == Self::Pcapng
+    }
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let function = function(arguments)?;
+    if arguments.step.is_some() && !arguments.format.is_for_servers() {
+        return Err(Error::Usage("--step is for `--as pcapng` only".to_owned()));
+    }
     if let Some(out) = &arguments.out {
         folder::check_new(session, out)?;
     }
@@ -90,6 +112,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let mut loaded = schedules::load_with(session, &arguments.file, None, spec.as_ref())?;
     check_consent(session, &loaded, arguments.trust)?;
     loaded.check_survives(&session.name)?;
+    if arguments.format.is_for_servers() {
+        return servers::run(arguments, loaded, session);
+    }
     let checked = loaded.replay(true, &mut |_, _| {}).evaluated()?;
     for note in &checked.notes {
         session.warn(note)?;
@@ -107,6 +132,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         Format::Shiviz => export::shiviz(&trace),
         Format::Perfetto => export::perfetto(&trace),
         Format::Mermaid => export::mermaid(&trace),
+        Format::Html => page(&loaded, &checked),
+        Format::Pcapng => unreachable!("it has a replay of its own"),
         Format::Edn => {
             let told: Vec<_> = checked.replay.trace.steps.iter().map(|step| &step.details).collect();
             edn::text(&told, vocabulary, loaded.target.specification, session)?
@@ -126,15 +153,35 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         #[cfg(not(feature = "tla"))]
         Format::Tla => return Err(super::spec::missing()),
     };
+    write(arguments, &loaded, &checked, &text, session)
+}
+
+/// The page has no cause and no explanation, since those take many replays.
+fn page(loaded: &Loaded<'_>, checked: &Checked) -> String {
+    let seed = loaded.file.header.seed;
+    let mut shown = shown::replayed(&loaded.attached, &loaded.setup, &*loaded.run, seed, &checked.replay);
+    if shown.violates.is_none() {
+        shown.message = format!("the replay has the verdict `{}`", checked.verdict);
+    }
+    html_page(&Failure { meaning: shown::meaning(&loaded.attached, &shown.property).to_owned(), ..shown })
+}
+
+fn write(
+    arguments: &Arguments,
+    loaded: &Loaded<'_>,
+    checked: &Checked,
+    text: &str,
+    session: &mut Session<'_>,
+) -> Result<u8, Error> {
     if let Some(out) = &arguments.out {
-        folder::write(&session.at(out), &text)?;
+        folder::write(&session.at(out), text)?;
     }
     let out = arguments.out.as_ref().map(|out| out.display().to_string());
     let steps = checked.replay.steps();
     if arguments.json {
         let object = json!({
             "file": loaded.path,
-            "format": arguments.format.to_possible_value().as_ref().map(PossibleValue::get_name),
+            "format": arguments.format.name(),
             "out": out,
             "steps": steps,
             "verdict": checked.verdict,
