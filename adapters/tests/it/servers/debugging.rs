@@ -130,8 +130,12 @@ fn a_refused_export_leaves_nothing_behind() {
         ("--as pcapng", "needs --out"),
         ("--as text --step 1", "--step is for"),
         ("--as pcapng --out out --step 2", "has steps 0 to 1"),
+        ("--as pcapng --out out --node 1", "--node is for"),
+        ("--as disk --out out --node 0", "such as n2"),
+        ("--as disk --out out --node 2", "has 1 node"),
+        ("--as core --out out", "n1 runs no server after step 1"),
     ] {
-        let output = store.on_steps(&format!("export --trust {flags}"), PUT);
+        let output = store.on_steps(&format!("export --trust {flags}"), "crash 1");
         assert!(output.status.code() == Some(64) && text(&output.stderr).contains(error), "{output:?}");
         assert_eq!(fs::read_dir(store.folder.path()).unwrap().count(), 1);
     }

@@ -2,12 +2,14 @@
 
 use crate::capture::{self, Capture};
 use crate::execution::Execution;
-use crate::node::{Node, NodeStep};
+use crate::node::{Node, NodeStep, Role};
 use misrule_kernel::State;
+use misrule_kernel::files::{FileType, Listed, list_disk};
 use misrule_kernel::net::Packet;
-use misrule_world::inspect::{Event, EventKind, Events, Inspector};
-use misrule_world::log;
+use misrule_world::inspect::{CoreFile, DiskEntry, EntryKind, Event, EventKind, Events, Inspector};
+use misrule_world::{NodeId, StoredFile, log};
 use std::cell::RefCell;
+use std::io;
 
 pub(crate) struct ClusterInspector<'a> {
     pub(crate) execution: &'a RefCell<Execution>,
@@ -28,6 +30,29 @@ impl Inspector for ClusterInspector<'_> {
 
     fn take_packets(&self, step: u32) -> Vec<u8> {
         self.execution.borrow_mut().capture.as_mut().map(|capture| capture.take(step)).unwrap_or_default()
+    }
+
+    fn tree_of(&self, files: &[StoredFile]) -> Vec<DiskEntry> {
+        let entry = |Listed { path, file_type, attributes, target, content }| {
+            let kind = match file_type {
+                FileType::Directory => EntryKind::Directory,
+                FileType::Regular => EntryKind::File(content.expect("a regular file has content")),
+                FileType::Link => EntryKind::Link(target.expect("a link has a target")),
+                FileType::Fifo | FileType::Socket => EntryKind::Special,
+            };
+            DiskEntry { path, attributes, kind }
+        };
+        list_disk(files).into_iter().map(entry).collect()
+    }
+
+    fn cores(&self, node: NodeId) -> io::Result<Vec<CoreFile>> {
+        let node = self.nodes[usize::from(node)].as_ref();
+        let Some(server) = node.and_then(|node| node.programs[Role::Server as usize].as_ref()) else {
+            return Ok(Vec::new());
+        };
+        let mut cores = server.cores()?;
+        cores.sort_by_key(|core| core.process);
+        Ok(cores.into_iter().map(|core| CoreFile { program: core.program, bytes: core.bytes }).collect())
     }
 }
 

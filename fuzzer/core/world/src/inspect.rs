@@ -2,8 +2,11 @@
 //! For misrule's other crates; it may change in any release.
 
 use crate::clients::Call;
+use crate::disk::{FileAttributes, FileContent, StoredFile};
 use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};
+use std::io;
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// A cluster of servers between two steps, from [`Run::inspector`](crate::Run::inspector).
@@ -16,6 +19,45 @@ pub trait Inspector {
 
     /// Takes the packets since the last call, as the next part of that file. Their comment names `step`.
     fn take_packets(&self, step: u32) -> Vec<u8>;
+
+    /// A node's [files](crate::Run::stored_files) as its programs see them, each directory before its entries.
+    fn tree_of(&self, files: &[StoredFile]) -> Vec<DiskEntry>;
+
+    /// A core file of each process of the node's server, the oldest first. Empty if no server runs there.
+    ///
+    /// # Errors
+    /// A process cannot be read, or is too large.
+    fn cores(&self, node: NodeId) -> io::Result<Vec<CoreFile>>;
+}
+
+/// A name on a server's disk.
+pub struct DiskEntry {
+    /// The absolute path in the node.
+    pub path: PathBuf,
+    /// The mode, the times and the inode number.
+    pub attributes: FileAttributes,
+    /// The type and the content.
+    pub kind: EntryKind,
+}
+
+/// What a name stands for.
+pub enum EntryKind {
+    /// A directory.
+    Directory,
+    /// A regular file.
+    File(FileContent),
+    /// A symbolic link to this path.
+    Link(PathBuf),
+    /// A socket or a FIFO.
+    Special,
+}
+
+/// The memory and the registers of a process.
+pub struct CoreFile {
+    /// Its executable.
+    pub program: PathBuf,
+    /// The file's content.
+    pub bytes: Vec<u8>,
 }
 
 /// What happened inside one step of servers.

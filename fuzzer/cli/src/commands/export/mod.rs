@@ -1,6 +1,8 @@
 //! `export`: a schedule's trace in the formats of other tools.
 
+mod disk;
 mod edn;
+mod inspected;
 mod servers;
 #[cfg(feature = "tla")]
 mod tla;
@@ -15,6 +17,7 @@ use misrule_files::commands::check_consent;
 use misrule_report::export::{self, Trace};
 use misrule_report::terminal::{self, Detail};
 use misrule_report::{Failure, Style, html_page};
+use misrule_world::NodeId;
 use serde_json::json;
 use std::path::PathBuf;
 
@@ -38,6 +41,7 @@ use std::path::PathBuf;
                   misrule export found.schedule --as edn --out history.edn\n  \
                   misrule export found.schedule --as tla --out for-tlc\n  \
                   misrule export found.schedule --as pcapng --out found.pcapng\n  \
+                  misrule export found.schedule --as disk --step 12 --node n2 --out disks\n  \
                   misrule export found.schedule --as test --function my_crate::target >> tests/found.rs"
 )]
 pub(super) struct Arguments {
@@ -46,12 +50,15 @@ pub(super) struct Arguments {
     /// The format
     #[arg(long = "as", value_name = "FORMAT", ignore_case = true)]
     format: Format,
-    /// New file for the result; for `--as tla`, a new directory [default: standard output]
+    /// New file for the result; for `--as tla`, `disk` and `core`, a new directory [default: standard output]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// For `--as pcapng`: the last step to include [default: the last one]
+    /// For `--as disk`, `core` and `pcapng`: export at the end of this step [default: the last one]
     #[arg(long, value_name = "STEP", value_parser = numbers::amount::<u32>)]
     step: Option<u32>,
+    /// For `--as disk` and `core`: export only this node, e.g. `n2` [default: all]
+    #[arg(long, value_name = "NODE", value_parser = node)]
+    node: Option<NodeId>,
     /// For `--as test`: the function that returns your target, e.g. `my_crate::target` [default: `target` in
     /// crate TARGET]
     #[arg(long, value_name = "PATH")]
@@ -88,6 +95,10 @@ enum Format {
     Html,
     /// The packets of servers and their clients, for Wireshark
     Pcapng,
+    /// The files of each server, which the real server can start from
+    Disk,
+    /// A core file of each process of the servers, for gdb
+    Core,
 }
 
 impl Format {
@@ -96,14 +107,17 @@ impl Format {
     }
 
     fn is_for_servers(self) -> bool {
-        self == Self::Pcapng
+        matches!(self, Self::Pcapng | Self::Disk | Self::Core)
     }
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let function = function(arguments)?;
     if arguments.step.is_some() && !arguments.format.is_for_servers() {
-        return Err(Error::Usage("--step is for `--as pcapng` only".to_owned()));
+        return Err(Error::Usage("--step is for `--as disk`, `core` and `pcapng` only".to_owned()));
+    }
+    if arguments.node.is_some() && !matches!(arguments.format, Format::Disk | Format::Core) {
+        return Err(Error::Usage("--node is for `--as disk` and `core` only".to_owned()));
     }
     if let Some(out) = &arguments.out {
         folder::check_new(session, out)?;
@@ -133,7 +147,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         Format::Perfetto => export::perfetto(&trace),
         Format::Mermaid => export::mermaid(&trace),
         Format::Html => page(&loaded, &checked),
-        Format::Pcapng => unreachable!("it has a replay of its own"),
+        Format::Pcapng | Format::Disk | Format::Core => unreachable!("they have a replay of their own"),
         Format::Edn => {
             let told: Vec<_> = checked.replay.trace.steps.iter().map(|step| &step.details).collect();
             edn::text(&told, vocabulary, loaded.target.specification, session)?
@@ -197,6 +211,12 @@ fn write(
         write!(session.out, "{text}")?;
     }
     Ok(OK)
+}
+
+/// Reads `n2` or `2`.
+fn node(text: &str) -> Result<NodeId, &'static str> {
+    let number = text.strip_prefix('n').unwrap_or(text).parse::<NodeId>().ok();
+    number.and_then(|number| number.checked_sub(1)).ok_or("write a node's name, such as n2")
 }
 
 /// Validates `--function`, since its value is pasted into the generated test.

@@ -1,54 +1,30 @@
 //! The formats that look into servers while their schedule replays.
 
 use super::Arguments;
+use super::inspected::Export;
 use crate::commands::{word, write_json};
 use crate::exit::{Error, OK};
 use crate::schedules::Loaded;
 use crate::session::Session;
 use misrule_engine::{FULL, apart, replay_watched};
-use misrule_host::files::part;
-use misrule_world::inspect::Inspector;
-use misrule_world::{Run, outside};
+use misrule_host::files::quoted;
+use misrule_report::terminal::{clean, counted};
+use misrule_world::outside;
 use serde_json::json;
-use std::fs::{self, File};
-use std::io::{self, Write};
-use std::path::{Path, PathBuf};
 
-/// An export in progress. It has a temporary name until it is complete.
-struct Export<'a> {
-    arguments: &'a Arguments,
-    /// The final name, as the user gave it.
-    out: &'a Path,
-    part: PathBuf,
-}
-
-impl Drop for Export<'_> {
-    fn drop(&mut self) {
-        _ = fs::remove_file(&self.part);
+/// Refuses a schedule that does not have what the flags ask for.
+fn check(arguments: &Arguments, loaded: &Loaded<'_>) -> Result<(), Error> {
+    if loaded.run.inspector().is_none() {
+        let format = arguments.format.name();
+        let name = loaded.target.name;
+        return Err(Error::Usage(format!("--as {format} is for servers, and this schedule is of `{name}`")));
     }
-}
-
-fn inspector(run: &dyn Run) -> Box<dyn Inspector + '_> {
-    run.inspector().expect("other targets are refused before the replay")
-}
-
-impl Export<'_> {
-    fn unwritten(&self, error: &io::Error) -> Error {
-        Error::Write(format!("cannot write {}: {error}", self.out.display()))
+    let nodes = loaded.run.vocabulary().nodes;
+    if let Some(node) = arguments.node.filter(|node| *node >= nodes) {
+        let nodes = counted(nodes.into(), "node");
+        return Err(Error::Usage(format!("--node n{}: {} has {nodes}", node + 1, loaded.path)));
     }
-
-    fn start(&self, run: &dyn Run) -> io::Result<()> {
-        File::create_new(&self.part)?.write_all(&inspector(run).start_capture())
-    }
-
-    fn after_step(&mut self, step: u32, run: &dyn Run) -> Result<(), Error> {
-        let packets = inspector(run).take_packets(step);
-        if !packets.is_empty() && self.arguments.step.is_none_or(|last| step <= last) {
-            let file = File::options().append(true).open(&self.part);
-            file.and_then(|mut file| file.write_all(&packets)).map_err(|error| self.unwritten(&error))?;
-        }
-        Ok(())
-    }
+    Ok(())
 }
 
 pub(super) fn run(
@@ -56,50 +32,37 @@ pub(super) fn run(
     mut loaded: Loaded<'_>,
     session: &mut Session<'_>,
 ) -> Result<u8, Error> {
+    check(arguments, &loaded)?;
     let format = arguments.format.name();
-    if loaded.run.inspector().is_none() {
-        let name = loaded.target.name;
-        return Err(Error::Usage(format!("--as {format} is for servers, and this schedule is of `{name}`")));
-    }
     let out = arguments.out.as_ref().ok_or_else(|| Error::Usage(format!("--as {format} needs --out")))?;
-    let mut export = Export { arguments, out, part: part(&session.at(out)) };
-    export.start(&*loaded.run).map_err(|error| export.unwritten(&error))?;
-    let mut written = Ok(());
+    let mut export = Export::start(arguments, out, session.at(out), &*loaded.run)?;
+    let file = &loaded.file;
     let mut last = 0;
-    // The replay goes on to the end, so that its verdict and its trace hash vouch for the export.
-    let replay = apart(&mut *loaded.run, |run| {
-        replay_watched(
-            run,
-            loaded.file.header.seed,
-            &loaded.file.schedule,
-            FULL,
-            false,
-            &mut |step, run, _| {
+    // The nodes live until `apart` returns.
+    let (replay, written) = apart(&mut *loaded.run, |run| {
+        let mut written = Ok(());
+        // The replay goes on to the end, so that its verdict and its trace hash vouch for the export.
+        let replay =
+            replay_watched(run, file.header.seed, &file.schedule, FULL, false, &mut |step, run, _| {
                 last = step;
                 if written.is_ok() {
                     written = outside(|| export.after_step(step, run));
                 }
-            },
-        )
+            });
+        (replay, written.and_then(|()| outside(|| export.finish(last, run))))
     });
-    let checked = loaded.inspect(replay, None);
-    let step = arguments.step.unwrap_or(last);
-    if step > last {
-        written = Err(Error::Usage(format!("--step {step}: {} has steps 0 to {last}", loaded.path)));
-    }
-    if let Err(error) = written {
-        // An error of the replay is the likelier cause.
-        return checked.evaluated().and(Err(error));
-    }
-    fs::rename(&export.part, session.at(out)).map_err(|error| export.unwritten(&error))?;
+    let checked = loaded.inspect(replay, None).evaluated();
     let out = out.display().to_string();
     // The export may explain the error, as when a cluster never becomes ready.
-    let checked = checked.evaluated().inspect_err(|_| {
-        _ = session.warn(&format!("{out} is written, although the replay has ended with an error"));
-    })?;
-    for note in &checked.notes {
-        session.warn(note)?;
+    if checked.is_err() && written.is_ok() {
+        session.warn(&format!("{out} is written, although the replay has ended with an error"))?;
     }
+    let checked = checked?;
+    written?;
+    for note in checked.notes.iter().chain(&export.warnings) {
+        session.warn(&clean(note))?;
+    }
+    let step = arguments.step.unwrap_or(last);
     let steps = checked.replay.steps();
     if arguments.json {
         let object = json!({
@@ -110,9 +73,13 @@ pub(super) fn run(
             "steps": steps,
             "verdict": checked.verdict,
             "text": null,
+            "cores": export.cores,
         });
         write_json(session, &object)?;
     } else {
+        for core in &export.cores {
+            writeln!(session.out, "gdb {} {}", clean(&quoted(&core.program)), quoted(&core.file))?;
+        }
         let file = word(&loaded.path);
         let out = word(&out);
         writeln!(session.out, "file={file} out={out} step={step} steps={steps} verdict={}", checked.verdict)?;
