@@ -120,6 +120,7 @@ def timeline(browser, page):
     def box(selector):
         return f"document.querySelector({selector!r}).getBoundingClientRect()"
 
+    browser.look(1400)
     browser.open(page.as_uri())
     expect(browser, texts(".span .reply"), ["ok", "no such key"])
     expect(browser, texts(".span.wrong .label"), ["c1#3 n1 get k0 \u2192 no such key"])

@@ -32,7 +32,7 @@ function drawTimeline() {
   );
   byId("by-key").hidden = !keys.length;
   fillNodes("log-node");
-  for (const id of ["by-key", "to-scale"]) byId(id).oninput = drawChart;
+  for (const id of ["by-key", "to-scale"]) byId(id).onchange = drawChart;
   for (const id of ["log-search", "log-node", "log-disk"]) byId(id).oninput = () => drawLog();
   pickedSpan = wrongCall();
   drawChart();
