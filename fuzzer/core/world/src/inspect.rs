@@ -20,7 +20,7 @@ pub trait Inspector {
     /// Takes the packets since the last call, as the next part of that file. Their comment names `step`.
     fn take_packets(&self, step: u32) -> Vec<u8>;
 
-    /// A node's [files](crate::Run::stored_files) as its programs see them, each directory before its entries.
+    /// A node's [files](crate::Run::stored_files) as its programs see them, parents first.
     fn tree_of(&self, files: &[StoredFile]) -> Vec<DiskEntry>;
 
     /// A core file of each process of the node's server, the oldest first. Empty if no server runs there.
