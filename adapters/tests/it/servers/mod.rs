@@ -3,7 +3,9 @@
 #![cfg(target_arch = "x86_64")]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+mod debugging;
 mod examples;
+mod exports;
 mod faults;
 mod files;
 mod guards;

@@ -2,11 +2,13 @@
 
 use crate::client::{Connections, Surroundings, error};
 use crate::config::{Client, STATUS, is_write};
+use crate::events;
 use crate::execution::{Open, Purpose, TICK};
 use crate::node::{NodeStep, Role};
 use crate::probes::is_served;
 use misrule_kernel::State;
 use misrule_workloads::{Invocation, Reply, WELL_FORMED, wrong_type};
+use misrule_world::inspect::EventKind;
 use misrule_world::{Answer, Call, Numbering};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -31,6 +33,7 @@ impl NodeStep<'_> {
             return self.cx.answer(call, Answer::Failed);
         };
         self.execution.counts.requested(operation);
+        self.record_event(|| events::asked(call, &request));
         self.send(
             Purpose::Workload(call, invocation),
             self.config.entry.operations[usize::from(operation)].name,
@@ -196,6 +199,7 @@ impl NodeStep<'_> {
         if self.config.is_counter() && reply.get("value") == Some(&Value::Null) {
             reply["value"] = 0.into();
         }
+        self.record_event(|| events::ended(call, &kind, &reply));
         let checked = match class {
             Reply::Ok => self.execution.workload.check_reply(invocation, &reply),
             Reply::Definite(code) => Ok(self.execution.workload.on_definite_error(invocation, code)),
@@ -212,7 +216,10 @@ impl NodeStep<'_> {
             Err(violation) if violation.property == WELL_FORMED.0 && !is_server_at_fault => {
                 self.execution.abort(format!("the client on {}", violation.message));
             }
-            Err(violation) => _ = self.execution.violation.get_or_insert(violation),
+            Err(violation) => {
+                self.record_event(|| EventKind::Rejected(call));
+                self.execution.violation.get_or_insert(violation);
+            }
         }
     }
 }

@@ -1,8 +1,10 @@
 //! The state that all nodes of one execution share.
 
 use crate::blame::Blame;
-use crate::config::Config;
 use crate::output::TracedLog;
+use crate::capture::Capture;
+use crate::config::Config;
+use crate::events::EventBuffer;
 use crate::patterns::Unmatched;
 use crate::probes::Probe;
 use misrule_kernel::Machine;
@@ -142,6 +144,8 @@ pub(crate) struct Execution {
     pub(crate) inexact: Option<Inexact>,
     pub(crate) digest: u64,
     pub(crate) labels: Labels,
+    pub(crate) events: EventBuffer,
+    pub(crate) capture: Option<Capture>,
     /// The kinds of packets and of lines in this step, each with its facet of the lens.
     pub(crate) shapes: BTreeSet<(u8, u64)>,
     /// Statistics over all executions.
@@ -184,6 +188,8 @@ impl Execution {
             inexact: None,
             digest: 0,
             labels: Labels::with_resp(),
+            events: EventBuffer::default(),
+            capture: None,
             shapes: BTreeSet::new(),
             counts,
             server_counts,

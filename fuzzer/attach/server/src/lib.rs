@@ -10,12 +10,15 @@
 
 mod blame;
 mod calls;
+mod capture;
 mod checker;
 mod client;
 mod config;
 mod data_loss;
+mod events;
 mod execution;
 mod faults;
+mod inspector;
 mod node;
 mod output;
 mod patterns;

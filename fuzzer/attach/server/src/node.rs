@@ -9,6 +9,7 @@ use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
 use misrule_launch::{describe_exit, excerpt};
 use misrule_tracer::{Clock, Identity};
+use misrule_world::inspect::EventKind;
 use misrule_world::{Context, NodeId, Timing, Violation, log, machine, mix};
 use std::fmt;
 use std::process::ExitStatus;
@@ -109,6 +110,7 @@ impl NodeStep<'_> {
             self.begin();
             // A disk error excuses only the process that has met it.
             self.execution.record(me).has_disk_failed = false;
+            self.record_event(|| EventKind::Started);
         }
         let program = &programs[usize::from(me)];
         match Running::start(program, &self.node.machine, &self.node.locks, &self.node.clock, identity) {
@@ -162,6 +164,7 @@ impl NodeStep<'_> {
             self.prepare_cluster();
             self.poll_requests();
             let ran = [self.run_client(), self.run(Role::Server), self.run(Role::Command)];
+            self.record_io();
             if !ran.contains(&true) || self.execution.is_over() {
                 break;
             }

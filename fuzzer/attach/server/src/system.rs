@@ -2,6 +2,7 @@
 
 use crate::config::{Config, OperatorAction};
 use crate::execution::{Execution, Stage, TICK};
+use crate::inspector::ClusterInspector;
 use crate::node::{Message, Node, NodeStep, PACKETS, Role};
 use crate::patterns::{Unmatched, datum, report_operator, shape};
 use misrule_kernel::State;
@@ -9,6 +10,7 @@ use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_models::stable_hash;
 use misrule_tracer::{Inexact, Series};
 use misrule_workloads::Counts;
+use misrule_world::inspect::Inspector;
 use misrule_world::observe::{self, Datum};
 use misrule_world::{
     BootError, Choice, Cluster, Context, Enabled, Fields, Input, Messages, NodeId, ServerCounts, ServerFault,
@@ -102,6 +104,7 @@ impl NodeStep<'_> {
     }
 
     fn transmit(&mut self, to: NodeId, mut packet: Packet) {
+        self.record_sent(&packet);
         let me = self.node.me;
         let execution = &mut *self.execution;
         match &packet.body {
@@ -130,6 +133,7 @@ impl NodeStep<'_> {
 
     /// Puts the node's outgoing packets on the links, and reports its timers to the world.
     fn end(&mut self) {
+        self.record_end();
         let (sent, mut given_up) =
             self.node.machine.with(|state| (state.sent().collect::<Vec<_>>(), state.take_timed_out()));
         // The peer of a connection that has timed out gets a reset only if it probes.
@@ -159,6 +163,7 @@ impl NodeStep<'_> {
             Input::Message { from, message } => {
                 self.with_kernel(from, |state| state.acknowledge(&message.packet));
                 self.node.machine.with(|state| state.arrive(from, message.packet));
+                self.record_io();
                 if is_inner {
                     // Run the node once, after all packets for this time have arrived.
                     self.execution.record(me).due = Some(self.execution.now);
@@ -281,8 +286,10 @@ impl System for Servers {
         let execution = &mut *self.execution.borrow_mut();
         let me = cx.me();
         if me == 0 && !cx.restarts() {
+            let capture = execution.capture.take();
             *execution =
                 Execution::new(config, take(&mut execution.counts), take(&mut execution.server_counts));
+            execution.capture = capture;
             execution.unmatched = Unmatched::begin(&config.patterns, &mut execution.server_counts);
             config.patterns.declare();
             for action in &config.actions {
@@ -296,6 +303,9 @@ impl System for Servers {
             _ = node.clock.shift_date(execution.record(me).jumped);
             execution.record(me).stops_by = None;
             execution.record(me).machine = Arc::downgrade(&node.machine);
+            if execution.capture.is_some() {
+                node.machine.with(State::start_tap);
+            }
             let mut step = NodeStep { node: &mut node, config, execution, cx };
             if step.cx.restarts() {
                 step.reset_connections();
@@ -346,6 +356,10 @@ impl System for Servers {
                 view.values.iter().map(|value| if value.is_empty() { Datum::None } else { datum(value) }),
             ),
         )
+    }
+
+    fn inspector<'a>(&'a self, nodes: &'a [Option<Node>]) -> Option<Box<dyn Inspector + 'a>> {
+        Some(Box::new(ClusterInspector { execution: &self.execution, nodes }))
     }
 
     fn has_long_calls(&self) -> bool {

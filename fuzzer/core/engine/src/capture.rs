@@ -95,18 +95,18 @@ impl TraceRecorder {
 
     /// Records a step. Number 0 begins another execution.
     #[inline]
-    pub fn record(&mut self, number: u32, report: &Report, recovery: bool) {
+    pub fn record(&mut self, number: u32, run: &dyn Run, report: &Report, recovery: bool) {
         if report.trace.is_some() {
-            self.push(number, report, recovery);
+            self.push(number, Some(run), report, recovery);
         }
     }
 
     #[inline(never)]
-    fn push(&mut self, number: u32, report: &Report, recovery: bool) {
+    fn push(&mut self, number: u32, run: Option<&dyn Run>, report: &Report, recovery: bool) {
         if number == 0 {
             *self = Self::default();
         }
-        let Some(step) = Step::of(number, report, recovery) else { return };
+        let Some(step) = Step::of(number, run, report, recovery) else { return };
         self.bytes += text_bytes(&step);
         // The failure is at the end, so the oldest text is the least useful. The steps themselves stay.
         while self.bytes > BYTES_MAX
@@ -128,12 +128,12 @@ fn text_bytes(step: &Step) -> usize {
 }
 
 impl Watcher for TraceRecorder {
-    fn on_step(&mut self, step: u32, _: &dyn Run, report: &Report) {
-        self.record(step, report, false);
+    fn on_step(&mut self, step: u32, run: &dyn Run, report: &Report) {
+        self.record(step, run, report, false);
     }
 
-    fn on_recovery_step(&mut self, step: u32, _: &dyn Run, report: &Report) {
-        self.record(step, report, true);
+    fn on_recovery_step(&mut self, step: u32, run: &dyn Run, report: &Report) {
+        self.record(step, run, report, true);
     }
 }
 
@@ -147,11 +147,11 @@ mod tests {
         let log = vec!["x".repeat(BYTES_MAX / 2)];
         let report = Report { trace: Some(TraceStep { log, ..TraceStep::default() }), ..Report::default() };
         let mut trace_recorder = TraceRecorder::default();
-        (0..3).for_each(|number| trace_recorder.record(number, &report, false));
+        (0..3).for_each(|number| trace_recorder.push(number, None, &report, false));
         let starts: Vec<&str> =
             trace_recorder.trace.steps.iter().map(|step| &step.details.log[0][..8]).collect();
         assert_eq!(starts, ["(misrule", "xxxxxxxx", "xxxxxxxx"]);
-        trace_recorder.record(0, &report, false);
+        trace_recorder.push(0, None, &report, false);
         assert_eq!(trace_recorder.trace.steps.len(), 1);
     }
 }

@@ -54,7 +54,7 @@ pub use fit::{Fitter, Script};
 pub use minimize::{Attempt, Attempts, Budget, Minimized, ShouldContinue, minimize, minimize_with};
 pub use recover::recover;
 pub use repair::{Candidate, Drifted, Fitness, search_near};
-pub use replay::{Replay, Step, Trace, replay, replay_recorded};
+pub use replay::{Replay, Step, Trace, replay, replay_recorded, replay_watched};
 pub use source::{PROPERTIES, Source};
 pub use target::settings_with;
 pub use varied::{Axis, Combination, Drawn, Subject, Varied};

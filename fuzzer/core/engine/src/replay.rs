@@ -5,6 +5,7 @@ use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
 use crate::fingerprint::Fingerprint;
 use crate::target::{has_processes, has_specification};
 use crate::watch::{FULL, watches};
+use misrule_world::inspect::Events;
 use misrule_world::{
     Choice, Effect, MessageId, Report, Run, Schedule, TraceHash, TraceStep, Violation, Vocabulary, Watch,
 };
@@ -31,11 +32,13 @@ pub struct Step {
     /// Whether its node crashed before the step ended. Only a replay knows that, and it is not stored.
     #[serde(skip)]
     pub is_cut_by_crash: bool,
+    /// What happened inside a step of servers.
+    pub events: Option<Events>,
 }
 
 impl Step {
     /// The step that a report describes; `None` if the execution is not traced.
-    pub(crate) fn of(number: u32, report: &Report, recovery: bool) -> Option<Self> {
+    pub(crate) fn of(number: u32, run: Option<&dyn Run>, report: &Report, recovery: bool) -> Option<Self> {
         let details = report.trace.clone()?;
         let choice = (number > 0).then_some(report.choice);
         let recovery = recovery && !matches!(report.choice, Choice::Recover { .. });
@@ -47,6 +50,7 @@ impl Step {
             recovery,
             has_written: false,
             is_cut_by_crash: false,
+            events: run.and_then(Run::inspector).map(|servers| servers.take_events()),
         })
     }
 }
@@ -117,19 +121,19 @@ struct Recording<'a> {
     is_hashed: bool,
     keep: bool,
     trace: Trace,
-    each: &'a mut dyn FnMut(u32, &Step),
+    each: &'a mut dyn FnMut(u32, &dyn Run, &Step),
 }
 
 impl Recording<'_> {
     fn record(&mut self, step: u32, run: &dyn Run, report: &Report, recovery: bool) {
-        let Some(mut recorded) = Step::of(step, report, recovery) else { return };
+        let Some(mut recorded) = Step::of(step, Some(run), report, recovery) else { return };
         let last = run.enabled().last();
         recorded.has_written = last.writes > 0;
         recorded.is_cut_by_crash = last.died && last.node.is_some();
         if self.is_hashed {
             self.hash.update(&self.vocabulary, report.choice, &recorded.details);
         }
-        (self.each)(step, &recorded);
+        (self.each)(step, run, &recorded);
         if self.keep {
             self.trace.steps.push(recorded);
         }
@@ -170,6 +174,18 @@ pub fn replay(
     watch: Watch,
     keep: bool,
     each: &mut dyn FnMut(u32, &Step),
+) -> Replay {
+    replay_watched(run, seed, schedule, watch, keep, &mut |number, _, step| each(number, step))
+}
+
+/// Like [`replay`], but `each` also sees the run.
+pub fn replay_watched(
+    run: &mut dyn Run,
+    seed: u64,
+    schedule: &Schedule,
+    watch: Watch,
+    keep: bool,
+    each: &mut dyn FnMut(u32, &dyn Run, &Step),
 ) -> Replay {
     let mut execution = Execution::default();
     let vocabulary = run.vocabulary().clone();

@@ -123,7 +123,7 @@ impl<'a> Recorder<'a> {
 impl Watcher for Recorder<'_> {
     fn on_step(&mut self, number: u32, run: &dyn Run, report: &Report) {
         heartbeat();
-        self.trace.record(number, report, false);
+        self.trace.record(number, run, report, false);
         if report.keys.is_empty() || number < self.from {
             return;
         }

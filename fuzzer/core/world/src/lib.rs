@@ -27,6 +27,8 @@ mod former;
 #[doc(hidden)]
 pub mod goals;
 pub mod histories;
+#[doc(hidden)]
+pub mod inspect;
 mod keep;
 mod kinds;
 mod last_step;

@@ -4,6 +4,7 @@ use crate::choice::{Choice, ChoiceKind};
 use crate::clients::CallCounts;
 use crate::disk::CrashStates;
 use crate::enabled::Enabled;
+use crate::inspect::Inspector;
 use crate::recovery::{Direction, Duty, Recovery, Standing};
 use crate::report::{Report, Violation, Watch};
 use crate::tally::Tally;
@@ -137,6 +138,12 @@ pub trait Run {
         self.about().vocabulary
     }
 
+    /// Looks into the nodes, if they are servers. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    fn inspector(&self) -> Option<Box<dyn Inspector + '_>> {
+        None
+    }
+
     /// The [tracker](crate::Checker::tracker) of the model or the checker.
     fn tracker(&self) -> Option<&Tracker> {
         None
@@ -227,6 +234,10 @@ macro_rules! forward_run {
 
         fn about(&self) -> $crate::About<'_> {
             self.$field.about()
+        }
+
+        fn inspector(&self) -> Option<Box<dyn $crate::inspect::Inspector + '_>> {
+            self.$field.inspector()
         }
 
         fn tracker(&self) -> Option<&$crate::Tracker> {

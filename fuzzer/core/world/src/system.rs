@@ -5,6 +5,7 @@ use crate::choice::Choice;
 use crate::clients::Call;
 use crate::context::Context;
 use crate::enabled::Enabled;
+use crate::inspect::Inspector;
 use crate::links::Messages;
 use crate::observe::Datum;
 use crate::vocabulary::Vocabulary;
@@ -91,6 +92,13 @@ pub trait System: Sized + 'static {
     /// change in any release.
     #[doc(hidden)]
     fn inner_choice(&self, _enabled: &Enabled, _links: &Messages<'_, Self::Message>) -> Option<Choice> {
+        None
+    }
+
+    /// Implements [`Run::inspector`](crate::Run::inspector). For misrule's other crates; it may change in any
+    /// release.
+    #[doc(hidden)]
+    fn inspector<'a>(&'a self, _nodes: &'a [Option<Self::Node>]) -> Option<Box<dyn Inspector + 'a>> {
         None
     }
 }

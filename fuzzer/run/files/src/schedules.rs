@@ -341,7 +341,8 @@ impl Loaded<'_> {
         counts.map(|counts| counts.out_of_bounds).unwrap_or_default()
     }
 
-    fn inspect(&self, replay: Replay, gave_up: Option<&str>) -> Checked {
+    /// Compares a replay with the header. `gave_up` says why the specification has stopped following it.
+    pub fn inspect(&self, replay: Replay, gave_up: Option<&str>) -> Checked {
         let header = &self.file.header;
         let mut notes = self.origin.notes(&replay.trace_hash);
         notes.extend(self.spec_note());

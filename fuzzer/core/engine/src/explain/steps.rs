@@ -181,6 +181,7 @@ mod tests {
             recovery: false,
             has_written,
             is_cut_by_crash: false,
+            events: None,
         };
         let timer = |node, has_written| step(Some(Choice::Timer { node, timer: 0 }), Some(node), has_written);
         let restart = step(Some(Choice::Restart { node: 0 }), Some(0), false);

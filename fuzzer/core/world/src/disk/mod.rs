@@ -16,6 +16,7 @@ mod faults;
 mod file;
 mod files;
 mod inodes;
+mod inner_lines;
 mod log;
 mod op;
 mod states;
@@ -107,6 +108,8 @@ pub(crate) enum DiskWatch {
     Operations,
     /// Values and lines, for traces.
     Lines,
+    /// Like `Lines`, in an inner choice.
+    InnerLines,
 }
 
 /// A disk operation of a step, as step reports show it. A file keeps its number for as long as it exists.
@@ -384,7 +387,7 @@ impl Disk {
         if self.watch != DiskWatch::Nothing {
             self.operations.push(operation);
         }
-        if self.watch == DiskWatch::Lines {
+        if matches!(self.watch, DiskWatch::Lines | DiskWatch::InnerLines) {
             let line = line(&self.files);
             self.lines.push(line);
         }
@@ -443,7 +446,7 @@ impl Disk {
 
     /// The operations since the step began as lines, if they were asked for.
     pub(crate) fn lines(&self) -> &[String] {
-        &self.lines
+        if self.watch == DiskWatch::Lines { &self.lines } else { &[] }
     }
 
     /// The faults that wait for the next call.

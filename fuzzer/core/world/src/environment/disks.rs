@@ -70,8 +70,8 @@ impl Environment {
     /// Prepares a node's disk for a call.
     #[inline]
     pub(super) fn begin_disk(&mut self, node: NodeId, call_state: &mut CallState) {
-        let watch = if self.traces_io() {
-            DiskWatch::Lines
+        let watch = if self.watch.trace {
+            if self.is_inner { DiskWatch::InnerLines } else { DiskWatch::Lines }
         } else if self.shows_io() {
             DiskWatch::Operations
         } else {

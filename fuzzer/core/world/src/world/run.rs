@@ -7,6 +7,7 @@ use crate::choice::Choice;
 use crate::disk::CrashStates;
 use crate::enabled::Enabled;
 use crate::environment::{Next, TimedRounds, duty, owes};
+use crate::inspect::Inspector;
 use crate::links::Messages;
 use crate::recovery::{Direction, Duty, Recovering, Recovery, Standing};
 use crate::report::{Effect, Report, Violation, Watch};
@@ -196,6 +197,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
             tally = model.follower.tally().joined(tally);
         }
         self.env.about(tally)
+    }
+
+    fn inspector(&self) -> Option<Box<dyn Inspector + '_>> {
+        self.system.inspector(&self.nodes)
     }
 
     fn tracker(&self) -> Option<&Tracker> {

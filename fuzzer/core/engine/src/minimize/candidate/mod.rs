@@ -121,7 +121,7 @@ impl ItemRun {
         self.wants_missing = false;
         self.wants_retime = false;
         self.is_cut = !start(run, wanted.seed, wanted.watch, &mut self.report);
-        self.trace_recorder.record(0, &self.report, false);
+        self.trace_recorder.record(0, run, &self.report, false);
         self.locals.clear();
         self.locals.extend(run.enabled().locals.iter().map(|set| (*set, None)));
         let mut gaps = gaps.iter().peekable();
@@ -191,7 +191,7 @@ impl ItemRun {
         }
         let is_idle = matches!(choice, Choice::Timer { .. }) && self.report.sent.is_empty();
         self.executed.push(Item { choice: self.report.choice, step, sent_at, cause, is_idle, time });
-        self.trace_recorder.record(step, &self.report, false);
+        self.trace_recorder.record(step, run, &self.report, false);
         self.is_cut = self.executed.len() > self.limit;
         true
     }

@@ -10,6 +10,7 @@ use misrule_world::{NodeId, mix};
 impl State {
     /// A packet of that node arrives.
     pub fn arrive(&mut self, node: NodeId, packet: Packet) {
+        self.tap(node, &packet);
         let ends = (packet.to, packet.from);
         match (&packet.body, self.net.connections.get(&ends).copied()) {
             (Body::Datagram { .. }, _) if node == self.me && self.rules >= Rules::V2 => {

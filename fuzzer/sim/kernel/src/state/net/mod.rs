@@ -8,6 +8,7 @@ mod listing;
 mod packet;
 mod socket;
 mod stream;
+mod tap;
 mod tcp;
 mod udp;
 
@@ -22,6 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::task::Waker;
 use std::time::Duration;
+pub use tap::Arrival;
 pub use tcp::CONNECTS_WITHIN;
 #[cfg(target_os = "linux")]
 pub(crate) use tcp::SEND_BUFFER;
@@ -56,6 +58,8 @@ pub(crate) struct Network {
     late_datagrams: Vec<Packet>,
     outbox: Vec<(NodeId, Packet)>,
     last_port: u16,
+    /// The packets that have arrived, during a capture.
+    tap: Option<Vec<Arrival>>,
 }
 
 impl Network {
