@@ -59,6 +59,8 @@ def stop(*_):
     time.sleep(99 if "lingers" in habits else 0.5)
     if "forgets-at-stop" in habits:
         save("0", "")
+    if "aborts-at-stop" in habits:
+        os.abort()
     os._exit(3)
 
 

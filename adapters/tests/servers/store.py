@@ -1,7 +1,9 @@
 """A register in files, over HTTP: GET /KEY and PUT /KEY/VALUE. The argument says how it writes."""
 
+import atexit
 import mmap
 import os
+import signal
 import socket
 import sys
 import time
@@ -13,6 +15,9 @@ for key in "012":
     os.ftruncate(files[key], 4)
 if how == "sleeps":
     time.sleep(3)
+if how == "dawdles":
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+    atexit.register(time.sleep, 0.5)
 listener = socket.create_server(("", 80))
 print("state: listens", flush=True)
 while True:

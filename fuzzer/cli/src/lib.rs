@@ -22,6 +22,7 @@ mod corpus_tests;
 mod former;
 mod legacy;
 mod logger;
+mod server_tests;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]

@@ -29,6 +29,7 @@ fn a_graceful_stop_runs_the_handler_and_a_kill_does_not() {
     for (habits, fault, verdict) in [
         ("", "stop 1", "pass"),
         ("forgets-at-stop", "stop 1", "linearizable"),
+        ("aborts-at-stop", "stop 1", "node-runs"),
         ("forgets-at-stop", "kill 1", "pass"),
         ("forgets-at-stop lingers", "stop 1", "pass"),
     ] {
@@ -41,7 +42,7 @@ fn a_graceful_stop_runs_the_handler_and_a_kill_does_not() {
 #[ignore = "slow"]
 fn data_is_lost_only_where_the_fault_model_allows_it() {
     for (fault, word, need) in
-        [("wipe 1", "wipe=1", "a wiped disk (n1)"), ("damage 1 1", "damage=1", "a damaged file (n1)")]
+        [("wipe 1", "wipe=1", "a wiped disk (n1)"), ("damage 1 0", "damage=1", "a damaged file (n1)")]
     {
         let mut store = Store::moody("").running("print(sorted(__import__('os').listdir()))");
         let steps = format!("{WRITTEN}; request 1 put k1=8 client=1; timer 1 replies; {fault}; recover 1");
@@ -97,4 +98,15 @@ fn a_failure_records_its_fault_and_its_processor() {
     let file = store.folder.path().join(path);
     fs::write(&file, fs::read_to_string(&file).unwrap().replace(" sse2 ", " sse9 ")).unwrap();
     assert!(warnings().contains("other features: +sse2 -sse9"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_fault_or_an_operator_that_outlasts_the_schedule_fails_no_sound_server() {
+    assert_eq!(Store::moody("").verdict("stall 1 30000; recover 1"), "pass");
+    let operated = Store::moody("stays-read-only").running("pass");
+    assert_eq!(operated.verdict("request 1 run; kill 1; recover 1"), "unknown");
+    // The server closes the connection in the middle of a reply without a length, and ends later.
+    let steps = format!("{WRITTEN}; request 1 get k0 client=1; timer 1 10ms; stop 1; recover 1");
+    assert_eq!(Store::new("dawdles").with("rules", &4).verdict(&steps), "pass");
 }

@@ -35,7 +35,7 @@ impl Project {
                 self.python
             )
         };
-        self.write("misrule.toml", &(campaign("other", "") + &campaign("s", flags)));
+        self.write("misrule.toml", &(campaign("other", "") + &campaign("s", flags) + "[untargeted]\n"));
     }
 
     fn write(&self, name: &str, text: &str) {
@@ -102,6 +102,16 @@ fn a_guard_tests_the_described_server_and_reads_its_data_back() {
         let result = project.regress("--neighbors 0", outcome);
         assert!(result["text"].as_str().unwrap().contains(says), "{result}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_fault_before_a_write_does_not_excuse_that_the_write_is_never_served() {
+    let project = Project::new("unserved");
+    project.guard(&format!("pause 1; {PUT}; timer 1 3s"));
+    project.regress("--neighbors 0", "drifted");
+    project.guard(&format!("crash 1 at=1; {PUT}"));
+    project.regress("--neighbors 0", "passes-as-recorded");
 }
 
 #[test]

@@ -50,7 +50,8 @@ fn writes_and_all_nodes_must_work_again() {
 #[ignore = "slow"]
 fn a_wrong_pointer_is_an_error_and_a_lost_sum_is_a_failure() {
     for (habits, pointer, code) in [("", "/sum", 0), ("forgets-sum", "/sum", 1), ("", "/typo", 65)] {
-        let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": { "send": "GET /sum", "value": pointer } });
+        let read = json!({ "send": "GET /sum", "value": pointer });
+        let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
         let store = Store::moody(habits).with("workload", &"g-counter").with("requests", &requests);
         let output = store.on_steps("replay", "request 1 add 3 client=1; timer 1 replies; kill 1; recover 1");
         assert_eq!(output.status.code(), Some(code), "{output:?}");

@@ -123,7 +123,10 @@ impl NodeStep<'_> {
             port,
             me: self.node.me,
             follows_redirects: !self.config.has_v3_rules,
-            ends_of: &|node| self.execution.records[usize::from(node)].ends,
+            ends_of: &|node| {
+                let record = &self.execution.records[usize::from(node)];
+                record.stops_by.is_none().then_some(record.ends)
+            },
         };
         Some(self.node.machine.with(|state| act(&mut self.node.connections, state, &around)))
     }

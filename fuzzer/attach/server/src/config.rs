@@ -262,8 +262,10 @@ impl Reader<'_> {
     /// Adds the operators' operations to those of the workload.
     fn actions(&self, operations: &mut Vec<Operation>) -> Result<Vec<OperatorAction>, SetupError> {
         let jumps = self.settings.integer("jumps") as u32;
-        let jump = |name| Operation { name, argument: Argument::Below(jumps + 1), weight: 0 };
-        // Schedules before format 6 spell these faults as requests. The search no longer draws them so.
+        // The tail of a stored schedule draws by this weight.
+        let weight = u16::from(jumps > 0 && self.settings.integer("rules") == 3);
+        let jump = |name| Operation { name, argument: Argument::Below(jumps + 1), weight };
+        // Schedules before format 6 spell these faults as requests.
         operations.extend([
             Operation { name: "kill", argument: Argument::None, weight: 0 },
             jump("clock-ahead"),

@@ -1,10 +1,10 @@
 //! The state that all nodes of one execution share.
 
 use crate::blame::Blame;
-use crate::output::TracedLog;
 use crate::capture::Capture;
 use crate::config::Config;
 use crate::events::EventBuffer;
+use crate::output::TracedLog;
 use crate::patterns::Unmatched;
 use crate::probes::Probe;
 use misrule_kernel::Machine;
@@ -74,6 +74,7 @@ pub(crate) struct NodeRecord {
     pub(crate) jumped: i64,
     /// How often its server has ended while the node had power.
     pub(crate) ends: u32,
+    pub(crate) stalled_until: Duration,
     /// During a graceful stop, when the server gets `SIGKILL`.
     pub(crate) stops_by: Option<Duration>,
     /// Whether the disk has failed since the server last started.
@@ -202,6 +203,11 @@ impl Execution {
 
     pub(crate) fn has_failed_disk(&self) -> bool {
         self.records.iter().any(NodeRecord::may_refuse)
+    }
+
+    /// Whether a failed disk or an operator may be why a node is out of service, or takes no writes.
+    pub(crate) fn may_be_degraded(&self) -> bool {
+        self.has_been_operated || self.has_failed_disk()
     }
 
     pub(crate) fn is_over(&self) -> bool {

@@ -13,7 +13,9 @@ impl NodeStep<'_> {
         match fault {
             ServerFault::Pause => self.node.is_paused = true,
             ServerFault::Resume => self.node.is_paused = false,
-            ServerFault::Stall => self.node.stalled_until = now + Duration::from_millis(value.into()),
+            ServerFault::Stall => {
+                self.execution.record(me).stalled_until = now + Duration::from_millis(value.into())
+            }
             ServerFault::Disorder => self.node.disorder = Some((value, self.execution.waits)),
             ServerFault::Kill => self.restart_server(),
             ServerFault::Stop => self.stop_server(),

@@ -72,7 +72,6 @@ pub(crate) struct Node {
     /// When step 0 next asks whether the node serves.
     pub(crate) surveys_at: Duration,
     pub(crate) is_paused: bool,
-    pub(crate) stalled_until: Duration,
     /// The value of the fault `disorder`, and `Execution::waits` when it began. It applies until that
     /// count changes.
     pub(crate) disorder: Option<(u32, u32)>,
@@ -207,7 +206,7 @@ impl NodeStep<'_> {
         else {
             return false;
         };
-        running.syscalls().stalled_until = self.node.stalled_until;
+        running.syscalls().stalled_until = self.execution.record(me).stalled_until;
         let written = match running.step(now, order) {
             Err(error) if misrule_tracer::is_shortage(&error) => {
                 machine::fails(format_args!("a node cannot be watched: {error}"))
@@ -275,7 +274,8 @@ impl NodeStep<'_> {
         let may_exit = self.node.may_exit;
         let record = self.execution.record(me);
         let is_allowed = may_exit || record.may_refuse() || self.cx.disk().has_met_fault();
-        let is_stopping = record.stops_by.is_some();
+        let is_stopping = record.stops_by.is_some()
+            && self.program(role).as_ref().is_some_and(|it| it.syscalls().crashed.is_none());
         let (tail, log) =
             self.program(role).as_ref().map(|it| (it.tail(), it.last_lines())).unwrap_or_default();
         let stack = self.program(role).as_ref().map(Running::stack).unwrap_or_default();
@@ -284,7 +284,7 @@ impl NodeStep<'_> {
         match role {
             Role::Command => self.command_ended(status.success(), &how),
             Role::Client => self.execution.abort(format!("the client on n{} {how}", me + 1)),
-            // A server that was told to end may do so in any way. What counts is that it starts again.
+            // A server that was told to end may do so with any status, but it may not crash.
             Role::Server if is_stopping => {
                 self.execution.log(me, "the server has stopped");
                 self.node.starts_at = Some(self.execution.now + TICK);

@@ -5,7 +5,7 @@
 //! they could hide a loss.
 
 use crate::config::Config;
-use crate::execution::Execution;
+use crate::execution::{Execution, NodeRecord};
 use misrule_world::{
     Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
 };
@@ -74,8 +74,12 @@ impl RecoveryDriver {
         if let Some(node) = bits(enabled.paused() & self.core).next() {
             return Direction::Step(ServerFault::Resume.at(node, 0));
         }
-        // A server that is still shutting down would answer from memory.
-        if bits(self.core & enabled.awake()).any(|node| execution.record(node).stops_by.is_some()) {
+        // A server that is still shutting down would answer from memory, and a long stall would use up the
+        // time that the nodes get.
+        let lasts = |record: &NodeRecord| {
+            record.stops_by.is_some() || record.stalled_until > execution.now + config.patience / 4
+        };
+        if bits(self.core & enabled.awake()).any(|node| lasts(&execution.records[usize::from(node)])) {
             self.begun = execution.now;
             return wait(Cluster::SECOND);
         }
@@ -156,7 +160,7 @@ impl RecoveryDriver {
             Stage::Reading => self.after_reads(config, execution),
             Stage::Writing if self.has_written(execution) => Some(Direction::Progressed),
             // If no write has ever worked, its request may be wrong.
-            Stage::Writing if execution.has_failed_disk() || execution.writes == 0 => {
+            Stage::Writing if execution.may_be_degraded() || execution.writes == 0 => {
                 (passed >= config.patience).then_some(Direction::Inconclusive)
             }
             Stage::Writing => (passed >= config.outage_max()).then(|| stall(config)),
@@ -164,7 +168,7 @@ impl RecoveryDriver {
             Stage::TestingPointer(_) if passed < config.patience => None,
             Stage::TestingPointer(_) if self.has_written(execution) => {
                 Some(Direction::Failed(unsupported(format!(
-                    "setting `requests.read.value`: it finds nothing even after a write, in the reply {:.200}",
+                    "setting `requests.read.value`: it finds nothing even after a write, in {:.200}",
                     execution.last_read
                 ))))
             }
@@ -213,10 +217,7 @@ impl RecoveryDriver {
     fn with_too_few(&self, config: &Config, execution: &mut Execution) -> Option<Direction> {
         let passed = execution.now.saturating_sub(self.begun);
         let absent = self.core & execution.failing;
-        // An operator may have taken a node out of service on purpose.
-        let is_excused = execution.has_been_operated
-            || !self.is_whole(execution)
-            || bits(absent).any(|node| execution.record(node).may_refuse());
+        let is_excused = execution.may_be_degraded() || !self.is_whole(execution);
         // Without this evidence, it may be normal that only a leader serves.
         if !is_excused && execution.served_at_start.count_ones() >= config.serving() {
             return (passed >= config.outage_max()).then(|| stall(config));

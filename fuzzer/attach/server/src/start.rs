@@ -77,7 +77,6 @@ impl Node {
             client_acts_at: None,
             surveys_at: now,
             is_paused: false,
-            stalled_until: Duration::ZERO,
             disorder: None,
         }
     }

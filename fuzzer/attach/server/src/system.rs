@@ -149,6 +149,7 @@ impl NodeStep<'_> {
         let cluster = Some(Cluster {
             digest,
             busiest,
+            has_v3_rules: self.config.has_v3_rules,
             read: self.config.read_operation(),
             kill: self.config.entry.operations.len() as u8,
         });
@@ -302,6 +303,7 @@ impl System for Servers {
             let mut node = Node::new(config, execution.now, cx);
             _ = node.clock.shift_date(execution.record(me).jumped);
             execution.record(me).stops_by = None;
+            execution.record(me).stalled_until = Duration::ZERO;
             execution.record(me).machine = Arc::downgrade(&node.machine);
             if execution.capture.is_some() {
                 node.machine.with(State::start_tap);

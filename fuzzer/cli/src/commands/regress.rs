@@ -3,9 +3,9 @@
 use super::fuzz::WorkerFlags;
 use super::{SpecFlags, write_json};
 use crate::clock::Stopwatch;
-use crate::config::tests_of;
 use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN};
 use crate::folder::write;
+use crate::server_tests::tests_of;
 use crate::session::Session;
 use crate::{interrupt, numbers};
 use clap::Args;

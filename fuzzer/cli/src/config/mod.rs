@@ -5,10 +5,7 @@
 //! change here.
 
 mod secret;
-mod servers;
 mod targets;
-
-pub(crate) use servers::tests_of;
 
 use crate::commands::Cli;
 use crate::exit::Error;

@@ -231,7 +231,9 @@ impl ChoiceGenerator {
             ChoiceKind::Clog => draw_links::clog(&self.faults, enabled, rng, &mut self.pending),
             ChoiceKind::Unclog => draw_links::unclog(enabled, rng, &mut self.pending),
             // The draws of servers are only the earlier spellings of two of their faults.
-            ChoiceKind::Draw if enabled.cluster().is_some() => draw_servers::any(&self.faults, enabled, rng),
+            ChoiceKind::Draw if enabled.cluster().is_some_and(|cluster| !cluster.has_v3_rules) => {
+                draw_servers::any(&self.faults, enabled, rng)
+            }
             ChoiceKind::Draw => {
                 let name = rng.below(enabled.draws.len() as u32) as u8;
                 let node = rng.below(u32::from(enabled.nodes)) as NodeId;

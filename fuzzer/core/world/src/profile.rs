@@ -81,10 +81,31 @@ impl FaultKind {
 
 /// The weight of each kind of fault, on the same scale as the weights of other choices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(from = "StoredWeights", into = "StoredWeights")]
 pub struct FaultWeights([u16; FaultKind::COUNT + ServerFault::ALL.len()]);
 
 /// The entry of a server's fault that the profile does not name.
 const UNNAMED: u16 = u16::MAX;
+
+/// The serialized form of weights. It ends before the faults of servers unless it names one, as it did in
+/// earlier releases.
+#[derive(Serialize, Deserialize)]
+struct StoredWeights(Vec<u16>);
+
+impl From<FaultWeights> for StoredWeights {
+    fn from(FaultWeights(weights): FaultWeights) -> Self {
+        let unnamed = weights.iter().rev().take_while(|weight| **weight == UNNAMED).count();
+        Self(weights[..weights.len() - unnamed].into())
+    }
+}
+
+impl From<StoredWeights> for FaultWeights {
+    fn from(StoredWeights(stored): StoredWeights) -> Self {
+        let mut weights = Self::default();
+        weights.0.iter_mut().zip(stored).for_each(|(weight, stored)| *weight = stored);
+        weights
+    }
+}
 
 /// The base weight of slow links in a swarm. Their default of 0 could not be scaled.
 const SLOW_IN_SWARM: u16 = 1_000;

@@ -36,6 +36,8 @@ pub struct Cluster {
     pub kill: u8,
     /// The operation that only reads.
     pub read: Option<u8>,
+    /// Whether the setting `rules` is 3, under which the tail of a stored schedule must draw as it did.
+    pub has_v3_rules: bool,
 }
 
 impl Cluster {

@@ -22,10 +22,10 @@ mod orphans;
 mod step;
 
 pub use linux::*;
+pub use orphans::orphans_cpu_time;
 pub use step::{
     BYTES_MAX, Cause, End, Identity, Incidents, Inexact, POLL_INTERVAL, Reading, Step, Stepped, Switch,
 };
-pub use orphans::orphans_cpu_time;
 
 use std::ffi::OsStr;
 use std::io;

@@ -26,9 +26,8 @@ use misrule_host::exit::{self, Error};
 use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_report::terminal::counted;
-use misrule_search::{Campaign, Outcome};
-use misrule_world::ServerCounts;
-use misrule_world::{Target, Traffic};
+use misrule_search::{Campaign, Outcome, Summary};
+use misrule_world::{ServerCounts, Target, Traffic};
 use std::time::Duration;
 
 /// After a failure of the steady execution, the campaign looks this long for a short schedule.
@@ -410,7 +409,7 @@ fn write_results(
     session: &Session<'_>,
     plan: &Plan<'_>,
     folder: &Folder,
-    summary: &misrule_search::Summary,
+    summary: &Summary,
     verdict: Verdict,
 ) -> Vec<Error> {
     let mut errors = Vec::new();

@@ -3,8 +3,8 @@
 //!
 //! The tie is a comment, such as `# misrule.toml: [etcd] except flags nodes`. A replay ignores it.
 
-use crate::schedules::header_of;
 use misrule_host::project::{FILE, NamedTarget};
+use misrule_world::text::parse_header;
 use misrule_world::{Comment, CommentPlace, Header, ScheduleFile, Setting, SettingKind, Settings, Target};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -105,7 +105,7 @@ impl Described {
     /// Finds the server of a schedule among the campaigns of its project. `None` if the schedule names none,
     /// and no single one has its commands.
     pub fn find(text: &str, target: &Target, campaigns: &[NamedTarget]) -> Result<Option<Self>, String> {
-        let header = header_of(text.as_bytes()).unwrap_or_default();
+        let header = parse_header(text).map(|(header, _)| header).unwrap_or_default();
         // The replay reports a wrong header, with its position.
         let Ok(recorded) = Settings::resolve(&target.settings, &header.settings) else { return Ok(None) };
         let schedule = Recorded { target, header: &header, settings: recorded };

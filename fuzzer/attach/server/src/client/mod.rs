@@ -27,8 +27,8 @@ pub(crate) struct Surroundings<'a> {
     pub(crate) port: u16,
     pub(crate) me: NodeId,
     pub(crate) follows_redirects: bool,
-    /// How often a node's server has ended.
-    pub(crate) ends_of: &'a dyn Fn(NodeId) -> u32,
+    /// How often a node's server has ended. `None` while it shuts down.
+    pub(crate) ends_of: &'a dyn Fn(NodeId) -> Option<u32>,
 }
 
 /// A request that waits for its reply.
@@ -42,7 +42,7 @@ struct Exchange {
     redirects: u8,
     peer: SocketAddr,
     /// The peer's node, and how often its server had ended when the request began.
-    server: (NodeId, u32),
+    server: (NodeId, Option<u32>),
 }
 
 /// The connections of one node's client. Each has one request at a time.
@@ -71,6 +71,11 @@ impl Connections {
         request: Value,
     ) -> Result<(), String> {
         let Surroundings { protocol, port, me, ends_of, .. } = *around;
+        let mut template = template.clone();
+        // Servers build the address of a redirect from this header.
+        if around.follows_redirects {
+            template.name_host(format!("localhost:{port}"));
+        }
         let bytes = template.encode(protocol, &request, me)?;
         let socket =
             self.transmit(state, port, &bytes).map_err(|why| format!("port {port}: {}", why.kind()))?;
@@ -78,7 +83,7 @@ impl Connections {
             socket,
             unsent: None,
             received: Vec::new(),
-            template: template.clone(),
+            template,
             request,
             redirects: 0,
             peer: (state.own_address(Family::V4), port).into(),
@@ -152,8 +157,9 @@ impl Exchange {
             return self.poll(state, around);
         }
         let has_ended = last != Err(Errno::WOULD_BLOCK);
-        // If the server has ended, a reply without a length may be truncated.
-        let is_whole = last.is_ok() && (around.ends_of)(self.server.0) == self.server.1;
+        // If the server has ended or is about to, a reply without a length may be truncated.
+        let (node, ends) = self.server;
+        let is_whole = last.is_ok() && ends.is_some() && (around.ends_of)(node) == ends;
         match self.template.decode(around.protocol, &self.request, &self.received, is_whole) {
             Ok(decoded) => Some(decoded),
             Err(ParseError::Incomplete) if !has_ended && self.received.len() < REPLY_MAX => None,

@@ -37,16 +37,19 @@ impl Redirect {
         Some(Self { path, ..to? })
     }
 
-    /// The redirect in the replies of a Redis cluster. It must answer the first command that does anything,
-    /// or an earlier one would run twice.
+    /// The redirect in the replies of a Redis cluster. No command may have had an effect, or it would run
+    /// twice.
     pub(super) fn of_resp<'a>(mut replies: &[u8], commands: impl Iterator<Item = &'a str>) -> Option<Self> {
-        let is_preface =
-            |command: &&str| ["MULTI", "ASKING"].iter().any(|it| command.trim().eq_ignore_ascii_case(it));
-        for _ in commands.take_while(is_preface) {
-            resp::take_reply(&mut replies).ok()?;
+        let mut first_error = None;
+        for command in commands {
+            let name = command.split_whitespace().next()?.to_ascii_uppercase();
+            match resp::take_reply(&mut replies).ok()? {
+                Value::Error(text) => _ = first_error.get_or_insert(text),
+                _ if ["MULTI", "ASKING", "WAIT", "WAITAOF"].contains(&name.as_str()) => {}
+                _ => return None,
+            }
         }
-        let Value::Error(text) = resp::take_reply(&mut replies).ok()? else { return None };
-        match str::from_utf8(text).ok()?.split(' ').collect::<Vec<_>>()[..] {
+        match str::from_utf8(first_error?).ok()?.split(' ').collect::<Vec<_>>()[..] {
             ["MOVED", _, address] | ["REDIRECT", address] => Self::to(address),
             ["ASK", _, address] => Some(Self { is_asking: true, ..Self::to(address)? }),
             _ => None,
@@ -90,6 +93,7 @@ mod tests {
             ("SET\nWAIT", "-MOVED 7 10.0.0.2:6379\r\n:0\r\n", "10.0.0.2:6379"),
             ("multi\nSET\nEXEC", "+OK\r\n-ASK 7 :6380\r\n-EXECABORT\r\n", ":6380 asking"),
             ("SET\nSET", "+OK\r\n-MOVED 7 n2:1\r\n", "stays"),
+            ("SET\nSET", "-MOVED 7 n2:1\r\n+OK\r\n", "stays"),
             ("GET", "+MOVED 7 n2:1\r\n", "stays"),
         ] {
             assert_eq!(shown(Redirect::of_resp(replies.as_bytes(), commands.lines())), wanted, "{replies}");

@@ -144,6 +144,13 @@ impl Template {
         self.value.as_ref().is_some_and(|pointer| !pointer.path.is_empty())
     }
 
+    /// Sets the header `Host`, unless the template has one.
+    pub(super) fn name_host(&mut self, host: String) {
+        if !self.headers.keys().any(|name| name.eq_ignore_ascii_case("host")) {
+            self.headers.insert("host".to_owned(), host);
+        }
+    }
+
     /// Changes the request as a redirect asks.
     pub(super) fn redirect(&mut self, redirect: Redirect) {
         if let (Some(host), Some(port)) = (&redirect.host, redirect.port) {

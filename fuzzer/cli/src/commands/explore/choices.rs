@@ -2,14 +2,16 @@
 //! that make sense.
 
 use misrule_world::{
-    Argument, Choice, ChoiceKind, DiskOutcome, Enabled, Keep, Keyed, KeyedValues, MessageId, NodeId, bits,
+    Argument, Choice, ChoiceKind, DiskOutcome, Enabled, InjectedFault, Keep, Keyed, KeyedValues, MessageId,
+    NodeId, ServerFault, bits,
 };
 
 /// At most this many values are offered for a bounded argument.
 const VALUES_MAX: u32 = 8;
 
 /// The enabled choices: the protocol's steps first, then clients, then faults. Crashes inside a call and
-/// clock jumps are left out, since they have too many variants. Users can write them into the saved schedule.
+/// faults with a value, such as clock jumps, are left out, since they have too many variants. Users can write
+/// them into the saved schedule.
 pub(super) fn offered(enabled: &Enabled) -> Vec<Choice> {
     let messages = messages(enabled);
     let mut all: Vec<Choice> = messages.iter().copied().map(Choice::Deliver).collect();
@@ -84,6 +86,9 @@ fn faults(node: NodeId, enabled: &Enabled) -> Vec<Choice> {
             all.push(Choice::Crash { node, keep: Keep::ALL });
         }
     }
+    let plain = ServerFault::ALL.into_iter().filter(|kind| kind.value_max() == 0);
+    let possible = plain.filter(|&kind| enabled.refusal_of(InjectedFault { kind, node, value: 0 }).is_none());
+    all.extend(possible.map(|kind| kind.at(node, 0)));
     if !enabled.is_up(node) {
         all.push(Choice::Restart { node });
     }

@@ -1,5 +1,6 @@
 //! `fuzz`: a campaign.
 
+mod counts;
 mod summary;
 mod varied;
 

@@ -1,20 +1,24 @@
 //! The summary of a campaign, as text and as JSON.
 
+use super::counts::{
+    call_words, calls, coverage, events, mutators, recovery, recovery_words, repeats_words, traffic_words,
+    walked_share,
+};
 use super::varied;
 use crate::build;
 use crate::commands::word;
+use misrule_campaign::Finished;
 use misrule_campaign::faults::never_happened;
 use misrule_campaign::followed::Followed;
 use misrule_campaign::goals::Witness;
 use misrule_campaign::problems::{faults, undecided};
 use misrule_campaign::server_problems::untested_faults;
 use misrule_campaign::watch::{self, REPORT};
-use misrule_campaign::{Finished, Plan};
 use misrule_files::failures::Saved;
 use misrule_host::files::quoted;
 use misrule_models::Outcome as Event;
 use misrule_report::terminal::{clean, counted, grouped};
-use misrule_search::{Sample, SeedCounts, SnapshotUse, Summary};
+use misrule_search::{SeedCounts, SnapshotUse};
 use misrule_world::{FaultCount, Requests, ServerFault, Traffic};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
@@ -22,158 +26,12 @@ use std::fmt::Write;
 /// The summary of a campaign that has ended.
 pub(super) struct CampaignSummary<'a>(pub(super) &'a Finished<'a>);
 
-/// The share of the compared steps that the model could follow; `None` if no step was compared.
-fn walked_share(summary: &Summary) -> Option<f64> {
-    let tally = &summary.tally;
-    (tally.steps_followed > 0).then(|| ratio(tally.steps_walked, tally.steps_followed))
-}
-
-#[expect(clippy::cast_precision_loss, reason = "a share for people")]
-fn ratio(part: u64, whole: u64) -> f64 {
-    part as f64 / whole as f64
-}
-
-/// Coverage over time: the executions, steps, seconds and coverage points (of all lenses) of each sample.
-fn coverage(summary: &Summary) -> Value {
-    let sample = |sample: &Sample| {
-        let cells: u64 = sample.cells.iter().map(|(_, cells)| cells).sum();
-        json!([sample.executions, sample.steps, sample.elapsed.as_secs_f64(), cells])
-    };
-    summary.samples.iter().map(sample).collect()
-}
-
-/// The cost and the yield of each mutator.
-fn mutators(summary: &Summary) -> Value {
-    let all = summary.mutators.iter().map(|m| {
-        json!({
-            "name": m.name,
-            "executions": m.executions,
-            "steps": m.steps,
-            "new_cells": m.new_cells,
-            "failures": m.failures,
-        })
-    });
-    all.collect()
-}
-
-/// The counts of client operations.
-fn calls(summary: &Summary) -> Value {
-    let calls = summary.calls;
-    json!({
-        "asked": calls.asked,
-        "retried": calls.retried,
-        "answered": calls.answered,
-        "failed": calls.failed,
-        "abandoned": calls.abandoned,
-        "ignored": calls.ignored,
-    })
-}
-
-/// The counts of liveness phases, by outcome.
-fn recovery(plan: &Plan<'_>, summary: &Summary) -> Value {
-    json!({
-        "when": plan.options.recovery.word(),
-        "executions": summary.recovery.executions,
-        "steps": summary.recovery.steps,
-        "progressed": summary.recovery.progressed,
-        "stalled": summary.recovery.stalled,
-        "inconclusive": summary.recovery.inconclusive,
-    })
-}
-
-/// The line on liveness phases; empty if there was none.
-fn recovery_words(summary: &Summary) -> String {
-    let recovery = summary.recovery;
-    if recovery.executions == 0 {
-        return String::new();
-    }
-    let unless_zero = |count, what| match count {
-        0 => String::new(),
-        _ => format!(", {} {what}", grouped(count)),
-    };
-    let inconclusive = unless_zero(recovery.inconclusive, "inconclusive");
-    let others = recovery.executions - recovery.progressed - recovery.stalled - recovery.inconclusive;
-    let others = unless_zero(others, "cut short, as by another failure");
-    format!(
-        "recovery   {}: {} progressed, {} stalled{inconclusive}{others}; {} steps outside the budget\n",
-        counted(recovery.executions, "liveness phase"),
-        grouped(recovery.progressed),
-        grouped(recovery.stalled),
-        grouped(recovery.steps)
-    )
-}
-
-/// The line on how deterministic the nodes' processes were; empty if no process repeated a step.
-fn repeats_words(summary: &Summary) -> String {
-    let repeats = summary.tally.repeats;
-    if repeats.steps == 0 {
-        return String::new();
-    }
-    let class = if repeats.same == repeats.steps { "deterministic so far" } else { "replays may differ" };
-    let same = grouped(repeats.same);
-    let steps = grouped(repeats.steps);
-    format!("repeats    {same} of {steps} steps that a node repeated had the same result: {class}\n")
-}
-
-/// The line on client operations; empty if there was none.
-fn call_words(summary: &Summary) -> String {
-    let calls = summary.calls;
-    if calls.asked == 0 {
-        return String::new();
-    }
-    format!(
-        "calls      {} asked, {} retried, {} answered ({} failed), {} abandoned, {} answers ignored\n",
-        grouped(calls.asked),
-        grouped(calls.retried),
-        grouped(calls.answered),
-        grouped(calls.failed),
-        grouped(calls.abandoned),
-        grouped(calls.ignored)
-    )
-}
-
-/// The lines on requests, time and inexact replays, for nodes that are processes.
-fn traffic_words(traffic: &Traffic) -> String {
-    let one = |it: &Requests| format!("{} {} of {}", it.name, grouped(it.succeeded), grouped(it.asked));
-    let requests: Vec<String> = traffic.requests.iter().map(one).collect();
-    let mut out = String::new();
-    if !requests.is_empty() {
-        let _ = writeln!(out, "succeeded  {}", requests.join(", "));
-    }
-    if traffic.real_time {
-        out.push_str(
-            "time       nodes ran in real time, which is slower: simulated time is not available for them\n",
-        );
-    } else if let (all @ 1.., disturbed) = traffic.simulated {
-        let [all, disturbed] = [all, disturbed].map(|millis| grouped(millis.div_ceil(1_000)));
-        let requests = counted(traffic.after_fault, "request");
-        let _ = writeln!(
-            out,
-            "time       {all} s simulated; {requests} succeeded in the {disturbed} s after a fault"
-        );
-    }
-    for (why, executions) in &traffic.inexact {
-        let _ = writeln!(out, "inexact    replays of {} executions may differ: {why}", grouped(*executions));
-    }
-    out
-}
-
 impl CampaignSummary<'_> {
     /// The object of `--json`.
     pub(super) fn as_json(&self) -> Value {
         let plan = &self.0.plan;
         let summary = &self.0.outcome.summary;
         let tally = &summary.tally;
-        let mut events: Map<String, Value> = Event::ALL
-            .iter()
-            .map(|(outcome, name)| ((*name).to_owned(), tally.events.count(*outcome).into()))
-            .collect();
-        let deviations: Map<String, Value> =
-            tally.deviations.iter().map(|(name, count)| ((*name).to_owned(), (*count).into())).collect();
-        events.insert("walked_share".to_owned(), json!(walked_share(summary)));
-        events.insert("steps_followed".to_owned(), tally.steps_followed.into());
-        events.insert("steps_walked".to_owned(), tally.steps_walked.into());
-        events.insert("deviations".to_owned(), deviations.into());
         let faults: Vec<Value> = self
             .faults()
             .map(|(word, c)| json!({ "kind": word, "drawn": c.drawn, "applied": c.applied }))
@@ -208,7 +66,7 @@ impl CampaignSummary<'_> {
             "kept": summary.kept,
             "overflow": summary.overflow,
             "recovery": recovery(plan, summary),
-            "events": events,
+            "events": events(summary),
             "spec": self.spec(),
             "faults": faults,
             "sometimes": sometimes,

@@ -85,8 +85,8 @@ pub struct Opened<'a> {
 }
 
 impl Failure {
-    /// The words of the faults in the minimized schedule. If the schedule is minimal, the failure needs all of
-    /// them.
+    /// The words of the faults in the minimized schedule. If the schedule is minimal, the failure needs all
+    /// of them.
     pub fn needs(&self) -> Vec<&'static str> {
         let faults = self.minimized.iter().filter(|choice| choice.role() == Role::Fault);
         let words: BTreeMap<_, _> = faults.map(|fault| (fault.kind_number(), fault.word())).collect();

@@ -5,7 +5,7 @@ use super::cone::cone;
 use super::item::Item;
 use super::pins::{fewer_steps, without_orphaned_pins};
 use super::simpler::{FIRST, is_simpler, on_one_key, renamed, simpler};
-use misrule_world::{Choice, ChoiceKind, NodeId, Role, whole_core};
+use misrule_world::{Choice, ChoiceKind, NodeId, Role, ServerFault, whole_core};
 use std::collections::BTreeSet;
 
 /// Chunks of up to this many choices are tried in every size.
@@ -96,12 +96,12 @@ impl Search<'_> {
 
     /// Leaves out every choice of one kind at once: cheap, and often right for faults that play no part.
     pub(super) fn drop_kinds(&mut self) {
-        for kind in ChoiceKind::all() {
-            if self.exhausted() || !self.current.iter().any(|item| item.choice.kind() == kind) {
+        for kind in 0..(ChoiceKind::COUNT + ServerFault::ALL.len()) as u8 {
+            if self.exhausted() || !self.current.iter().any(|item| item.choice.kind_number() == kind) {
                 continue;
             }
             let candidate: Vec<Item> =
-                self.current.iter().filter(|item| item.choice.kind() != kind).copied().collect();
+                self.current.iter().filter(|item| item.choice.kind_number() != kind).copied().collect();
             self.attempt_shorter(candidate);
         }
     }

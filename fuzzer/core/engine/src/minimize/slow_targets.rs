@@ -71,7 +71,7 @@ impl Search<'_> {
     /// Tries to delete each selected choice, kind by kind. If one is unnecessary, its neighbors often are
     /// too, so each success doubles the chunk.
     fn delete_alike(&mut self, is_selected: fn(&Item) -> bool) {
-        let class = |item: &Item| (item.choice.kind(), item.is_idle);
+        let class = |item: &Item| (item.choice.kind_number(), item.is_idle);
         let classes: BTreeSet<_> = self.current.iter().filter(|item| is_selected(item)).map(class).collect();
         for wanted in classes.into_iter().rev() {
             // From the end, since a step is needed as long as a later one builds on it.

@@ -27,7 +27,7 @@ pub fn campaigns<'a>(source: &Source<'a>) -> Result<DeTable<'a>, Error> {
 /// # Errors
 /// The first mistake in the file, with its position.
 pub fn named_targets(session: &Session<'_>, project: &Path) -> Result<Vec<NamedTarget>, Error> {
-    selected(session, project, |_| true)
+    selected(session, project, None)
 }
 
 /// The target of the campaign `name` in the project of `path`. `None` for the name of a registered target.
@@ -38,16 +38,13 @@ pub fn named_target(session: &Session<'_>, path: &Path, name: &str) -> Result<Op
     let Some(project) = super::of(session, path).filter(|_| session.target(name).is_err()) else {
         return Ok(None);
     };
-    Ok(selected(session, &project, |known| known == name)?.pop())
+    Ok(selected(session, &project, Some(name))?.pop())
 }
 
-fn selected(
-    session: &Session<'_>,
-    project: &Path,
-    is_wanted: impl Fn(&str) -> bool,
-) -> Result<Vec<NamedTarget>, Error> {
+fn selected(session: &Session<'_>, project: &Path, wanted: Option<&str>) -> Result<Vec<NamedTarget>, Error> {
     let path = project.join(FILE);
     let source = Source { name: &path.display().to_string(), text: &read_text(session, &path)? };
+    let is_wanted = |name: &str| wanted.is_none_or(|wanted| wanted == name);
     let mut all = Vec::new();
     for (name, table) in &campaigns(&source)? {
         let Some(table) = table.get_ref().as_table().filter(|_| is_wanted(name.get_ref())) else { continue };
@@ -57,6 +54,8 @@ fn selected(
         let target = match (text_of("target")?, session.target_or_only(None)) {
             (Some(target), _) => target,
             (None, Ok(only)) => only.name.to_owned(),
+            // The campaign is for another program, which has only one target.
+            (None, Err(_)) if wanted.is_none() => continue,
             (None, Err(error)) => return Err(source.error(&name.span(), &error.to_string())),
         };
         all.push(NamedTarget {

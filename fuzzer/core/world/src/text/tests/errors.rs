@@ -39,7 +39,7 @@ fn first_lines() {
         ),
         (
             "misrule schedule 7\nnew stuff",
-            newer(6),
+            newer(7),
             "line 1, column 18: format 7 is newer than this build, which reads format 6",
         ),
         (

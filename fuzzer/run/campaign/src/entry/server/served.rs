@@ -45,12 +45,16 @@ impl Served {
 }
 
 /// Watches the requests of one execution, without those that its liveness phase adds.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Counter<'a> {
     alive: &'a mut dyn FnMut(),
     /// A run counts over all its executions, so these are the counts at the start of this one.
     before: Traffic,
     failed_before: u64,
+    /// Whether a fault came after the open requests, and whether one may wait for their disk operations.
     has_had_fault: bool,
+    has_armed_fault: bool,
+    is_write_open: bool,
     is_done: bool,
     pub(super) service: Service,
 }
@@ -61,7 +65,7 @@ pub(super) struct Service {
     pub(super) served: Served,
     /// The name of the operation that only reads.
     read: Option<&'static str>,
-    /// Whether a request was refused, or ended before any fault. Otherwise faults may have cut all of them
+    /// Whether a request was refused, or ended without a fault. Otherwise faults may have cut all of them
     /// short, as a schedule about a torn write intends.
     has_had_chance: bool,
 }
@@ -96,6 +100,8 @@ impl<'a> Counter<'a> {
             before: Traffic::default(),
             failed_before: 0,
             has_had_fault: false,
+            has_armed_fault: false,
+            is_write_open: false,
             is_done: false,
             service: Service::default(),
         }
@@ -110,9 +116,10 @@ impl<'a> Counter<'a> {
                 counts.insert(now.name.to_owned(), now.succeeded - before.map_or(0, |it| it.succeeded));
             }
         }
-        let have_ended = !counts.is_empty() && run.enabled().clients_waiting == 0;
-        self.service.has_had_chance |=
-            about.calls.failed > self.failed_before || have_ended && !self.has_had_fault;
+        let have_ended = self.is_write_open && run.enabled().clients_waiting == 0;
+        self.is_write_open &= !have_ended;
+        self.service.has_had_chance |= about.calls.failed > self.failed_before
+            || have_ended && !self.has_had_fault && !self.has_armed_fault;
     }
 }
 
@@ -128,10 +135,19 @@ impl Watcher for Counter<'_> {
             self.service.read = read.map(|read| about.vocabulary.operations[usize::from(read)].name);
             return;
         }
-        self.has_had_fault |= match report.choice {
-            Choice::Request { operation, .. } => enabled.is_of_operator(operation),
-            other => other.kind().is_fault() || other.kind() == ChoiceKind::Draw,
-        };
+        if let Choice::Request { operation, .. } = report.choice {
+            let read = enabled.cluster().and_then(|cluster| cluster.read);
+            self.is_write_open |= Some(operation) != read && !enabled.is_of_operator(operation);
+        }
+        match report.choice {
+            Choice::CrashAt { .. } | Choice::Disk { .. } => self.has_armed_fault = true,
+            Choice::Request { operation, .. } if enabled.is_of_operator(operation) => {
+                self.has_had_fault = true
+            }
+            // An earlier fault cannot cut this request short.
+            Choice::Request { .. } if enabled.clients_waiting.count_ones() <= 1 => self.has_had_fault = false,
+            other => self.has_had_fault |= other.kind().is_fault() || other.kind() == ChoiceKind::Draw,
+        }
         self.count(run);
     }
 
