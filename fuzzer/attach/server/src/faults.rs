@@ -14,7 +14,7 @@ impl NodeStep<'_> {
             ServerFault::Pause => self.node.is_paused = true,
             ServerFault::Resume => self.node.is_paused = false,
             ServerFault::Stall => {
-                self.execution.record(me).stalled_until = now + Duration::from_millis(value.into())
+                self.execution.record(me).stalled_until = now + Duration::from_millis(value.into());
             }
             ServerFault::Disorder => self.node.disorder = Some((value, self.execution.waits)),
             ServerFault::Kill => self.restart_server(),

@@ -80,7 +80,7 @@ fn bugs_with_one_fingerprint_are_told_apart_by_the_faults_that_they_need() {
     let all = run(&target, &setup(&target, &[], &[]), &options);
     let mut needs: Vec<_> = all.failures.iter().map(misrule_engine::Failure::needs).collect();
     needs.sort();
-    assert_eq!(needs, [vec![], vec![ChoiceKind::Crash]], "two failures");
+    assert_eq!(needs, [vec![], vec![ChoiceKind::Crash.word()]], "two failures");
     assert_eq!(all.failures[0].fingerprint, all.failures[1].fingerprint);
     assert_eq!(
         all.failures.iter().map(|failure| failure.count).sum::<u64>(),

@@ -142,7 +142,7 @@ impl Watcher for Counter<'_> {
         match report.choice {
             Choice::CrashAt { .. } | Choice::Disk { .. } => self.has_armed_fault = true,
             Choice::Request { operation, .. } if enabled.is_of_operator(operation) => {
-                self.has_had_fault = true
+                self.has_had_fault = true;
             }
             // An earlier fault cannot cut this request short.
             Choice::Request { .. } if enabled.clients_waiting.count_ones() <= 1 => self.has_had_fault = false,
