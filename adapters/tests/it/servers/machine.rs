@@ -95,6 +95,23 @@ if again: kept = [socket.socket() for _ in range(200)]";
 
 #[test]
 #[ignore = "slow"]
+fn a_limit_on_memory_loses_no_store_to_a_mapping_that_is_replaced() {
+    let program = "import ctypes, mmap, os
+file = os.open('mapped', os.O_RDWR | os.O_CREAT)
+os.write(file, b'old')
+page = (ctypes.c_char * 3).from_buffer(mmap.mmap(file, 3))
+page.raw = b'new'
+MAP_FIXED = 0x10
+ctypes.CDLL(None).mmap(page, 3, 0, mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | MAP_FIXED, -1, None)
+print(os.pread(file, 3, 0))";
+    let store = Store::new("syncs").running(program);
+    let usual = text(&store.on_steps("replay --log", RUN).stdout);
+    assert!(usual.contains("command: b'new'"), "{usual}");
+    assert_eq!(text(&from_shell(&store, "ulimit -v 8000000").output().unwrap().stdout), usual);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_kill_from_outside_is_an_error_of_the_machine() {
     let store =
         after(Store::new(""), "if again:\n  ctypes.CDLL(None).prctl(15, b'victim')\n  while True: pass");

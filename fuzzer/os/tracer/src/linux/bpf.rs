@@ -1,7 +1,7 @@
 //! Compiles rules to a seccomp filter. Each jump is the length of the code that it skips.
 
 use super::layout::bytes_of;
-use libc::{BPF_ABS, BPF_JEQ, BPF_JMP, BPF_JSET, BPF_LD, BPF_RET, BPF_W, c_int, c_long};
+use libc::{BPF_ABS, BPF_ALU, BPF_AND, BPF_JEQ, BPF_JMP, BPF_LD, BPF_RET, BPF_W, c_int, c_long};
 use libc::{seccomp_data, sock_filter, sock_fprog};
 use std::mem::offset_of;
 
@@ -20,7 +20,7 @@ pub(super) enum Action {
 pub(super) enum When {
     Always,
     Equals { argument: usize, value: c_int },
-    Has { argument: usize, flag: c_int },
+    HasAll { argument: usize, flags: c_int },
 }
 
 /// The first rule that matches a call decides.
@@ -62,17 +62,18 @@ fn only_if(comparison: u32, value: u32, outcome: bool, body: &[sock_filter]) -> 
 
 impl Rules {
     pub(super) fn add(&mut self, calls: &[c_long], when: When, action: Action) {
-        let test = |argument: usize, comparison, value: c_int| {
+        let test = |argument: usize, mask: Option<c_int>, value: c_int| {
             let mut code = vec![load(offset_of!(seccomp_data, args) + argument * size_of::<u64>())];
-            code.extend(only_if(comparison, value as u32, true, &[finish(action)]));
+            code.extend(mask.map(|mask| statement(BPF_ALU | BPF_AND, mask as u32)));
+            code.extend(only_if(BPF_JEQ, value as u32, true, &[finish(action)]));
             // The next rule compares the number again.
             code.push(load_number());
             code
         };
         let body = match when {
             When::Always => vec![finish(action)],
-            When::Equals { argument, value } => test(argument, BPF_JEQ, value),
-            When::Has { argument, flag } => test(argument, BPF_JSET, flag),
+            When::Equals { argument, value } => test(argument, None, value),
+            When::HasAll { argument, flags } => test(argument, Some(flags), flags),
         };
         self.0.extend(calls.iter().flat_map(|call| only_if(BPF_JEQ, *call as u32, true, &body)));
     }

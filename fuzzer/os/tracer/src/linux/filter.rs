@@ -2,7 +2,7 @@
 
 use super::bpf::Action::{Allow, Fail, Stop};
 use super::bpf::Rules;
-use super::bpf::When::{Always, Equals, Has};
+use super::bpf::When::{Always, Equals, HasAll};
 use libc::c_long;
 
 #[rustfmt::skip]
@@ -96,9 +96,9 @@ pub(super) fn for_server(address: u64, stops_allocations: bool) -> Vec<u8> {
     let mut rules = common();
     rules.add(&[libc::SYS_prctl], Equals { argument: 0, value: libc::PR_SET_PDEATHSIG }, Stop);
     rules.add(PROCESS_LOCAL, Always, Allow);
-    if !stops_allocations {
-        rules.add(&[libc::SYS_mmap], Has { argument: 3, flag: libc::MAP_ANONYMOUS }, Allow);
-    }
+    // A fixed mapping may replace that of a file. It stops only if the handler's own filter asks for that.
+    let flags = libc::MAP_ANONYMOUS | if stops_allocations { libc::MAP_FIXED } else { 0 };
+    rules.add(&[libc::SYS_mmap], HasAll { argument: 3, flags }, Allow);
     rules.compile(Stop, address)
 }
 
@@ -116,7 +116,7 @@ pub(super) fn for_program(address: u64) -> Vec<u8> {
     rules.add(&[libc::SYS_prlimit64], Equals { argument: 0, value: 0 }, Allow);
     rules.add(&[libc::SYS_prlimit64], Always, Stop);
     // Older kernels do not show that an eventfd is a semaphore.
-    rules.add(&[libc::SYS_eventfd2], Has { argument: 1, flag: libc::EFD_SEMAPHORE }, Stop);
+    rules.add(&[libc::SYS_eventfd2], HasAll { argument: 1, flags: libc::EFD_SEMAPHORE }, Stop);
     // This advice would keep memory out of an image. V8 gives the first only for speed, so it is skipped.
     rules.add(&[libc::SYS_madvise], Equals { argument: 2, value: libc::MADV_DONTFORK }, Fail(0));
     rules.add(&[libc::SYS_madvise], Equals { argument: 2, value: libc::MADV_WIPEONFORK }, Fail(libc::EINVAL));

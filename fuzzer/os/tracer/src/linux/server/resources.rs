@@ -59,7 +59,8 @@ impl Tracer {
     /// Makes the call if it has stopped only because the machine limits memory, and returns whether it has.
     /// The scheduler must not count that stop, which other machines lack.
     pub(in crate::linux) fn watch_allocation(&mut self, id: Id, call: &Registers) -> io::Result<bool> {
-        let allocates = number(call) == libc::SYS_mmap && call.r10 as c_int & libc::MAP_ANONYMOUS != 0;
+        let flags = call.r10 as c_int & (libc::MAP_ANONYMOUS | libc::MAP_FIXED);
+        let allocates = number(call) == libc::SYS_mmap && flags == libc::MAP_ANONYMOUS;
         if !allocates || !self.server.as_ref().is_some_and(|server| server.watches_allocations) {
             return Ok(false);
         }
