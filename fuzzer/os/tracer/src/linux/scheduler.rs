@@ -207,9 +207,9 @@ impl Tracer {
 
     /// Returns false if the thread has stopped so often that it is paused.
     pub(super) fn count_stop(&mut self, id: Id, is_in_call: bool) -> bool {
-        let tid = self.thread(id).tid;
         if let Some(server) = &mut self.server {
-            server.effort.count_stop(tid);
+            let thread = &self.tasks.threads[&id];
+            server.effort.count_stop(thread.tid, &thread.call);
         }
         let activity = &mut self.thread(id).activity;
         activity.calls += 1;
