@@ -4,6 +4,7 @@ use super::{ROOT, Store};
 use crate::common::{Folder, text};
 use serde_json::json;
 use std::fs;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::process::Command;
 
 const RUN: &str = "request 1 run; timer 1 3s";
@@ -117,7 +118,8 @@ print('locked')";
 fn a_node_finds_code_in_the_real_tmp_but_no_data() {
     let [code, data] = ["code", "data"].map(Folder::new);
     let left = data.path().join("left");
-    fs::write(&left, "").unwrap();
+    fs::write(&left, "old data").unwrap();
+    fs::set_permissions(&left, fs::Permissions::from_mode(0o755)).unwrap();
     fs::write(code.path().join("sibling.py"), "").unwrap();
     fs::write(code.path().join("main.py"), "import sibling, sys; open(sys.argv[1])").unwrap();
     let store = Store::new("syncs");
@@ -125,6 +127,29 @@ fn a_node_finds_code_in_the_real_tmp_but_no_data() {
     let error = text(&store.with("node", &node).on_steps("replay", "").stderr);
     let is_hidden = error.contains("FileNotFoundError") && error.contains("the host's /tmp/");
     assert_eq!(is_hidden, left.starts_with("/tmp"), "{error}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_node_finds_a_directory_of_code_in_the_real_tmp() {
+    let folders = ["entered", "named", "flagged", "linked"].map(|name| {
+        let folder = Folder::new(name);
+        fs::create_dir(folder.path().join("bin")).unwrap();
+        fs::write(folder.path().join("bin/run"), format!("#!/bin/sh\necho {name}")).unwrap();
+        folder
+    });
+    let links = Folder::new("links");
+    let link = links.path().join("run");
+    symlink(folders[3].path().join("bin/run"), &link).unwrap();
+    let [entered, named, flagged, _] = folders.each_ref().map(|folder| folder.path().display());
+    let script = format!(
+        "cd {entered} && sh bin/run\nsh $(find {named} -type f)
+sh -c 'test -d ${{0#-I}} && echo flagged' -I{flagged}\nsh $(realpath -e {})",
+        link.display()
+    );
+    let store = Store::new("syncs").with("files", &json!({ "run.sh": script }));
+    let lines = store.with("operators", &json!({ "run": "sh run.sh" })).printed(RUN);
+    assert_eq!(lines, ["entered", "named", "flagged", "linked"]);
 }
 
 /// A call that misrule lacks would excuse the failures of the server that such a script starts.

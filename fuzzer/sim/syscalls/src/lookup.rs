@@ -322,7 +322,7 @@ impl SimulatedSyscalls {
                 if !whole.starts_with(&first) {
                     return Ok(Walked::Left(whole));
                 }
-                if self.files.host_tmp.shows(&whole, own, call.memory) {
+                if self.files.host_tmp.shows(&whole, own, call) {
                     self.unavailable.remove(&note);
                     return Ok(Walked::Shown(whole));
                 }

@@ -2,6 +2,7 @@
 
 use crate::call::{Address, Call, DONE, Result, count, fail};
 use crate::entry::{Child, Entry, Purpose};
+use crate::host_tmp::is_code;
 use crate::layout::NOBODY;
 use crate::proc_pid::children;
 use crate::state::SimulatedSyscalls;
@@ -139,6 +140,10 @@ impl SimulatedSyscalls {
             return Ok(Entry::File(content(self).into()));
         }
         if !HIDDEN.iter().any(|start| path.starts_with(start)) || path.starts_with(NIX_PROGRAMS) {
+            return Ok(Entry::Real);
+        }
+        // Version managers put their programs on the `PATH` by links in `/run/user`.
+        if path.starts_with("/run") && is_code(path) {
             return Ok(Entry::Real);
         }
         match text.split('/').filter(|part| !part.is_empty()).collect::<Vec<_>>()[..] {
