@@ -1,5 +1,9 @@
 // ---- The timeline of servers: requests and faults in simulated time, and the log beside them ----
 
+/* global byId, byNumber, data, fill, fillNodes, isViolation, list, make, many, nodeName, option, rich, section,
+   select, view */
+/* exported diskSection, drawTimeline, showOnTimeline */
+
 /** The chart draws this many of the last rows, and the log this many lines around its focus. */
 const SPANS_MAX = 1000;
 const LINES_MAX = 400;
