@@ -110,7 +110,7 @@ fn a_fault_before_a_write_does_not_excuse_that_the_write_is_never_served() {
     let project = Project::new("unserved");
     project.guard(&format!("pause 1; {PUT}; timer 1 3s"));
     project.regress("--neighbors 0", "drifted");
-    project.guard(&format!("crash 1 at=1; {PUT}"));
+    project.guard("crash 1 at=1; request 1 put k0=7 client=1");
     project.regress("--neighbors 0", "passes-as-recorded");
 }
 

@@ -31,7 +31,7 @@ fn first_lines() {
             "line 1, column 17: expected a format number, found the end of the line",
         ),
         ("misrule schedule one\n", Kind::Syntax, "line 1, column 18: expected a format number, found `one`"),
-        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected a format from 1 to 5, found `0`"),
+        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected a format from 1 to 6, found `0`"),
         (
             "misrule schedule 1 2\n",
             Kind::Syntax,
