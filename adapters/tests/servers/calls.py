@@ -55,7 +55,17 @@ def names():
     tell(subprocess.check_output, ["sh", "-c", script])
 
 
+def openat2(path, flags, mode):
+    libc = ctypes.CDLL(None, use_errno=True)
+    number, working_directory, beneath = 437, -100, 8
+    if libc.syscall(number, working_directory, path, struct.pack("3Q", flags, mode, beneath), 24) < 0:
+        raise OSError(ctypes.get_errno(), "")
+    return oct(os.stat(path).st_mode & 0o700)
+
+
 def files():
+    for path, flags, mode in [(b"x/new", 0, 0), (b"x/new", os.O_CREAT, 0o400), (b"x/new", 0, 0o400), (b"x/new/a", 0, 0)]:
+        tell(openat2, path, flags, mode)
     file = os.open("file", os.O_RDWR | os.O_CREAT)
     tell(os.writev, file, [b"ab", b"", b"cd"])
     copy = os.dup(file)

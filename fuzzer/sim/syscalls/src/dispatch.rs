@@ -42,7 +42,7 @@ dispatch! {
     mprotect | pkey_mprotect => mprotect, munmap, mremap, madvise,
 
     // Paths.
-    open, creat, openat, truncate, mkdir, mkdirat, mknod, mknodat, link, linkat, symlink, symlinkat,
+    open, creat, openat, openat2, truncate, mkdir, mkdirat, mknod, mknodat, link, linkat, symlink, symlinkat,
     rmdir, unlink, unlinkat, rename, renameat, renameat2, chdir, fchdir, chroot, getcwd, execve, execveat,
 
     // The attributes of files.
@@ -53,7 +53,7 @@ dispatch! {
     setxattr, lsetxattr, fsetxattr, removexattr, lremovexattr, fremovexattr,
 
     // Programs expect that a kernel or a file system lacks these.
-    openat2 | io_setup | inotify_init | inotify_init1 | fanotify_init | cachestat => lack_in_kernel,
+    io_setup | inotify_init | inotify_init1 | fanotify_init | cachestat => lack_in_kernel,
     name_to_handle_at => lack_in_file_system,
 
     // Sockets.

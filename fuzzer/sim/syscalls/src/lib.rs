@@ -43,6 +43,7 @@ mod mappings;
 mod messages;
 mod netlink;
 mod node;
+mod openat2;
 mod opening;
 mod paths;
 mod polls;
