@@ -126,9 +126,18 @@ impl NodeStep<'_> {
         if self.config.logs_packets {
             execution.log(me, format_args!("sends n{} {packet:?}", to + 1));
         }
-        // Each link has its latency for the whole execution, so packets keep their order.
-        let latency = TICK * (1 + mix(self.cx.seed() ^ u64::from(me) << 8 ^ u64::from(to)) % 2) as u32;
-        self.cx.send(to, Message { packet, due: execution.now + latency });
+        let due = execution.now + self.latency(to);
+        self.cx.send(to, Message { packet, due });
+    }
+
+    /// Each link has its latency for the whole execution, so packets keep their order.
+    fn latency(&self, to: NodeId) -> Duration {
+        let seed = self.cx.seed();
+        // A client needs several milliseconds to connect and read. It sees a replica lag only if the nodes
+        // are further apart than that.
+        let is_wide = !self.config.has_v3_rules && mix(!seed).is_multiple_of(3);
+        let ticks = 1 + mix(seed ^ u64::from(self.node.me) << 8 ^ u64::from(to)) % 2;
+        TICK * ticks as u32 * if is_wide { 10 } else { 1 }
     }
 
     /// Puts the node's outgoing packets on the links, and reports its timers to the world.
