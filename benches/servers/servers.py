@@ -8,7 +8,7 @@ results/bugs.csv has the seven bugs from trackers, with --seeds 1 5 --time 10. r
 results/speed.csv has cases that should lose nothing, with --seeds 1 1 --time 20.
 
 RELEASES has a directory for each release that the cases name, with its programs in bin/, and a virtual environment `venv` with nats-py.
-Rows go to standard output. Times are wall seconds of one worker on one core: the CPU time of a killed server's children is not ours to read.
+Rows go to standard output. Times are wall seconds of one worker on one core.
 `memory` is the highest sum of the proportional set sizes of misrule and all its processes, in MiB.
 """
 
