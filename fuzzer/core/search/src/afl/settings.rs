@@ -9,9 +9,13 @@ use crate::recovery::RecoveryWhen;
 use crate::signal::growth_facet;
 use crate::strategy::{Mutants, Part, StrategyEntry};
 use misrule_engine::{IfDisabled, Mode};
-use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
+use misrule_world::{Capabilities, Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
 
-const EXECUTIONS_PER_SEED: u64 = 8;
+/// Only roots that share a seed can start from copies of the same nodes. Servers boot anew each time, and
+/// their seed picks the first leader and the latency of links, so a short campaign needs many seeds.
+fn roots_per_seed(capabilities: &Capabilities) -> Option<u64> {
+    capabilities.has_own_randomness.then_some(if capabilities.has_cluster_timers { 1 } else { 8 })
+}
 
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
@@ -30,7 +34,8 @@ pub(crate) struct Settings {
     /// Whether executions are traced. They are if the target does not replay exactly, because a failure may
     /// not reproduce.
     is_traced: bool,
-    has_own_randomness: bool,
+    /// How many consecutive roots share a seed, if nodes draw their own random numbers.
+    roots_per_seed: Option<u64>,
     pub(crate) recovery: RecoveryWhen,
     /// Longest execution, in steps.
     pub(crate) steps_max: u32,
@@ -69,7 +74,7 @@ impl Settings {
             conformance: options.conformance,
             is_followed: Following::of(campaign) == Following::Always,
             is_traced: !target.capabilities().replays_exactly,
-            has_own_randomness: target.capabilities().has_own_randomness,
+            roots_per_seed: roots_per_seed(target.capabilities()),
             recovery: options.recovery,
             steps_max: options.steps_max,
             has_lenses: !setup.lenses.is_empty(),
@@ -84,10 +89,9 @@ impl Settings {
     }
 
     /// The seed of the target's own draws for the task's `number`-th root, if no choice can change
-    /// the random numbers of nodes. But consecutive roots share a seed,
-    /// because only then can they start from copies of the same nodes.
+    /// the random numbers of nodes.
     pub(crate) fn draws(&self, number: u64) -> Option<u64> {
-        self.has_own_randomness.then(|| mix(self.seed ^ mix(number / EXECUTIONS_PER_SEED)))
+        self.roots_per_seed.map(|roots| mix(self.seed ^ mix(number / roots)))
     }
 
     /// How to run a recipe. The keyed descendants of one root get the same mode, so they can share snapshots.
