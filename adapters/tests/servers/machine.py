@@ -57,6 +57,11 @@ def processes():
     yield error_of(os.kill, child, 0), os.wait()[1], os.path.exists(f"/proc/{child}")
 
 
+def ancestors():
+    for each in (1, os.getppid()):
+        yield [os.getpgid(each), os.getsid(each)] == list(map(int, read(f"/proc/{each}/stat").split()[4:6]))
+
+
 def death_with_parent():
     def child():
         libc.prctl(1, signal.SIGKILL)  # PR_SET_PDEATHSIG
@@ -141,11 +146,18 @@ def unix_sockets():
     yield error_of(other.connect, "moved"), error_of(other.connect, "missing")
 
 
+def caches():
+    first = "/sys/devices/system/cpu/cpu0/cache/index0"
+    yield read(f"{first}/type").strip(), int(read(f"{first}/coherency_line_size"))
+
+
 def limits():
     resource.setrlimit(resource.RLIMIT_NOFILE, (3, 99))
     yield resource.getrlimit(resource.RLIMIT_NOFILE), error_of(socket.socket)
 
 
-for part in (processes, death_with_parent, signals, clocks, epolls, ports, unix_sockets, limits):
+for part in (
+    processes, ancestors, death_with_parent, signals, clocks, epolls, ports, unix_sockets, caches, limits,
+):
     for result in part():
         print(part.__name__, result, flush=True)

@@ -15,6 +15,7 @@ use misrule_tracer::{OnSignal, Outcome};
 
 /// The flags that `F_SETFL` changes, besides `O_NONBLOCK`.
 const SETTABLE: c_int = libc::O_APPEND | libc::O_DIRECT | libc::O_NOATIME;
+const F_GET_RW_HINT: c_int = 1_035;
 const F_SET_RW_HINT: c_int = 1_036;
 const DN_MULTISHOT: c_int = 1 << 31;
 
@@ -108,6 +109,8 @@ impl SimulatedSyscalls {
             libc::F_GETLEASE => Ok(count(libc::F_UNLCK as usize)),
             libc::F_GETOWN | libc::F_SETOWN => Ok(Outcome::Pass),
             libc::F_GET_SEALS | libc::F_ADD_SEALS => fail(EINVAL),
+            // The disk ignores hints about the lifetime of data.
+            F_GET_RW_HINT => call.write(argument, &0u64.to_le_bytes()).and(DONE),
             F_SET_RW_HINT => DONE,
             // It asks for no event.
             libc::F_NOTIFY if value & !DN_MULTISHOT == 0 => DONE,

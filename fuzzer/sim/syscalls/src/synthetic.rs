@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::mem::offset_of;
 use std::path::Path;
+use std::sync::LazyLock;
 
 /// Below these directories, only the synthetic files exist.
 const HIDDEN: [&str; 4] = ["/proc", "/sys", "/run", "/var/run"];
@@ -52,7 +53,41 @@ const FIXED: &[(&str, &str)] = &[
     ("/sys/devices/system/cpu/cpu1/topology/core_id", "1\n"),
     ("/sys/devices/system/cpu/cpu1/topology/physical_package_id", "0\n"),
     ("/sys/devices/system/cpu/cpu1/topology/thread_siblings_list", "1\n"),
+    ("/sys/devices/system/node/online", "0\n"),
+    ("/sys/devices/system/node/possible", "0\n"),
+    ("/sys/devices/system/node/node0/cpulist", "0-1\n"),
+    ("/sys/devices/system/node/node0/cpumap", "3\n"),
+    ("/sys/devices/system/node/node0/distance", "10\n"),
+    ("/sys/devices/system/node/node0/meminfo", "Node 0 MemTotal: 16777216 kB\nNode 0 MemFree: 8388608 kB\n"),
 ];
+
+/// The type, level and KiB of each cache of a core, as `cpuid` reports them.
+const CACHES: [(&str, u32, u32); 4] =
+    [("Data", 1, 32), ("Instruction", 1, 32), ("Unified", 2, 256), ("Unified", 3, 8_192)];
+
+/// The files that never change, by their paths.
+fn fixed_files() -> BTreeMap<String, String> {
+    let mut files: BTreeMap<_, _> = FIXED.iter().map(|&(path, text)| (path.into(), text.into())).collect();
+    for core in 0..2 {
+        for (index, (kind, level, size)) in CACHES.into_iter().enumerate() {
+            let (list, map) = if level == 3 { ("0-1".to_owned(), 3) } else { (core.to_string(), 1 << core) };
+            for (name, text) in [
+                ("type", kind.to_owned()),
+                ("level", level.to_string()),
+                ("size", format!("{size}K")),
+                ("coherency_line_size", "64".to_owned()),
+                ("shared_cpu_list", list),
+                ("shared_cpu_map", map.to_string()),
+            ] {
+                let path = format!("/sys/devices/system/cpu/cpu{core}/cache/index{index}/{name}");
+                files.insert(path, text + "\n");
+            }
+        }
+    }
+    files
+}
+
+static FIXED_FILES: LazyLock<BTreeMap<String, String>> = LazyLock::new(fixed_files);
 
 type Content = fn(&SimulatedSyscalls) -> String;
 
@@ -86,7 +121,7 @@ fn uuid(seed: u64) -> String {
 
 /// The names in a directory that follow from the paths of the synthetic files.
 fn names_in(directory: &Path) -> Vec<Child> {
-    let paths = FIXED.iter().map(|(path, _)| *path).chain(COMPUTED.iter().map(|(path, _)| *path));
+    let paths = FIXED_FILES.keys().map(String::as_str).chain(COMPUTED.iter().map(|(path, _)| *path));
     let below = paths.filter_map(|path| Path::new(path).strip_prefix(directory).ok()?.to_str());
     let names: BTreeMap<_, _> = below
         .map(|rest| rest.split_once('/').map_or((rest, libc::S_IFREG), |(name, _)| (name, libc::S_IFDIR)))
@@ -133,8 +168,8 @@ impl SimulatedSyscalls {
     /// a path asks here. The path is absolute, and has no `.` or `..`.
     pub(crate) fn entry_at(&mut self, call: &Call<'_>, path: &Path, purpose: Purpose) -> Result<Entry> {
         let text = path.to_string_lossy();
-        if let Some((_, content)) = FIXED.iter().find(|(known, _)| *known == text) {
-            return Ok(Entry::File((*content).into()));
+        if let Some(content) = FIXED_FILES.get(&*text) {
+            return Ok(Entry::File(content.as_str().into()));
         }
         if let Some((_, content)) = COMPUTED.iter().find(|(known, _)| *known == text) {
             return Ok(Entry::File(content(self).into()));

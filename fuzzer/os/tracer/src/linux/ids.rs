@@ -71,6 +71,12 @@ impl Tracer {
                 let parent = self.process_of(id).parent;
                 if parent == CALLER || self.tasks.processes.contains_key(&parent) { parent } else { INIT }
             }
+            // As in their `/proc`, the two made-up ancestors of a server lead their own sessions.
+            libc::SYS_getpgid | libc::SYS_getsid
+                if self.server.is_some() && matches!(call.rdi as Id, INIT | CALLER) =>
+            {
+                call.rdi as Id
+            }
             libc::SYS_fcntl if call.rsi as c_int == libc::F_SETOWN => {
                 return self.translated(id, &[2], false).map(|()| true);
             }
