@@ -1,8 +1,9 @@
 //! The processes, clocks and sockets of a node, and what is not blamed on its server.
 
 use super::{PUT, ROOT, Store};
-use crate::common::text;
+use crate::common::{json, text};
 use serde_json::{Value, json};
+use std::fs;
 use std::process::{Command, Stdio};
 
 const RUN: &str = "request 1 run; timer 1 1s";
@@ -151,6 +152,51 @@ fn a_lacking_call_excuses_a_failure_unless_the_server_is_known_to_do_without() {
         let is_named = text(&output.stderr).contains("tried io_setup");
         assert_eq!((output.status.code(), is_named), (Some(code), code == 65), "{server}: {output:?}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_lacking_call_excuses_a_violated_specification() {
+    let server = "if again: time.sleep(0.5); ctypes.CDLL(None).syscall(206, 1, 0); print('lost')";
+    for (may_lack, action, code) in [("none", "FALSE", 65), ("none", "x' = 1", 65), ("io_setup", "x' = 1", 1)]
+    {
+        let store = Store::new("").with("may-lack", &may_lack).with("events", &json!({ "Lose": "^lost" }));
+        let module = format!(
+            "---- MODULE S ----\nVARIABLE x\nInit == x = 0\nLose(n) == x' = 1 /\\ {action}\n\
+             Next == Lose(1)\nKept == x = 0\n====\n"
+        );
+        fs::write(store.folder.path().join("S.tla"), module).unwrap();
+        fs::write(store.folder.path().join("S.cfg"), "INIT Init\nNEXT Next\nINVARIANT Kept\n").unwrap();
+        let output = after(store, server).on_steps("replay --spec S.tla", "request 1 kill; timer 1 1s");
+        let is_named = text(&output.stderr).contains("tried io_setup");
+        assert_eq!((output.status.code(), is_named), (Some(code), code == 65), "{action}: {output:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_idle_connection_learns_of_a_power_loss_from_its_next_keepalive() {
+    let server = "idle = socket.create_server(('', 81))";
+    let operator = "import socket, time
+peer = socket.create_connection(('10.0.0.2', 81))
+peer.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 5)
+begun = time.monotonic()
+try: peer.recv(1)
+except ConnectionResetError: print(round(time.monotonic() - begun))";
+    for (rules, seconds) in [(3, "1"), (4, "5")] {
+        let store = after(Store::new("").with("nodes", &2).with("rules", &rules).running(operator), server);
+        assert_eq!(store.printed(&format!("{RUN}; crash 2; restart 2; timer 1 3s; timer 1 3s")), [seconds]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_short_campaign_boots_with_several_seeds() {
+    let store = Store::new("").with("goals", &json!({ "heads": "coin 0", "tails": "coin 1" }));
+    let store = after(store, "print('coin', os.urandom(1)[0] % 2)");
+    let output = store.fuzz("--executions 8 --steps-max 5 --faults none --workers 1");
+    assert_eq!(json(&output)["unreached"], json!([]), "{output:?}");
 }
 
 #[test]

@@ -10,7 +10,7 @@ use misrule_workloads::ExecutionCounter;
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
     Checker, Choice, Direction, DiskOutcome, Enabled, Recovering, Recovers, Recovery, Report, Role, Seen,
-    Setup, Tally, bits, cancel,
+    Setup, Tally, Violation, bits, cancel,
 };
 use std::cell::RefCell;
 use std::mem::take;
@@ -102,7 +102,11 @@ impl Checker<Servers> for ServerChecker {
         if report.violation.is_none() {
             self.listener.after(seen.choice, seen.clients, report);
         }
-        report.violation = report.violation.take().map(|it| self.execution.borrow().blame.judge(it));
+        report.violation = report.violation.take().map(|it| self.excuse_violation(it));
+    }
+
+    fn excuse_violation(&self, violation: Violation) -> Violation {
+        self.execution.borrow().blame.judge(violation)
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<Servers>> {

@@ -7,7 +7,7 @@ use crate::eventually::Eventually;
 use crate::links::Messages;
 use crate::live_nodes::LiveNodes;
 use crate::recovery::Recovers;
-use crate::report::{Report, Watch};
+use crate::report::{Report, Violation, Watch};
 use crate::system::{Input, System};
 use crate::tally::Tally;
 use misrule_models::NodeId;
@@ -76,6 +76,12 @@ pub trait Checker<S: System>: 'static {
     #[doc(hidden)]
     fn eventually(&self) -> Option<&Eventually<S::View>> {
         None
+    }
+
+    /// Replaces the violation of a specification by an error, if the simulation may have caused it.
+    #[doc(hidden)]
+    fn excuse_violation(&self, violation: Violation) -> Violation {
+        violation
     }
 
     /// Whether a verdict depends on [`Seen::input`], [`Seen::sends`] or [`Seen::operations`]. If so, every

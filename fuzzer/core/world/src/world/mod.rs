@@ -15,6 +15,7 @@ use crate::context::{CallState, Context};
 use crate::contract::Contract;
 use crate::environment::{self, Environment, Next, Observing, Outgoing, Threads};
 use crate::links::Messages;
+use crate::observe::{INVARIANT, REFUSAL};
 use crate::panics::{Unwound, guard};
 use crate::report::Report;
 use crate::slab::Slab;
@@ -289,6 +290,13 @@ impl<S: System, J: Checker<S>> World<S, J> {
     fn review(&mut self, node: Option<NodeId>, is_first: bool, node_failed: bool, report: &mut Report) {
         let (env, step) = self.finished_step();
         env.review(&step, node, is_first, node_failed, report);
+        self.excuse_specification(report);
+    }
+
+    fn excuse_specification(&self, report: &mut Report) {
+        if let Some(violation) = report.violation.take_if(|it| [REFUSAL, INVARIANT].contains(&it.checker)) {
+            report.violation = Some(self.checker.excuse_violation(violation));
+        }
     }
 
     fn observe_inner(&mut self, node: NodeId, report: &mut Report) {

@@ -89,6 +89,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
 
     fn conclude(&mut self, report: &mut Report) {
         self.env.conclude_observing(report);
+        self.excuse_specification(report);
     }
 
     fn end(&mut self) {
