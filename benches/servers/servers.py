@@ -2,9 +2,11 @@
 
     servers.py find MISRULE RELEASES CASE... --minimize     the time to each bug, its steps, and ten replays
     servers.py find MISRULE RELEASES CASE... --fixed        the same on the release that has the fix
+    servers.py kept MISRULE RELEASES CASE...                whether `regress` catches a kept failure on another release
     servers.py repeat MISRULE RELEASES CASE...              trace hashes: idle, beside two busy loops, and as `nobody`
 
 results/bugs.csv has the seven bugs from trackers, with --seeds 1 5 --time 10. results/minimized.csv has seed 1 with --minimize.
+results/kept.csv has the cases with `patches`, with --seeds 1 2, or 1 4 for NATS.
 results/speed.csv has cases that should lose nothing, with --seeds 1 1 --time 20.
 
 RELEASES has a directory for each release that the cases name, with its programs in bin/, and a virtual environment `venv` with nats-py.
@@ -45,8 +47,7 @@ class Project:
         self.directory = directory
         self.misrule = options.misrule
         self.release = self.case["fixed" if options.fixed else "release"]
-        programs = (options.releases / self.release / "bin").resolve(strict=True)
-        self.environment = {"PATH": f"{programs}:/usr/bin:/bin", "HOME": "/nonexistent"}
+        self.select(options.releases / self.release)
         directory.mkdir(parents=True)
         (directory / ".venv").symlink_to(options.releases / "venv")
         settings = {}
@@ -58,6 +59,10 @@ class Project:
                 shutil.copy(script, directory)
         settings |= self.case.get("set", {})
         self.settings = [f"{key}={json.dumps(value) if isinstance(value, dict) else ' '.join(str(value).split())}" for key, value in settings.items()]
+
+    def select(self, release: Path) -> None:
+        programs = (release / "bin").resolve(strict=True)
+        self.environment = {"PATH": f"{programs}:/usr/bin:/bin", "HOME": "/nonexistent"}
 
     def start(self, arguments: list[str], user: str | None = None) -> subprocess.Popen[str]:
         command = [self.misrule, *arguments, "--json"]
@@ -112,6 +117,25 @@ def find(project: Project, seed: int, options: argparse.Namespace) -> Row:
     return row
 
 
+def kept(project: Project, seed: int, options: argparse.Namespace) -> Row:
+    first, other = project.case["patches"]
+    until = project.case["until"]
+    project.select(options.releases / first)
+    flags = [f"--seed={seed}", f"--time={options.time}s", f"--until={until}", "--no-minimize"]
+    failures = json.loads(project.fuzz(*flags).communicate()[0])["failures"]
+    row: Row = {"release": first, "other": other, "steps": "", "alone": "", "with_neighbors": "not found"}
+    if paths := [it["path"] for it in failures if it["property"] == until]:
+        project.run("minimize", paths[0], "--out", f"{seed}.schedule", "--time=30s")
+        project.run("keep", f"{seed}.schedule", "--name", f"seed-{seed}")
+        path = f"corpus/server/seed-{seed}.schedule"
+        row["steps"] = project.run("replay", path)["steps"]
+        project.select(options.releases / other)
+        for column, flags in {"alone": ["--neighbors=0"], "with_neighbors": []}.items():
+            [result] = project.run("regress", path, *flags)["results"]
+            row[column] = result["outcome"]
+    return row
+
+
 def repeat(project: Project, seed: int, _: argparse.Namespace) -> Row:
     header = ["misrule schedule 2", "target server 0.1.0", *(f"set {it}" for it in project.settings), "contract tcp,ordered,names=journalled"]
     (project.directory / "random.schedule").write_text("\n".join([*header, f"seed {seed}", "", f"tail seed={seed} steps=60 faults=heavy", ""]))
@@ -125,7 +149,7 @@ def repeat(project: Project, seed: int, _: argparse.Namespace) -> Row:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("mode", choices=["find", "repeat"])
+    parser.add_argument("mode", choices=["find", "kept", "repeat"])
     for name in ("misrule", "releases"):
         parser.add_argument(name, type=lambda text: Path(text).resolve(strict=True))
     parser.add_argument("cases", nargs="+", choices=CASES)
@@ -143,7 +167,7 @@ def main() -> None:
         for name in options.cases:
             project = Project(name, (options.out or Path(scratch)) / name, options)
             for seed in range(options.seeds[0], options.seeds[1] + 1):
-                row = {"case": name, "release": project.release, "seed": seed} | {"find": find, "repeat": repeat}[options.mode](project, seed, options)
+                row = {"case": name, "release": project.release, "seed": seed} | {"find": find, "kept": kept, "repeat": repeat}[options.mode](project, seed, options)
                 if writer is None:
                     writer = csv.DictWriter(sys.stdout, row, lineterminator="\n")
                     writer.writeheader()

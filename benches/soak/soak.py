@@ -2,6 +2,7 @@
 """Runs a target for 15 CPU minutes with varied settings, and prints a row for each failure.
 
     soak.py TARGET PROGRAM DIRECTORY [--minutes N] [--arm NAME | --nodes N...] > results/TARGET.csv
+    soak.py SERVER PROGRAM DIRECTORY [--minutes N] --project PROJECT [--set SETTING] > results/SERVER.csv
 
 PROGRAM is a release build of misrule, or of a project in adapters/examples. Half of the time varies
 everything. A known bug can hide a false failure of the same fingerprint, so the other half avoids the known bugs,
@@ -57,7 +58,7 @@ def campaign(program: Path, flags: list[str], directory: Path, budget: float) ->
             wall = json.loads((directory / "stats.jsonl").read_text().splitlines()[-1])["seconds"]
         limit = f"{math.ceil(wall + budget - (cpu_seconds() - began)) + 5}s"
         command = [str(program), "fuzz", *start, "--time", limit, "--workers", "1", "--quiet", "--json"]
-        done = subprocess.run(command, cwd=directory.parent, stdout=subprocess.PIPE, text=True, check=False)
+        done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
         spent = cpu_seconds() - began
         clock.write_text(str(spent))
         if done.returncode == INTERRUPTED:
@@ -76,12 +77,14 @@ def needed(settings: list[str] | None) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("target")
-    parser.add_argument("program", type=Path)
-    parser.add_argument("directory", type=Path)
+    parser.add_argument("program", type=lambda text: Path(text).resolve())
+    parser.add_argument("directory", type=lambda text: Path(text).resolve())
     parser.add_argument("--minutes", type=float, default=15)
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--arm", choices=["avoiding", "all"], help="run only this half")
     which.add_argument("--nodes", type=int, nargs="+", help="divide the time among these sizes, and vary nothing")
+    which.add_argument("--project", type=Path, help="run this project's campaign, and vary nothing")
+    parser.add_argument("--set", action="append", default=[], help="a setting for all arms")
     asked = parser.parse_args()
     adopt_orphans()
     asked.directory.mkdir(parents=True, exist_ok=True)
@@ -89,19 +92,27 @@ def main() -> None:
     arms["all"] = "--vary all"
     if asked.nodes:
         arms = {f"{nodes}-nodes": f"--set nodes={nodes}" for nodes in asked.nodes}
+    if asked.project:
+        arms = {"safe": ""}
+    os.chdir(asked.project or asked.directory)
     out = csv.writer(sys.stdout, lineterminator="\n")
-    out.writerow(["arm", "cpu_seconds", "steps", "failure", "count", "settings", "cause"])
+    counted = ["executions", "served"] if asked.project else []
+    out.writerow(["arm", "cpu_seconds", "steps", *counted, "failure", "count", "settings", "cause"])
     for arm, flags in arms.items():
         if asked.arm not in (None, arm):
             continue
-        directory = asked.directory.resolve() / f"{asked.target}-{arm}"
+        directory = asked.directory / f"{asked.target}-{arm}"
         budget = 60 * asked.minutes / len(arms)
-        summary, spent = campaign(asked.program.resolve(), [asked.target, *flags.split()], directory, budget)
+        arguments = [asked.target, *flags.split(), *(f"--set={it}" for it in asked.set)]
+        summary, spent = campaign(asked.program, arguments, directory, budget)
+        effort = [round(spent), summary["steps"]]
+        if counted:
+            effort += [summary["executions"], sum(it["succeeded"] for it in summary["requests"])]
         rows = [
             [Path(it["path"]).parent.name, it["count"], needed(it["settings_needed"])]
             for it in summary["failures"]
         ]
-        out.writerows([arm, round(spent), summary["steps"], *row, ""] for row in rows or [["", 0, ""]])
+        out.writerows([arm, *effort, *row, ""] for row in rows or [["", 0, ""]])
         sys.stdout.flush()
 
 
