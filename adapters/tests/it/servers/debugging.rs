@@ -1,7 +1,7 @@
 //! What reports and `export` show of the inside of a step.
 
 use super::{PUT, Store};
-use crate::common::text;
+use crate::common::{json, text};
 use serde_json::{Value, json};
 use std::fs;
 use std::process::Command;
@@ -39,6 +39,18 @@ fn disk_operations_inside_timer_steps_are_listed_but_not_hashed() {
     assert_eq!((timed.len(), timed[timed.len() - 1]), (5_003, "disk write node/many 5008+1"));
     // The trace hash covers the effects, which are the lines without a time.
     assert!(!after_put.lines().any(|line| line.trim().starts_with("disk ")));
+
+    let trace = json(&store.on_steps("show --trust --json", &steps))["trace"].take();
+    let events = &trace[2]["events"];
+    let expected = json!([
+        [1, "disk", "write node/0 0+4", null],
+        [1, "disk", "sync node/0: 1 durable", null],
+        [1, "reply", null, "ok"],
+    ]);
+    assert_eq!(each(events, |it| json!([it["node"], it["kind"], it["operation"], it["outcome"]])), expected);
+    let time = events[0]["milliseconds"].as_u64().unwrap();
+    assert!(after_put.contains(&format!("n1 {}.{:03} disk write node/0", time / 1_000, time % 1_000)));
+    assert_eq!(trace[4]["events_omitted"], 10);
 }
 
 #[test]

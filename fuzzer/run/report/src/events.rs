@@ -1,6 +1,7 @@
 //! The events inside a step of servers. Times are simulated milliseconds.
 
 use serde::Serialize;
+use serde_json::{Value, json};
 
 /// What happened inside one step.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -65,6 +66,25 @@ impl Outcome {
             Self::Unknown => "unknown",
         };
         value.map_or_else(|| word.to_owned(), |error| format!("{word}: {error}"))
+    }
+}
+
+impl Event {
+    /// The event in the JSON of its step.
+    pub(crate) fn json(&self) -> Value {
+        let mut object = match &self.kind {
+            EventKind::Disk(operation) => json!({ "kind": "disk", "operation": operation }),
+            EventKind::Asked { call, keys, .. } => json!({ "kind": "request", "call": call, "keys": keys }),
+            EventKind::Ended { call, outcome, value } => {
+                json!({ "kind": "reply", "call": call, "outcome": outcome, "value": value })
+            }
+            EventKind::Rejected(call) => json!({ "kind": "rejected", "call": call }),
+            EventKind::Started => json!({ "kind": "start" }),
+            EventKind::Crashed => json!({ "kind": "crash" }),
+        };
+        object["milliseconds"] = self.time.into();
+        object["node"] = (self.node + 1).into();
+        object
     }
 }
 

@@ -1,7 +1,7 @@
 //! The plain values from which reports are made.
 
 use crate::choice::{Choice, Sent};
-use crate::events::Events;
+use crate::events::{Event, Events};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -213,7 +213,7 @@ impl Step {
                 |field: &Field| json!({ "field": field.name, "before": field.before, "after": field.after });
             fields.iter().map(one).collect()
         };
-        json!({
+        let mut object = json!({
             "step": self.number,
             "node": self.node.map(|node| self.number_of(node)),
             "choice": self.choice,
@@ -221,7 +221,12 @@ impl Step {
             "effects": self.effects,
             "changes": fields(&self.changes),
             "model": fields(&self.model),
-        })
+        });
+        if let Some(events) = &self.events {
+            object["events"] = events.list.iter().map(Event::json).collect();
+            object["events_omitted"] = events.omitted.into();
+        }
+        object
     }
 
     pub(crate) fn is_start(&self) -> bool {
