@@ -1,8 +1,9 @@
 //! `export` of a server's disks and cores.
 
 use super::debugging::export;
-use super::{PUT, Store};
+use super::{PUT, ROOT, Store};
 use crate::common::{json, text};
+use serde_json::{Value, json};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::process::Command;
@@ -51,6 +52,15 @@ fn a_disk_keeps_holes_and_links_and_none_leads_out_of_it() {
     }
 }
 
+/// What gdb prints for a command on one of the `cores` of `export --json`.
+fn gdb(store: &Store, core: &Value, command: &str) -> String {
+    let mut gdb = Command::new("gdb");
+    gdb.args(["-batch", "-nx", "-readnever", "-iex", "set debuginfod enabled off", "-ex", command]);
+    gdb.args(["program", "file"].map(|field| core[field].as_str().unwrap()));
+    let shown = gdb.current_dir(store.folder.path()).output().expect("this test needs gdb");
+    text(&shown.stdout) + &text(&shown.stderr)
+}
+
 #[test]
 #[ignore = "needs gdb"]
 fn gdb_shows_where_a_server_waits_at_a_step() {
@@ -60,10 +70,43 @@ fn gdb_shows_where_a_server_waits_at_a_step() {
             .on_steps(&format!("export --trust --json --as core {flags}"), &format!("{PUT}; timer 1 1s"));
         let told = json(&output);
         assert_eq!(told["verdict"], "pass", "{output:?}");
-        let mut gdb = Command::new("gdb");
-        gdb.args(["-batch", "-nx", "-readnever", "-iex", "set debuginfod enabled off", "-ex", "backtrace 3"]);
-        gdb.args(["program", "file"].map(|field| told["cores"][0][field].as_str().unwrap()));
-        let shown = gdb.current_dir(store.folder.path()).output().expect("this test needs gdb");
-        assert!(text(&shown.stdout).contains(call), "{shown:?}");
+        let shown = gdb(&store, &told["cores"][0], "backtrace 3");
+        assert!(shown.contains(call), "{shown}");
+    }
+}
+
+/// A store whose process first runs this program.
+fn store_after(program: &str) -> Store {
+    let store = Store::new("syncs");
+    let node = format!("{} first.py syncs", store.python);
+    let program = format!("{program}\nexec(open('{ROOT}/tests/servers/store.py').read())");
+    store.with("files", &json!({ "first.py": program })).with("node", &node)
+}
+
+#[test]
+#[ignore = "needs gdb"]
+fn gdb_opens_on_the_thread_that_has_crashed() {
+    let store = store_after("import os, threading\nthreading.Timer(2, os.abort).start()");
+    let output = store.on_steps("export --trust --json --as core --out cores", "timer 1 3s");
+    let told = json(&output);
+    let core = &told["cores"][0];
+    assert_eq!(
+        json!([told["verdict"], core["file"], core["crashed"], told["cores"][1]]),
+        json!(["fail", "cores/n1-crash-1.core", true, null]),
+        "{output:?}"
+    );
+    let shown = gdb(&store, core, "backtrace 6");
+    assert!(shown.contains("signal SIGABRT") && shown.contains("abort ("), "{shown}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_the_step_of_a_crash_has_its_core() {
+    let program = "import os, threading\nif not os.path.exists('0'): threading.Timer(2, os.abort).start()";
+    let store = store_after(program).with("may-exit", &"listens");
+    for (step, has_crash) in [(0, false), (1, true), (2, false)] {
+        export(&store, &format!("--as core --step {step} --out {step}"), "timer 1 3s; timer 1 3s");
+        let core = store.folder.path().join(format!("{step}/n1-crash-1.core"));
+        assert_eq!(core.exists(), has_crash, "step {step}");
     }
 }

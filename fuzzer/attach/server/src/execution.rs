@@ -10,7 +10,7 @@ use crate::probes::Probe;
 use misrule_kernel::Machine;
 use misrule_models::stable_hash;
 use misrule_protocols::Labels;
-use misrule_tracer::Inexact;
+use misrule_tracer::{Core, Inexact};
 use misrule_workloads::{Counts, Invocation, Workload};
 use misrule_world::programs::Startup;
 use misrule_world::{Call, NodeId, ServerCounts, Violation, log, observe};
@@ -18,11 +18,16 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::hash::Hash;
+use std::io;
 use std::sync::Weak;
+use std::sync::mpsc::{Receiver, Sender};
 use std::time::Duration;
 
 /// Timers fire and packets arrive at whole multiples of this, so that a node runs once for all of them.
 pub(crate) const TICK: Duration = Duration::from_millis(1);
+
+/// Carries core files from the threads of tracers.
+type CoreChannel = (Sender<io::Result<Core>>, Receiver<io::Result<Core>>);
 
 /// How far the cluster has come in step 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -147,6 +152,8 @@ pub(crate) struct Execution {
     pub(crate) labels: Labels,
     pub(crate) events: EventBuffer,
     pub(crate) capture: Option<Capture>,
+    /// For each node, the core files of its server's crashes. Empty unless a command wants them.
+    pub(crate) crashes: Vec<CoreChannel>,
     /// The kinds of packets and of lines in this step, each with its facet of the lens.
     pub(crate) shapes: BTreeSet<(u8, u64)>,
     /// Statistics over all executions.
@@ -191,6 +198,7 @@ impl Execution {
             labels: Labels::with_resp(),
             events: EventBuffer::default(),
             capture: None,
+            crashes: Vec::new(),
             shapes: BTreeSet::new(),
             counts,
             server_counts,

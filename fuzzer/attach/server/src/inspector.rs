@@ -6,10 +6,12 @@ use crate::node::{Node, NodeStep, Role};
 use misrule_kernel::State;
 use misrule_kernel::files::{FileType, Listed, list_disk};
 use misrule_kernel::net::Packet;
+use misrule_tracer::Core;
 use misrule_world::inspect::{CoreFile, DiskEntry, EntryKind, Event, EventKind, Events, Inspector};
 use misrule_world::{NodeId, StoredFile, log};
 use std::cell::RefCell;
 use std::io;
+use std::sync::mpsc::channel;
 
 pub(crate) struct ClusterInspector<'a> {
     pub(crate) execution: &'a RefCell<Execution>,
@@ -52,8 +54,22 @@ impl Inspector for ClusterInspector<'_> {
         };
         let mut cores = server.cores()?;
         cores.sort_by_key(|core| core.process);
-        Ok(cores.into_iter().map(|core| CoreFile { program: core.program, bytes: core.bytes }).collect())
+        Ok(cores.into_iter().map(core_file).collect())
     }
+
+    fn keep_crashes(&self) {
+        self.execution.borrow_mut().crashes = self.nodes.iter().map(|_| channel()).collect();
+    }
+
+    fn take_crashes(&self, node: NodeId) -> Vec<io::Result<CoreFile>> {
+        let execution = self.execution.borrow();
+        let Some((_, cores)) = execution.crashes.get(usize::from(node)) else { return Vec::new() };
+        cores.try_iter().map(|core| core.map(core_file)).collect()
+    }
+}
+
+fn core_file(core: Core) -> CoreFile {
+    CoreFile { program: core.program, bytes: core.bytes }
 }
 
 impl NodeStep<'_> {

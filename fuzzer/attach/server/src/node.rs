@@ -112,7 +112,10 @@ impl NodeStep<'_> {
             self.record_event(|| EventKind::Started);
         }
         let program = &programs[usize::from(me)];
-        match Running::start(program, &self.node.machine, &self.node.locks, &self.node.clock, identity) {
+        let crashes = self.execution.crashes.get(usize::from(me)).filter(|_| role == Role::Server);
+        let crashes = crashes.map(|(sender, _)| sender.clone());
+        let Node { machine, locks, clock, .. } = &*self.node;
+        match Running::start(program, machine, locks, clock, identity, crashes) {
             Ok(running) => self.program(role).insert(running).syscalls().outlives_disk = role == Role::Client,
             Err(error) => machine::fails(format_args!("`{program}` cannot be started: {error}")),
         }

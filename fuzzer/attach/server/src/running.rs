@@ -15,6 +15,7 @@ use std::io;
 use std::mem::take;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::ExitStatus;
+use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -102,6 +103,7 @@ impl Running {
         shared: &NodeState,
         clock: &Clock,
         identity: Identity,
+        crashes: Option<Sender<io::Result<Core>>>,
     ) -> io::Result<Self> {
         let mut command = program.command(true);
         let kept = INHERITED_ENV.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
@@ -109,7 +111,7 @@ impl Running {
         let syscalls = SimulatedSyscalls::new(Arc::clone(machine), shared.clone());
         let namespace = syscalls.namespace();
         let syscalls = Arc::new(Mutex::new(syscalls));
-        let node = Node { handler: syscalls.clone(), namespace: namespace.clone() };
+        let node = Node { handler: syscalls.clone(), namespace: namespace.clone(), crashes };
         let traced = Traced::start_with(command, clock, identity, Some(node))?;
         let id = traced.virtual_id();
         SimulatedSyscalls::join(&syscalls, id, clock, identity.seed);

@@ -297,9 +297,11 @@ impl System for Servers {
         let me = cx.me();
         if me == 0 && !cx.restarts() {
             let capture = execution.capture.take();
+            let crashes = take(&mut execution.crashes);
             *execution =
                 Execution::new(config, take(&mut execution.counts), take(&mut execution.server_counts));
             execution.capture = capture;
+            execution.crashes = crashes;
             execution.unmatched = Unmatched::begin(&config.patterns, &mut execution.server_counts);
             config.patterns.declare();
             for action in &config.actions {

@@ -28,6 +28,12 @@ pub trait Inspector {
     /// # Errors
     /// A process cannot be read, or is too large.
     fn cores(&self, node: NodeId) -> io::Result<Vec<CoreFile>>;
+
+    /// Makes the next execution keep a core file of each server's process that dies of a fault or of `abort`.
+    fn keep_crashes(&self);
+
+    /// Takes a node's core files of that kind since the last call, the oldest first.
+    fn take_crashes(&self, node: NodeId) -> Vec<io::Result<CoreFile>>;
 }
 
 /// A name on a server's disk.

@@ -3,9 +3,10 @@
 use super::{Arguments, Format, disk};
 use crate::exit::Error;
 use misrule_host::files::part;
-use misrule_world::inspect::Inspector;
+use misrule_world::inspect::{CoreFile, Inspector};
 use misrule_world::{NodeId, Run};
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -15,6 +16,8 @@ use std::path::{Path, PathBuf};
 pub(super) struct Core {
     pub(super) file: String,
     pub(super) program: String,
+    /// Whether it shows the moment of a crash, and not the end of the step.
+    crashed: bool,
 }
 
 /// An export in progress. It has a temporary name until it is complete.
@@ -25,6 +28,8 @@ pub(super) struct Export<'a> {
     /// The same, for file operations.
     path: PathBuf,
     part: PathBuf,
+    /// The cores of the processes that have crashed in the latest step.
+    crashes: BTreeMap<NodeId, Vec<io::Result<CoreFile>>>,
     pub(super) cores: Vec<Core>,
     pub(super) warnings: Vec<String>,
 }
@@ -54,9 +59,19 @@ impl<'a> Export<'a> {
         let is_capture = arguments.format == Format::Pcapng;
         let created = if is_capture { File::create_new(&part).map(drop) } else { fs::create_dir(&part) };
         created.map_err(unwritten(out))?;
-        let export = Self { arguments, out, path, part, cores: Vec::new(), warnings: Vec::new() };
+        let export = Self {
+            arguments,
+            out,
+            path,
+            part,
+            crashes: BTreeMap::new(),
+            cores: Vec::new(),
+            warnings: Vec::new(),
+        };
         if is_capture {
             export.append(&inspector(run).start_capture())?;
+        } else if arguments.format == Format::Core {
+            inspector(run).keep_crashes();
         }
         Ok(export)
     }
@@ -71,6 +86,8 @@ impl<'a> Export<'a> {
         if !packets.is_empty() && self.arguments.step.is_none_or(|last| step <= last) {
             self.append(&packets)?;
         }
+        let nodes = 0..run.vocabulary().nodes;
+        self.crashes = nodes.map(|node| (node, inspector(run).take_crashes(node))).collect();
         if self.arguments.step == Some(step) { self.write_nodes(step, run) } else { Ok(()) }
     }
 
@@ -110,16 +127,24 @@ impl<'a> Export<'a> {
     }
 
     fn write_cores(&mut self, node: NodeId, step: u32, run: &dyn Run) -> io::Result<()> {
+        let crashes = self.crashes.remove(&node).unwrap_or_default();
         let cores = inspector(run).cores(node)?;
-        if cores.is_empty() {
+        if crashes.is_empty() && cores.is_empty() {
             self.warnings.push(format!("n{} runs no server after step {step}", node + 1));
         }
-        for (number, core) in (1..).zip(cores) {
-            let name = format!("n{}-{number}.core", node + 1);
-            fs::write(self.part.join(&name), core.bytes)?;
-            let file = self.out.join(name).display().to_string();
-            self.cores.push(Core { file, program: core.program.display().to_string() });
+        for (number, core) in (1..).zip(crashes) {
+            self.write_core(&format!("n{}-crash-{number}.core", node + 1), core?, true)?;
         }
+        for (number, core) in (1..).zip(cores) {
+            self.write_core(&format!("n{}-{number}.core", node + 1), core, false)?;
+        }
+        Ok(())
+    }
+
+    fn write_core(&mut self, name: &str, core: CoreFile, crashed: bool) -> io::Result<()> {
+        fs::write(self.part.join(name), core.bytes)?;
+        let file = self.out.join(name).display().to_string();
+        self.cores.push(Core { file, program: core.program.display().to_string(), crashed });
         Ok(())
     }
 }

@@ -1,5 +1,6 @@
 //! The part of the tracer's state that only a server has.
 
+use super::debug::Core;
 use super::effort::Effort;
 use super::handler::{Shared, SyscallHandler};
 use super::limits::Limits;
@@ -9,6 +10,8 @@ use crate::step::Incidents;
 use libc::c_int;
 use rustix::process::Resource;
 use std::collections::BTreeSet;
+use std::io;
+use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex};
 
 /// The user and the group of a server.
@@ -21,6 +24,8 @@ pub struct Node {
     pub handler: Arc<Mutex<dyn SyscallHandler>>,
     /// The program joins these processes. The caller [removes](Namespace::remove) it after its end.
     pub namespace: Namespace,
+    /// Gets the core file of the first process that crashes in a step.
+    pub crashes: Option<Sender<io::Result<Core>>>,
 }
 
 /// `SIGKILL` does not tell who has sent it, so the tracer keeps track of those from inside the node.
@@ -48,6 +53,7 @@ pub(super) struct Server {
     pub(super) kills: Kills,
     pub(super) effort: Effort,
     pub(super) incidents: Incidents,
+    pub(super) crashes: Option<Sender<io::Result<Core>>>,
 }
 
 impl Server {
@@ -63,6 +69,7 @@ impl Server {
             kills: Kills::default(),
             effort: Effort::default(),
             incidents: Incidents::default(),
+            crashes: node.crashes,
         }
     }
 

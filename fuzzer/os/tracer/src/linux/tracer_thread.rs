@@ -93,7 +93,7 @@ impl Programs {
             (Request::Freeze, Some(tracer)) => self.frozen = Some(Frozen::of(tracer)?),
             (Request::Dump(cores), Some(tracer)) => {
                 for process in tracer.tasks.processes.keys() {
-                    _ = cores.send(Core::of(&tracer.tasks, *process)?);
+                    _ = cores.send(Core::of(&tracer.tasks, *process, None)?);
                 }
             }
             (Request::Kill, running) => running.take().iter_mut().for_each(|tracer| tracer.tasks.kill()),

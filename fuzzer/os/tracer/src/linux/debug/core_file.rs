@@ -5,7 +5,7 @@ use crate::linux::layout::bytes_of;
 use crate::linux::sys::{Registers, Tid};
 use crate::linux::tasks::Tasks;
 use crate::linux::thread::Id;
-use libc::{Elf64_Ehdr, Elf64_Phdr};
+use libc::{Elf64_Ehdr, Elf64_Phdr, c_int};
 use std::fs::{self, File};
 use std::io;
 use std::mem::offset_of;
@@ -27,7 +27,9 @@ const NT_FILE: i32 = 0x4649_4c45;
 /// `struct elf_prstatus`
 #[repr(C)]
 struct ThreadStatus {
-    signals: [u64; 4],
+    signal_info: [c_int; 3],
+    signal: i16,
+    masks: [u64; 2],
     id: u32,
     relatives: [u32; 3],
     times: [libc::timeval; 4],
@@ -67,13 +69,19 @@ struct Segment {
 }
 
 impl Core {
-    pub(in crate::linux) fn of(tasks: &Tasks, process: Id) -> io::Result<Self> {
-        // The first thread may have exited.
-        let tid = tasks.threads_of(process).next().ok_or(io::ErrorKind::NotFound)?.1.tid;
+    /// `crash` is the thread that is about to die of a signal, and that signal.
+    pub(in crate::linux) fn of(tasks: &Tasks, process: Id, crash: Option<(Id, c_int)>) -> io::Result<Self> {
+        let (crashed, signal) = crash.unzip();
+        let mut threads: Vec<_> = tasks.threads_of(process).collect();
+        // A debugger opens on the thread that comes first.
+        threads.sort_by_key(|(id, _)| Some(*id) != crashed);
+        // The main thread may have exited.
+        let tid = threads.first().ok_or(io::ErrorKind::NotFound)?.1.tid;
         let mappings = Mapping::all_of(tid)?;
         let mut notes = note(libc::NT_PRPSINFO, &process_status(tid, process)?);
-        for (id, thread) in tasks.threads_of(process) {
-            notes.extend(note(libc::NT_PRSTATUS, &thread_status(id, &thread.tid.registers()?)));
+        for (id, thread) in threads {
+            let status = thread_status(id, signal.unwrap_or(0), &thread.tid.registers()?);
+            notes.extend(note(libc::NT_PRSTATUS, &status));
             notes.extend(note(
                 libc::NT_FPREGSET,
                 &thread.tid.vectors()?[..size_of::<libc::user_fpregs_struct>()],
@@ -105,7 +113,7 @@ fn note(kind: i32, content: &[u8]) -> Vec<u8> {
     bytes
 }
 
-fn thread_status(id: Id, it: &Registers) -> Vec<u8> {
+fn thread_status(id: Id, signal: c_int, it: &Registers) -> Vec<u8> {
     #[rustfmt::skip]
     let registers = bytes_of!(Registers {
         r15: it.r15, r14: it.r14, r13: it.r13, r12: it.r12, rbp: it.rbp, rbx: it.rbx, r11: it.r11,
@@ -113,7 +121,7 @@ fn thread_status(id: Id, it: &Registers) -> Vec<u8> {
         orig_rax: it.orig_rax, rip: it.rip, cs: it.cs, eflags: it.eflags, rsp: it.rsp, ss: it.ss,
         fs_base: it.fs_base, gs_base: it.gs_base, ds: it.ds, es: it.es, fs: it.fs, gs: it.gs,
     });
-    let mut bytes = bytes_of!(ThreadStatus { id: id, has_floats: 1 });
+    let mut bytes = bytes_of!(ThreadStatus { signal: signal, id: id, has_floats: 1 });
     bytes[offset_of!(ThreadStatus, registers)..][..registers.len()].copy_from_slice(&registers);
     bytes
 }

@@ -1,7 +1,7 @@
 //! Signals between the programs of a node, and from the real machine.
 
 use super::SIGNAL_MAX;
-use crate::linux::debug::stack_of;
+use crate::linux::debug::{Core, stack_of};
 use crate::linux::namespace::{Life, Member, Sent};
 use crate::linux::server_state::NOBODY;
 use crate::linux::signals::{HARMLESS, Masks, bit};
@@ -142,6 +142,11 @@ impl Tracer {
             let masks = Masks::of(tid)?;
             if (masks.caught | masks.ignored) & bit(info.signal) == 0 {
                 self.server().incidents.stack = stack_of(tid)?;
+                if let Some(crashes) = self.server().crashes.clone() {
+                    let process = self.thread(id).process;
+                    // An error goes to the receiver too, since it must not change the execution.
+                    _ = crashes.send(Core::of(&self.tasks, process, Some((id, info.signal))));
+                }
                 if info.signal == libc::SIGSEGV && self.is_short_of(id, Resource::Stack) {
                     self.server().incidents.shortage = Some("stack (`ulimit -Hs`)");
                 }
