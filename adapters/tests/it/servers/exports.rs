@@ -110,3 +110,17 @@ fn only_the_step_of_a_crash_has_its_core() {
         assert_eq!(core.exists(), has_crash, "step {step}");
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_export_of_a_failed_startup_has_its_warnings_and_commands() {
+    let store = store_after("import os\nos.mkfifo('fifo')\nos.abort()");
+    for (format, file, words) in [
+        ("disk", "n1/node/first.py", "/node/fifo is left out"),
+        ("core", "n1-crash-1.core", "core/n1-crash-1.core"),
+    ] {
+        let output = store.on_steps(&format!("export --trust --as {format} --out {format}"), "");
+        assert!(output.status.code() == Some(65) && text(&output.stderr).contains(words), "{output:?}");
+        assert!(store.folder.path().join(format).join(file).exists(), "{format}");
+    }
+}

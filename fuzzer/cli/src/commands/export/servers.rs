@@ -1,7 +1,7 @@
 //! The formats that look into servers while their schedule replays.
 
 use super::Arguments;
-use super::inspected::Export;
+use super::inspected::{Core, Export};
 use crate::commands::{word, write_json};
 use crate::exit::{Error, OK};
 use crate::schedules::Loaded;
@@ -25,6 +25,10 @@ fn check(arguments: &Arguments, loaded: &Loaded<'_>) -> Result<(), Error> {
         return Err(Error::Usage(format!("--node n{}: {} has {nodes}", node + 1, loaded.path)));
     }
     Ok(())
+}
+
+fn gdb_command(core: &Core) -> String {
+    clean(&format!("gdb {} {}", quoted(&core.program), quoted(&core.file)))
 }
 
 pub(super) fn run(
@@ -56,6 +60,12 @@ pub(super) fn run(
     // The export may explain the error, as when a cluster never becomes ready.
     if checked.is_err() && written.is_ok() {
         session.warn(&format!("{out} is written, although the replay has ended with an error"))?;
+        for note in &export.warnings {
+            session.warn(&clean(note))?;
+        }
+        for core in &export.cores {
+            session.warn(&format!("to open a core, run: {}", gdb_command(core)))?;
+        }
     }
     let checked = checked?;
     written?;
@@ -78,7 +88,7 @@ pub(super) fn run(
         write_json(session, &object)?;
     } else {
         for core in &export.cores {
-            writeln!(session.out, "gdb {} {}", clean(&quoted(&core.program)), quoted(&core.file))?;
+            writeln!(session.out, "{}", gdb_command(core))?;
         }
         let file = word(&loaded.path);
         let out = word(&out);
