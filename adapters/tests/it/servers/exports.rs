@@ -124,3 +124,28 @@ fn the_export_of_a_failed_startup_has_its_warnings_and_commands() {
         assert!(store.folder.path().join(format).join(file).exists(), "{format}");
     }
 }
+
+/// The server writes the first page of shared memory, and its child the last.
+const SHARES: &str = "
+import ctypes, mmap, os
+shared = mmap.mmap(-1, 1 << 24)
+shared[:3] = b'own'
+if os.fork() == 0:
+    shared[-8:-3] = b'other'
+    os._exit(0)
+os.wait()
+print('shared at', ctypes.addressof(ctypes.c_char.from_buffer(shared)), flush=True)
+";
+
+#[test]
+#[ignore = "needs gdb"]
+fn a_core_has_no_zeros_in_place_of_what_another_process_wrote() {
+    let store = store_after(SHARES);
+    let log = text(&store.on_steps("replay --log", "").stdout);
+    let start = log.lines().find_map(|line| line.split_once("shared at ")?.1.parse::<u64>().ok()).unwrap();
+    let told = json(&store.on_steps("export --trust --json --as core --out cores", ""));
+    for (offset, words) in [(0, "\"own\""), ((1 << 24) - 8, "Cannot access memory")] {
+        let shown = gdb(&store, &told["cores"][0], &format!("x/s {}", start + offset));
+        assert!(shown.contains(words), "{shown}");
+    }
+}

@@ -172,6 +172,13 @@ fn segments_of(mapping: &Mapping, pagemap: &File) -> io::Result<Vec<Segment>> {
         }
     }
     done.push(last);
+    // Here an untouched page need not be zero: it may have the data of a file, or of another process.
+    if mapping.has('s') || mapping.name.starts_with('/') {
+        done.retain(|segment| segment.stored > 0);
+        for segment in &mut done {
+            segment.range.end = segment.range.start + segment.stored;
+        }
+    }
     let head = |length| vec![Segment { range: start..start + length, stored: length, flags }];
     Ok(match mapping.is_of_file() {
         false if mapping.name != "[vdso]" => done,
