@@ -108,3 +108,37 @@ fn listen(event: Startup<'_>) {
         Startup::Ended => *slot = None,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Duration, FIRST, LINES_MAX, Mutex, Startup, listen, poll, watch};
+
+    static NOTES: Mutex<Vec<String>> = Mutex::new(Vec::new());
+
+    fn poll_when_due() {
+        FIRST.lock().unwrap().as_mut().unwrap().next_note = Duration::ZERO;
+        poll();
+    }
+
+    #[test]
+    fn a_note_has_the_new_lines_of_the_first_startup() {
+        watch(|note| NOTES.lock().unwrap().push(note.to_owned()));
+        listen(Startup::Waits { now: Duration::from_millis(1_500), awaited: "a reply" });
+        poll_when_due();
+        (0..30).for_each(|number| listen(Startup::Logged(format_args!("line {number}"))));
+        poll_when_due();
+        listen(Startup::Logged(format_args!("\u{1b}last")));
+        poll_when_due();
+        listen(Startup::Stopped);
+        // This is a later startup.
+        listen(Startup::Stopped);
+
+        let notes = NOTES.lock().unwrap();
+        let lines: Vec<_> = notes.iter().map(|note| note.lines().count() - 1).collect();
+        assert_eq!(lines, [0, LINES_MAX, 1, LINES_MAX]);
+        assert!(notes[0].contains("(1.500 simulated seconds), waiting for a reply; its log is empty"));
+        assert!(notes[1].ends_with("line 29"));
+        assert!(notes[2].ends_with(r"\u{1b}last"));
+        assert!(notes[3].starts_with("the cluster was stopped"));
+    }
+}
