@@ -1,7 +1,8 @@
 //! `export` of a server's disks and cores.
 
 use super::debugging::export;
-use super::{PUT, ROOT, Store};
+use super::machine::after;
+use super::{PUT, Store};
 use crate::common::{json, text};
 use serde_json::{Value, json};
 use std::fs;
@@ -75,18 +76,10 @@ fn gdb_shows_where_a_server_waits_at_a_step() {
     }
 }
 
-/// A store whose process first runs this program.
-fn store_after(program: &str) -> Store {
-    let store = Store::new("syncs");
-    let node = format!("{} first.py syncs", store.python);
-    let program = format!("{program}\nexec(open('{ROOT}/tests/servers/store.py').read())");
-    store.with("files", &json!({ "first.py": program })).with("node", &node)
-}
-
 #[test]
 #[ignore = "needs gdb"]
 fn gdb_opens_on_the_thread_that_has_crashed() {
-    let store = store_after("import os, threading\nthreading.Timer(2, os.abort).start()");
+    let store = after(Store::new(""), "import threading\nthreading.Timer(2, os.abort).start()");
     let output = store.on_steps("export --trust --json --as core --out cores", "timer 1 3s");
     let told = json(&output);
     let core = &told["cores"][0];
@@ -102,8 +95,8 @@ fn gdb_opens_on_the_thread_that_has_crashed() {
 #[test]
 #[ignore = "slow"]
 fn only_the_step_of_a_crash_has_its_core() {
-    let program = "import os, threading\nif not os.path.exists('0'): threading.Timer(2, os.abort).start()";
-    let store = store_after(program).with("may-exit", &"listens");
+    let program = "import threading\nif not again: threading.Timer(2, os.abort).start()";
+    let store = after(Store::new(""), program).with("may-exit", &"listens");
     for (step, has_crash) in [(0, false), (1, true), (2, false)] {
         export(&store, &format!("--as core --step {step} --out {step}"), "timer 1 3s; timer 1 3s");
         let core = store.folder.path().join(format!("{step}/n1-crash-1.core"));
@@ -114,9 +107,9 @@ fn only_the_step_of_a_crash_has_its_core() {
 #[test]
 #[ignore = "slow"]
 fn the_export_of_a_failed_startup_has_its_warnings_and_commands() {
-    let store = store_after("import os\nos.mkfifo('fifo')\nos.abort()");
+    let store = after(Store::new(""), "os.mkfifo('fifo')\nos.abort()");
     for (format, file, words) in [
-        ("disk", "n1/node/first.py", "/node/fifo is left out"),
+        ("disk", "n1/node/node.py", "/node/fifo is left out"),
         ("core", "n1-crash-1.core", "core/n1-crash-1.core"),
     ] {
         let output = store.on_steps(&format!("export --trust --as {format} --out {format}"), "");
@@ -127,7 +120,7 @@ fn the_export_of_a_failed_startup_has_its_warnings_and_commands() {
 
 /// The server writes the first page of shared memory, and its child the last.
 const SHARES: &str = "
-import ctypes, mmap, os
+import mmap
 shared = mmap.mmap(-1, 1 << 24)
 shared[:3] = b'own'
 if os.fork() == 0:
@@ -140,7 +133,7 @@ print('shared at', ctypes.addressof(ctypes.c_char.from_buffer(shared)), flush=Tr
 #[test]
 #[ignore = "needs gdb"]
 fn a_core_has_no_zeros_in_place_of_what_another_process_wrote() {
-    let store = store_after(SHARES);
+    let store = after(Store::new(""), SHARES);
     let log = text(&store.on_steps("replay --log", "").stdout);
     let start = log.lines().find_map(|line| line.split_once("shared at ")?.1.parse::<u64>().ok()).unwrap();
     let told = json(&store.on_steps("export --trust --json --as core --out cores", ""));

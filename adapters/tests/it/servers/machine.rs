@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 const RUN: &str = "request 1 run; timer 1 1s";
 
 /// The store, which first runs this code. `again` is true after a restart.
-fn after(store: Store, code: &str) -> Store {
+pub(super) fn after(store: Store, code: &str) -> Store {
     let program = format!(
         "import ctypes, os, signal, socket, time\nagain = os.path.exists('0')\n{code}\n\
          exec(open('{ROOT}/tests/servers/store.py').read())"
