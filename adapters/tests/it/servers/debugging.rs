@@ -152,3 +152,17 @@ fn a_refused_export_leaves_nothing_behind() {
         assert_eq!(fs::read_dir(store.folder.path()).unwrap().count(), 1);
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn compare_sees_a_sync_inside_a_wait() {
+    let steps = format!("{PUT}; timer 1 replies");
+    let shown = json(&Store::new("lazy").with("rules", &4).on_steps("show --trust --json", &steps));
+    let lines: Vec<_> = shown["trace"].as_array().unwrap().iter().map(Value::to_string).collect();
+    for (how, words) in [("lazy", "All steps are the same"), ("syncs", "then b n1 disk sync node/0")] {
+        let store = Store::new(how).with("rules", &4);
+        fs::write(store.folder.path().join("trace.jsonl"), lines.join("\n")).unwrap();
+        let output = store.on_steps("compare --trust trace.jsonl", &steps);
+        assert!(text(&output.stdout).contains(words), "{output:?}");
+    }
+}

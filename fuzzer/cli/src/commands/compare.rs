@@ -11,7 +11,7 @@ use misrule_host::files::read_text;
 use misrule_report::compare::{common, compare};
 use misrule_report::terminal::clean;
 use misrule_report::words::wrap;
-use misrule_report::{Field, Step};
+use misrule_report::{Event, EventKind, Events, Field, Step};
 use misrule_world::Target;
 use serde::Deserialize;
 use serde_json::json;
@@ -144,6 +144,24 @@ struct Line {
     effects: Vec<String>,
     changes: Vec<Changed>,
     model: Vec<Changed>,
+    events: Option<Vec<RecordedEvent>>,
+    #[serde(default)]
+    events_omitted: u64,
+}
+
+#[derive(Deserialize)]
+struct RecordedEvent {
+    milliseconds: u64,
+    node: u8,
+    operation: Option<String>,
+}
+
+impl RecordedEvent {
+    /// Only disk operations are compared.
+    fn into_disk_event(self) -> Option<Event> {
+        let kind = EventKind::Disk(self.operation?);
+        Some(Event { time: self.milliseconds, node: self.node.checked_sub(1)?, kind })
+    }
 }
 
 #[derive(Deserialize)]
@@ -173,6 +191,11 @@ fn recorded(file: &str, text: &str) -> Result<Vec<Step>, Error> {
             effects: line.effects,
             changes: fields(line.changes),
             model: fields(line.model),
+            events: line.events.map(|events| Events {
+                list: events.into_iter().filter_map(RecordedEvent::into_disk_event).collect(),
+                omitted: line.events_omitted,
+                ..Events::default()
+            }),
             ..Step::default()
         })
     };

@@ -1,6 +1,7 @@
 //! Two traces side by side, from the step where they diverge.
 
 use crate::contrast::window;
+use crate::events::{Event, EventKind};
 use crate::terminal::{DIM, RED, Style, clean};
 use crate::values::{Field, Step};
 use crate::words::wrap;
@@ -13,6 +14,8 @@ const NAME: usize = 20;
 const VALUE: usize = 17;
 /// At most this many steps of each trace are shown after they diverge.
 const STEPS_MAX: usize = 200;
+/// At most this many disk operations of a wait are shown for each trace.
+const OPERATIONS_MAX: usize = 10;
 
 /// How many steps from the start are the same in both, the start included.
 pub fn common(a: &[Step], b: &[Step]) -> usize {
@@ -54,7 +57,28 @@ pub fn compare(a: &[Step], b: &[Step], style: Style) -> String {
 }
 
 fn does_same(a: &Step, b: &Step) -> bool {
-    a.effects == b.effects && a.changes == b.changes && a.model == b.model
+    a.effects == b.effects
+        && a.changes == b.changes
+        && a.model == b.model
+        && differing_operations(a, b).iter().all(Vec::is_empty)
+}
+
+/// The disk operations inside a wait of servers, without their times. An old `trace.jsonl` does not know
+/// them. Those of the startup do not count: most changes affect them, which would hide the later steps.
+fn operations(step: &Step) -> Option<Vec<String>> {
+    let describe = |event: &Event| match &event.kind {
+        EventKind::Disk(operation) => Some(format!("n{} disk {operation}", event.node + 1)),
+        _ => None,
+    };
+    let events = step.events.as_ref().filter(|_| !step.is_start())?;
+    Some(events.list.iter().filter_map(describe).collect())
+}
+
+/// The [`operations`] of two steps, from the first that differs.
+fn differing_operations(a: &Step, b: &Step) -> [Vec<String>; 2] {
+    let (mut a, mut b) = operations(a).zip(operations(b)).unwrap_or_default();
+    let same = a.iter().zip(&b).take_while(|(a, b)| a == b).count();
+    [a.split_off(same), b.split_off(same)]
 }
 
 /// A step in half a line.
@@ -80,6 +104,14 @@ fn difference(a: &Step, b: &Step, style: Style, out: &mut String) {
     for (word, own, other) in [("  only a", a, b), ("  only b", b, a)] {
         for effect in own.effects.iter().filter(|effect| !other.effects.contains(effect)) {
             line(word, effect);
+        }
+    }
+    for (word, rest) in ["  then a", "  then b"].into_iter().zip(differing_operations(a, b)) {
+        for operation in rest.iter().take(OPERATIONS_MAX) {
+            line(word, operation);
+        }
+        if rest.len() > OPERATIONS_MAX {
+            line(word, &format!("... and {} more", rest.len() - OPERATIONS_MAX));
         }
     }
     let fields: Vec<[String; 4]> =
