@@ -1,7 +1,7 @@
 //! What reports and `export` show of the inside of a step.
 
 use super::{PUT, Store};
-use crate::common::text;
+use crate::common::{json, text};
 use serde_json::{Value, json};
 use std::fs;
 use std::process::Command;
@@ -39,6 +39,18 @@ fn disk_operations_inside_timer_steps_are_listed_but_not_hashed() {
     assert_eq!((timed.len(), timed[timed.len() - 1]), (5_003, "disk write node/many 5008+1"));
     // The trace hash covers the effects, which are the lines without a time.
     assert!(!after_put.lines().any(|line| line.trim().starts_with("disk ")));
+
+    let trace = json(&store.on_steps("show --trust --json", &steps))["trace"].take();
+    let events = &trace[2]["events"];
+    let expected = json!([
+        [1, "disk", "write node/0 0+4", null],
+        [1, "disk", "sync node/0: 1 durable", null],
+        [1, "reply", null, "ok"],
+    ]);
+    assert_eq!(each(events, |it| json!([it["node"], it["kind"], it["operation"], it["outcome"]])), expected);
+    let time = events[0]["milliseconds"].as_u64().unwrap();
+    assert!(after_put.contains(&format!("n1 {}.{:03} disk write node/0", time / 1_000, time % 1_000)));
+    assert_eq!(trace[4]["events_omitted"], 10);
 }
 
 #[test]
@@ -138,5 +150,19 @@ fn a_refused_export_leaves_nothing_behind() {
         let output = store.on_steps(&format!("export --trust {flags}"), "crash 1");
         assert!(output.status.code() == Some(64) && text(&output.stderr).contains(error), "{output:?}");
         assert_eq!(fs::read_dir(store.folder.path()).unwrap().count(), 1);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn compare_sees_a_sync_inside_a_wait() {
+    let steps = format!("{PUT}; timer 1 replies");
+    let shown = json(&Store::new("lazy").with("rules", &4).on_steps("show --trust --json", &steps));
+    let lines: Vec<_> = shown["trace"].as_array().unwrap().iter().map(Value::to_string).collect();
+    for (how, words) in [("lazy", "All steps are the same"), ("syncs", "then b n1 disk sync node/0")] {
+        let store = Store::new(how).with("rules", &4);
+        fs::write(store.folder.path().join("trace.jsonl"), lines.join("\n")).unwrap();
+        let output = store.on_steps("compare --trust trace.jsonl", &steps);
+        assert!(text(&output.stdout).contains(words), "{output:?}");
     }
 }
