@@ -28,6 +28,8 @@ jobs:
       - uses: actions/checkout@v6
       - uses: taiki-e/install-action@nextest
       - uses: mamba-org/setup-micromamba@v2
+      # One test makes a container without root, which Ubuntu forbids by default.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run "$PART"
         env:
           PART: ${{ matrix.part }}

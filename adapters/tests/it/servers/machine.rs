@@ -42,7 +42,29 @@ fn processes_clocks_and_sockets_behave_as_on_linux() {
     assert!(real.status.success(), "{real:?}");
     let operators = json!({ "run": format!("{} {program}", store.python) });
     let simulated = store.with("operators", &operators).printed(RUN);
-    assert_eq!(simulated, text(&real.stdout).lines().collect::<Vec<_>>());
+    let real = text(&real.stdout);
+    for (simulated, real) in simulated.iter().zip(real.lines()) {
+        assert_eq!(simulated, real);
+    }
+    assert_eq!(simulated.len(), real.lines().count());
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_processor_has_caches() {
+    let program = "print(open('/sys/devices/system/cpu/cpu0/cache/index0/coherency_line_size').read())";
+    assert_eq!(Store::new("").running(program).printed(RUN), ["64"]);
+}
+
+#[test]
+#[ignore = "needs user namespaces"]
+fn nightly_a_container_does_not_show_in_the_ids() {
+    let program = "import os\nprint(os.getpid(), os.getppid(), os.getpgrp(), os.getpgid(0), os.getsid(0))";
+    let store = Store::new("").running(program);
+    let ids = store.printed(RUN).remove(0);
+    let contained = "exec unshare -r --pid --fork --mount-proc \"$0\" replay --log steps.schedule";
+    let output = from_shell(&store, contained).output().unwrap();
+    assert!(text(&output.stdout).contains(&ids), "{ids}: {output:?}");
 }
 
 #[test]

@@ -6,7 +6,6 @@ use super::tasks::{CALLER, INIT, OUTER_GROUP};
 use super::thread::Id;
 use super::tracer::{Signals, Tracer};
 use libc::{c_int, c_long};
-use rustix::process::{Pid, getpgid};
 use std::io;
 use std::mem::offset_of;
 
@@ -52,9 +51,7 @@ impl Tracer {
         match id {
             CALLER if self.server.is_some() => None,
             CALLER => Some(Tid(std::process::id().cast_signed())),
-            OUTER_GROUP => {
-                getpgid(Pid::from_raw(self.tasks.root.0)).ok().map(|group| Tid(group.as_raw_pid()))
-            }
+            OUTER_GROUP => self.tasks.root.status().map(|status| status.group),
             _ => self.tasks.tid_of(id).or_else(|| self.server.as_ref()?.namespace.tid_of(id)),
         }
     }
@@ -119,7 +116,8 @@ impl Tracer {
             return self.send(id, &call);
         }
         let Some(result) = self.attempt(id, &call)? else { return Ok(()) };
-        if returns_id && result > 0 {
+        // In a container, a group or session that began outside has the ID 0. Only `wait4` means none by it.
+        if returns_id && (result > 0 || result == 0 && number(&call) != libc::SYS_wait4) {
             let of_node = || self.server.as_ref()?.namespace.id_of(Tid(result as c_int));
             let known = self.tasks.ids.get(&Tid(result as c_int)).copied().or_else(of_node);
             self.answer(id, known.unwrap_or(OUTER_GROUP).into());
