@@ -146,9 +146,11 @@ def unix_sockets():
     yield error_of(other.connect, "moved"), error_of(other.connect, "missing")
 
 
-def caches():
-    first = "/sys/devices/system/cpu/cpu0/cache/index0"
-    yield read(f"{first}/type").strip(), int(read(f"{first}/coherency_line_size"))
+def options():
+    one = socket.socket()
+    yield one.getsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG)
+    one.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1220)
+    yield one.getsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG)
 
 
 def limits():
@@ -157,7 +159,7 @@ def limits():
 
 
 for part in (
-    processes, ancestors, death_with_parent, signals, clocks, epolls, ports, unix_sockets, caches, limits,
+    processes, ancestors, death_with_parent, signals, clocks, epolls, ports, unix_sockets, options, limits,
 ):
     for result in part():
         print(part.__name__, result, flush=True)

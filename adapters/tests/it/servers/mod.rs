@@ -329,6 +329,7 @@ fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
         ("node", "sh -c 'seq -f %099g 200; echo last; exit 2'", 65, "0200\nlast"),
         ("node", "sh -c 'echo panic: why; seq -f %099g 200; exit 2'", 65, "its log says: panic: why"),
         ("node", "perl -e 'syscall(206, 1, 0)'", 65, "it has tried io_setup, which misrule lacks"),
+        ("node", "perl -e 'socket S, 2, 1, 0; setsockopt S, 6, 31, 0'", 65, "tried setsockopt(TCP_ULP), "),
         ("requests.get.send", "GET /", 64, "a table as JSON"),
         ("node", "sh -c ': >x; ./x'", 65, "`sh` called execve(\"./x\", "),
         ("node", "sleep {nmae}", 64, "setting `node`: nothing here is called {nmae}"),

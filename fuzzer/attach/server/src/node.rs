@@ -231,6 +231,10 @@ impl NodeStep<'_> {
         for call in written.calls {
             log::line(format_args!("{}{call}", Timing::CALL));
         }
+        // The program's complaint about a call follows the call.
+        for call in written.newly_lacked {
+            self.execution.log(me, format_args!("misrule lacks {call}"));
+        }
         for line in written.lines {
             if role == Role::Client && line.is_output {
                 self.handle_client_line(&line.text);

@@ -87,6 +87,8 @@ pub(crate) struct Written {
     pub(crate) notes: Vec<String>,
     pub(crate) calls: Vec<String>,
     pub(crate) lacked: BTreeSet<String>,
+    /// Those of `lacked` that it has not tried before.
+    pub(crate) newly_lacked: Vec<String>,
     /// A resource that the real machine has denied it.
     pub(crate) shortage: Option<&'static str>,
 }
@@ -174,8 +176,7 @@ impl Running {
         let mut lacked = take(&mut incidents.unavailable);
         self.signals.append(&mut incidents.signals);
         lacked.append(&mut self.syscalls().unavailable);
-        let mut notes: Vec<_> =
-            lacked.difference(&self.lacked).map(|call| format!("misrule lacks {call}")).collect();
+        let newly_lacked = lacked.difference(&self.lacked).cloned().collect();
         self.lacked.extend(lacked.iter().cloned());
         self.shortage = self.shortage.or(shortage);
         let status = self.status();
@@ -186,9 +187,10 @@ impl Running {
             machine::fails(format_args!("a program of a node has ended after this machine denied it {what}"));
         }
         let lines = self.output.take(&mut self.last, now, status.is_some());
-        notes.extend(self.last.incidents.stack.iter().map(|frame| format!("stack: {frame}")));
+        let mut notes: Vec<_> =
+            self.last.incidents.stack.iter().map(|frame| format!("stack: {frame}")).collect();
         notes.extend(self.excess().map(|what| format!("misrule gives up on a program that {what}")));
-        Ok(Written { lines, notes, calls: take(&mut self.last.calls), lacked, shortage })
+        Ok(Written { lines, notes, calls: take(&mut self.last.calls), lacked, newly_lacked, shortage })
     }
 
     /// What the program does too much of.

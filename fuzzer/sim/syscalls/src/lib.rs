@@ -45,6 +45,7 @@ mod netlink;
 mod node;
 mod openat2;
 mod opening;
+mod option_names;
 mod paths;
 mod polls;
 mod proc_net;

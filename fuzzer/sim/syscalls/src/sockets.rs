@@ -2,8 +2,8 @@
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::layout::{self, field, record};
-use crate::netlink;
 use crate::state::{Kind, SimulatedSyscalls};
+use crate::{netlink, option_names};
 use libc::{EAGAIN, EALREADY, EINPROGRESS, EOPNOTSUPP, SOCK_NONBLOCK, c_int};
 use misrule_abi::{self as abi, Fd, OnSocket};
 use misrule_kernel::net::{Listed, TcpState};
@@ -262,7 +262,10 @@ impl SimulatedSyscalls {
         result: Result<usize>,
     ) -> Result<usize> {
         let Err(Error::Unsupported(_)) = result else { return result };
-        self.fail_as_unavailable(format!("{}(_, {level}, {name})", call.name), libc::ENOPROTOOPT)
+        self.fail_as_unavailable(
+            format!("{}({})", call.name, option_names::of(level, name)),
+            libc::ENOPROTOOPT,
+        )
     }
 
     fn listed(&self, fd: Fd) -> Option<Listed> {

@@ -12,7 +12,7 @@ type Name = (i32, i32);
 const UNKNOWN: Error = Error::Unsupported("this socket option");
 
 /// Options that are kept and change nothing here, with their defaults on Linux.
-const INERT: [(Name, i32); 15] = [
+const INERT: [(Name, i32); 17] = [
     ((SOL_SOCKET, libc::SO_RCVBUF), 131_072),
     ((SOL_SOCKET, libc::SO_MARK), 0),
     ((SOL_SOCKET, libc::SO_PRIORITY), 0),
@@ -22,12 +22,14 @@ const INERT: [(Name, i32); 15] = [
     ((IPPROTO_TCP, libc::TCP_FASTOPEN), 0),
     ((IPPROTO_TCP, libc::TCP_DEFER_ACCEPT), 0),
     ((IPPROTO_TCP, libc::TCP_NOTSENT_LOWAT), 0),
+    ((IPPROTO_TCP, libc::TCP_MAXSEG), 536),
     ((IPPROTO_IP, libc::IP_TTL), 64),
     ((IPPROTO_IP, libc::IP_TOS), 0),
     ((IPPROTO_IP, libc::IP_BIND_ADDRESS_NO_PORT), 0),
     ((IPPROTO_IP, libc::IP_MTU_DISCOVER), 1),
     ((IPPROTO_IPV6, libc::IPV6_UNICAST_HOPS), 64),
     ((IPPROTO_IPV6, libc::IPV6_TCLASS), 0),
+    ((IPPROTO_IPV6, libc::IPV6_MTU_DISCOVER), 1),
 ];
 
 fn flag(options: &mut Options, name: Name) -> Option<&mut bool> {
