@@ -31,7 +31,8 @@ os.link('a b/sparse', '/tmp/hard')
 os.mkfifo('fifo')
 os.symlink('/tmp/hard', 'absolute')
 os.symlink('..', 'a b/up')
-os.symlink('up/../..', 'a b/chain')
+os.symlink('up/../tmp', 'a b/chain')
+os.symlink('loop/..', 'loop')
 os.symlink('../../../steps.schedule', 'above')
 ";
 
@@ -44,10 +45,10 @@ fn a_disk_keeps_holes_and_links_and_none_leads_out_of_it() {
     let sparse = root.join("node/a b/sparse").metadata().unwrap();
     assert_eq!((sparse.len(), sparse.nlink(), sparse.mode() & 0o7777), ((1 << 30) + 1, 2, 0o700));
     assert!(sparse.blocks() < 1_000);
-    for (link, target) in [("absolute", "tmp/hard"), ("a b/up", "node"), ("a b/chain", "node")] {
+    for (link, target) in [("absolute", "tmp/hard"), ("a b/up", "node"), ("a b/chain", "tmp")] {
         assert_eq!(root.join("node").join(link).canonicalize().unwrap(), root.join(target));
     }
-    for name in ["node/above", "node/fifo"] {
+    for name in ["node/above", "node/loop", "node/fifo"] {
         assert!(root.join(name).symlink_metadata().is_err());
         assert!(warnings.contains(&format!("on n1, /{name} is left out")), "{warnings}");
     }
@@ -141,4 +142,18 @@ fn a_core_has_no_zeros_in_place_of_what_another_process_wrote() {
         let shown = gdb(&store, &told["cores"][0], &format!("x/s {}", start + offset));
         assert!(shown.contains(words), "{shown}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_interrupted_export_leaves_nothing() {
+    let store = after(Store::new(""), "while True: time.sleep(0.01)").with("patience", &3600);
+    // This only writes the schedule.
+    assert_eq!(store.on_steps("export --as disk", "").status.code(), Some(64));
+    let files = || std::fs::read_dir(store.folder.path()).unwrap().count();
+    let before = files();
+    let mut export = store.folder.command("export --trust --as disk --out d steps.schedule").spawn().unwrap();
+    let has_begun = crate::common::until(|| files() > before);
+    Command::new("sh").args(["-c", &format!("kill {}", export.id())]).status().unwrap();
+    assert_eq!((has_begun, export.wait().unwrap().code(), files()), (true, Some(130), before));
 }

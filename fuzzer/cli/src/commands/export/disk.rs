@@ -5,7 +5,7 @@
 
 use misrule_world::FileContent;
 use misrule_world::inspect::{DiskEntry, EntryKind};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt, symlink};
@@ -17,6 +17,10 @@ const MODE_MAX: u32 = 0o755;
 /// The user can always read the export, and delete it.
 const DIRECTORY_MODE_MIN: u32 = 0o700;
 const FILE_MODE_MIN: u32 = 0o400;
+/// Linux follows this many links in one path.
+const LINKS_MAX: u32 = 40;
+
+type Kinds<'a> = BTreeMap<&'a Path, &'a EntryKind>;
 
 /// Creates `root`, which stands for the node's `/`. Returns a note on each entry that is left out.
 pub(super) fn write(root: &Path, entries: &[DiskEntry]) -> io::Result<Vec<String>> {
@@ -24,7 +28,7 @@ pub(super) fn write(root: &Path, entries: &[DiskEntry]) -> io::Result<Vec<String
     let mut directories = BTreeMap::from([(Path::new("/"), root.to_owned())]);
     let mut first_names: BTreeMap<u64, PathBuf> = BTreeMap::new();
     let mut notes = Vec::new();
-    let paths: BTreeSet<&Path> = entries.iter().map(|entry| entry.path.as_path()).collect();
+    let kinds: Kinds<'_> = entries.iter().map(|entry| (entry.path.as_path(), &entry.kind)).collect();
     for entry in entries {
         let shown = entry.path.display();
         let parent = entry.path.parent().filter(|parent| directories.contains_key(parent));
@@ -47,8 +51,8 @@ pub(super) fn write(root: &Path, entries: &[DiskEntry]) -> io::Result<Vec<String
                 first_names.insert(entry.attributes.number, real);
             }
             EntryKind::Link(target) => {
-                let absolute = normalized(&parent.join(target));
-                if absolute.ancestors().any(|path| paths.contains(path)) {
+                let is_on_disk = |path: &PathBuf| path.ancestors().any(|above| kinds.contains_key(above));
+                if let Some(absolute) = normalized(&parent.join(target), &kinds).filter(is_on_disk) {
                     symlink(relative(parent, &absolute), real)?;
                 } else {
                     notes.push(format!(
@@ -74,17 +78,29 @@ fn write_file(real: &Path, entry: &DiskEntry, content: &FileContent) -> io::Resu
     file.set_modified(UNIX_EPOCH + Duration::from_nanos(entry.attributes.modified.try_into().unwrap_or(0)))
 }
 
-/// Removes each `..` from an absolute path. After another link, a `..` could lead anywhere.
-fn normalized(path: &Path) -> PathBuf {
-    let mut result = PathBuf::from("/");
-    for component in path.components() {
-        match component {
-            Component::Normal(name) => result.push(name),
-            Component::ParentDir => _ = result.pop(),
-            Component::RootDir | Component::CurDir | Component::Prefix(_) => {}
+/// Removes each `..` from an absolute path, since in the export one could lead anywhere. The links before it
+/// are followed as on the node. `None` if they form a loop.
+fn normalized(path: &Path, kinds: &Kinds<'_>) -> Option<PathBuf> {
+    let mut path = path.to_owned();
+    'links: for _ in 0..LINKS_MAX {
+        let mut result = PathBuf::from("/");
+        let mut rest = path.components();
+        while let Some(component) = rest.next() {
+            match component {
+                Component::Normal(name) => result.push(name),
+                Component::ParentDir => _ = result.pop(),
+                Component::RootDir | Component::CurDir | Component::Prefix(_) => {}
+            }
+            if let Some(EntryKind::Link(target)) = kinds.get(result.as_path())
+                && rest.clone().any(|later| later == Component::ParentDir)
+            {
+                path = result.parent()?.join(target).join(rest);
+                continue 'links;
+            }
         }
+        return Some(result);
     }
-    result
+    None
 }
 
 /// The path from a directory to `target`. It first climbs real directories, and then only descends.

@@ -3,14 +3,16 @@
 use super::Arguments;
 use super::inspected::{Core, Export};
 use crate::commands::{word, write_json};
-use crate::exit::{Error, OK};
+use crate::exit::{Error, INTERRUPTED, OK};
+use crate::interrupt;
 use crate::schedules::Loaded;
 use crate::session::Session;
-use misrule_engine::{FULL, apart, replay_watched};
+use misrule_engine::{FULL, Replay, apart, replay_watched};
 use misrule_host::files::quoted;
 use misrule_report::terminal::{clean, counted};
-use misrule_world::outside;
+use misrule_world::{cancel, outside};
 use serde_json::json;
+use std::rc::Rc;
 
 /// Refuses a schedule that does not have what the flags ask for.
 fn check(arguments: &Arguments, loaded: &Loaded<'_>) -> Result<(), Error> {
@@ -31,6 +33,24 @@ fn gdb_command(core: &Core) -> String {
     clean(&format!("gdb {} {}", quoted(&core.program), quoted(&core.file)))
 }
 
+/// Returns the replay, and its last step if the export is complete. `None` after Ctrl-C.
+fn replay_into(export: &mut Export<'_>, loaded: &mut Loaded<'_>) -> Option<(Replay, Result<u32, Error>)> {
+    let file = &loaded.file;
+    // The nodes live until `apart` returns.
+    apart(&mut *loaded.run, |run| {
+        let mut written = Ok(0);
+        // The replay goes on to the end, so that its verdict and its trace hash vouch for the export.
+        let replay =
+            replay_watched(run, file.header.seed, &file.schedule, FULL, false, &mut |step, run, _| {
+                if written.is_ok() && !interrupt::requested() {
+                    written = outside(|| export.after_step(step, run)).map(|()| step);
+                }
+            });
+        let finish = |last| outside(|| export.finish(last, run)).map(|()| last);
+        (!interrupt::requested()).then(|| (replay, written.and_then(finish)))
+    })
+}
+
 pub(super) fn run(
     arguments: &Arguments,
     mut loaded: Loaded<'_>,
@@ -39,22 +59,16 @@ pub(super) fn run(
     check(arguments, &loaded)?;
     let format = arguments.format.name();
     let out = arguments.out.as_ref().ok_or_else(|| Error::Usage(format!("--as {format} needs --out")))?;
+    // Ctrl-C must not leave half an export behind.
+    if session.program.is_some() {
+        interrupt::install();
+    }
     let mut export = Export::start(arguments, out, session.at(out), &*loaded.run)?;
-    let file = &loaded.file;
-    let mut last = 0;
-    // The nodes live until `apart` returns.
-    let (replay, written) = apart(&mut *loaded.run, |run| {
-        let mut written = Ok(());
-        // The replay goes on to the end, so that its verdict and its trace hash vouch for the export.
-        let replay =
-            replay_watched(run, file.header.seed, &file.schedule, FULL, false, &mut |step, run, _| {
-                last = step;
-                if written.is_ok() {
-                    written = outside(|| export.after_step(step, run));
-                }
-            });
-        (replay, written.and_then(|()| outside(|| export.finish(last, run))))
-    });
+    let is_canceled: cancel::Check = Rc::new(interrupt::requested);
+    let Some((replay, written)) = cancel::during(&is_canceled, || replay_into(&mut export, &mut loaded))
+    else {
+        return session.warn("interrupted; nothing is written").map(|()| INTERRUPTED);
+    };
     let checked = loaded.inspect(replay, None).evaluated();
     let out = out.display().to_string();
     // The export may explain the error, as when a cluster never becomes ready.
@@ -68,7 +82,7 @@ pub(super) fn run(
         }
     }
     let checked = checked?;
-    written?;
+    let last = written?;
     for note in checked.notes.iter().chain(&export.warnings) {
         session.warn(&clean(note))?;
     }
