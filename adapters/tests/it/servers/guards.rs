@@ -196,3 +196,28 @@ fn a_stopped_startup_shows_its_log_and_a_killed_campaign_is_not_running() {
     campaign.wait().unwrap();
     assert!(has_run && !is_running());
 }
+
+#[test]
+#[ignore = "slow"]
+fn check_saves_a_failed_startup_for_its_log() {
+    let project = Project::new("unready");
+    let output = project.run("check s --set setup=false --set patience=1");
+    assert_eq!(output.status.code(), Some(65), "{output:?}");
+    let errors = text(&output.stderr);
+    let (_, command) = errors.split_once("run `misrule ").unwrap();
+    let replayed = project.run(command.trim_end_matches(['`', '\n']));
+    assert!(text(&replayed.stdout).contains("opens its files"), "{replayed:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn crash_states_takes_its_commands_from_the_campaign() {
+    let project = Project::new("steps");
+    project.guard(PUT);
+    for recorded in ["", "set node=gone\n"] {
+        project.write("w.schedule", &project.read(GUARD).replace("set node=gone\n", recorded));
+        let output = project.run("crash-states s --schedule ../w.schedule --executions 1 --quiet --json");
+        assert_eq!(json(&output)["verdict"], "unknown", "{output:?}");
+        assert!(!text(&output.stderr).contains("starts its nodes"), "{output:?}");
+    }
+}

@@ -76,10 +76,18 @@ pub(super) struct Arguments {
     quiet: bool,
 }
 
-pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+/// Reads the workload, and opens its target as the flags say.
+fn load<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Loaded<'a>, Error> {
     let target = arguments.target.as_ref().map(|name| session.target(name)).transpose()?;
-    let mut loaded = schedules::load(session, &arguments.schedule, target)?;
-    misrule_files::commands::announce(session, &loaded)?;
+    let mut loaded = match schedules::load(session, &arguments.schedule, target) {
+        Err(Error::Input(_)) if !arguments.set.is_empty() => {
+            schedules::load_completed(session, &arguments.schedule, target, &arguments.set)?
+        }
+        loaded => loaded?,
+    };
+    let mut recorded = loaded.file.header.settings.clone();
+    recorded.retain(|(name, _)| arguments.set.iter().all(|(given, _)| given != name));
+    misrule_files::commands::announce_of(session, loaded.target, &recorded, loaded.path.as_ref())?;
     if arguments.contract.is_some() || !arguments.set.is_empty() {
         let reset =
             loaded.setup.contract.reset_by(arguments.contract.as_deref().unwrap_or_default()).join(",");
@@ -95,6 +103,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let recover = loaded.missing_recovery();
         loaded.file.schedule.choices.extend(recover);
     }
+    Ok(loaded)
+}
+
+pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    let mut loaded = load(arguments, session)?;
     if session.program.is_some() {
         interrupt::install();
     }

@@ -61,10 +61,37 @@ pub fn load_with<'a>(
     let bytes = folder::read(session, path)?;
     project::find_scripts_near(session, path);
     let spec = spec.map_or_else(|| spec_of(session, path, &bytes), |spec| Ok(Some(spec.clone())))?;
-    parse(shown, &bytes, spec, |name| {
-        let target = session.target(name)?;
-        only.map_or(Ok(()), |only| check_target(name, only)).map(|()| target)
+    parse(shown, &bytes, spec, |name| find_target(session, name, only))
+}
+
+/// Like [`load`], for a schedule that cannot be opened without the settings in `set`, such as a server's
+/// steps without its commands.
+pub fn load_completed<'a>(
+    session: &Session<'a>,
+    given: &Path,
+    only: Option<&Target>,
+    set: &[(String, String)],
+) -> Result<Loaded<'a>, Error> {
+    let path = &named::schedule(session, given)?;
+    let bytes = folder::read(session, path)?;
+    let settings = header_of(&bytes).map(|header| overridden(header.settings, set));
+    let spec = spec_of(session, path, &bytes)?;
+    parse_with(path.display().to_string(), &bytes, spec, settings.as_deref(), |name| {
+        find_target(session, name, only)
     })
+}
+
+fn overridden(mut settings: Vec<(String, String)>, set: &[(String, String)]) -> Vec<(String, String)> {
+    for (name, value) in set {
+        settings.retain(|(known, _)| known != name);
+        settings.push((name.clone(), value.clone()));
+    }
+    settings
+}
+
+fn find_target<'a>(session: &Session<'a>, name: &str, only: Option<&Target>) -> Result<&'a Target, Error> {
+    let target = session.target(name)?;
+    only.map_or(Ok(()), |only| check_target(name, only)).map(|()| target)
 }
 
 /// Like [`load_with`], for the server that `misrule.toml` describes. The recorded one may no longer exist, so
@@ -234,11 +261,7 @@ impl Checked {
 impl Loaded<'_> {
     /// Opens the target again. The given settings and contract override those of the schedule.
     pub fn reopen(&mut self, set: &[(String, String)], contract: Option<&str>) -> Result<(), Error> {
-        let mut given = self.file.header.settings.clone();
-        for (name, value) in set {
-            given.retain(|(known, _)| known != name);
-            given.push((name.clone(), value.clone()));
-        }
+        let given = overridden(self.file.header.settings.clone(), set);
         let settings = resolve::settings(self.target, &given)?;
         let contract = resolve::contract(self.setup.contract, contract)?;
         self.setup = Setup { settings, contract, lenses: Vec::new() };

@@ -4,12 +4,14 @@
 mod calls;
 mod fresh;
 mod hangs;
+mod saved;
 mod sources;
 
 use super::flags::{BUDGET, OUTPUT, SEARCH, TARGET, WORKERS};
 use super::{SpecFlags, word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{DIVERGED, Error, OK};
+use crate::schedules::{header, print};
 use crate::session::Session;
 use crate::{numbers, resolve};
 use clap::Args;
@@ -17,7 +19,7 @@ use hangs::HangWatchdog;
 use misrule_engine::{Difference, Schedules};
 use misrule_files::spec::{attached, evaluated};
 use misrule_interpose::{RecordedCall, record, recorded};
-use misrule_world::{Run, Setup, Target};
+use misrule_world::{Expectation, Run, Schedule, Setup, Target};
 use serde_json::json;
 use std::time::Duration;
 
@@ -152,15 +154,22 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     // An error would end both executions alike, and so pass.
     let mut error = None;
+    let mut choices = Vec::new();
     let mut progress = Progress::start(executions);
     let checked = schedules.check(&mut *one, &mut *other, executions, &mut |first| {
         error = first.violation.as_ref().and_then(|violation| evaluated(spec.as_ref(), violation).err());
+        choices.clone_from(&first.choices);
         progress.advance(session);
         error.is_none()
     });
     let asked = recorded();
     let digest = checked.as_ref().ok().map(|hash| format!("{hash:016x}"));
     let differs = match (error, checked) {
+        (Some(Error::Input(text)), _) if target.capabilities().has_cluster_timers => {
+            let header = header(target, &setup, seed, Expectation::None);
+            let schedule = print(&*one, header, spec.as_ref(), Schedule { choices, tail: None });
+            Err(Error::Input(format!("{text}\n{}", saved::hint(session, &schedule))))
+        }
         (Some(error), _) => Err(error),
         (None, Err(found)) => Ok(Some(("two executions in one process", *found))),
         (None, Ok(_)) => fresh::compare(arguments, session, target, &schedules, &mut *one)

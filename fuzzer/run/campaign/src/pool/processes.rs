@@ -226,7 +226,8 @@ impl Processes {
         let mut command = Command::new(running(&self.program));
         misrule_host::project::share_scripts(&mut command);
         let mut child = command
-            .arg0(&self.program)
+            // The worker's messages name the program as the user has called it.
+            .arg0(std::env::args_os().next().unwrap_or_else(|| self.program.clone().into()))
             .arg(ARGUMENT)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

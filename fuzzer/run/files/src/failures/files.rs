@@ -46,7 +46,9 @@ pub fn log_lines(steps: &[Step]) -> String {
     for step in steps {
         let node = step.place();
         for line in &step.log {
-            let _ = writeln!(out, "{:>4}  {node:<3} {}", step.number, report::terminal::clean(line));
+            // Go and Java indent their stacks with tabs.
+            let line = report::terminal::clean(&line.replace('\t', "    "));
+            let _ = writeln!(out, "{:>4}  {node:<3} {line}", step.number);
         }
     }
     out
