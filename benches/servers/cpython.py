@@ -62,7 +62,7 @@ def simulated(misrule: Path, module: str, tests: list[str], directory: Path) -> 
     done = run([str(misrule), "replay", "tests.schedule", "--log"], directory)
     problems = problems_in(done.stdout + done.stderr)
     if missing := [name for name in tests if name not in problems]:
-        error = re.search(r"error: (.*)", done.stderr)
+        error = re.search(r"error: ([^;\n]*)", done.stderr)
         problems[missing[0]] = error[1] if error else "did not end"
     return problems
 

@@ -146,6 +146,27 @@ def unix_sockets():
     yield error_of(other.connect, "moved"), error_of(other.connect, "missing")
 
 
+def passed_descriptors():
+    def worker():
+        for flags in (socket.MSG_PEEK, 0):
+            [(_, _, data)] = far.recvmsg(1, 99, flags)[1]
+            for number in struct.unpack("3i", data):
+                os.write(number, b"received")
+
+    near, far = socket.socketpair()
+    spawn(worker)
+    time.sleep(0.01)
+    one, other = connected()
+    counter = os.eventfd(0)
+    with other, open("passed", "w") as file:
+        socket.send_fds(near, [b"x"], [other.fileno(), counter, file.fileno()])
+    yield os.wait()[1], one.makefile().read(), os.eventfd_read(counter), read("passed")
+
+
+def priority():
+    yield os.nice(40), os.waitpid(spawn(lambda: os._exit(os.nice(0))), 0)[1]
+
+
 def options():
     one = socket.socket()
     yield one.getsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG)
@@ -159,7 +180,8 @@ def limits():
 
 
 for part in (
-    processes, ancestors, death_with_parent, signals, clocks, epolls, ports, unix_sockets, options, limits,
+    processes, ancestors, death_with_parent, signals, clocks, epolls, ports, unix_sockets, passed_descriptors,
+    priority, options, limits,
 ):
     for result in part():
         print(part.__name__, result, flush=True)

@@ -1,5 +1,6 @@
 //! What a node knows of its programs from its boot to its next power loss.
 
+use crate::passing::Passed;
 use libc::c_int;
 use misrule_tracer::{Clock, Namespace};
 use std::collections::BTreeMap;
@@ -24,6 +25,8 @@ pub(crate) struct Boot {
     /// By the ID of the first process.
     pub(crate) programs: BTreeMap<u32, Weak<Mutex<dyn Program>>>,
     pub(crate) unix: UnixNames,
+    /// The stand-ins that were sent over Unix sockets, by their real IDs.
+    pub(crate) passed: BTreeMap<u32, Passed>,
     /// How many random UUIDs programs have read.
     pub(crate) uuids: u64,
 }

@@ -69,12 +69,13 @@ dispatch! {
     shmget, shmat, shmdt, shmctl,
 
     // The machine and the process.
-    uname, getgroups,
+    uname, getgroups, getpriority, setpriority,
     getuid | geteuid | getgid | getegid => getuid,
     getresuid | getresgid => getresuid,
+    // A node has one user. These succeed, so that a server starts although its configuration names another.
     setgroups | setuid | setgid | setreuid | setregid | setresuid | setresgid => tune,
     mlock | mlock2 | munlock | mlockall | munlockall | mbind | set_mempolicy => tune,
-    ioprio_set | setpriority | sched_setscheduler => tune,
+    ioprio_set | sched_setscheduler => tune,
     perf_event_open | io_uring_setup | futex_waitv => lack_in_kernel,
 }
 

@@ -27,12 +27,13 @@ pub(crate) struct Inherited {
     /// The working directory, if `chdir` has chosen one of the node's own. It stays that under any name.
     pub(crate) directory: Option<Inode>,
     pub(crate) umask: u32,
+    pub(crate) nice: i32,
     pub(crate) stops: Stops,
 }
 
 impl Default for Inherited {
     fn default() -> Self {
-        Self { directory: None, umask: 0o022, stops: Stops::Never }
+        Self { directory: None, umask: 0o022, nice: 0, stops: Stops::Never }
     }
 }
 

@@ -4,6 +4,7 @@ use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::layout::{self, address_of, field};
 use crate::netlink;
+use crate::passing::has_control;
 use crate::sockets::{Socket, address_at};
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EOPNOTSUPP, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int, msghdr};
@@ -142,10 +143,7 @@ impl SimulatedSyscalls {
             Socket::Internet(fd) | Socket::Netlink(fd) => {
                 self.exchange(call, fd, Message::to_receive(call, header, flags)?)
             }
-            Socket::Unix => {
-                let from = field!(call.record::<msghdr>(header)?, msghdr, msg_name);
-                self.receive_unix(call, from, address_of!(header, msghdr, msg_namelen))
-            }
+            Socket::Unix => self.recvmsg_unix(call, header, flags),
         }
     }
 
@@ -160,6 +158,10 @@ impl SimulatedSyscalls {
         let outcome = match self.find_socket(call, number)? {
             Socket::Internet(_) => self.recvmsg(call, number, headers, flags)?,
             Socket::Netlink(_) => return fail(EOPNOTSUPP),
+            Socket::Unix if has_control(call, headers)? => {
+                let what = "recvmmsg with control messages on a Unix socket";
+                return self.fail_as_unavailable(what.to_owned(), libc::ENOSYS);
+            }
             Socket::Unix => return Ok(Outcome::Unhandled),
         };
         as_one_message(call, headers, outcome)

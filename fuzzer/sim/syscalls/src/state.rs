@@ -70,6 +70,8 @@ pub struct SimulatedSyscalls {
     pub(crate) machine: Arc<Machine>,
     pub(crate) processes: BTreeMap<u32, Process>,
     pub(crate) open: BTreeMap<Fd, Open>,
+    /// The descriptors that were sent over a Unix socket, and not yet received.
+    pub(crate) in_flight: Vec<Fd>,
     pub(crate) files: FileState,
     /// For each thread that waits in a transfer: the address of its buffer, and the bytes that are done.
     pub(crate) progress: BTreeMap<u32, (u64, usize)>,
@@ -104,6 +106,7 @@ impl SimulatedSyscalls {
             machine,
             processes: BTreeMap::new(),
             open: BTreeMap::new(),
+            in_flight: Vec::new(),
             files: FileState::default(),
             progress: BTreeMap::new(),
             polled_at: BTreeMap::new(),
@@ -123,6 +126,7 @@ impl SimulatedSyscalls {
         while let Some(process) = self.processes.keys().next().copied() {
             self.end(process);
         }
+        self.release_in_flight();
     }
 
     /// Fails a call that Linux has, and keeps its name in case the program needs it.
@@ -198,7 +202,7 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn copy(&mut self, process: u32, number: c_int, fd: Fd) {
-        self.opened(fd).copies += 1;
+        self.retain(fd);
         if let Some(replaced) = self.process(process).descriptors.insert(number, fd) {
             self.release(process, replaced);
         }
@@ -212,7 +216,11 @@ impl SimulatedSyscalls {
         }
     }
 
-    fn release(&mut self, process: u32, fd: Fd) {
+    pub(crate) fn retain(&mut self, fd: Fd) {
+        self.opened(fd).copies += 1;
+    }
+
+    pub(crate) fn release(&mut self, process: u32, fd: Fd) {
         let file = self.open_file(fd);
         let open = self.opened(fd);
         open.copies -= 1;

@@ -4,6 +4,7 @@
 use crate::boot::{Binding, UnixName};
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::layout::{NOBODY, address_of, field, record};
+use crate::passing::has_control;
 use crate::sockets::value_at;
 use crate::state::SimulatedSyscalls;
 use libc::{c_int, msghdr, sockaddr_un};
@@ -147,29 +148,36 @@ impl SimulatedSyscalls {
         header: Address,
         flags: c_int,
     ) -> Result {
-        let header = call.record::<msghdr>(header)?;
-        let control_length = field!(header, msghdr, msg_controllen) as u32;
-        if self.passes_simulated(call, &value_at(call, field!(header, msghdr, msg_control), control_length)?)
-        {
-            return Err(Error::Unsupported("passing a socket or a file to another process"));
-        }
-        let to = field!(header, msghdr, msg_name);
-        let length = field!(header, msghdr, msg_namelen);
-        if to == 0 || length == 0 {
+        let record = call.record::<msghdr>(header)?;
+        let to = field!(record, msghdr, msg_name);
+        let length = field!(record, msghdr, msg_namelen);
+        let translated = if to != 0 && length != 0 {
+            let real = self.reach(call, &value_at(call, to, length)?)?;
+            let copy = call.put(&[&record[..], &real].concat())?;
+            call.write(address_of!(copy, msghdr, msg_name), &(copy + record.len() as u64).to_le_bytes())?;
+            call.write(address_of!(copy, msghdr, msg_namelen), &(real.len() as u32).to_le_bytes())?;
+            copy
+        } else if has_control(call, header)? {
+            header
+        } else {
             return Ok(Outcome::Unhandled);
+        };
+        let outcome = attempt(call, &[socket as u64, translated, flags as u64])?;
+        if let Outcome::Return(_) = outcome {
+            self.hold_sent(call, header)?;
         }
-        let real = self.reach(call, &value_at(call, to, length)?)?;
-        let copy = call.put(&[&header[..], &real].concat())?;
-        call.write(address_of!(copy, msghdr, msg_name), &(copy + header.len() as u64).to_le_bytes())?;
-        call.write(address_of!(copy, msghdr, msg_namelen), &(real.len() as u32).to_le_bytes())?;
-        attempt(call, &[socket as u64, copy, flags as u64])
+        Ok(outcome)
     }
 
-    /// Whether a control message passes a simulated descriptor.
-    fn passes_simulated(&self, call: &Call<'_>, control: &[u8]) -> bool {
-        let Some((header, data)) = control.split_at_checked(size_of::<libc::cmsghdr>()) else { return false };
-        let mut numbers = data.as_chunks().0.iter().copied().map(c_int::from_le_bytes);
-        field!(header, libc::cmsghdr, cmsg_type) == libc::SCM_RIGHTS
-            && numbers.any(|number| self.find(call, number).is_some())
+    pub(crate) fn recvmsg_unix(&mut self, call: &mut Call<'_>, header: Address, flags: c_int) -> Result {
+        let from = field!(call.record::<msghdr>(header)?, msghdr, msg_name);
+        let outcome = match self.receive_unix(call, from, address_of!(header, msghdr, msg_namelen))? {
+            Outcome::Unhandled if has_control(call, header)? => attempt(call, &{ call.arguments })?,
+            outcome => outcome,
+        };
+        if let Outcome::Return(_) = outcome {
+            self.adopt_received(call, header, flags)?;
+        }
+        Ok(outcome)
     }
 }

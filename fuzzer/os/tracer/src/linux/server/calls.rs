@@ -9,8 +9,6 @@ use libc::{EFAULT, EINVAL, EPERM, c_int};
 use std::io;
 use std::mem::offset_of;
 
-/// What `getpriority` returns for the nice value 0.
-const USUAL_PRIORITY: i64 = 20;
 /// `_LINUX_CAPABILITY_VERSION_1` and its successors, each with the size of its sets.
 const CAPABILITY_VERSIONS: [(u32, usize); 3] = [(0x1998_0330, 12), (0x2007_1026, 24), (0x2008_0522, 24)];
 
@@ -31,7 +29,6 @@ impl Tracer {
             libc::SYS_settimeofday | libc::SYS_clock_settime => Err(EPERM),
             libc::SYS_capget => get_capabilities(tid, rdi, rsi),
             libc::SYS_capset => set_capabilities(tid, rdi, rsi),
-            libc::SYS_getpriority => Ok(USUAL_PRIORITY),
             libc::SYS_sched_getscheduler => Ok(libc::SCHED_OTHER.into()),
             libc::SYS_ioprio_get => Ok(0),
             libc::SYS_wait4 => return self.call_and_clean(id, 0, r10).map(|()| true),
