@@ -19,6 +19,7 @@ import os
 import subprocess
 import sys
 import tomllib
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -28,6 +29,8 @@ INTERRUPTED = 130
 PR_SET_CHILD_SUBREAPER = 36
 MUTATED = tomllib.loads((Path(__file__).resolve().parent.parent / "mutants/crates.toml").read_text())
 AVOIDING = {name: crate["arms"]["varied"] for name, crate in MUTATED.items()}
+# A summary, and its CPU seconds.
+Campaign = tuple[Any, float]
 
 
 def adopt_orphans() -> None:
@@ -45,7 +48,7 @@ def cpu_seconds() -> float:
     return times.children_user + times.children_system
 
 
-def campaign(program: Path, flags: list[str], directory: Path, budget: float) -> tuple[Any, float]:
+def campaign(program: Path, flags: list[str], directory: Path, budget: float) -> Campaign:
     """`--time` is wall time, so this resumes until the CPU time is spent. Returns the summary and that time."""
     clock = directory.with_suffix(".cpu")
     began = cpu_seconds() - (float(clock.read_text()) if clock.exists() else 0)
@@ -67,6 +70,27 @@ def campaign(program: Path, flags: list[str], directory: Path, budget: float) ->
             sys.exit(f"exit code {done.returncode}: {done.stdout}")
         if spent >= budget:
             return json.loads(done.stdout), spent
+
+
+def server_campaigns(program: Path, flags: list[str], directory: Path, budget: float) -> Iterator[Campaign]:
+    """Resuming would repeat minutes of a server's executions, so this takes new seeds until the time is spent."""
+    seed = SEED
+    while budget > 0:
+        kept = directory / f"{seed}.json"
+        if not kept.exists():
+            began = cpu_seconds()
+            own = [f"--seed={seed}", f"--out={kept.with_suffix('')}", f"--time={math.ceil(budget) + 30}s"]
+            command = [str(program), "fuzz", *flags, *own, "--stop-after=0", "--workers=1", "--quiet", "--json"]
+            done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
+            if done.returncode not in (0, 1, INTERRUPTED):
+                sys.exit(f"exit code {done.returncode}: {done.stdout}")
+            kept.write_text(json.dumps([json.loads(done.stdout), cpu_seconds() - began]))
+            if done.returncode == INTERRUPTED:
+                sys.exit("stopped")
+        summary, spent = json.loads(kept.read_text())
+        yield summary, spent
+        budget -= spent
+        seed += 1
 
 
 def needed(settings: list[str] | None) -> str:
@@ -96,7 +120,7 @@ def main() -> None:
         arms = {"safe": ""}
     os.chdir(asked.project or asked.directory)
     out = csv.writer(sys.stdout, lineterminator="\n")
-    counted = ["executions", "served"] if asked.project else []
+    counted = ["seed", "executions", "served", "inconclusive"] if asked.project else []
     out.writerow(["arm", "cpu_seconds", "steps", *counted, "failure", "count", "settings", "cause"])
     for arm, flags in arms.items():
         if asked.arm not in (None, arm):
@@ -104,16 +128,18 @@ def main() -> None:
         directory = asked.directory / f"{asked.target}-{arm}"
         budget = 60 * asked.minutes / len(arms)
         arguments = [asked.target, *flags.split(), *(f"--set={it}" for it in asked.set)]
-        summary, spent = campaign(asked.program, arguments, directory, budget)
-        effort = [round(spent), summary["steps"]]
-        if counted:
-            effort += [summary["executions"], sum(it["succeeded"] for it in summary["requests"])]
-        rows = [
-            [Path(it["path"]).parent.name, it["count"], needed(it["settings_needed"])]
-            for it in summary["failures"]
-        ]
-        out.writerows([arm, *effort, *row, ""] for row in rows or [["", 0, ""]])
-        sys.stdout.flush()
+        job = (asked.program, arguments, directory, budget)
+        for summary, spent in server_campaigns(*job) if asked.project else [campaign(*job)]:
+            effort = [round(spent), summary["steps"]]
+            if counted:
+                served = sum(it["succeeded"] for it in summary["requests"])
+                effort += [summary["seed"], summary["executions"], served, summary["recovery"]["inconclusive"]]
+            rows = [
+                [Path(it["path"]).parent.name, it["count"], needed(it["settings_needed"])]
+                for it in summary["failures"]
+            ]
+            out.writerows([arm, *effort, *row, ""] for row in rows or [["", 0, ""]])
+            sys.stdout.flush()
 
 
 if __name__ == "__main__":
