@@ -57,7 +57,7 @@ fn a_disk_keeps_holes_and_links_and_none_leads_out_of_it() {
 /// What gdb prints for a command on one of the `cores` of `export --json`.
 fn gdb(store: &Store, core: &Value, command: &str) -> String {
     let mut gdb = Command::new("gdb");
-    gdb.args(["-batch", "-nx", "-readnever", "-iex", "set debuginfod enabled off", "-ex", command]);
+    gdb.args(["-batch", "-nx", "-iex", "set debuginfod enabled off", "-ex", command]);
     gdb.args(["program", "file"].map(|field| core[field].as_str().unwrap()));
     let shown = gdb.current_dir(store.folder.path()).output().expect("this test needs gdb");
     text(&shown.stdout) + &text(&shown.stderr)

@@ -53,14 +53,14 @@ fn processes_clocks_and_sockets_behave_as_on_linux() {
 #[ignore = "slow"]
 fn the_processor_has_caches() {
     let program = "print(open('/sys/devices/system/cpu/cpu0/cache/index0/coherency_line_size').read())";
-    assert_eq!(Store::new("").running(program).printed(RUN), ["64"]);
+    assert_eq!(Store::new("syncs").running(program).printed(RUN), ["64"]);
 }
 
 #[test]
 #[ignore = "needs user namespaces"]
 fn nightly_a_container_does_not_show_in_the_ids() {
     let program = "import os\nprint(os.getpid(), os.getppid(), os.getpgrp(), os.getpgid(0), os.getsid(0))";
-    let store = Store::new("").running(program);
+    let store = Store::new("syncs").running(program);
     let ids = store.printed(RUN).remove(0);
     let contained = "exec unshare -r --pid --fork --mount-proc \"$0\" replay --log steps.schedule";
     let output = from_shell(&store, contained).output().unwrap();
@@ -84,7 +84,7 @@ print(int(peer.recv(99)) == os.getpid(), 'node.py' in open('/proc/%d/cmdline' % 
 os.kill(pid, 9)
 time.sleep(0.01)
 print(os.path.exists('/proc/%d' % pid))";
-    let store = after(Store::new("").running(operator), server);
+    let store = after(Store::new("syncs").running(operator), server);
     assert_eq!(store.printed(&format!("{RUN}; recover 1")), ["True True", "False"]);
 }
 

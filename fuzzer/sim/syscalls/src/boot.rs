@@ -1,7 +1,7 @@
 //! What a node knows of its programs from its boot to its next power loss.
 
-use crate::passing::Passed;
 use libc::c_int;
+use misrule_abi::Fd;
 use misrule_tracer::{Clock, Namespace};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -29,6 +29,13 @@ pub(crate) struct Boot {
     pub(crate) passed: BTreeMap<u32, Passed>,
     /// How many random UUIDs programs have read.
     pub(crate) uuids: u64,
+}
+
+/// What a stand-in stood for when it was last sent.
+#[derive(Clone, Copy)]
+pub(crate) struct Passed {
+    pub(crate) program: Option<u32>,
+    pub(crate) fd: Fd,
 }
 
 /// What a program connects to.

@@ -2,24 +2,17 @@
 //!
 //! Linux passes the stand-in, which is an eventfd. Its ID tells the receiver what it stands for.
 
+use crate::boot::Passed;
 use crate::call::{Address, Call, Error, Result};
 use crate::layout::field;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{c_int, cmsghdr, msghdr};
-use misrule_abi::Fd;
 use std::fs;
 
 /// Linux refuses more control data than this (`optmem_max`).
 const CONTROL_MAX: usize = 128 << 10;
 /// The holder of a descriptor in flight. It owns no range locks.
 const NO_PROCESS: u32 = 0;
-
-/// What a stand-in stood for when it was last sent.
-#[derive(Clone, Copy)]
-pub(crate) struct Passed {
-    program: Option<u32>,
-    fd: Fd,
-}
 
 /// The descriptors in the control messages of a `msghdr`.
 fn descriptors_in(call: &Call<'_>, header: Address) -> Result<Vec<c_int>> {

@@ -1,6 +1,7 @@
 //! Shifts the memory layout of each process by its ID. Programs derive seeds and IDs from addresses, so two
 //! processes must get different addresses, as they do without the tracer.
 
+use super::maps::range_of;
 use super::sys::{Registers, Tid, succeeded};
 use super::thread::Id;
 use super::tracer::Tracer;
@@ -19,12 +20,6 @@ const ARENA: u64 = 64 << 20;
 /// The number of different offsets for those heaps in a server, which is enough to tell all nodes apart.
 const ARENA_PLACES: u64 = 16;
 const UNUSED: u64 = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE) as u64;
-
-/// The addresses of a line of `/proc/PID/maps`.
-pub(super) fn range_of(line: &str) -> Option<Range<u64>> {
-    let (start, end) = line.split(' ').next()?.split_once('-')?;
-    Some(u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?)
-}
 
 /// The address range and the alignment of a program with this entry point. `None` unless it is
 /// position-independent.

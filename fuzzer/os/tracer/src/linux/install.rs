@@ -1,8 +1,8 @@
 //! Prepares a process that has just loaded a program, before its first instruction.
 
-use super::addresses::range_of;
 use super::clock;
 use super::filter;
+use super::maps::range_of;
 use super::server_state::NOBODY;
 use super::sys::{SET_CPUID, Tid, succeeded};
 use super::thread::Id;

@@ -23,6 +23,7 @@ mod journal;
 mod layout;
 mod lifecycle;
 mod limits;
+mod maps;
 mod namespace;
 mod nondeterminism;
 mod offer;

@@ -1,7 +1,7 @@
 //! Writes a process as an ELF core file, as core(5) and elf(5) describe it.
 
-use super::maps::Mapping;
 use crate::linux::layout::bytes_of;
+use crate::linux::maps::Mapping;
 use crate::linux::sys::{Registers, Tid};
 use crate::linux::tasks::Tasks;
 use crate::linux::thread::Id;

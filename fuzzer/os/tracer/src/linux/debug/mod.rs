@@ -1,7 +1,6 @@
 //! Shows people the state of a stopped process. Nothing here changes the process.
 
 mod core_file;
-mod maps;
 mod stack;
 
 pub use core_file::Core;

@@ -1,7 +1,7 @@
 //! The stack of a thread. It is unwound by the tables in `.eh_frame`, which stripped programs have too, and
 //! otherwise by frame pointers.
 
-use super::maps::Mapping;
+use crate::linux::maps::Mapping;
 use crate::linux::sys::Tid;
 use gimli::{BaseAddresses, CfaRule, EhFrame, RegisterRule, UnwindContext, UnwindSection, X86_64};
 use object::read::elf::ElfFile64;

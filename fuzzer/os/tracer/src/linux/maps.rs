@@ -1,8 +1,14 @@
 //! The mappings of a process.
 
-use crate::linux::sys::Tid;
+use super::sys::Tid;
 use std::ops::Range;
 use std::{fs, io};
+
+/// The addresses of a line of `/proc/PID/maps`.
+pub(super) fn range_of(line: &str) -> Option<Range<u64>> {
+    let (start, end) = line.split(' ').next()?.split_once('-')?;
+    Some(u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?)
+}
 
 /// A line of `/proc/PID/maps`.
 pub(super) struct Mapping {
@@ -25,7 +31,7 @@ impl Mapping {
             return None;
         };
         Some(Self {
-            range: crate::linux::addresses::range_of(line)?,
+            range: range_of(line)?,
             access: access.to_owned(),
             offset: u64::from_str_radix(offset, 16).ok()?,
             name: name.trim_start().to_owned(),
