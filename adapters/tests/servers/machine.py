@@ -163,6 +163,19 @@ def passed_descriptors():
     yield os.wait()[1], one.makefile().read(), os.eventfd_read(counter), read("passed")
 
 
+def whole_transfers():
+    def receiver():
+        count = len(socket.recv_fds(far, 1, 9)[1])
+        count += len(far.recvmsg(10**6, 0, socket.MSG_WAITALL)[0])
+        count += len(far.recvfrom(10**6, socket.MSG_WAITALL)[0])
+        far.send(b"%d" % count)
+
+    near, far = socket.socketpair()
+    spawn(receiver)
+    with socket.socket() as passed:
+        yield socket.send_fds(near, [b"x", bytes(2 * 10**6)], [passed.fileno()]), near.recv(9), os.wait()[1]
+
+
 def priority():
     yield os.nice(40), os.waitpid(spawn(lambda: os._exit(os.nice(0))), 0)[1]
 
@@ -181,7 +194,7 @@ def limits():
 
 for part in (
     processes, ancestors, death_with_parent, signals, clocks, epolls, ports, unix_sockets, passed_descriptors,
-    priority, options, limits,
+    whole_transfers, priority, options, limits,
 ):
     for result in part():
         print(part.__name__, result, flush=True)

@@ -219,5 +219,7 @@ fn crash_states_takes_its_commands_from_the_campaign() {
         let output = project.run("crash-states s --schedule ../w.schedule --executions 1 --quiet --json");
         assert_eq!(json(&output)["verdict"], "unknown", "{output:?}");
         assert!(!text(&output.stderr).contains("starts its nodes"), "{output:?}");
+        let misspelled = project.run("crash-states s --schedule ../w.schedule --set nodez=1");
+        assert_eq!(misspelled.status.code(), Some(64), "{misspelled:?}");
     }
 }

@@ -75,6 +75,7 @@ impl Probe {
     /// Explains why a reply is not the expected one, if it is not. `text` is the server's raw reply.
     pub(crate) fn mismatch(&self, reply: Reply, value: &Value, text: &str) -> Option<String> {
         let is_served = is_served(reply);
+        let text = text.trim_end();
         match self.wanted {
             Expected::Absent => (!is_served || !value.is_null()).then(|| {
                 format!(

@@ -74,7 +74,12 @@ pub fn load_completed<'a>(
 ) -> Result<Loaded<'a>, Error> {
     let path = &named::schedule(session, given)?;
     let bytes = folder::read(session, path)?;
-    let settings = header_of(&bytes).map(|header| overridden(header.settings, set));
+    let header = header_of(&bytes);
+    // A wrong flag is no error of the file.
+    if let Some(target) = header.as_ref().and_then(|it| find_target(session, &it.target, only).ok()) {
+        resolve::settings(target, &overridden(Vec::new(), set))?;
+    }
+    let settings = header.map(|header| overridden(header.settings, set));
     let spec = spec_of(session, path, &bytes)?;
     parse_with(path.display().to_string(), &bytes, spec, settings.as_deref(), |name| {
         find_target(session, name, only)

@@ -9,9 +9,9 @@ use misrule_tracer::Outcome;
 const PRIO_PROCESS: c_int = 0;
 
 impl SimulatedSyscalls {
-    /// `None` unless the call names a process of this program.
+    /// `None` unless the call names the main thread of a process of this program.
     fn nice(&mut self, call: &Call<'_>, which: c_int, who: u32) -> Option<&mut c_int> {
-        let id = if who == 0 { call.process } else { who };
+        let id = if who == 0 { call.thread } else { who };
         let is_own = which == PRIO_PROCESS && (id == call.process || self.processes.contains_key(&id));
         is_own.then(|| &mut self.process(id).inherited.nice)
     }

@@ -2,7 +2,7 @@
 //! leads to that name by its inode, so it can be renamed, linked and removed as on Linux.
 
 use crate::boot::{Binding, UnixName};
-use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::call::{Address, Call, DONE, Error, Result, fail};
 use crate::layout::{NOBODY, address_of, field, record};
 use crate::passing::has_control;
 use crate::sockets::value_at;
@@ -34,7 +34,7 @@ fn attempt(call: &mut Call<'_>, arguments: &[u64]) -> Result {
         Some(error @ ..0) => fail(-error as c_int),
         Some(result) => {
             call.tracee.notify_change();
-            Ok(count(result as usize))
+            Ok(Outcome::Attempted(result.cast_unsigned()))
         }
     }
 }
@@ -123,7 +123,7 @@ impl SimulatedSyscalls {
         }
         let room = u32::from_le_bytes(call.array(length_at)?);
         let outcome = attempt(call, &{ call.arguments })?;
-        if let Outcome::Return(_) = outcome {
+        if let Outcome::Attempted(_) = outcome {
             let real = value_at(call, address, room.min(u32::from_le_bytes(call.array(length_at)?)))?;
             call.write(address, &vec![0; real.len()])?;
             call.write(length_at, &room.to_le_bytes())?;
@@ -163,7 +163,7 @@ impl SimulatedSyscalls {
             return Ok(Outcome::Unhandled);
         };
         let outcome = attempt(call, &[socket as u64, translated, flags as u64])?;
-        if let Outcome::Return(_) = outcome {
+        if let Outcome::Attempted(_) = outcome {
             self.hold_sent(call, header)?;
         }
         Ok(outcome)
@@ -175,7 +175,7 @@ impl SimulatedSyscalls {
             Outcome::Unhandled if has_control(call, header)? => attempt(call, &{ call.arguments })?,
             outcome => outcome,
         };
-        if let Outcome::Return(_) = outcome {
+        if let Outcome::Attempted(_) = outcome {
             self.adopt_received(call, header, flags)?;
         }
         Ok(outcome)

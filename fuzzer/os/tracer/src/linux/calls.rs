@@ -71,8 +71,7 @@ impl Tracer {
                 || self.set_alarm(id)?
                 || self.call_with_ids(id)?
                 || self.is_paused(id) => {}
-            libc::SYS_sendto | libc::SYS_sendmsg => self.transfer_all(id)?,
-            libc::SYS_recvfrom if wants_all(tid, &call) => self.transfer_all(id)?,
+            _ if wants_all(tid, &call) => self.transfer_all(id)?,
             _ => self.transfer(id)?,
         }
         Ok(())

@@ -18,7 +18,7 @@ fn parts(tid: Tid, call: &Registers) -> Option<Vec<(u64, u64)>> {
     let word = |offset: usize| tid.read(call.rsi.wrapping_add(offset as u64)).ok().map(u64::from_le_bytes);
     let (list, count) = match number(call) {
         libc::SYS_readv | libc::SYS_writev => (call.rsi, call.rdx),
-        libc::SYS_sendmsg => {
+        libc::SYS_sendmsg | libc::SYS_recvmsg => {
             (word(offset_of!(libc::msghdr, msg_iov))?, word(offset_of!(libc::msghdr, msg_iovlen))?)
         }
         _ => return Some(vec![(call.rsi, call.rdx)]),
@@ -42,14 +42,25 @@ fn rest(tid: Tid, call: &Registers, mut done: u64) -> Option<Registers> {
         libc::SYS_sendmsg => {
             Registers { orig_rax: libc::SYS_sendto as u64, r10: call.rdx, r8: 0, r9: 0, ..plain }
         }
+        libc::SYS_recvmsg => {
+            Registers { orig_rax: libc::SYS_recvfrom as u64, r10: call.rdx, r8: 0, r9: 0, ..plain }
+        }
         _ => plain,
     })
 }
 
-/// Whether a `recvfrom` waits until its buffer is full. For datagrams, the flag means nothing.
+/// Whether a call on a socket waits for its whole buffer. For datagrams, `MSG_WAITALL` means nothing.
 pub(super) fn wants_all(tid: Tid, call: &Registers) -> bool {
+    let control = || tid.read(call.rsi.wrapping_add(offset_of!(libc::msghdr, msg_control) as u64));
+    let flags = match number(call) {
+        libc::SYS_sendto | libc::SYS_sendmsg => return true,
+        libc::SYS_recvfrom => call.r10,
+        // The rest is read with `recvfrom`, which would drop control messages.
+        libc::SYS_recvmsg if control().is_ok_and(|address| address == [0; 8]) => call.rdx,
+        _ => return false,
+    };
     let mut name = [0_u8; 32];
-    call.r10 as i32 & (libc::MSG_WAITALL | libc::MSG_PEEK) == libc::MSG_WAITALL
+    flags as i32 & (libc::MSG_WAITALL | libc::MSG_PEEK) == libc::MSG_WAITALL
         && getxattr(tid.path_of(call.rdi), "system.sockprotoname", &mut name).is_ok()
         && (name.starts_with(b"TCP") || name.starts_with(b"UNIX-STREAM"))
 }
@@ -135,6 +146,18 @@ impl Tracer {
             sum = sum.checked_add_unsigned(*length)?;
         }
         Some(sum)
+    }
+
+    /// Takes over a call on a socket after its first `done` bytes.
+    pub(super) fn continue_transfer(&mut self, id: Id, done: u64) {
+        let thread = self.thread(id);
+        thread.activity.idleness = 0;
+        if done > 0 && wants_all(thread.tid, &thread.call) && rest(thread.tid, &thread.call, done).is_some() {
+            thread.written = Some((done, thread.call.rsp));
+            self.ready(id, Next::Call);
+        } else {
+            self.answer(id, done.cast_signed());
+        }
     }
 
     /// Repeats a transfer until it is complete. The tracer's interrupt makes it return a partial count, where

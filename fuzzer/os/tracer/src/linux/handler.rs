@@ -45,6 +45,9 @@ pub(super) fn lock(handler: &Shared) -> MutexGuard<'_, dyn SyscallHandler + 'sta
 pub enum Outcome {
     /// The call returns this value.
     Return(i64),
+    /// The handler has [attempted](StoppedThread::attempt) the thread's call on a socket, with this
+    /// result. If that is a count of bytes, and Linux would have waited for more, the tracer goes on.
+    Attempted(u64),
     /// The call returns this value, and had no effect. A thread that keeps making such calls is paused, and
     /// retries later.
     NoProgress(i64),

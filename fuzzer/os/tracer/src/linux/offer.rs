@@ -60,6 +60,9 @@ impl StoppedThread for Offer<'_> {
 impl Tracer {
     /// Returns false if the call is left to the tracer.
     pub(super) fn offer(&mut self, id: Id) -> io::Result<bool> {
+        if self.thread(id).is_amid_transfer() {
+            return Ok(false);
+        }
         // Taken out, because a process may end during the handler's call, and reporting that would lock the
         // handler again.
         let Some(handler) = self.server.as_mut().and_then(|server| server.handler.take()) else {
@@ -86,6 +89,7 @@ impl Tracer {
                 self.thread(id).activity.idleness = 0;
                 self.answer(id, result);
             }
+            Outcome::Attempted(done) => self.continue_transfer(id, done),
             Outcome::NoProgress(result) if self.may_idle(id, POLL / 4) => self.answer(id, result),
             Outcome::NoProgress(_) => {}
             Outcome::Wait(until, on_signal) => {

@@ -155,6 +155,10 @@ impl Thread {
         self.written.take_if(|(_, place)| *place == self.call.rsp).map_or(0, |(written, _)| written)
     }
 
+    pub(super) fn is_amid_transfer(&self) -> bool {
+        self.written.is_some_and(|(written, place)| written > 0 && place == self.call.rsp)
+    }
+
     pub(super) fn wait(&self) -> Option<&Wait> {
         match &self.state {
             State::Waiting(wait) => Some(wait),
