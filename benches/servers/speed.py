@@ -9,6 +9,7 @@ each build draws its own schedules. In the rows `replay`, both run the same step
 import argparse
 import csv
 import json
+import os
 import shutil
 import subprocess
 import sys
@@ -47,6 +48,8 @@ def main() -> None:
         parser.add_argument(name, type=lambda text: Path(text).resolve(strict=True))
     builds = vars(parser.parse_args())
     adopt_orphans()
+    # A stop costs more when the tracer and its server run on different cores, and other jobs decide that.
+    os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
     out = csv.writer(sys.stdout, lineterminator="\n")
     out.writerow(["work", "build", "seed", "simulated_seconds", "served", "cpu_seconds"])
     with tempfile.TemporaryDirectory() as scratch:
