@@ -1,6 +1,7 @@
 """A register in files, over HTTP: GET /KEY and PUT /KEY/VALUE. The argument says how it writes."""
 
 import atexit
+import contextlib
 import mmap
 import os
 import signal
@@ -21,7 +22,8 @@ if how == "dawdles":
 listener = socket.create_server(("", 80))
 print("state: listens", flush=True)
 while True:
-    with listener.accept()[0] as connection:
+    # A client may have given up during a pause.
+    with listener.accept()[0] as connection, contextlib.suppress(BrokenPipeError):
         request = connection.recv(999)
         while b"\r\n\r\n" not in request and (more := connection.recv(999)):
             request += more
