@@ -184,7 +184,11 @@ impl RecoveryDriver {
             .find_map(|node| Some(format!("n{} lacks {}", node + 1, execution.workload.missing_at(node)?)));
         match (lacks, &self.lacking) {
             (Some(lacks), Some((known, since))) if lacks == *known => {
-                if now.saturating_sub(*since) < config.patience {
+                // While another node has all data, this one may only lag until some timeout of its own.
+                let may_lag = !config.has_v3_rules
+                    && bits(serving).any(|node| execution.workload.missing_at(node).is_none());
+                let limit = if may_lag { config.outage_max() } else { config.patience };
+                if now.saturating_sub(*since) < limit {
                     return None;
                 }
                 let text = format!("{lacks}, after {} s without faults", passed.as_secs());
