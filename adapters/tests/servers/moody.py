@@ -70,10 +70,17 @@ def lead():
         print(word, flush=True)
 
 
+def catch_up():
+    time.sleep(8)
+    save("sum", "3")
+
+
 has_restarted = os.path.exists("started")
 save("started", "")
 if "forgets-sum" in habits:
     save("sum", "")
+if "catches-up" in habits:
+    _thread.start_new_thread(catch_up, ())
 if "leads" in habits:
     _thread.start_new_thread(lead, ())
 _signal.signal(_signal.SIGTERM, stop)

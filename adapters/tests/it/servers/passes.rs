@@ -60,6 +60,18 @@ fn a_wrong_pointer_is_an_error_and_a_lost_sum_is_a_failure() {
 
 #[test]
 #[ignore = "slow"]
+fn a_replica_may_lag_beyond_patience_but_not_forever() {
+    let read = json!({ "send": "GET /sum", "value": "/sum" });
+    let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
+    for (habits, verdict) in [("catches-up", "pass"), ("", "writes-survive")] {
+        let store = Store::moody(habits).with("workload", &"g-counter").with("requests", &requests);
+        let steps = "request 1 add 3 client=1; timer 1 replies; recover 1,2";
+        assert_eq!(store.with("nodes", &2).verdict(steps), verdict);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_client_follows_redirects_through_faults() {
     let summary = json(&Store::moody("redirects").with("nodes", &2).fuzz("--executions 4 --workers 1"));
     assert_eq!(summary["verdict"], "pass", "{summary}");
