@@ -9,6 +9,9 @@ import time
 
 habits = sys.argv[1:]
 me = _socket.gethostname()
+refusals = []
+answered = []
+begun = time.monotonic()
 
 
 def load(name):
@@ -33,6 +36,14 @@ def answer(key, value=None):
     is_out = me == "n2" and ("n2-never-serves" in habits or "n2-stays-out" in habits and has_restarted)
     if is_out or value and "stays-read-only" in habits and has_restarted:
         return "503 X", "not now"
+    answered.append(key)
+    if "tires" in habits and len(answered) > 40:
+        os._exit(7)
+    # Step 0 writes only key 2.
+    if value and key != "2" and "warms-up" in habits and time.monotonic() < begun + 9:
+        return "503 X", "not now"
+    if refusals:
+        return refusals.pop(), "not now"
     if key == "id":
         return "200 X", os.urandom(8).hex()
     if key == "sum":
@@ -71,8 +82,19 @@ def lead():
 
 
 def catch_up():
-    time.sleep(8)
-    save("sum", "3")
+    """Each node refuses one read on the way, and n2 gets the sum in two parts."""
+    for part in ("1", "3"):
+        time.sleep(30)
+        refusals.append("503 X")
+        if me == "n2":
+            save("sum", part)
+
+
+def spin():
+    while True:
+        time.sleep(0.1)
+        for _ in range(500):
+            os.stat(".")
 
 
 has_restarted = os.path.exists("started")
@@ -81,6 +103,10 @@ if "forgets-sum" in habits:
     save("sum", "")
 if "catches-up" in habits:
     _thread.start_new_thread(catch_up, ())
+if "spins" in habits:
+    _thread.start_new_thread(spin, ())
+if "starts-slowly" in habits and has_restarted:
+    time.sleep(6)
 if "leads" in habits:
     _thread.start_new_thread(lead, ())
 _signal.signal(_signal.SIGTERM, stop)

@@ -194,6 +194,35 @@ fn a_lacking_call_excuses_a_failure_unless_the_server_is_known_to_do_without() {
 
 #[test]
 #[ignore = "slow"]
+fn a_lacking_call_of_an_operator_excuses_the_server_too() {
+    let operator = "import ctypes\nif ctypes.CDLL(None).syscall(206, 1, 0): open('0', 'w').close()";
+    let steps = format!("{PUT}; timer 1 replies; {RUN}; recover 1");
+    Store::moody("").running(operator).expect(&steps, 65, &["tried io_setup"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn what_another_program_writes_to_the_log_of_an_idle_server_is_read() {
+    let server = "import _thread
+def lend():
+    lender = socket.socket(socket.AF_UNIX)
+    lender.bind('lender')
+    lender.listen()
+    socket.send_fds(lender.accept()[0], [b'x'], [2])
+    while True: time.sleep(0.1)
+_thread.start_new_thread(lend, ())";
+    let operator = "import os, socket, time
+lender = socket.socket(socket.AF_UNIX)
+lender.connect('lender')
+log = socket.recv_fds(lender, 1, 1)[1][0]
+time.sleep(0.5)
+os.write(log, b'CORRUPT\\n')";
+    let store = Store::new("").with("never", &json!({ "corrupt": "CORRUPT" })).running(operator);
+    after(store, server).expect("request 1 run; timer 1 3s", 1, &["CORRUPT"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_lacking_call_excuses_a_violated_specification() {
     let server = "if again: time.sleep(0.5); ctypes.CDLL(None).syscall(206, 1, 0); print('lost')";
     for (may_lack, action, code) in [("none", "FALSE", 65), ("none", "x' = 1", 65), ("io_setup", "x' = 1", 1)]

@@ -181,3 +181,26 @@ fn a_load_makes_its_requests_while_time_passes() {
     let load = "request 1 load requests=12 every=100ms mix=1";
     assert_eq!(replies(&format!("{load}; timer 1 3s")) - replies("timer 1 3s"), 12);
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_minimizer_replaces_a_load_by_the_requests_that_matter() {
+    let store = Store::moody("forgets-at-stop").with("load", &20);
+    let load = "request 1 load requests=12 every=10ms mix=1; timer 1 1s";
+    let output = store.on_steps("minimize --out small.schedule", &format!("{load}; stop 1; recover 1"));
+    assert!(output.status.success(), "{output:?}");
+    let schedule = std::fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
+    assert_eq!(schedule.matches("\nrequest ").count(), 1, "{schedule}");
+    assert!(schedule.contains("\nrequest 1 put k0="), "{schedule}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn nightly_the_minimizer_keeps_a_load_whose_failure_needs_many_requests() {
+    let store = Store::moody("tires").with("load", &60);
+    let steps = "request 1 load requests=60 every=10ms mix=1; timer 1 1s";
+    assert!(store.on_steps("minimize --out small.schedule", steps).status.success());
+    let schedule = std::fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
+    assert!(schedule.contains("\nrequest 1 load requests="), "{schedule}");
+    assert_eq!(store.folder.run("replay small.schedule").status.code(), Some(1));
+}

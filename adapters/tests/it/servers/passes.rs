@@ -64,13 +64,32 @@ fn a_replica_may_lag_beyond_patience_but_not_forever() {
     let read = json!({ "send": "GET /sum", "value": "/sum" });
     let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
     let doubt = ["writes-survive", "not sure: implementation, unless the node only lags"];
-    for (habits, code, words) in [("catches-up", 0, &[][..]), ("", 1, &doubt)] {
+    for (habits, code, words) in [("catches-up starts-slowly", 0, &[][..]), ("", 1, &doubt)] {
         let store = Store::moody(habits).with("workload", &"g-counter").with("requests", &requests);
-        let steps = "request 1 add 3 client=1; timer 1 replies; recover 1,2";
+        let steps = "request 1 add 3 client=1; timer 1 replies; kill 1; recover 1,2";
         let output = store.with("nodes", &2).on_steps("replay", steps);
         assert_eq!(output.status.code(), Some(code), "{output:?}");
         assert!(words.iter().all(|word| text(&output.stdout).contains(word)), "{output:?}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn nightly_a_busy_cluster_gets_less_time_to_catch_up() {
+    let read = json!({ "send": "GET /sum", "value": "/sum" });
+    let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
+    let store = Store::moody("catches-up spins").with("workload", &"g-counter").with("requests", &requests);
+    let steps = "request 1 add 3 client=1; timer 1 replies; recover 1,2";
+    store.with("nodes", &2).expect(steps, 1, &["writes-survive", "unless the node only lags"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_campaign_whose_only_writes_come_after_the_faults_is_inconclusive() {
+    let output = Store::moody("warms-up").fuzz("--executions 60 --steps-max 5 --workers 0");
+    let told = json(&output);
+    assert_eq!(told["recovery"]["progressed"], 60, "{told}");
+    assert!(output.status.code() == Some(2) && told.to_string().contains("no `put` request"), "{told}");
 }
 
 #[test]

@@ -31,6 +31,30 @@ fn a_role_gets_only_its_own_faults_and_requests() {
 
 #[test]
 #[ignore = "slow"]
+fn neighbors_keep_each_step_at_a_node_that_takes_it() {
+    let store = with_remote_client(&json!({ "client": "http:{db:{name}}:80" }));
+    let forgetful = store.settings["roles"].replace("moody.py ", "moody.py forgets-at-stop");
+    // The stop comes too early for the put, unless a neighbor waits for the reply.
+    let steps = "request 2 put k0=7 client=1; stop 1; timer 1 3s; recover 1,2";
+    let store = store.with("roles", &forgetful);
+    let told = json(&store.on_steps("regress --json --neighbors 1", steps));
+    assert!(told.to_string().contains("linearizable"), "{told}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_campaign_does_not_resume_after_a_change_to_the_script_of_a_role() {
+    let store = with_remote_client(&json!({ "client": "http:n1:80", "operators": { "run": "sh run.sh" } }));
+    let script = store.folder.path().join("run.sh");
+    std::fs::write(&script, "true").unwrap();
+    store.fuzz("--executions 1 --steps-max 5 --workers 1 --out run");
+    std::fs::write(&script, "false").unwrap();
+    let output = store.folder.run("fuzz --resume run --executions 2");
+    assert!(output.status.code() == Some(64) && text(&output.stderr).contains("(run.sh)"), "{output:?}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_wrong_role_is_an_error_that_names_it() {
     for (user, words) in [
         (json!({ "client": "http:80" }), "`roles.user.client`: a node without a server must name one"),

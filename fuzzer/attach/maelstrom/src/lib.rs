@@ -71,7 +71,7 @@ fn target_of(entry: &'static Entry) -> Target {
     target.controls = vec![Control::Delivery, Control::Drop, Control::Duplicate, Control::Crash];
     target.settings.extend(settings::common());
     target.settings.extend((entry.settings)());
-    if entry.linearizable { target.specification(Named::KeyValue) } else { target }
+    if entry.is_linearizable() { target.specification(Named::KeyValue) } else { target }
 }
 
 fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, WorkloadChecker), SetupError> {
@@ -79,7 +79,7 @@ fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, WorkloadChecker)
     let number = |name| setup.settings.integer(name);
     let directory = Directory { names: numbering(&setup.settings), nodes: number("nodes") as u8 };
     let vocabulary = node::vocabulary(entry, directory, &setup.settings);
-    let history = entry.linearizable.then(|| Linearizable::new(&vocabulary, Cell::key_value()));
+    let history = entry.is_linearizable().then(|| Linearizable::new(&vocabulary, Cell::key_value()));
     let lens = setup.lenses.iter().zip(0..).find(|(lens, _)| *lens == LENS).map(|(_, at)| at);
     let execution = Rc::new(RefCell::new(Execution::new(entry, &setup.settings)));
     let checker = WorkloadChecker::new(Rc::clone(&execution), entry, &setup.settings, history, lens);

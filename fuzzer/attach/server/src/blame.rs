@@ -4,6 +4,7 @@
 //! afterward. Nothing shows it for a call that a server first tries later, as in its recovery. A failure
 //! after such a call becomes an error that names the call.
 
+use crate::node::Role;
 use crate::patterns::shape;
 use crate::running::Written;
 use misrule_world::{Direction, NodeId, Violation, observe};
@@ -32,8 +33,9 @@ fn is_complaint(line: &str) -> bool {
 pub(crate) struct Blame {
     /// The setting `may-lack`.
     may_lack: Option<Regex>,
-    /// The lacking calls of step 0, and the shapes of the lines in which servers complained of them.
-    survived: BTreeSet<String>,
+    /// The lacking calls of step 0 with the kinds of their programs, and the shapes of the lines in which
+    /// those complained of them.
+    survived: BTreeSet<(usize, String)>,
     complaints: BTreeSet<u64>,
     suspects: BTreeSet<String>,
     shortage: Option<(NodeId, &'static str)>,
@@ -44,12 +46,13 @@ impl Blame {
         Self { may_lack, ..Self::default() }
     }
 
-    /// Takes a step of a server. `is_ready` is false in step 0.
-    pub(crate) fn note(&mut self, node: NodeId, written: &Written, is_ready: bool) {
+    /// Takes a step of a program. `is_ready` is false in step 0.
+    pub(crate) fn note(&mut self, node: NodeId, role: Role, written: &Written, is_ready: bool) {
+        let tried = |call: &String| (role.kind(), call.clone());
         let lines = written.lines.iter().map(|line| line.text.as_str());
         let mut complaints = lines.filter(|line| is_complaint(line)).map(shape);
         if !is_ready {
-            self.survived.extend(written.lacked.iter().cloned());
+            self.survived.extend(written.lacked.iter().map(tried));
             self.complaints.extend(complaints);
             return;
         }
@@ -59,7 +62,7 @@ impl Blame {
             !written.lacked.is_empty() && complaints.any(|it| !self.complaints.contains(&it));
         for call in &written.lacked {
             let is_excused = self.may_lack.as_ref().is_some_and(|pattern| pattern.is_match(call));
-            if !is_excused && (complains_anew || !self.survived.contains(call)) {
+            if !is_excused && (complains_anew || !self.survived.contains(&tried(call))) {
                 self.suspects.insert(call.clone());
             }
         }
@@ -71,7 +74,7 @@ impl Blame {
             Some((node, what)) => format!("this machine has denied n{} {what}", node + 1),
             None if self.suspects.is_empty() => return None,
             None => format!(
-                "it has tried {}, which misrule lacks (set `may-lack` if the server does without that)",
+                "a program has tried {}, which misrule lacks (set `may-lack` if it does without that)",
                 self.suspects.iter().map(String::as_str).collect::<Vec<_>>().join(", ")
             ),
         };

@@ -39,7 +39,6 @@ impl NodeStep<'_> {
         let Some(request) = request else {
             return self.cx.answer(call, Answer::Failed);
         };
-        self.execution.counts.requested(operation);
         self.record_event(|| events::asked(call, &request));
         let name = self.config.name_of(operation);
         self.execution
@@ -54,12 +53,18 @@ impl NodeStep<'_> {
         self.execution.last_id += 1;
         let id = self.execution.last_id;
         let is_of_workload = self.config.entry.operations.iter().any(|it| it.name == operation);
+        let is_write = is_of_workload && is_write(&request);
+        let is_counted = !(is_write && self.execution.commands.have_faults_stopped);
+        if is_counted && let Purpose::Workload(_, invocation) = purpose {
+            self.execution.counts.requested(invocation.operation);
+        }
         let mut open = Open {
             purpose,
             node: self.node.me,
             operation,
             kind: request["type"].as_str().unwrap_or_default().to_owned(),
-            is_write: is_of_workload && is_write(&request),
+            is_write,
+            is_counted,
             has_overlapped: false,
             until: self.execution.now + self.config.timeout,
             unsent: None,
@@ -220,7 +225,8 @@ impl NodeStep<'_> {
     }
 
     fn handle_reply(&mut self, id: u64, reply: Value) {
-        let Some(Open { purpose, node, kind, is_write, .. }) = self.execution.open.remove(&id) else {
+        let Some(Open { purpose, node, kind, is_write, is_counted, .. }) = self.execution.open.remove(&id)
+        else {
             return;
         };
         let text = reply["text"].as_str().map_or_else(|| reply.to_string(), str::to_owned);
@@ -243,7 +249,7 @@ impl NodeStep<'_> {
         self.execution.note((id, reply["value"].to_string()));
         self.execution.record(node).error = (!is_served).then_some(text);
         self.execution.failing |= u64::from(!is_served) << node;
-        if is_served {
+        if is_served && is_counted {
             self.execution.counts.succeeded(invocation.operation, self.execution.has_had_fault);
         }
         self.note_client_health(is_served);

@@ -42,7 +42,10 @@ impl ServerChecker {
             config: Rc::clone(config),
             execution: Rc::clone(execution),
             listener: Listener::new(
-                config.entry.linearizable.then(|| Linearizable::new(&config.vocabulary, Cell::key_value())),
+                config
+                    .entry
+                    .is_linearizable()
+                    .then(|| Linearizable::new(&config.vocabulary, Cell::key_value())),
             ),
             lenses: Lens::among(&setup.lenses),
             driver: RefCell::default(),

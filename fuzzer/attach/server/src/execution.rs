@@ -75,6 +75,9 @@ pub(crate) struct Open {
     /// The request's `type`.
     pub(crate) kind: String,
     pub(crate) is_write: bool,
+    /// Whether the summary counts it. A write of the liveness phase meets no fault, so its success must not
+    /// hide that all earlier writes have failed.
+    pub(crate) is_counted: bool,
     /// Whether it was open at the same time as another request of the workload.
     pub(crate) has_overlapped: bool,
     pub(crate) until: Duration,

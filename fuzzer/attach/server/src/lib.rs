@@ -25,6 +25,7 @@ mod faults;
 mod functions;
 mod history;
 mod inspector;
+mod lag;
 mod lenses;
 mod load;
 mod node;
@@ -97,7 +98,7 @@ pub fn server() -> Target {
     }
     for entry in config::workloads().filter(|entry| !entry.operations.is_empty()) {
         let mut names: Vec<&str> = entry.properties.iter().map(|(name, _)| *name).collect();
-        names.extend(entry.linearizable.then_some("linearizable"));
+        names.extend(entry.is_linearizable().then_some("linearizable"));
         names.extend(entry.converges.map(|_| recovery::WRITES_SURVIVE.0));
         target.workload_properties.push((entry.name, names));
     }

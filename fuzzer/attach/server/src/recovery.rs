@@ -7,6 +7,7 @@
 use crate::config::Config;
 use crate::ending::{Ending, check_history};
 use crate::execution::{ClientHealth, Execution, NodeRecord};
+use crate::lag::{Lack, Source};
 use misrule_engine::MAY_LAG;
 use misrule_world::{
     Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
@@ -47,8 +48,13 @@ pub(crate) struct RecoveryDriver {
     left: VecDeque<Request>,
     /// The rounds of this stage.
     rounds: u32,
-    /// The data that a serving node is missing, and since when.
-    lacking: Option<(String, Duration)>,
+    lacking: Option<Lack>,
+    /// Whether enough nodes served in the last round.
+    has_served: bool,
+    /// The end of the latest round that followed such a round. A long pause before it is no outage.
+    served_until: Duration,
+    /// The next round begins no sooner.
+    pauses_until: Duration,
     /// How many writes had succeeded when the first round began.
     earlier_writes: u32,
     /// Set once the rounds are over.
@@ -104,6 +110,9 @@ impl RecoveryDriver {
         if bits(self.core & enabled.awake()).any(|node| lasts(&execution.records[usize::from(node)])) {
             self.begun = execution.now;
             return wait(Cluster::SECOND);
+        }
+        if execution.now < self.pauses_until {
+            return wait(PAUSES[1]);
         }
         if self.has_written(execution) {
             self.left.retain(|request| matches!(request, Request::Read { .. }));
@@ -172,7 +181,7 @@ impl RecoveryDriver {
         let (node, operation, argument) = match self.left.pop_front()? {
             Request::Read { node, key } => {
                 let argument =
-                    config.entry.linearizable.then(|| Keyed { key, ..Keyed::default() }.argument());
+                    config.entry.is_linearizable().then(|| Keyed { key, ..Keyed::default() }.argument());
                 (node, config.probe_operation()?, argument)
             }
             // A random delta may be 0, which no read would show.
@@ -215,54 +224,71 @@ impl RecoveryDriver {
 
     fn after_reads(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
         let now = execution.now;
-        let passed = now.saturating_sub(self.begun);
         let serving = self.asked(config) & !execution.failing;
+        let are_enough = serving.count_ones() >= config.serving().min(self.asked(config).count_ones());
+        if std::mem::replace(&mut self.has_served, are_enough) && !config.has_v3_rules {
+            self.served_until = now;
+        }
         let lacks = bits(serving)
             .find_map(|node| Some(format!("n{} lacks {}", node + 1, execution.workload.missing_at(node)?)));
-        match (lacks, &self.lacking) {
-            (Some(lacks), Some((known, since))) if lacks == *known => {
-                // While another node has all data, this one may only lag until some timeout of its own.
-                let may_lag = !config.has_v3_rules
-                    && bits(serving).any(|node| execution.workload.missing_at(node).is_none());
-                let limit = if may_lag { config.outage_max() } else { config.patience };
-                if now.saturating_sub(*since) < limit {
-                    return None;
-                }
-                let text = format!("{lacks}, after {} s without faults", passed.as_secs());
-                let mut loss = Violation::new("workload", WRITES_SURVIVE.0, text);
-                if may_lag {
-                    MAY_LAG.clone_into(&mut loss.detail);
-                }
-                if execution.has_found_value || !config.reads_by_pointer() {
-                    return Some(Direction::Failed(loss));
-                }
-                self.enter(Stage::TestingPointer(loss), now);
-                return None;
+        if let Some(text) = lacks {
+            return self.with_lack(text, config, execution);
+        }
+        if are_enough {
+            // The only node that takes writes may be outside the core.
+            if self.has_written(execution) || !self.is_whole(execution) || config.write_operation.is_none() {
+                return Some(Direction::Progressed);
             }
-            (Some(lacks), _) => self.lacking = Some((lacks, now)),
-            (None, _) if serving.count_ones() >= config.serving().min(self.asked(config).count_ones()) => {
-                // The only node that takes writes may be outside the core.
-                if self.has_written(execution)
-                    || !self.is_whole(execution)
-                    || config.write_operation.is_none()
-                {
-                    return Some(Direction::Progressed);
-                }
-                self.enter(Stage::Writing, now);
-                return None;
-            }
-            (None, _) if serving != 0 => return self.with_too_few(config, execution),
-            (None, _) => {}
+            self.enter(Stage::Writing, now);
+            return None;
+        }
+        if serving != 0 {
+            return self.with_too_few(config, execution);
         }
         // A server may refuse to serve from a disk that has failed.
         let is_excused = self.lacking.is_some() || execution.has_failed_disk();
-        (passed >= config.outage_max())
+        (self.outage(now) >= config.outage_max())
             .then(|| if is_excused { Direction::Inconclusive } else { stall(config) })
+    }
+
+    /// For how long too few nodes have served.
+    fn outage(&self, now: Duration) -> Duration {
+        now.saturating_sub(self.begun.max(self.served_until))
+    }
+
+    /// The verdict while a node serves without some data.
+    fn with_lack(&mut self, text: String, config: &Config, execution: &Execution) -> Option<Direction> {
+        let now = execution.now;
+        let passed = now.saturating_sub(self.begun);
+        let asked = self.asked(config);
+        let source = Source::of(config, execution, asked, asked & !execution.failing);
+        let lack = Lack::after(self.lacking.take(), text, execution);
+        let lack = self.lacking.insert(lack);
+        if let Some(pause) = lack.pause(source, config, execution) {
+            self.pauses_until = now + pause;
+            return None;
+        }
+        match lack.unchanged_for(now) {
+            // A node that still gets data has not shown that it has lost any.
+            Duration::ZERO => return (passed >= config.outage_max()).then_some(Direction::Inconclusive),
+            time if time < config.patience => return None,
+            _ => {}
+        }
+        let text = format!("{}, after {} s without faults", lack.text, passed.as_secs());
+        let mut loss = Violation::new("workload", WRITES_SURVIVE.0, text);
+        if source == Source::Known {
+            MAY_LAG.clone_into(&mut loss.detail);
+        }
+        if execution.has_found_value || !config.reads_by_pointer() {
+            return Some(Direction::Failed(loss));
+        }
+        self.enter(Stage::TestingPointer(loss), now);
+        None
     }
 
     /// The verdict while some nodes serve, but too few.
     fn with_too_few(&self, config: &Config, execution: &mut Execution) -> Option<Direction> {
-        let passed = execution.now.saturating_sub(self.begun);
+        let passed = self.outage(execution.now);
         let absent = self.core & execution.failing;
         let is_excused = execution.may_be_degraded() || !self.is_whole(execution);
         // Without this evidence, it may be normal that only a leader serves.

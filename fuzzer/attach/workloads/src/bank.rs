@@ -30,7 +30,6 @@ pub(crate) const ENTRY: Entry = Entry {
     properties: &[CONSTANT, WELL_FORMED],
     make: |_| Box::new(Bank),
     settings: Vec::new,
-    linearizable: false,
     subject: Subject::Accounts,
     converges: None,
 };

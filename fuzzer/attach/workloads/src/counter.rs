@@ -27,7 +27,6 @@ pub(crate) const ENTRY: Entry = Entry {
     ],
     make: |settings| Box::new(Counter { is_v1: has_v1_rules(settings), ..Counter::default() }),
     settings: Vec::new,
-    linearizable: false,
     subject: Subject::Other,
     converges: Some(READ),
 };

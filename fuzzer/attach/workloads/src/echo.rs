@@ -14,7 +14,6 @@ pub(crate) const ENTRY: Entry = Entry {
     ],
     make: |_| Box::new(Echo),
     settings: Vec::new,
-    linearizable: false,
     subject: Subject::Other,
     converges: None,
 };

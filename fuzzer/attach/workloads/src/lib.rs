@@ -42,12 +42,17 @@ pub struct Entry {
     pub make: fn(&Settings) -> Box<dyn Workload>,
     /// The settings that not all workloads have.
     pub settings: fn() -> Vec<Setting>,
-    /// Whether histories of `get`, `put` and `cas` must be linearizable.
-    pub linearizable: bool,
     /// What its requests act on.
     pub subject: Subject,
     /// The operation for final reads, if all nodes must agree in the end.
     pub converges: Option<u8>,
+}
+
+impl Entry {
+    /// Whether histories of `get`, `put` and `cas` must be linearizable.
+    pub fn is_linearizable(&self) -> bool {
+        self.subject == Subject::Registers
+    }
 }
 
 /// What the requests of a workload act on. It decides how a server's client can be tried without changing

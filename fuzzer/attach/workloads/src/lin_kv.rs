@@ -31,7 +31,6 @@ pub(crate) const ENTRY: Entry = Entry {
     properties: &[COMPARES, WELL_FORMED],
     make: |settings| Box::new(LinKv { is_v1: has_v1_rules(settings) }),
     settings: Vec::new,
-    linearizable: true,
     subject: Subject::Registers,
     converges: None,
 };

@@ -24,7 +24,6 @@ pub(crate) const ENTRY: Entry = Entry {
     properties: &[EXCLUSIVE, WELL_FORMED],
     make: |_| Box::new(Mutex::default()),
     settings: Vec::new,
-    linearizable: false,
     subject: Subject::Lock,
     converges: None,
 };

@@ -11,7 +11,6 @@ pub(crate) const ENTRY: Entry = Entry {
     properties: &[],
     make: |_| Box::new(Empty),
     settings: Vec::new,
-    linearizable: false,
     subject: Subject::Other,
     converges: None,
 };

@@ -28,7 +28,6 @@ pub(crate) const ENTRY: Entry = Entry {
     properties: &[FIFO, WELL_FORMED],
     make: |_| Box::new(Queue::default()),
     settings: Vec::new,
-    linearizable: false,
     subject: Subject::Queue,
     converges: None,
 };

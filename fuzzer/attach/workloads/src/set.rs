@@ -57,7 +57,6 @@ pub(crate) const BROADCAST: Entry = Entry {
     ],
     make: |settings| Box::new(Set::new(&MESSAGES, Some(Topology::of(settings)), settings)),
     settings: || vec![topology::setting()],
-    linearizable: false,
     subject: Subject::Other,
     converges: Some(READ),
 };
@@ -70,7 +69,6 @@ pub(crate) const GROWING: Entry = Entry {
     properties: &[(ELEMENTS.property, "A node shows only elements that a client has added."), WELL_FORMED],
     make: |settings| Box::new(Set::new(&ELEMENTS, None, settings)),
     settings: Vec::new,
-    linearizable: false,
     subject: Subject::Other,
     converges: Some(READ),
 };

@@ -14,7 +14,6 @@ pub(crate) const ENTRY: Entry = Entry {
     properties: &[("ids-are-unique", GUARANTEE), WELL_FORMED],
     make: |_| Box::new(UniqueIds::default()),
     settings: Vec::new,
-    linearizable: false,
     subject: Subject::Other,
     converges: None,
 };

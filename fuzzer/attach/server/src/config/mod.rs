@@ -236,7 +236,7 @@ impl Config {
 
     /// The operation that shows a node's state and changes nothing.
     pub(crate) fn read_operation(&self) -> Option<u8> {
-        self.entry.converges.or(self.entry.linearizable.then_some(0))
+        self.entry.converges.or(self.entry.is_linearizable().then_some(0))
     }
 
     pub(crate) fn is_counter(&self) -> bool {

@@ -37,7 +37,7 @@ pub(crate) fn settings() -> Vec<Setting> {
             1,
             3_600,
             20,
-            "seconds that nodes get to catch up; they get five times that to start or serve again",
+            "seconds that nodes get to show all data; 5 times that to serve, 45 times to copy a peer's",
         ),
         Setting::integer("serving", 0, 16, 0, "how many nodes answer reads when all is well; 0 for all"),
         Setting::text("operators", "table of commands that may run on any node at any time"),

@@ -58,7 +58,6 @@ pub(crate) const ENTRY: Entry = Entry {
     ],
     make: |settings| Box::new(Kafka::new(settings)),
     settings: keys::settings,
-    linearizable: false,
     subject: Subject::Other,
     converges: Some(POLL),
 };

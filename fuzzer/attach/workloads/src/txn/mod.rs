@@ -57,7 +57,6 @@ pub(crate) const LISTS: Entry = Entry {
     properties: &[STRICT, COMMITTED, ISOLATED, WELL_FORMED],
     make: |settings| Box::new(Transactions::new(Kind::ListAppend, Model::STRICT_SERIALIZABLE, settings)),
     settings,
-    linearizable: false,
     subject: Subject::Transactions,
     converges: None,
 };

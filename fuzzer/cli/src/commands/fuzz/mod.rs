@@ -168,6 +168,7 @@ pub(super) struct Arguments {
     /// a `lens` has `joined`, or a `facet` of it has `flooded`.
     ///
     /// `calls` counts client operations: `answered` includes `failed`, and `ignored` responses came too late.
+    /// A branch may end a call that was asked before it, so more calls can end than were `asked`.
     /// For processes, `requests` says how many of each kind were `asked` and `succeeded`, and `real_time`
     /// whether nodes fell back to real time. `simulated` has their time in `ms`, `ms_after_fault` and
     /// `succeeded_after_fault`. `inexact` has the `name` of each reason why replays may differ, and its

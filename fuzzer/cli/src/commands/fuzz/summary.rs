@@ -110,12 +110,15 @@ impl CampaignSummary<'_> {
 
     /// The line on the functions of servers.
     fn function_words(&self) -> Option<String> {
+        // Without failpoints, misrule records no functions.
+        if !self.0.plan.setup.contract.allows_server_fault(ServerFault::Failpoint) {
+            return None;
+        }
         let packages = packages(&self.0.outcome.summary.functions);
         if packages.is_empty() {
-            let wants_failpoints = self.0.plan.setup.contract.allows_server_fault(ServerFault::Failpoint);
             let line =
                 "functions  none seen, so no failpoints; they need a compiled server with its symbols\n";
-            return (self.0.servers.is_some() && wants_failpoints).then(|| line.to_owned());
+            return self.0.servers.is_some().then(|| line.to_owned());
         }
         let ran = grouped(packages.iter().map(|package| package.ran).sum());
         let all = grouped(packages.iter().map(Package::functions).sum());
