@@ -1,7 +1,7 @@
 //! Lets one thread run to its next stop.
 
 use super::clock::SYSCALL;
-use super::sys::{NO_CALL, Registers, Stop, Tid, is_interruption, next_stop, with_arguments};
+use super::sys::{NO_CALL, Registers, Stop, Tid, is_interruption, next_stop, number, with_arguments};
 use super::thread::{Id, Next, State};
 use super::tracer::Tracer;
 use crate::step::{End, Inexact};
@@ -27,6 +27,12 @@ impl Tracer {
         let thread = self.thread(id);
         let tid = thread.tid;
         let call = thread.call;
+        // Only a call that the tracer has answered by itself surely leaves the mask and the pipes alone.
+        let is_simulated = thread.is_at_call && matches!(next, Next::Return(_));
+        thread.known_mask = thread.known_mask.filter(|_| is_simulated);
+        if !is_simulated {
+            self.streams.note_real_call(number(&call));
+        }
         let returning = |result: i64| Registers { rax: result as u64, orig_rax: NO_CALL, ..call };
         match next {
             Next::Go(_) => {}
@@ -181,6 +187,8 @@ impl Tracer {
         let thread = self.thread(id);
         thread.is_at_call = false;
         let tid = thread.tid;
+        let call = number(&thread.call);
+        self.streams.note_real_call(call);
         loop {
             tid.resume_to_call(0)?;
             match self.stop_of(id)? {

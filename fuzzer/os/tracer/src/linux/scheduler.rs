@@ -66,7 +66,10 @@ impl Tracer {
             }
             Err(error) => return Err(error),
         };
-        let is_closed = self.streams.drain() && self.server.is_none() || self.tasks.threads.is_empty();
+        // Most steps of a server make no real call, and the two reads would be a tenth of the tracer's calls.
+        let must_drain = self.server.is_none() || self.streams.may_have_output();
+        let is_output_closed = must_drain && self.streams.drain();
+        let is_closed = is_output_closed && self.server.is_none() || self.tasks.threads.is_empty();
         for thread in self.tasks.threads.values_mut() {
             thread.activity.naps = 0;
             thread.activity.calls = 0;

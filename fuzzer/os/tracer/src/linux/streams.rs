@@ -2,6 +2,7 @@
 
 use super::sys::own_path;
 use crate::step::{BYTES_MAX, Switch};
+use libc::c_long;
 use rustix::fs::{OFlags, Stat, fcntl_getfl, fcntl_setfl, fstat};
 use rustix::io::ioctl_fionread;
 use rustix::pipe::{SpliceFlags, tee};
@@ -31,6 +32,10 @@ pub(super) struct Streams {
     /// The tracer intercepts writes to these two pipes, so they never fill up.
     output: Rc<PipeReader>,
     log: Rc<PipeReader>,
+    /// Whether Linux has made a call for the program since they were last read.
+    has_made_call: bool,
+    /// Whether it may have passed one of them to another program, which can then write at any time.
+    is_shared: bool,
     /// The device and the inode of each.
     names: [((u64, u64), Stream); 3],
     pub(super) written: Vec<u8>,
@@ -79,6 +84,7 @@ impl Streams {
         copy.unsent.clone_from(&self.unsent);
         copy.is_read.set(self.is_read.get());
         copy.is_input_polled = self.is_input_polled;
+        copy.is_shared = self.is_shared;
         Ok(copy)
     }
 
@@ -105,6 +111,8 @@ impl Streams {
             is_read: Cell::new(true),
             output: output.into(),
             log: log.into(),
+            has_made_call: true,
+            is_shared: false,
             written: Vec::new(),
             logged: Vec::new(),
             switches: Vec::new(),
@@ -169,8 +177,19 @@ impl Streams {
         (buffer, room)
     }
 
+    /// Linux is about to run the program's call, or one in its place.
+    pub(super) fn note_real_call(&mut self, number: c_long) {
+        self.has_made_call = true;
+        self.is_shared |= matches!(number, libc::SYS_sendmsg | libc::SYS_sendmmsg);
+    }
+
+    pub(super) fn may_have_output(&self) -> bool {
+        self.has_made_call || self.is_shared
+    }
+
     /// Reads output that the tracer has not intercepted. Returns whether the output is closed.
     pub(super) fn drain(&mut self) -> bool {
+        self.has_made_call = false;
         drain(&self.log, &mut self.logged);
         drain(&self.output, &mut self.written)
     }

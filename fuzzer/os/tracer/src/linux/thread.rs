@@ -101,6 +101,8 @@ pub(super) struct Thread {
     pub(super) is_at_call: bool,
     /// Whether it stands at the start of a function, and that call is already counted.
     pub(super) is_at_breakpoint: bool,
+    /// Its signal mask, as long as no code of the thread or of Linux can have changed it.
+    pub(super) known_mask: Option<u64>,
     /// The wait of a call that it retries, and that call's stack pointer. The pointer identifies the call,
     /// since a signal handler may run first.
     pub(super) earlier: Option<(Wait, u64)>,
@@ -148,6 +150,7 @@ impl Thread {
             call,
             is_at_call: false,
             is_at_breakpoint: false,
+            known_mask: None,
             earlier: None,
             written: None,
             fifo: None,

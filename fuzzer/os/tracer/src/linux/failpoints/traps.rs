@@ -69,11 +69,17 @@ impl Tracer {
             {
                 return Ok(Some(stop));
             }
-            let mask = if code.is_some() { tid.mask()? } else { 0 };
+            let known = self.thread(id).known_mask.take();
+            debug_assert!(known.is_none() || tid.mask().ok().is_none_or(|mask| known == Some(mask)));
+            let mask = code.as_ref().map(|_| known.map_or_else(|| tid.mask(), Ok)).transpose()?;
             let given = take(&mut signal);
             if stops_at_calls { tid.resume_to_call(given) } else { tid.resume(given) }?;
             let stop = self.stop_in_turn(id)?;
-            let Some(code) = code.filter(|_| stop == Stop::Signal(SIGTRAP)) else { return Ok(Some(stop)) };
+            if stop == Stop::Filtered {
+                self.thread(id).known_mask = mask;
+            }
+            let trap = code.zip(mask).filter(|_| stop == Stop::Signal(SIGTRAP));
+            let Some((code, mask)) = trap else { return Ok(Some(stop)) };
             let Some(address) = self.undo_trap(id, &code, mask)? else { return Ok(Some(stop)) };
             if !self.count_call(id, &code, address)? {
                 return Ok(None);

@@ -115,6 +115,10 @@ impl State {
     /// Declares which peers are silent for now. Connections to them time out as Linux's retransmissions and
     /// keepalives would, unless the peers respond again in time.
     pub fn set_silent_peers(&mut self, is_silent: impl Fn(NodeId) -> bool) {
+        // This runs whenever a node wakes, and mostly all is well.
+        if self.net.deadlines.is_empty() && !(0..self.nodes).any(&is_silent) {
+            return;
+        }
         for ((_, peer), id) in &self.net.connections {
             let Socket { role: Role::Stream(stream), options, .. } = &self.net.sockets[id] else { continue };
             if stream.phase != Phase::Open {
