@@ -14,6 +14,7 @@ mod candidate;
 mod cone;
 mod delete;
 pub(crate) mod item;
+mod loads;
 mod missing;
 mod mutate;
 mod nearby;
@@ -253,6 +254,9 @@ impl<'a> Search<'a> {
             self.reduce_fully()
         };
         assert!(!is_simpler(&first, &self.best), "the best schedule only gets simpler");
+        if minimal {
+            self.unroll_loads();
+        }
         let choices = choices_of(&self.best);
         let captured = self.captured.take();
         Some(Minimized { choices, executions: self.executions, minimal, captured })

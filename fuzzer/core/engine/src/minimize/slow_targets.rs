@@ -3,7 +3,7 @@
 use super::Search;
 use super::item::Item;
 use super::simpler::is_simpler;
-use misrule_world::{Choice, Cluster, InjectedFault};
+use misrule_world::{Choice, Cluster, InjectedFault, Keep};
 use std::collections::BTreeSet;
 
 /// The wait that ends at the clients' replies, if the item is another wait of servers.
@@ -55,19 +55,25 @@ impl Search<'_> {
         !self.exhausted()
     }
 
-    /// Replaces each failpoint that ends its node by a plain kill or crash, if the failure does not depend on
-    /// the function. Such a schedule is easier to follow, and replays on builds without the function.
+    /// Replaces each failpoint or crash point that ends a server by a plain kill or crash, if the failure
+    /// does not depend on the place. Such a schedule is easier to follow, and replays on other builds.
     fn replace_failpoints(&mut self) {
+        let has_servers = self.run.enabled().cluster().is_some();
         for at in (0..self.current.len()).rev() {
-            let fault = self.current.get(at).and_then(|item| item.choice.server_fault());
-            let Some(ending) = fault.and_then(InjectedFault::ending) else { continue };
+            let ending = match self.current.get(at).map(|item| item.choice) {
+                Some(Choice::CrashAt { node, .. }) if has_servers => {
+                    Some(Choice::Crash { node, keep: Keep::NONE })
+                }
+                choice => choice.as_ref().and_then(Choice::server_fault).and_then(InjectedFault::ending),
+            };
+            let Some(ending) = ending else { continue };
             let mut others = self.current.clone();
             others.remove(at);
             let is_back = |item: &Item| match item.choice {
                 Choice::Restart { .. } => item.choice.node() == ending.node(),
                 choice => matches!(choice, Choice::Recover { .. }),
             };
-            // The function was called before the node started again, and most often just before.
+            // The place was reached before the node started again, and most often just before.
             let last = others[at..].iter().position(is_back).map_or(others.len(), |steps| at + steps);
             for place in (at..=last).rev() {
                 let mut candidate = others.clone();

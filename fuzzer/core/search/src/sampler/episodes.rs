@@ -49,6 +49,9 @@ pub(super) struct Episodes {
     keep_fault: Chance,
     /// The chance that an episode runs under a steady load.
     load: Chance,
+    /// Whether crash points and failpoints come in rounds. Rounds use up most steps of their execution, and
+    /// would leave other faults too few.
+    has_rounds: bool,
     /// Gives the mix of operations.
     tuning: Tuning,
     left: u32,
@@ -66,6 +69,7 @@ impl Episodes {
             faults: 0,
             keep_fault: Chance(0),
             load: Chance(0),
+            has_rounds: false,
             tuning: *tuning,
             left: one_of([2, 4, 8], rng),
             actions: VecDeque::new(),
@@ -98,8 +102,12 @@ impl Episodes {
         }
     }
 
-    /// Plans a few deliveries or short waits, so that requests are still in progress afterward.
+    /// Plans a few deliveries or short waits, so that requests are still in progress afterward, or have just
+    /// been answered. A server has then promised the most that it has not yet made durable.
     fn interrupt(&mut self, rng: &mut Rng) {
+        if rng.chance(1, 4) {
+            return self.actions.push_back(REPLIES);
+        }
         // The requests take this long to reach their servers.
         self.actions.push_back(MS_1);
         let action = one_of([Action::Deliver, MS_1, MS_1, MS_10, MS_100], rng);
@@ -121,10 +129,10 @@ impl Episodes {
             return self.plan_loads(node, rng);
         }
         let fault = self.draw_fault(generator, enabled, rng);
-        if fault == Some(FAILPOINT) && !is_steered && rng.chance(2, 3) {
+        if fault == Some(FAILPOINT) && !is_steered && self.has_rounds {
             return self.plan_failpoints(enabled, rng);
         }
-        if fault == Some(Fault::CrashPoint) && !is_steered && rng.chance(2, 3) {
+        if fault == Some(Fault::CrashPoint) && !is_steered && self.has_rounds {
             return self.plan_crash_points(enabled, rng);
         }
         let others = fault.map(|fault| fault.victims(enabled)).filter(|victims| victims >> node & 1 == 0);
@@ -210,8 +218,16 @@ impl Episodes {
         for _ in 0..one_of([4, 8, 16], rng) {
             let Some(node) = rng.bit_of(Fault::CrashPoint.victims(enabled)) else { return };
             self.ask(None, rng);
-            self.actions.extend([REPLIES, Action::Inject(Fault::CrashPoint, node), Action::AskAny(node)]);
-            self.actions.push_back(one_of([MS_100, S_1], rng));
+            self.actions.push_back(REPLIES);
+            if rng.chance(1, 4) {
+                // Work that the operation has left to the background may endanger the writes after it.
+                self.actions.extend([Action::AskAny(node), MS_10]);
+                self.ask(None, rng);
+                self.actions.extend([REPLIES, Action::Inject(Fault::PowerLoss, node)]);
+            } else {
+                self.actions.extend([Action::Inject(Fault::CrashPoint, node), Action::AskAny(node)]);
+                self.actions.push_back(one_of([MS_100, S_1], rng));
+            }
             // The crash point of an earlier round may have struck only now.
             self.actions.extend((0..enabled.nodes).map(Action::Restart));
             self.actions.push_back(S_1);
@@ -337,6 +353,7 @@ impl Sampler for Episodes {
         let has_all = read(&[0, 1], &[]);
         self.faults = (0..FAULTS.len()).map(|at| u64::from(has_all | read(&[0, 1], &[])) << at).sum();
         self.load = Chance(read(&[0, 16, 48], &[64]));
+        self.has_rounds = read(&[0, 1, 1], &[]) == 1;
         self.tuning = *tuning;
     }
 

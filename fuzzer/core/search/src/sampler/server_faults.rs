@@ -26,10 +26,14 @@ pub(super) const STALL: Fault = Fault::Server(ServerFault::Stall);
 pub(super) const FAILPOINT: Fault = Fault::Server(ServerFault::Failpoint);
 
 /// The faults that an episode is built around.
-pub(super) const FAULTS: [Fault; 19] = [
+pub(super) const FAULTS: [Fault; 22] = [
+    // The nodes can be divided in many ways, and each leader at many moments.
+    Fault::Partition,
+    Fault::Partition,
     Fault::Partition,
     Fault::Partition,
     Fault::Delay,
+    PAUSE,
     PAUSE,
     Fault::Server(ServerFault::Kill),
     Fault::PowerLoss,
