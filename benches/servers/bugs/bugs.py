@@ -80,10 +80,10 @@ class Project(Runner):
         """A failure of a campaign counts only if it stays without the steps that another bug needs."""
         if not self.shows_bug(failure) or "without" not in self.bug:
             return self.shows_bug(failure)
-        path = self.directory / failure["path"]
-        lines = path.read_text().splitlines(keepends=True)
-        path.write_text("".join(line for line in lines if not re.match(self.bug["without"], line)))
-        replay = self.run("replay", failure["path"])
+        lines = (self.directory / failure["path"]).read_text().splitlines(keepends=True)
+        kept = (line for line in lines if not re.match(self.bug["without"], line))
+        (self.directory / "without.schedule").write_text("".join(kept))
+        replay = self.run("replay", "without.schedule")
         return replay["property"] is not None and self.shows_bug(replay)
 
     def fuzz(self, arguments: list[str], budget: float) -> tuple[Json, float]:

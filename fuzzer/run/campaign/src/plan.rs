@@ -275,6 +275,16 @@ impl<'a> Plan<'a> {
             true => " (the model does not follow all combinations)",
         };
         let file = if self.faults == options.faults { String::new() } else { format!(" ({})", self.faults) };
+        // An execution of servers costs so much that no check is left to a sample.
+        let has_servers = self.target.capabilities().has_cluster_timers;
+        let conformance = match search.conformance {
+            Conformance::Sampled if has_servers => Conformance::Always,
+            other => other,
+        };
+        let recovery = match options.recovery {
+            RecoveryWhen::Sampled if has_servers => RecoveryWhen::Always,
+            other => other,
+        };
         let mut out = format!("misrule {}\n", *build::LONG);
         for (name, value) in [
             ("seed", search.seed.to_string()),
@@ -284,8 +294,8 @@ impl<'a> Plan<'a> {
             ("faults", format!("{}{file}", options.faults)),
             ("strategy", search.guidance.clone()),
             ("lens", options.lens.clone().unwrap_or_default() + unfollowed),
-            ("conformance", self.search.conformance.word().to_owned()),
-            ("recovery", options.recovery.word().to_owned()),
+            ("conformance", conformance.word().to_owned()),
+            ("recovery", recovery.word().to_owned()),
             ("steps_max", search.steps_max.to_string()),
             ("stop_after", self.budget()),
             ("workers", format!("{}, {}", self.workers.max(1), plain_count(options.shards.into(), "shard"))),

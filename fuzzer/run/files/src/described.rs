@@ -112,12 +112,11 @@ impl Described {
         bytes: &[u8],
     ) -> Result<Option<Self>, Error> {
         // The replay reports a wrong text, with its position.
-        let Ok(text) = utf8(bytes) else { return Ok(None) };
+        let Some(text) = utf8(bytes).ok().filter(|text| text.contains(COMMENT)) else { return Ok(None) };
         let Ok((header, _)) = parse_header(text) else { return Ok(None) };
         let Ok(target) = session.target(&header.target) else { return Ok(None) };
-        let is_bare = target.capabilities().has_cluster_timers
-            && header.settings.iter().all(|(name, _)| name == RULES)
-            && text.contains(COMMENT);
+        let is_bare =
+            target.capabilities().has_cluster_timers && header.settings.iter().all(|(name, _)| name == RULES);
         let Some(project) = is_bare.then(|| project::of(session, path)).flatten() else { return Ok(None) };
         let campaigns = project::named_targets(session, &project)?;
         Self::find(text, target, &campaigns).map_err(|why| Error::Input(format!("{}: {why}", path.display())))

@@ -14,6 +14,8 @@ const RELEVANT_MAX: usize = 24;
 const REQUESTS_MAX: usize = 12;
 /// The same for the deliveries of a recovery.
 const MESSAGES_MAX: usize = 10;
+/// The same for crashes and restarts.
+const CRASHES_MAX: usize = 8;
 
 /// The steps of a report, each list in order.
 pub(crate) struct Rows<'a> {
@@ -35,6 +37,11 @@ impl<'a> Rows<'a> {
         } else {
             both_ends(relevant.iter().copied().collect())
         };
+        // A crash in the omitted middle is more often the cause than anything at the ends.
+        let crashes = || all().filter(|step| relevant.contains(&step.number) && is_of_crash(step));
+        if crashes().count() <= CRASHES_MAX {
+            printed.extend(crashes().map(number));
+        }
         if all().count() <= SHORT {
             printed.extend(all().map(number));
         } else if failure.scheduled_steps() <= SHORT {
@@ -58,6 +65,10 @@ impl<'a> Rows<'a> {
             receivers: steps(&(&relevant | &printed)),
         }
     }
+}
+
+fn is_of_crash(step: &Step) -> bool {
+    matches!(step.typed, Some(Choice::Crash { .. } | Choice::CrashAt { .. } | Choice::Restart { .. }))
 }
 
 /// Keeps more steps at the end, where the violation is.
@@ -111,6 +122,14 @@ mod tests {
         assert_eq!(printed(&found(20, 20)), (1..=20).collect::<Vec<_>>());
         assert_eq!(printed(&found(2, 5)), [1, 2, 3, 4, 5]);
         assert_eq!(printed(&found(2, 800)), [1, 2, 800]);
+    }
+
+    #[test]
+    fn a_crash_in_the_middle_of_a_long_explanation_is_printed() {
+        let mut failure = found(90, 90);
+        failure.explanation.steps = (1..=90).collect();
+        failure.steps[44].typed = Some(Choice::Crash { node: 0, keep: None });
+        assert_eq!([43, 44].map(|number| printed(&failure).contains(&number)), [false, true]);
     }
 
     #[test]

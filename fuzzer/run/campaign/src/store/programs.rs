@@ -5,6 +5,7 @@
 //! none of them: it may differ between machines.
 
 use misrule_host::session::Session;
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -41,7 +42,7 @@ pub(super) fn hash(path: &Path) -> io::Result<u64> {
 
 /// The hash of each file of these commands, by its path as the command would name it.
 pub(super) fn files(session: &Session<'_>, commands: &[&str]) -> BTreeMap<String, u64> {
-    let mut open: Vec<PathBuf> = commands.iter().flat_map(|command| named(session, command)).collect();
+    let mut open: Vec<PathBuf> = commands.iter().flat_map(|text| in_setting(session, text)).collect();
     let mut seen = BTreeSet::new();
     let mut hashes = BTreeMap::new();
     while let Some(path) = open.pop().filter(|_| seen.len() < PATHS_MAX) {
@@ -57,6 +58,26 @@ pub(super) fn files(session: &Session<'_>, commands: &[&str]) -> BTreeMap<String
         }
     }
     hashes
+}
+
+/// The paths in a setting, which is a command or a table, such as that of a server's roles.
+fn in_setting(session: &Session<'_>, text: &str) -> Vec<PathBuf> {
+    let Ok(table @ (Value::Object(_) | Value::Array(_))) = serde_json::from_str(text) else {
+        return named(session, text);
+    };
+    let mut paths = Vec::new();
+    let mut open = vec![table];
+    while let Some(value) = open.pop() {
+        match value {
+            Value::String(text) => paths.extend(named(session, &text)),
+            Value::Array(values) => open.extend(values),
+            Value::Object(fields) => open.extend(fields.into_values()),
+            _ => {}
+        }
+    }
+    // Tables also hold variables and mount points, which may name a directory such as `/tmp`.
+    paths.retain(|path| path.is_relative() || path.is_file());
+    paths
 }
 
 /// The paths in a command, also inside an argument such as that of `sh -c` or a class path.
@@ -79,7 +100,8 @@ fn named(session: &Session<'_>, command: &str) -> Vec<PathBuf> {
     };
     let mut paths: Vec<PathBuf> = parts.filter(is_path).map(PathBuf::from).collect();
     let is_interpreted = paths.iter().any(|path| is_code(&session.at(path)));
-    if program.contains('/') {
+    let is_template = arguments.is_empty() && !program.is_empty() && session.at(Path::new(program)).is_dir();
+    if program.contains('/') || is_template {
         paths.push(program.into());
     } else if !is_interpreted {
         let places = std::env::var_os("PATH").unwrap_or_default();

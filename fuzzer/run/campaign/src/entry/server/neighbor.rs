@@ -4,7 +4,10 @@
 //! minimized schedule has no slack for any of that.
 
 use misrule_engine::Chooser;
-use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, NodeId, Rng, Run, ServerFault, bits, mix};
+use misrule_world::{
+    Choice, ChoiceKind, Cluster, Enabled, NodeFault, NodeId, Rng, Run, ServerFault, bits, mix,
+};
+use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 // Positions in `Cluster::WAITS`.
@@ -51,7 +54,16 @@ impl Neighbor {
     /// The neighbor with this number, counted from 0. `enabled` is from any execution of the cluster.
     pub(super) fn new(number: u32, seed: u64, choices: &[Choice], enabled: &Enabled) -> Self {
         let mut rng = Rng::new(mix(seed) ^ mix(number.into()));
-        let (roles, pace, keeps_seed) = design(number, enabled.nodes, &mut rng);
+        let mut roles: Vec<NodeId> = (0..enabled.nodes).collect();
+        let mut of_largest = None;
+        for group in groups(enabled) {
+            let (order, pace, keeps_seed) = design(number, group.len() as NodeId, &mut rng);
+            for (node, at) in group.iter().zip(order) {
+                roles[usize::from(*node)] = group[usize::from(at)];
+            }
+            of_largest.get_or_insert((pace, keeps_seed));
+        }
+        let (pace, keeps_seed) = of_largest.expect("a cluster has a node");
         let seed = if keeps_seed { seed } else { rng.next() };
         let mut neighbor = Self { seed, roles, actions: VecDeque::new() };
         let is_of_client = |choice: &Choice| match choice {
@@ -145,7 +157,27 @@ fn unsettles(choice: Choice) -> bool {
     choice.kind() == ChoiceKind::Request || choice.role().is_of_fault() && !is_armed
 }
 
-/// The roles and the pace of a neighbor, and whether it keeps the schedule's seed.
+/// The groups of nodes that take the same faults and requests, the largest first. A client's machine, for
+/// example, cannot take the place of a server.
+fn groups(enabled: &Enabled) -> Vec<Vec<NodeId>> {
+    let cluster = enabled.cluster().copied().unwrap_or_default();
+    let faults = NodeFault::all().map(|fault| cluster.exclusions.of_fault(fault));
+    // Whether a node takes a command of a template changes during an execution.
+    let operations = bits(!cluster.commands).map(|operation| cluster.exclusions.of_operation(operation));
+    let excluded: Vec<u64> = faults.chain(operations).collect();
+    let mut groups: Vec<Vec<NodeId>> = Vec::new();
+    for node in 0..enabled.nodes {
+        let is_alike = |other: NodeId| excluded.iter().all(|nodes| nodes >> node & 1 == nodes >> other & 1);
+        match groups.iter_mut().find(|group| is_alike(group[0])) {
+            Some(group) => group.push(node),
+            None => groups.push(vec![node]),
+        }
+    }
+    groups.sort_by_key(|group| Reverse(group.len()));
+    groups
+}
+
+/// The order of a group of nodes and the pace in a neighbor, and whether it keeps the schedule's seed.
 ///
 /// Two series take turns. One keeps the seed, and so the first leader, and tries each node in each role. The
 /// other draws seeds and leaves n1 in its place, for servers whose configuration names the first leader.
