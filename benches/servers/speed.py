@@ -3,7 +3,8 @@
     speed.py OLD NEW > results/builds.csv
 
 `etcd` must be on PATH. The builds take turns, so that other jobs slow both alike. In the rows `campaign`,
-each build draws its own schedules. In the rows `replay`, both run the same steps.
+each build draws its own schedules. In the rows `replay`, both run the same steps. The other rows are
+campaigns of the new build that leave out what the old one lacks.
 """
 
 import argparse
@@ -32,6 +33,14 @@ timer 1 3s
 request 2 get k0 client=3
 timer 1 3s
 """
+ONE_PROCESSOR = '--set=env={"GOMAXPROCS":"1"}'
+# The kind of work, the build, and its flags.
+CAMPAIGNS = [
+    ("campaign", "old", ""),
+    ("campaign", "new", ""),
+    ("one-processor", "new", ONE_PROCESSOR),
+    ("no-failpoints", "new", f"{ONE_PROCESSOR} --contract=no-failpoint"),
+]
 ROUND_SECONDS = 10
 ROUNDS = 6
 
@@ -57,12 +66,13 @@ def main() -> None:
         subprocess.run([builds["old"], "new", project, "--kind=server"], check=True, capture_output=True)
         shutil.rmtree(project / "corpus")
         for seed in SEEDS:
-            for build, program in builds.items():
-                flags = f"--seed={seed} --executions={EXECUTIONS} --out=runs/{build}{seed}"
-                summary, spent = timed(program, f"fuzz etcd --workers=1 --quiet {flags}", project)
+            for work, build, own in CAMPAIGNS:
+                flags = f"--seed={seed} --executions={EXECUTIONS} --out=runs/{work}-{build}{seed} {own}"
+                summary, spent = timed(builds[build], f"fuzz etcd --workers=1 --quiet {flags}", project)
                 served = sum(it["succeeded"] for it in summary["requests"])
-                out.writerow(["campaign", build, seed, summary["simulated"]["ms"] / 1000, served, spent])
-            header = min(project.glob(f"runs/old{seed}/corpus/*.schedule")).read_text().split("\nseed ")[0]
+                out.writerow([work, build, seed, summary["simulated"]["ms"] / 1000, served, spent])
+            kept = min(project.glob(f"runs/campaign-old{seed}/corpus/*.schedule"))
+            header = kept.read_text().split("\nseed ")[0]
             (project / "runs/same.schedule").write_text(f"{header}\nseed {seed}\n\n{ROUND * ROUNDS}")
             for build, program in builds.items():
                 _, spent = timed(program, "replay runs/same.schedule", project)

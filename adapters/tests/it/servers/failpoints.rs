@@ -35,6 +35,17 @@ fn a_failpoint_finds_its_function_by_name_in_any_build() {
 
 #[test]
 #[ignore = "slow"]
+fn a_report_lists_the_functions_of_only_a_few_failpoints() {
+    let store = racy(&[]);
+    for (others, phrase) in [(0, "a failpoint (n1 in store_value)"), (3, "a failpoint (n1)")] {
+        let steps = "failpoint 1 call=8 put; ".repeat(others) + &around("hold=20ms store_value");
+        let report = crate::common::text(&store.on_steps("replay", &steps).stdout);
+        assert!(report.contains(phrase), "{report}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_failpoint_cuts_the_power_and_outlasts_a_restart_but_no_recovery() {
     let store = racy(&[]);
     let steps =

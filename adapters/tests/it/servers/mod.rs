@@ -475,13 +475,13 @@ fn nightly_power_goes_before_the_next_sync_makes_up_for_one_that_lied() {
         .with("node", &"redis-server --appendonly yes --appendfsync always")
         .with("client", &"resp:6379")
         .with("requests", &requests);
-    let flags =
-        "--contract lying-disk,names=journalled --strategy rounds --executions 200 --no-minimize --workers 1";
-    let told = json(&redis.fuzz(flags));
-    assert_eq!(told["failures"][0]["property"], "linearizable", "{told:#}");
+    // Redis also refuses to start from a log that such a disk has garbled.
+    let flags = "--contract lying-disk,names=journalled,no-failpoint --strategy rounds --until linearizable";
+    let told = json(&redis.fuzz(&format!("{flags} --executions 400 --no-minimize --workers 1")));
+    let loss = told["failures"].as_array().unwrap().iter().find(|it| it["property"] == "linearizable");
 
     // The contract permits other losses too.
-    let found = redis.folder.path().join(told["failures"][0]["path"].as_str().unwrap());
+    let found = redis.folder.path().join(loss.expect("a write is lost")["path"].as_str().unwrap());
     let found = fs::read_to_string(found).unwrap();
     let honest: Vec<_> = found.lines().filter(|line| !line.starts_with("disk 1 sync-lies")).collect();
     fs::write(redis.folder.path().join("honest.schedule"), honest.join("\n")).unwrap();

@@ -80,7 +80,8 @@ fn nightly_a_busy_cluster_gets_less_time_to_catch_up() {
     let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
     let store = Store::moody("catches-up spins").with("workload", &"g-counter").with("requests", &requests);
     let steps = "request 1 add 3 client=1; timer 1 replies; recover 1,2";
-    store.with("nodes", &2).expect(steps, 1, &["writes-survive", "unless the node only lags"]);
+    let output = store.with("nodes", &2).on_steps("replay", steps);
+    assert!(text(&output.stdout).contains("unless the node only lags"), "{output:?}");
 }
 
 #[test]

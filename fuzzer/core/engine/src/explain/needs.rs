@@ -15,16 +15,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 type Link = (NodeId, NodeId);
 
+/// The functions of more failpoints than this are not named. A schedule has dozens until it is minimized.
+const FUNCTIONS_MAX: usize = 3;
+
 /// The faults, the nodes that a recovery leaves out, and the links out of order that the failure needs, a
 /// phrase each.
 pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String> {
     let numbering = run.vocabulary().numbering();
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+    let failpoints = replay.choices.iter().filter_map(|choice| choice.server_fault()?.failpoint()).count();
     for choice in replay.choices.iter().filter(|choice| choice.role() == Role::Fault) {
         let (phrase, place) = match *choice {
             Choice::Clog { from, to } if from == to && has_processes(run) => ("a pause", numbering.name(to)),
             _ if let Some(fault) = choice.server_fault() => {
-                let function = fault.failpoint().map(|it| format!(" in {}", it.name())).unwrap_or_default();
+                let named = fault.failpoint().filter(|_| failpoints <= FUNCTIONS_MAX);
+                let function = named.map(|it| format!(" in {}", it.name())).unwrap_or_default();
                 (server_phrase(fault.kind), numbering.name(fault.node) + &function)
             }
             _ => (phrase(choice.kind()), place(*choice, numbering)),
