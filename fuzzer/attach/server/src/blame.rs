@@ -4,7 +4,6 @@
 //! afterward. Nothing shows it for a call that a server first tries later, as in its recovery. A failure
 //! after such a call becomes an error that names the call.
 
-use crate::node::Role;
 use crate::patterns::shape;
 use crate::running::Written;
 use misrule_world::{Direction, NodeId, Violation, observe};
@@ -46,9 +45,10 @@ impl Blame {
         Self { may_lack, ..Self::default() }
     }
 
-    /// Takes a step of a program. `is_ready` is false in step 0.
-    pub(crate) fn note(&mut self, node: NodeId, role: Role, written: &Written, is_ready: bool) {
-        let tried = |call: &String| (role.kind(), call.clone());
+    /// Takes a step of a program. `kind` tells a client from a server and a command. `is_ready` is false in
+    /// step 0.
+    pub(crate) fn note(&mut self, node: NodeId, kind: usize, written: &Written, is_ready: bool) {
+        let tried = |call: &String| (kind, call.clone());
         let lines = written.lines.iter().map(|line| line.text.as_str());
         let mut complaints = lines.filter(|line| is_complaint(line)).map(shape);
         if !is_ready {

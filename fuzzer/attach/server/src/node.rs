@@ -70,7 +70,7 @@ impl Role {
     }
 
     /// Like [`slot`](Self::slot), but the same for all commands.
-    pub(crate) fn kind(self) -> usize {
+    fn kind(self) -> usize {
         self.slot().min(Self::Command.slot())
     }
 }
@@ -294,7 +294,7 @@ impl NodeStep<'_> {
         let written = written.unwrap_or_default();
         self.node.may_exit |= role == Role::Server && end.is_some() && running.was_told_to_end();
         if role == Role::Server || !self.config.has_v3_rules {
-            self.execution.blame.note(me, role, &written, self.execution.stage == Stage::Ready);
+            self.execution.blame.note(me, role.kind(), &written, self.execution.stage == Stage::Ready);
         }
         for call in written.calls {
             log::line(format_args!("{}{call}", Timing::CALL));
