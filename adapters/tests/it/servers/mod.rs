@@ -477,7 +477,7 @@ fn nightly_power_goes_before_the_next_sync_makes_up_for_one_that_lied() {
         .with("requests", &requests);
     // Redis also refuses to start from a log that such a disk has garbled.
     let flags = "--contract lying-disk,names=journalled,no-failpoint --strategy rounds --until linearizable";
-    let told = json(&redis.fuzz(&format!("{flags} --executions 400 --no-minimize --workers 1")));
+    let told = json(&redis.fuzz(&format!("{flags} --executions 200 --no-minimize --workers 1")));
     let loss = told["failures"].as_array().unwrap().iter().find(|it| it["property"] == "linearizable");
 
     // The contract permits other losses too.

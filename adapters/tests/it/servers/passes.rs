@@ -46,13 +46,18 @@ fn writes_and_all_nodes_must_work_again() {
     assert!(output.status.code() == Some(2) && text(&output.stdout).contains("(n2 in 1 of 1"), "{output:?}");
 }
 
+/// A counter whose reads take their value from this pointer.
+fn counter(habits: &str, pointer: &str) -> Store {
+    let read = json!({ "send": "GET /sum", "value": pointer });
+    let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
+    Store::moody(habits).with("workload", &"g-counter").with("requests", &requests)
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_wrong_pointer_is_an_error_and_a_lost_sum_is_a_failure() {
     for (habits, pointer, code) in [("", "/sum", 0), ("forgets-sum", "/sum", 1), ("", "/typo", 65)] {
-        let read = json!({ "send": "GET /sum", "value": pointer });
-        let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
-        let store = Store::moody(habits).with("workload", &"g-counter").with("requests", &requests);
+        let store = counter(habits, pointer);
         let output = store.on_steps("replay", "request 1 add 3 client=1; timer 1 replies; kill 1; recover 1");
         assert_eq!(output.status.code(), Some(code), "{output:?}");
     }
@@ -61,11 +66,9 @@ fn a_wrong_pointer_is_an_error_and_a_lost_sum_is_a_failure() {
 #[test]
 #[ignore = "slow"]
 fn a_replica_may_lag_beyond_patience_but_not_forever() {
-    let read = json!({ "send": "GET /sum", "value": "/sum" });
-    let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
     let doubt = ["writes-survive", "not sure: implementation, unless the node only lags"];
     for (habits, code, words) in [("catches-up starts-slowly", 0, &[][..]), ("", 1, &doubt)] {
-        let store = Store::moody(habits).with("workload", &"g-counter").with("requests", &requests);
+        let store = counter(habits, "/sum");
         let steps = "request 1 add 3 client=1; timer 1 replies; kill 1; recover 1,2";
         let output = store.with("nodes", &2).on_steps("replay", steps);
         assert_eq!(output.status.code(), Some(code), "{output:?}");
@@ -76,12 +79,13 @@ fn a_replica_may_lag_beyond_patience_but_not_forever() {
 #[test]
 #[ignore = "slow"]
 fn nightly_a_busy_cluster_gets_less_time_to_catch_up() {
-    let read = json!({ "send": "GET /sum", "value": "/sum" });
-    let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
-    let store = Store::moody("catches-up spins").with("workload", &"g-counter").with("requests", &requests);
+    let store = counter("catches-up spins", "/sum");
     let steps = "request 1 add 3 client=1; timer 1 replies; recover 1,2";
     let output = store.with("nodes", &2).on_steps("replay", steps);
-    assert!(text(&output.stdout).contains("unless the node only lags"), "{output:?}");
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    for word in ["writes-survive", "unless the node only lags"] {
+        assert!(text(&output.stdout).contains(word), "{output:?}");
+    }
 }
 
 #[test]

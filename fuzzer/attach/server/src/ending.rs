@@ -139,8 +139,7 @@ impl Ending {
     fn verdict(&self, config: &Config, execution: &mut Execution) -> Option<Direction> {
         let passed = execution.now.saturating_sub(self.begun);
         let asked = self.core & config.clients();
-        let has_replies =
-            (asked & !execution.failing).count_ones() >= config.serving().min(asked.count_ones());
+        let has_replies = config.are_enough(asked & !execution.failing, asked);
         if self.is_conclusive && !has_replies && passed < config.patience {
             return None;
         }

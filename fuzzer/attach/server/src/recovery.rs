@@ -225,7 +225,7 @@ impl RecoveryDriver {
     fn after_reads(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
         let now = execution.now;
         let serving = self.asked(config) & !execution.failing;
-        let are_enough = serving.count_ones() >= config.serving().min(self.asked(config).count_ones());
+        let are_enough = config.are_enough(serving, self.asked(config));
         if std::mem::replace(&mut self.has_served, are_enough) && !config.has_v3_rules {
             self.served_until = now;
         }

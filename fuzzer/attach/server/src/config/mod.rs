@@ -239,6 +239,11 @@ impl Config {
         self.entry.converges.or(self.entry.is_linearizable().then_some(0))
     }
 
+    /// Whether enough of the asked nodes serve. Both arguments are bit sets of nodes.
+    pub(crate) fn are_enough(&self, serving: u64, asked: u64) -> bool {
+        serving.count_ones() >= self.serving().min(asked.count_ones())
+    }
+
     pub(crate) fn is_counter(&self) -> bool {
         self.entry.name.ends_with("counter")
     }

@@ -19,6 +19,9 @@ impl Search<'_> {
     fn without_loads(&self) -> Option<Vec<Choice>> {
         let load = self.run.enabled().cluster()?.load?;
         let is_load = |choice| matches!(choice, Choice::Request { operation, .. } if operation == load);
+        if !self.current.iter().any(|item| is_load(item.choice)) {
+            return None;
+        }
         let (_, capture) = self.captured.as_ref()?;
         let steps = capture.trace(self.run.vocabulary()).steps.iter().filter(|step| !step.recovery);
         let mut choices = Vec::new();
@@ -33,19 +36,19 @@ impl Search<'_> {
             }
             choices.push(choice);
         }
-        self.current.iter().any(|item| is_load(item.choice)).then_some(choices)
+        Some(choices)
     }
 
     /// Replaces the loads by those of their requests that the failure needs, if these are few. The current
     /// schedule must be minimal, and the result is minimal too.
     pub(super) fn unroll_loads(&mut self) {
         let Some(unrolled) = self.without_loads() else { return };
-        let best = self.best.clone();
-        let captured = self.captured.clone();
         if self.exhausted() || !self.fails(&Candidate::of(&items_of(&unrolled), Repair::InFront, usize::MAX))
         {
             return;
         }
+        let best = self.best.clone();
+        let captured = self.captured.take();
         self.accept();
         let whole = self.budget;
         self.budget.stop_after_executions = whole.stop_after_executions.min(self.executions + EXECUTIONS_MAX);

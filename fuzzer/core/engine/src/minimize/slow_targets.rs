@@ -45,7 +45,7 @@ impl Search<'_> {
         self.halve();
         self.delete_each();
         let before = self.choices();
-        self.replace_failpoints();
+        self.replace_inner_faults();
         self.drop_holds();
         self.simplify();
         // A simpler choice may make another one unnecessary.
@@ -57,7 +57,7 @@ impl Search<'_> {
 
     /// Replaces each failpoint or crash point that ends a server by a plain kill or crash, if the failure
     /// does not depend on the place. Such a schedule is easier to follow, and replays on other builds.
-    fn replace_failpoints(&mut self) {
+    fn replace_inner_faults(&mut self) {
         let has_servers = self.run.enabled().cluster().is_some();
         for at in (0..self.current.len()).rev() {
             let ending = match self.current.get(at).map(|item| item.choice) {
