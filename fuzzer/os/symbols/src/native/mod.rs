@@ -3,11 +3,13 @@
 mod cpp;
 mod known;
 mod rust;
+mod workspace;
 
 use crate::elf::Elf;
 use crate::function::{Entry, Function, Origin};
-use object::{Object, ObjectSymbol, SymbolKind};
+use object::{Object, ObjectSection, ObjectSymbol, SymbolKind};
 use std::collections::BTreeSet;
+use workspace::Workspace;
 
 /// A program is stripped if it has this many unnamed functions for each named one.
 const UNNAMED_PER_NAMED_MAX: usize = 10;
@@ -90,16 +92,17 @@ pub(crate) fn functions(elf: &Elf<'_>, program: &str) -> Vec<Function> {
     symbols.retain(|symbol| !symbol.name.contains(".cold.") && symbol.name.strip_suffix(".cold").is_none());
     infer_files(&mut symbols);
     let of_rust: Vec<_> = symbols.iter().map(|symbol| rust::name(symbol.name)).collect();
-    let project = of_rust.iter().flatten().find_map(|name| rust::project_of_main(name));
+    let constants = elf.file.section_by_name(".rodata").and_then(|section| section.data().ok());
+    let own = Workspace::of(of_rust.iter().flatten().map(String::as_str), constants.unwrap_or_default());
     let mut runtime = runtime_by_place(&symbols);
     let mut functions = Vec::new();
     for (symbol, name) in symbols.iter().zip(&of_rust) {
         let entry = Entry { address: symbol.address, body: symbol.address };
         let mut function = match name {
-            Some(name) => rust::function(name, project, entry),
+            Some(name) => rust::function(name, &own, entry),
             None => c_or_cpp(symbol, program, entry),
         };
-        if project.is_some() && name.is_none() {
+        if own.project.is_some() && name.is_none() {
             let least = if symbol.name == "main" { Origin::Runtime } else { Origin::Library };
             function.origin = function.origin.max(least);
         }

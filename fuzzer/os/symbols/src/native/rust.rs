@@ -1,5 +1,6 @@
 //! The names of Rust functions.
 
+use super::workspace::{Workspace, crate_of};
 use crate::function::{Entry, Function, Origin};
 use std::fmt::Write;
 
@@ -50,26 +51,17 @@ fn without_arguments(name: &str) -> String {
     kept
 }
 
-/// The crates of a workspace tend to share their first word, as `store` and `store_wal` do.
-fn project(path: &str) -> Option<&str> {
-    path.split(['_', ':']).next()
-}
-
-pub(super) fn project_of_main(name: &str) -> Option<&str> {
-    project(name.strip_suffix("::main").filter(|module| !module.contains(':'))?)
-}
-
-fn origin(path: &str, own: Option<&str>) -> Origin {
-    if path.split(':').next().is_some_and(|name| RUNTIME.contains(&name)) {
+fn origin(path: &str, own: &Workspace<'_>) -> Origin {
+    if RUNTIME.contains(&crate_of(path)) {
         Origin::Runtime
-    } else if project(path) == own {
+    } else if own.has(path) {
         Origin::Own
     } else {
         Origin::Library
     }
 }
 
-pub(super) fn function(name: &str, own: Option<&str>, entry: Entry) -> Function {
+pub(super) fn function(name: &str, own: &Workspace<'_>, entry: Entry) -> Function {
     // `<Type as Trait>::method` is written in the crate of either, whichever depends on the other.
     let words = name.split(|it: char| !it.is_alphanumeric() && it != '_' && it != ':');
     let paths = words.filter(|word| !word.starts_with(':')).filter_map(|word| word.rsplit_once("::"));
