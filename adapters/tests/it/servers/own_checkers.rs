@@ -1,7 +1,7 @@
 //! The user's own operations, events and checkers.
 
-use super::Store;
-use crate::common::{json, text, until};
+use super::{ROOT, Store};
+use crate::common::{Folder, json, text, until};
 use serde_json::{Value, json};
 use std::fs;
 
@@ -189,7 +189,7 @@ fn the_minimizer_replaces_a_load_by_the_requests_that_matter() {
     let load = "request 1 load requests=12 every=10ms mix=1; timer 1 1s";
     let output = store.on_steps("minimize --out small.schedule", &format!("{load}; stop 1; recover 1"));
     assert!(output.status.success(), "{output:?}");
-    let schedule = std::fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
+    let schedule = fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
     assert_eq!(schedule.matches("\nrequest ").count(), 1, "{schedule}");
     assert!(schedule.contains("\nrequest 1 put k0="), "{schedule}");
 }
@@ -200,7 +200,30 @@ fn nightly_the_minimizer_keeps_a_load_whose_failure_needs_many_requests() {
     let store = Store::moody("tires").with("load", &60);
     let steps = "request 1 load requests=60 every=10ms mix=1; timer 1 1s";
     assert!(store.on_steps("minimize --out small.schedule", steps).status.success());
-    let schedule = std::fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
+    let schedule = fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
     assert!(schedule.contains("\nrequest 1 load requests="), "{schedule}");
     assert_eq!(store.folder.run("replay small.schedule").status.code(), Some(1));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_manuals_operations_work_and_an_argument_hides_a_placeholder() {
+    let page = fs::read_to_string(format!("{ROOT}/../docs/reference/server-workloads.md")).unwrap();
+    let mut blocks = page.split("```toml\n").filter_map(|rest| rest.split("```").next());
+    let operations = blocks.find(|block| block.contains("operations.lock =")).unwrap();
+    let server = "[s]\ntarget = 'server'\n[s.set]\nnodes = 1\nnode = 'redis-server'\nclient = 'resp:6379'\n\
+        checker = 'sh check.sh'\n\
+        requests = { grant.send = 'PING', lock.send = 'ECHO {name}-{number}', dump.send = 'PING' }\n";
+    let steps = "misrule schedule 2\ntarget server 0.1.0\nset rules=4\ncontract tcp,ordered\nseed 1\n\
+        # misrule.toml: [s]\nrequest 1 lock name=red client=1\ntimer 1 replies\n";
+    let folder = Folder::new("manual");
+    fs::write(folder.path().join("misrule.toml"), format!("{server}{operations}")).unwrap();
+    fs::write(folder.path().join("a.schedule"), steps).unwrap();
+    fs::write(folder.path().join("check.sh"), r#"cat >/dev/null; echo '{"verdict": "pass"}'"#).unwrap();
+    let output = folder.run("replay --full a.schedule");
+    assert!(text(&output.stdout).contains("red-1"), "{output:?}");
+    // The schedule has no settings that the file could have changed.
+    let output = folder.run("regress --workers 1 --neighbors 0 a.schedule");
+    let said = text(&output.stdout);
+    assert!(said.contains("Tested on [s] of") && !said.contains("has changed"), "{output:?}");
 }

@@ -77,10 +77,15 @@ pub(crate) fn of_node(name: &str, node: NodeId) -> Option<String> {
     })
 }
 
-/// Whether a role or an argument can have this name, and so become a placeholder.
-pub(crate) fn is_free_name(name: &str) -> bool {
-    let is_taken = LISTS.contains(&name) || name == "index" || of_node(name, 0).is_some();
-    !is_taken && !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase())
+/// Checks that a role or an argument can have this name, and so become a placeholder.
+pub(crate) fn check_name(name: &str) -> Result<(), String> {
+    let is_word = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase());
+    if is_word { Ok(()) } else { Err(format!("the name `{name}` must consist of lowercase letters")) }
+}
+
+/// Whether the templates of commands and files have this placeholder.
+pub(crate) fn is_placeholder(name: &str) -> bool {
+    LISTS.contains(&name) || name == "index" || of_node(name, 0).is_some()
 }
 
 /// The nodes of a cluster, as placeholders see them.

@@ -1,7 +1,7 @@
 //! Reads the setting `operations`, and makes the requests of those operations.
 
 use super::reader::{Reader, invalid, is_word, items, text_of};
-use crate::template::is_free_name;
+use crate::template::check_name;
 use misrule_world::{Argument, SetupError, Shape, kept};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -89,8 +89,9 @@ impl OwnOperation {
         let mut chosen = Vec::new();
         let mut unique = Vec::new();
         for (field, text) in args {
-            if !is_free_name(&field) || matches!(field.as_str(), "type" | "client") {
-                return Err(format!("the name `{field}` is taken, or has more than lowercase letters"));
+            check_name(&field)?;
+            if matches!(field.as_str(), "type" | "client") {
+                return Err(format!("the name `{field}` is taken by a field of each request"));
             }
             match values(&text_of(&text)) {
                 _ if text == "unique" => unique.push(field),

@@ -1,7 +1,7 @@
 //! Reads the setting `roles`: which nodes there are, what they are called, and which faults they get.
 
 use super::reader::{Reader, invalid, items};
-use crate::template::{Layout, is_free_name};
+use crate::template::{Layout, check_name, is_placeholder};
 use misrule_world::{NodeFault, NodeId, ServerFault, Settings, SetupError};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -43,11 +43,9 @@ pub(super) fn lay_out<'a>(
         return Err(invalid("nodes", "with `roles`, each role says how many nodes it has"));
     }
     for (name, keys) in roles {
-        if !is_free_name(name) {
-            return Err(invalid(
-                "roles",
-                format_args!("`{name}` must be lowercase letters, and no placeholder"),
-            ));
+        check_name(name).map_err(|why| invalid("roles", why))?;
+        if is_placeholder(name) {
+            return Err(invalid("roles", format_args!("the name `{name}` is taken by a placeholder")));
         }
         let reader = Reader { settings, role: Some((name, keys)) };
         if let Some(key) = keys.keys().find(|key| !KEYS.contains(&key.as_str())) {
