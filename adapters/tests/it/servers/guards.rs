@@ -238,3 +238,26 @@ fn crash_states_takes_its_commands_from_the_campaign() {
         assert_eq!(misspelled.status.code(), Some(64), "{misspelled:?}");
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_log_of_a_server_that_cannot_start_is_printed_once() {
+    let project = Project::new("unstarted");
+    project.guard(PUT);
+    project.write("corpus/server/b.schedule", &project.read(GUARD));
+    project.write("s.py", "print('reading the settings')\nprint('no', 'settings')\nraise SystemExit(3)\n");
+    let output = project.run("regress --workers 1");
+    let printed = text(&output.stdout) + &text(&output.stderr);
+    assert_eq!((output.status.code(), printed.matches("no settings").count()), (Some(65), 1), "{printed}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_foreign_schedule_names_its_tables_and_does_not_quote_them() {
+    let project = Project::new("foreign");
+    project.guard(PUT);
+    let settings = "set node=false\nset client=cat\nset files={\"run.sh\":\"a long script\"}";
+    project.write("a.schedule", &project.read(GUARD).replace("set node=gone", settings));
+    let said = text(&project.run("replay ../a.schedule").stderr);
+    assert!(said.contains("with `false` and `cat` and what it sets as `files`\n"), "{said}");
+}

@@ -13,7 +13,7 @@ use misrule_campaign::regress::{Repairing, Tested, junit, repair_all, replay_all
 use misrule_host::project;
 use misrule_report::terminal::clean;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -87,7 +87,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         write_json(session, &as_json(&tested, seconds))?;
     } else {
         for tested in tested.iter().filter(|tested| !tested.text.is_empty()) {
-            writeln!(session.out, "{}", clean(&tested.text))?;
+            writeln!(session.out, "{}", clean(&without_log(tested)))?;
             for line in tested.diff.iter().flat_map(|diff| diff.lines()) {
                 writeln!(session.out, "{}", clean(line))?;
             }
@@ -111,11 +111,23 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         session.warn(&format!("interrupted: {} of {} schedules were replayed", tested.len(), files.len()))?;
         return Ok(INTERRUPTED);
     }
-    if let Some(error) = tested.iter().find_map(|tested| tested.error.as_ref()) {
-        writeln!(session.err, "error: {error}")?;
+    let mut shown = BTreeSet::new();
+    for error in tested.iter().filter_map(|tested| tested.error.as_deref()) {
+        // A server that cannot start gives the same error for each schedule, with other times in its log.
+        if shown.insert(error.lines().next()) {
+            writeln!(session.err, "error: {error}")?;
+        }
     }
     let has = |code: &u8| tested.iter().any(|tested| tested.outcome.word_and_code().1 == *code);
     Ok([INPUT, FOUND, DIVERGED, UNKNOWN].into_iter().find(has).unwrap_or(OK))
+}
+
+/// The message of a test, without the log that its error quotes. Standard error gets the whole error.
+fn without_log(tested: &Tested) -> String {
+    match tested.error.as_deref().and_then(|error| error.split_once('\n')) {
+        Some((_, log)) => tested.text.replace(&format!("\n{log}"), " (see below)"),
+        None => tested.text.clone(),
+    }
 }
 
 /// How many schedules had each outcome.

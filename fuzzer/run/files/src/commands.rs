@@ -10,25 +10,42 @@ use std::path::Path;
 
 /// The commands among these settings: the text settings of a target whose nodes are processes.
 pub fn of<'a>(target: &Target, settings: &'a [(String, String)]) -> Vec<&'a str> {
+    texts(target, settings).map(|(_, value)| value).collect()
+}
+
+fn texts<'a>(target: &Target, settings: &'a [(String, String)]) -> impl Iterator<Item = (&'a str, &'a str)> {
     let texts = target
         .settings
         .iter()
         .filter(|known| target.capabilities().starts_programs && known.kind == SettingKind::Text);
     let given = texts.filter_map(|known| settings.iter().find(|(name, _)| name == known.name));
-    given.map(|(_, value)| value.trim()).filter(|value| !value.is_empty()).collect()
+    given.map(|(name, value)| (name.as_str(), value.trim())).filter(|(_, value)| !value.is_empty())
 }
 
-/// The command that a schedule would run, unless the file is the project's own.
+/// Names the commands that a schedule would run, unless the file is the project's own. A table may hold whole
+/// scripts, so it appears only by its name.
 fn foreign(
     session: &Session<'_>,
     target: &Target,
     settings: &[(String, String)],
     path: &Path,
 ) -> Option<String> {
-    let mut settings = settings.to_vec();
-    settings.retain(|(name, _)| !target.capabilities().inert_settings.contains(&name.as_str()));
-    let commands = of(target, &settings);
-    (!commands.is_empty() && !is_own(session, path)).then(|| commands.join("` and `"))
+    let is_inert = |name: &str| target.capabilities().inert_settings.contains(&name);
+    let mut commands = Vec::new();
+    let mut tables = Vec::new();
+    for (name, value) in texts(target, settings).filter(|(name, _)| !is_inert(name)) {
+        if is_table(value) {
+            tables.push(name);
+        } else {
+            commands.push(format!("`{value}`"));
+        }
+    }
+    commands.extend((!tables.is_empty()).then(|| format!("what it sets as `{}`", tables.join("`, `"))));
+    (!commands.is_empty() && !is_own(session, path)).then(|| commands.join(" and "))
+}
+
+fn is_table(value: &str) -> bool {
+    serde_json::from_str::<serde_json::Value>(value).is_ok_and(|value| value.is_object())
 }
 
 /// Whether a file is below `corpus/` or `runs/`, or in a run directory that misrule made on this machine.
@@ -45,7 +62,7 @@ pub fn check_consent(session: &Session<'_>, loaded: &Loaded<'_>, trust: bool) ->
     let command = foreign(session, loaded.target, &loaded.file.header.settings, Path::new(&loaded.path));
     let Some(command) = command.filter(|_| !trust) else { return Ok(()) };
     Err(Error::Usage(format!(
-        "{} is outside corpus/ and runs/, and its steps cannot be shown without running `{command}`; add \
+        "{} is outside corpus/ and runs/, and its steps cannot be shown without running {command}; add \
          --trust to run it",
         loaded.path
     )))
@@ -64,5 +81,5 @@ pub fn announce_of(
     path: &Path,
 ) -> Result<(), Error> {
     let Some(command) = foreign(session, target, settings, path) else { return Ok(()) };
-    Ok(writeln!(session.err, "{} starts its nodes with `{command}`", path.display())?)
+    Ok(writeln!(session.err, "{} starts its nodes with {command}", path.display())?)
 }

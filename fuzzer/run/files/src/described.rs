@@ -102,10 +102,17 @@ pub struct Described {
     pub changed: Vec<String>,
     /// The settings in which the schedule overrides the file.
     overridden: Vec<String>,
+    /// Whether the schedule records no settings, so that the file has changed none.
+    is_bare: bool,
+}
+
+/// Whether the steps were written by hand: the header has no setting but `rules`.
+fn is_bare(header: &Header) -> bool {
+    header.settings.iter().all(|(name, _)| name == RULES)
 }
 
 impl Described {
-    /// The server for steps that were written by hand: a schedule that has a tie, and no setting but `rules`.
+    /// The server for steps that were written by hand, if they have a tie.
     pub(crate) fn of_bare_steps(
         session: &Session<'_>,
         path: &Path,
@@ -115,8 +122,7 @@ impl Described {
         let Some(text) = utf8(bytes).ok().filter(|text| text.contains(COMMENT)) else { return Ok(None) };
         let Ok((header, _)) = parse_header(text) else { return Ok(None) };
         let Ok(target) = session.target(&header.target) else { return Ok(None) };
-        let is_bare =
-            target.capabilities().has_cluster_timers && header.settings.iter().all(|(name, _)| name == RULES);
+        let is_bare = target.capabilities().has_cluster_timers && is_bare(&header);
         let Some(project) = is_bare.then(|| project::of(session, path)).flatten() else { return Ok(None) };
         let campaigns = project::named_targets(session, &project)?;
         Self::find(text, target, &campaigns).map_err(|why| Error::Input(format!("{}: {why}", path.display())))
@@ -152,7 +158,7 @@ impl Described {
 impl Display for Described {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "[{}] of {}", self.tie.name, Path::new(&self.project).join(FILE).display())?;
-        if !self.changed.is_empty() {
+        if !self.changed.is_empty() && !self.is_bare {
             write!(f, ", which has changed `{}`", self.changed.join("`, `"))?;
         }
         if !self.overridden.is_empty() {
@@ -195,7 +201,8 @@ impl Recorded<'_> {
             settings.extend((!value.is_empty()).then(|| (name.to_owned(), value.to_owned())));
         }
         settings.sort();
-        Some(Described { tie, project: campaign.project.clone().into(), settings, changed, overridden })
+        let project = campaign.project.clone().into();
+        Some(Described { tie, project, settings, changed, overridden, is_bare: is_bare(self.header) })
     }
 
     /// The server of a schedule without a tie, if the campaign has all its commands. Any value that it states
