@@ -3,6 +3,8 @@
 use crate::terminal::counted;
 use crate::values::Step;
 
+const PASSES: &str = "passes its crash point";
+
 /// Phrases that say whether a crash cut the step short, and how many writes each crash lost.
 pub(crate) fn crash_effects(step: &Step) -> Vec<String> {
     let mut phrases = Vec::new();
@@ -10,8 +12,9 @@ pub(crate) fn crash_effects(step: &Step) -> Vec<String> {
         phrases.push("crashes during this step".to_owned());
     }
     for effect in &step.effects {
-        if names_crash(effect) {
-            phrases.push(effect.clone());
+        if let Some(node) = effect.strip_suffix(PASSES) {
+            // A failpoint's crash has the same effect, whose wording is fixed by trace hashes.
+            phrases.push(format!("{node}loses power"));
         } else if let Some(lost @ 1..) = lost_writes(effect) {
             phrases.push(format!("loses {}", counted(lost, "unsynced write")));
         }
@@ -21,7 +24,7 @@ pub(crate) fn crash_effects(step: &Step) -> Vec<String> {
 
 /// A step of servers may run several nodes, so an effect names each node that crashes.
 pub(crate) fn names_crash(effect: &str) -> bool {
-    effect.ends_with("passes its crash point")
+    effect.ends_with(PASSES)
 }
 
 /// The loss in an effect such as `disk kept 1 of 3 units not synced`. Each block, log record and directory

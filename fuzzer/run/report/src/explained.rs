@@ -321,7 +321,7 @@ mod tests {
             (false, &["disk kept 1 of 1 units not synced", "disk kept 0 create new"], ""),
             (true, &[], "crashes during this step"),
             (true, &[lost], "crashes during this step, loses 1 unsynced write"),
-            (true, &["n2 passes its crash point", lost], "n2 passes its crash point, loses 1 unsynced write"),
+            (true, &["n2 passes its crash point", lost], "n2 loses power, loses 1 unsynced write"),
         ];
         for (is_cut_by_crash, effects, expected) in cases {
             let effects = effects.iter().map(ToString::to_string).collect();
