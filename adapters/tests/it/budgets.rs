@@ -173,6 +173,11 @@ fn a_signal_while_minimizing_saves_the_failure_and_leaves_no_node() {
         let nodes = Nodes::new(&format!("signal-{workers}"));
         let campaign = start(nodes.fuzz("lies-then-sleeps", &format!("--workers {workers} --stop-after 0")));
         nodes.await_mark("sleeps");
+        // `timeout` signals its child, and then the process group.
+        for _ in (0..100).filter(|_| signal == Signal::TERM) {
+            kill_process(Pid::from_child(&campaign), signal).unwrap();
+            std::thread::yield_now();
+        }
         let output = signalled(campaign, signal);
         assert_eq!(output.status.code(), Some(130), "{output:?}");
         assert!(

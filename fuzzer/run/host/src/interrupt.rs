@@ -9,13 +9,16 @@ use std::sync::{Arc, LazyLock, Once};
 static REQUESTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 /// Installs handlers for `SIGINT`, `SIGTERM` and `SIGHUP`. A signal that is ignored, as under `nohup`, stays
-/// ignored.
+/// ignored. Only `SIGINT` stops at once when it is repeated, because `timeout` sends its one `SIGTERM` twice:
+/// to its child, and to the process group.
 pub fn install() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
         for signal in [SIGINT, SIGTERM, SIGHUP].into_iter().filter(|signal| !is_ignored(*signal)) {
             // If this fails, Ctrl-C ends the process at once, which loses nothing that was already saved.
-            let _ = register_conditional_shutdown(signal, i32::from(INTERRUPTED), Arc::clone(&REQUESTED));
+            if signal == SIGINT {
+                let _ = register_conditional_shutdown(signal, i32::from(INTERRUPTED), Arc::clone(&REQUESTED));
+            }
             let _ = register(signal, Arc::clone(&REQUESTED));
         }
     });
