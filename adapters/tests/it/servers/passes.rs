@@ -42,8 +42,15 @@ fn writes_and_all_nodes_must_work_again() {
     assert_eq!(making_ids("n2-stays-out").with("serving", &1).verdict("kill 2; recover 1,2"), "pass");
 
     // A node that has never served may not be meant to.
-    let output = making_ids("n2-never-serves").fuzz("--executions 1 --steps-max 10 --workers 1");
-    assert!(output.status.code() == Some(2) && text(&output.stdout).contains("(n2 in 1 of 1"), "{output:?}");
+    let store = making_ids("n2-never-serves");
+    let output = store.fuzz("--executions 1 --steps-max 10 --workers 1 --out run");
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    for words in ["(n2 in 1 of 1", "in 1, too few nodes served", "run/inconclusive.schedule"] {
+        assert!(text(&output.stdout).contains(words), "{output:?}");
+    }
+    let replay = store.folder.run("replay run/inconclusive.schedule");
+    let printed = text(&replay.stdout) + &text(&replay.stderr);
+    assert!(replay.status.code() == Some(2) && printed.contains("too few nodes served"), "{printed}");
 }
 
 /// A counter whose reads take their value from this pointer.

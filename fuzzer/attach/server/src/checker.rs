@@ -192,8 +192,11 @@ impl Recovers<Servers> for ServerChecker {
     }
 
     fn direct(&self, _now: &Recovering<'_, Servers>, enabled: &Enabled) -> Option<Direction> {
-        let direction =
-            self.driver.borrow_mut().next(&self.config, &mut self.execution.borrow_mut(), enabled);
-        Some(self.execution.borrow().blame.judge_recovery(direction))
+        let execution = &mut *self.execution.borrow_mut();
+        let direction = self.driver.borrow_mut().next(&self.config, execution, enabled);
+        if let (Direction::Inconclusive, Some(doubt)) = (&direction, execution.doubt) {
+            *execution.server_counts.doubts.entry(doubt.text().to_owned()).or_default() += 1;
+        }
+        Some(execution.blame.judge_recovery(direction))
     }
 }

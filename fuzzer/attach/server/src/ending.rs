@@ -3,6 +3,7 @@
 
 use crate::antithesis::Prefix;
 use crate::config::{Config, OwnChecker};
+use crate::doubt::Doubt;
 use crate::execution::Execution;
 use crate::own_checker::{self, Verdict};
 use misrule_world::{Choice, Cluster, Direction, Enabled, NO_CLIENT, NodeId, bits, unsupported};
@@ -32,8 +33,6 @@ pub(crate) struct Ending {
     core: u64,
     /// The node and the operation of each request that this round has yet to make.
     left: VecDeque<(NodeId, u8)>,
-    /// Whether the phase so far has shown all that it should.
-    is_conclusive: bool,
 }
 
 /// Lets the checker read the history so far. A failure, or an error of the checker, ends the phase.
@@ -58,8 +57,8 @@ pub(crate) fn check_history(config: &Config, execution: &mut Execution) -> Resul
 }
 
 impl Ending {
-    pub(crate) fn new(begun: Duration, core: u64, is_conclusive: bool) -> Self {
-        Self { stage: Stage::Draining, begun, core, left: VecDeque::new(), is_conclusive }
+    pub(crate) fn new(begun: Duration, core: u64) -> Self {
+        Self { stage: Stage::Draining, begun, core, left: VecDeque::new() }
     }
 
     fn wait(&self, timer: u8) -> Direction {
@@ -73,7 +72,7 @@ impl Ending {
         enabled: &Enabled,
     ) -> Direction {
         if execution.is_unwatched {
-            return Direction::Inconclusive;
+            return execution.give_up(Doubt::Unwatched);
         }
         let now = execution.now;
         let passed = now.saturating_sub(self.begun);
@@ -91,14 +90,18 @@ impl Ending {
                 }
                 // A command that hangs keeps the final check from running.
                 let has_final_check = !config.commands(|prefix| prefix == Prefix::Finally).is_empty();
-                self.is_conclusive &= is_idle || !has_final_check;
+                if !is_idle && has_final_check {
+                    execution.give_up(Doubt::HangingCommand);
+                }
                 self.stage = Stage::Pausing(now);
             }
             Stage::LastCommand if !is_idle && passed < config.outage_max() => {
                 return self.wait(Cluster::SECOND);
             }
             Stage::LastCommand => {
-                self.is_conclusive &= is_idle;
+                if !is_idle {
+                    execution.give_up(Doubt::HangingCommand);
+                }
                 self.stage = Stage::Pausing(now);
                 self.begun = now;
             }
@@ -140,19 +143,20 @@ impl Ending {
         let passed = execution.now.saturating_sub(self.begun);
         let asked = self.core & config.clients();
         let has_replies = config.are_enough(asked & !execution.failing, asked);
-        if self.is_conclusive && !has_replies && passed < config.patience {
+        if execution.doubt.is_none() && !has_replies && passed < config.patience {
             return None;
         }
         let is_whole = self.core.count_ones() as usize == config.nodes.len();
         match check_history(config, execution) {
             Err(end) => Some(end),
-            Ok(_) if !self.is_conclusive || !has_replies => Some(Direction::Inconclusive),
+            Ok(_) if execution.doubt.is_some() => Some(Direction::Inconclusive),
+            Ok(_) if !has_replies => Some(execution.give_up(Doubt::FinalRequests)),
             Ok(Verdict::Pass) => Some(Direction::Progressed),
             Ok(Verdict::Pending(_)) if passed < config.outage_max() => None,
             Ok(Verdict::Pending(complaint)) if is_whole && !execution.has_failed_disk() => {
                 Some(Direction::Failed(complaint.violation()))
             }
-            Ok(_) => Some(Direction::Inconclusive),
+            Ok(_) => Some(execution.give_up(Doubt::Undecided)),
         }
     }
 }

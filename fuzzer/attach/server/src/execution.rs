@@ -4,6 +4,7 @@ use crate::antithesis::Ledger;
 use crate::blame::Blame;
 use crate::capture::Capture;
 use crate::config::{Action, Config};
+use crate::doubt::Doubt;
 use crate::events::EventBuffer;
 use crate::functions::Reach;
 use crate::history::{Entry, EntryType, History};
@@ -18,7 +19,9 @@ use misrule_tracer::{Core, Inexact};
 use misrule_workloads::{Counts, Invocation, Subject, Workload};
 use misrule_world::failpoint::Failpoint;
 use misrule_world::programs::Startup;
-use misrule_world::{Call, DiskImage, Exclusions, NodeId, ServerCounts, Violation, bits, log, observe};
+use misrule_world::{
+    Call, Direction, DiskImage, Exclusions, NodeId, ServerCounts, Violation, bits, log, observe,
+};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -186,6 +189,8 @@ pub(crate) struct Execution {
     pub(crate) traced_log: TracedLog,
     /// Whether misrule has stopped watching a program, which makes the execution inconclusive.
     pub(crate) is_unwatched: bool,
+    /// The first reason why the liveness phase cannot pass.
+    pub(crate) doubt: Option<Doubt>,
     /// Whether a disk has outgrown the simulator. The world takes no choice after that.
     pub(crate) is_full: bool,
     /// Whether a read has returned a well-formed value. After that, a malformed one is the server's fault,
@@ -255,6 +260,7 @@ impl Execution {
             blame: Blame::new(config.may_lack.clone()),
             traced_log: TracedLog::default(),
             is_unwatched: false,
+            doubt: None,
             is_full: false,
             // The probes of these have read a value.
             has_read: matches!(config.entry.subject, Subject::Registers | Subject::Accounts | Subject::Queue),
@@ -332,6 +338,12 @@ impl Execution {
         for record in &mut self.records {
             record.load = None;
         }
+    }
+
+    /// Notes the doubt unless there is an earlier one, and returns the end that it leads to.
+    pub(crate) fn give_up(&mut self, doubt: Doubt) -> Direction {
+        self.doubt.get_or_insert(doubt);
+        Direction::Inconclusive
     }
 
     /// Gives up the open requests of these nodes, whose clients have ended.

@@ -17,6 +17,7 @@ mod client;
 mod commands;
 mod config;
 mod data_loss;
+mod doubt;
 mod ending;
 mod events;
 mod execution;

@@ -5,6 +5,7 @@
 //! they could hide a loss.
 
 use crate::config::Config;
+use crate::doubt::Doubt;
 use crate::ending::{Ending, check_history};
 use crate::execution::{ClientHealth, Execution, NodeRecord};
 use crate::lag::{Lack, Source};
@@ -80,8 +81,8 @@ impl RecoveryDriver {
             return ending.next(config, execution, enabled);
         }
         match self.next_of_rounds(config, execution, enabled) {
-            end @ (Direction::Progressed | Direction::Inconclusive) => {
-                let ending = Ending::new(execution.now, self.core, matches!(end, Direction::Progressed));
+            Direction::Progressed | Direction::Inconclusive => {
+                let ending = Ending::new(execution.now, self.core);
                 self.ending.insert(ending).next(config, execution, enabled)
             }
             Direction::Stalled(_) if !config.has_v3_rules && replace_silent_clients(execution) => {
@@ -95,7 +96,7 @@ impl RecoveryDriver {
 
     fn next_of_rounds(&mut self, config: &Config, execution: &mut Execution, enabled: &Enabled) -> Direction {
         if execution.is_unwatched {
-            return Direction::Inconclusive;
+            return execution.give_up(Doubt::Unwatched);
         }
         let first = self.core.trailing_zeros() as NodeId;
         let wait = |timer| Direction::Step(Choice::Timer { node: first, timer });
@@ -130,7 +131,7 @@ impl RecoveryDriver {
             return Direction::Progressed;
         }
         if self.asked(config) == 0 {
-            return Direction::Inconclusive;
+            return execution.give_up(Doubt::NoClient);
         }
         if self.rounds == 0 {
             execution.workload.begin_recovery();
@@ -207,7 +208,7 @@ impl RecoveryDriver {
             Stage::Writing if self.has_written(execution) => Some(Direction::Progressed),
             // If no write has ever worked, its request may be wrong.
             Stage::Writing if execution.may_be_degraded() || execution.writes == 0 => {
-                (passed >= config.patience).then_some(Direction::Inconclusive)
+                (passed >= config.patience).then(|| execution.give_up(Doubt::NoWrite))
             }
             Stage::Writing => (passed >= config.outage_max()).then(|| stall(config)),
             Stage::TestingPointer(loss) if execution.has_found_value => Some(Direction::Failed(loss.clone())),
@@ -218,7 +219,7 @@ impl RecoveryDriver {
                     execution.last_read
                 ))))
             }
-            Stage::TestingPointer(_) => Some(Direction::Inconclusive),
+            Stage::TestingPointer(_) => Some(execution.give_up(Doubt::NoValue)),
         }
     }
 
@@ -248,7 +249,7 @@ impl RecoveryDriver {
         // A server may refuse to serve from a disk that has failed.
         let is_excused = self.lacking.is_some() || execution.has_failed_disk();
         (self.outage(now) >= config.outage_max())
-            .then(|| if is_excused { Direction::Inconclusive } else { stall(config) })
+            .then(|| if is_excused { execution.give_up(Doubt::NoneServes) } else { stall(config) })
     }
 
     /// For how long too few nodes have served.
@@ -257,7 +258,7 @@ impl RecoveryDriver {
     }
 
     /// The verdict while a node serves without some data.
-    fn with_lack(&mut self, text: String, config: &Config, execution: &Execution) -> Option<Direction> {
+    fn with_lack(&mut self, text: String, config: &Config, execution: &mut Execution) -> Option<Direction> {
         let now = execution.now;
         let passed = now.saturating_sub(self.begun);
         let asked = self.asked(config);
@@ -270,7 +271,9 @@ impl RecoveryDriver {
         }
         match lack.unchanged_for(now) {
             // A node that still gets data has not shown that it has lost any.
-            Duration::ZERO => return (passed >= config.outage_max()).then_some(Direction::Inconclusive),
+            Duration::ZERO => {
+                return (passed >= config.outage_max()).then(|| execution.give_up(Doubt::CatchesUp));
+            }
             time if time < config.patience => return None,
             _ => {}
         }
@@ -301,7 +304,7 @@ impl RecoveryDriver {
         for node in bits(absent).filter(|_| !is_excused) {
             *execution.server_counts.stayed_out.entry(node).or_default() += 1;
         }
-        Some(Direction::Inconclusive)
+        Some(execution.give_up(if is_excused { Doubt::TooFewExcused } else { Doubt::TooFew }))
     }
 
     fn is_whole(&self, execution: &Execution) -> bool {
@@ -316,7 +319,7 @@ fn final_check(execution: &mut Execution, end: Direction) -> Direction {
         (Some(violation), _) => Direction::Failed(violation),
         // No step may follow in which the checker could count that.
         (None, Direction::Progressed) if execution.workload.is_undecided() && !was_undecided => {
-            Direction::Inconclusive
+            execution.give_up(Doubt::Undecided)
         }
         (None, end) => end,
     }

@@ -79,7 +79,7 @@ pub use signal::{CELL_ORDER, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_go
 pub use snapshot_use::{SnapshotCounts, SnapshotUse};
 pub use snapshots::Snapshots;
 pub use strategy::{DefaultLenses, Plan, STRATEGIES, Source, Strategy, StrategyEntry, VARIANTS};
-pub use summary::{GoalWitness, Summary};
+pub use summary::{KeptExecution, Summary};
 pub use task::{Place, Task, TaskResult};
 pub use tasks::{Checkpoint, Tasks};
 pub use varying::{Covered, ValueCounts};

@@ -14,7 +14,7 @@ use crate::signal::{GOALS, concerns_goal};
 use crate::snapshot_use::SnapshotUse;
 use crate::snapshots::Snapshots;
 use crate::strategy::{Strategy, StrategyEntry, TaskSizing};
-use crate::summary::{GoalWitness, Summary};
+use crate::summary::{KeptExecution, Summary};
 use crate::task::{Place, Task, TaskResult};
 use crate::varying::Worlds;
 use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded};
@@ -308,7 +308,7 @@ impl TaskRunner<'_> {
             let execution = &self.fuzz.observed().execution;
             let stored = seed.script.choices();
             let executed = &execution.choices[..execution.steps() as usize];
-            self.result.summary.recovery.count(execution);
+            self.result.summary.count_recovery(self.fuzz.observed());
             let counts = &mut self.result.summary.seeds;
             counts.replayed += 1;
             counts.repaired += u64::from(execution.violation.is_none() && executed != stored);
@@ -355,12 +355,7 @@ impl TaskRunner<'_> {
             return Ok(ControlFlow::Break(()));
         }
         if self.result.summary.witness.is_none() && self.has_reached_goal() {
-            let observed = self.fuzz.observed();
-            self.result.summary.witness = Some(GoalWitness {
-                seed: observed.draws,
-                combination: observed.combination,
-                choices: observed.choices(),
-            });
+            self.result.summary.witness = Some(KeptExecution::of(self.fuzz.observed()));
             if options.stop_at_goal {
                 return Ok(ControlFlow::Break(()));
             }

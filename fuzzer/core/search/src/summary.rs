@@ -16,15 +16,21 @@ use misrule_world::{CallCounts, Choice, ChoiceKind, DiskEvents, FacetId, FaultCo
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// An execution that reached a goal.
+/// An execution that the campaign saves although it has not failed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct GoalWitness {
+pub struct KeptExecution {
     /// The seed of the target's own draws.
     pub seed: u64,
     /// Its values of the settings that vary.
     pub combination: Combination,
     /// Its choices.
     pub choices: Vec<Choice>,
+}
+
+impl KeptExecution {
+    pub(crate) fn of(observed: &Observed) -> Self {
+        Self { seed: observed.draws, combination: observed.combination, choices: observed.choices() }
+    }
 }
 
 /// The statistics of a campaign, or of one task.
@@ -63,7 +69,9 @@ pub struct Summary {
     /// The checker's counts.
     pub tally: Tally,
     /// The first execution that reached the campaign's goal.
-    pub witness: Option<GoalWitness>,
+    pub witness: Option<KeptExecution>,
+    /// The first execution whose recovery was inconclusive.
+    pub first_inconclusive: Option<KeptExecution>,
     /// The counts for each value of the settings that vary.
     pub covered: Covered,
     /// The counts of seed replays.
@@ -92,11 +100,19 @@ impl Summary {
         self.steps += u64::from(execution.steps());
         self.steps_skipped += u64::from(execution.skipped);
         self.steps_returning += u64::from(observed.returned.min(execution.steps()));
-        self.recovery.count(execution);
+        self.count_recovery(observed);
         self.disk_events.insert(execution.disk_events);
         let last_choice = execution.choices.last().map_or(0, stable_hash);
         let recovery_steps = execution.recovery.map_or(0, |recovered| u64::from(recovered.steps));
         self.digest(last_choice ^ u64::from(execution.steps()) ^ (recovery_steps << 32));
+    }
+
+    /// Counts the recovery of an execution, if it had one.
+    pub(crate) fn count_recovery(&mut self, observed: &Observed) {
+        self.recovery.count(&observed.execution);
+        if self.recovery.inconclusive > 0 {
+            self.first_inconclusive.get_or_insert_with(|| KeptExecution::of(observed));
+        }
     }
 
     /// Adds the counts of a world that the task is done with.
@@ -126,6 +142,7 @@ impl Summary {
         self.seeds.add(other.seeds);
         self.covered.add(&other.covered);
         self.witness = self.witness.take().or_else(|| other.witness.clone());
+        self.first_inconclusive = self.first_inconclusive.take().or_else(|| other.first_inconclusive.clone());
         self.add_counts(&other.tally, &other.choices, other.overflow, other.calls);
         self.snapshots.add(&other.snapshots);
         self.functions.add(&other.functions);

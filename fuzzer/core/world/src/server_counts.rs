@@ -21,6 +21,8 @@ pub struct ServerCounts {
     pub matched: BTreeMap<String, u64>,
     /// For each node, the liveness phases in which others served and it did not, without a known reason.
     pub stayed_out: BTreeMap<NodeId, u64>,
+    /// For each reason, the liveness phases that it left without a verdict.
+    pub doubts: BTreeMap<String, u64>,
     /// The executions that rely on the user's own checker, assertions or commands.
     pub to_check: u64,
     /// Those of them in which these have checked something.
@@ -37,6 +39,7 @@ impl ServerCounts {
         counts.extend(self.patterns.iter().map(|(name, count)| (format!("pattern {name}"), *count)));
         counts.extend(self.matched.iter().map(|(name, count)| (format!("matched {name}"), *count)));
         counts.extend(self.stayed_out.iter().map(|(node, count)| (format!("out {node}"), *count)));
+        counts.extend(self.doubts.iter().map(|(why, count)| (format!("doubt {why}"), *count)));
         let transitions = counts.into_iter().map(|(name, count)| (kept(&(name + MARK)), count)).collect();
         tally.add(&Tally { transitions, ..Tally::default() });
     }
@@ -53,6 +56,7 @@ impl ServerCounts {
                 ("pattern", name) => _ = counts.patterns.insert(name.to_owned(), count),
                 ("matched", name) => _ = counts.matched.insert(name.to_owned(), count),
                 ("out", node) => counts.stayed_out.extend(node.parse::<NodeId>().ok().zip(Some(count))),
+                ("doubt", why) => _ = counts.doubts.insert(why.to_owned(), count),
                 ("checks", "due") => counts.to_check = count,
                 ("checks", _) => counts.checked = count,
                 _ => counts.overlapping = count,

@@ -32,6 +32,7 @@ pub mod faults;
 pub mod followed;
 pub mod goals;
 pub mod http;
+mod inconclusive;
 pub mod lenses;
 pub mod minimizing;
 mod options;

@@ -38,14 +38,6 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
             grouped(summary.executions)
         ));
     }
-    if summary.recovery.inconclusive > 0 {
-        problems.push(format!(
-            "{} of {} progress checks were inconclusive: at their limit, the nodes may only have needed \
-             more time",
-            grouped(summary.recovery.inconclusive),
-            grouped(summary.recovery.executions)
-        ));
-    }
     let calls = summary.calls;
     let succeeded = calls.succeeded();
     if succeeded > 0 && succeeded * RARELY <= calls.asked {

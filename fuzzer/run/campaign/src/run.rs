@@ -4,6 +4,7 @@ use crate::corpus::{self, Corpus};
 use crate::coverage::{self, CorpusWriter, Growth, Seeds};
 use crate::followed::Followed;
 use crate::goals::{self, Unreached, Witness};
+use crate::inconclusive;
 use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
 use crate::pool::{CampaignConfig, Pool};
@@ -342,6 +343,7 @@ fn conclude<'a>(
     let summary = &outcome.summary;
     let unreached = Unreached::of(&plan.attached, &plan.setup.settings, &summary.tally);
     let mut problems = problems::missed(summary, plan.search.faults, &unreached);
+    problems.extend(inconclusive::warning(&plan, &folder, summary, servers.as_ref()));
     problems.extend(followed.iter().flat_map(Followed::problems));
     problems.extend(until::warnings(&plan, &saved));
     let all_traffic: Vec<&Traffic> =

@@ -9,7 +9,7 @@ use misrule_engine::Failure;
 use misrule_files::failures::{Saved, Saver, Slot};
 use misrule_files::spec::Spec;
 use misrule_report::Style;
-use misrule_search::{Done, Found, GoalWitness, Job, Seed};
+use misrule_search::{Done, Found, Job, KeptExecution, Seed};
 use misrule_world::Choice;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
@@ -62,7 +62,7 @@ pub(crate) enum Order {
     /// Write the directory of one of its failures.
     Save(Box<Failure>, Slot),
     /// Minimize and save an execution that reached the campaign's goal.
-    Witness(GoalWitness),
+    Witness(KeptExecution),
     /// Do a job on one file, outside a campaign.
     FileJob { job: Box<FileJob>, starts_programs: bool },
     /// Execute the text of a schedule, and repair choices that do not fit.

@@ -19,7 +19,7 @@ use misrule_host::heartbeat;
 use misrule_host::session::Session;
 use misrule_report::Style;
 use misrule_search::codec::{decode, encode};
-use misrule_search::{Campaign, CampaignError, Done, Entry, Found, GoalWitness, Job, Observer, Snapshots};
+use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, KeptExecution, Observer, Snapshots};
 use misrule_world::{Target, Watch, cancel};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -136,7 +136,7 @@ impl Worker<'_> {
                 let saved = self.saver.of(failure.seed, failure.combination).save(&failure, slot, deadline);
                 Ok(Answer::Saved(saved.map(Box::new).map_err(|error| error.to_string())))
             }
-            Order::Witness(GoalWitness { seed, combination, choices }) => {
+            Order::Witness(KeptExecution { seed, combination, choices }) => {
                 let options = self.campaign.options;
                 let goal = options.goal.as_deref().ok_or_else(wrong_order)?;
                 let begun = Stopwatch::start();

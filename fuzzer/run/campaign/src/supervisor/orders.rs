@@ -6,7 +6,7 @@ use misrule_engine::Failure;
 use misrule_files::failures::Slot;
 use misrule_files::spec;
 use misrule_host::exit::Error;
-use misrule_search::{Done, Found, GoalWitness, Job, Place, TaskResult, Work};
+use misrule_search::{Done, Found, Job, KeptExecution, Place, TaskResult, Work};
 use misrule_world::Violation;
 use std::fs;
 use std::path::PathBuf;
@@ -15,7 +15,7 @@ use std::path::PathBuf;
 pub(super) enum Assignment {
     Job(Work, Attempt),
     Save(Box<Failure>, Slot),
-    Witness(GoalWitness),
+    Witness(KeptExecution),
 }
 
 impl Assignment {
@@ -78,7 +78,7 @@ impl Supervisor<'_, '_> {
     }
 
     /// Lets a worker minimize and save an execution that reached the goal, and waits for it.
-    pub(super) fn save_witness(&mut self, reaching: GoalWitness) -> Result<(), Error> {
+    pub(super) fn save_witness(&mut self, reaching: KeptExecution) -> Result<(), Error> {
         let Some(worker) = self.idle() else { return Ok(()) };
         if self.is_done_replaying() {
             return self.warn_of_witness();

@@ -5,8 +5,7 @@ use crate::spec;
 use crate::upgrade::former_settings;
 use misrule_engine::{RecoveryEnd, Replay, Step, replay_recorded};
 use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
-use misrule_world::Expectation;
-use misrule_world::text;
+use misrule_world::{Expectation, ServerCounts, text};
 
 /// The result of a replay, compared with the schedule's header.
 pub struct Checked {
@@ -122,7 +121,10 @@ impl Loaded<'_> {
     /// Why a replay without a violation is inconclusive. `None` if it passes.
     fn why_inconclusive(&self, replay: &Replay) -> Option<String> {
         if let Some(why) = replay.inconclusive() {
-            return Some(why);
+            // The counts include earlier replays, which may have had other reasons.
+            let mut doubts = ServerCounts::take(&mut self.run.about().tally).doubts;
+            let only = doubts.pop_first().filter(|_| doubts.is_empty() && !replay.disk_full);
+            return Some(only.map_or(why, |(doubt, _)| format!("inconclusive: {doubt}")));
         }
         if self.run.about().tally.undecided.iter().any(|(name, count)| *name == "node-settles" && *count > 0)
         {

@@ -1,0 +1,38 @@
+//! Why a liveness phase is neither a pass nor a failure.
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Doubt {
+    Unwatched,
+    NoClient,
+    NoWrite,
+    NoValue,
+    NoneServes,
+    CatchesUp,
+    TooFewExcused,
+    TooFew,
+    Undecided,
+    HangingCommand,
+    FinalRequests,
+}
+
+impl Doubt {
+    pub(crate) const fn text(self) -> &'static str {
+        match self {
+            Self::Unwatched => "a program was too busy or printed too much",
+            Self::NoClient => "no node with a client took part",
+            Self::NoWrite => {
+                "no write worked, but none had before, or an operator, an exit or a disk may be the cause"
+            }
+            Self::NoValue => "data seemed lost, but no read had ever found a value",
+            Self::NoneServes => "no node served, after a disk fault or after one had lacked data",
+            Self::CatchesUp => "a node was still catching up",
+            Self::TooFewExcused => {
+                "too few nodes served, but an operator, an exit, a disk or an absent node may be the cause"
+            }
+            Self::TooFew => "too few nodes served, as at the start",
+            Self::Undecided => "a checker could not decide",
+            Self::HangingCommand => "a command of the template did not end",
+            Self::FinalRequests => "the requests for the end failed",
+        }
+    }
+}
