@@ -245,10 +245,12 @@ fn the_log_of_a_server_that_cannot_start_is_printed_once() {
     let project = Project::new("unstarted");
     project.guard(PUT);
     project.write("corpus/server/b.schedule", &project.read(GUARD));
-    project.write("s.py", "print('reading the settings')\nprint('no', 'settings')\nraise SystemExit(3)\n");
+    project.write("corpus/server/c.schedule", &project.read(GUARD).replace("[s]", "[other]"));
+    project.write("s.py", "import sys\nprint('reading')\nprint('no settings for', sys.argv[1])\nsys.exit(3)");
     let output = project.run("regress --workers 1");
     let printed = text(&output.stdout) + &text(&output.stderr);
-    assert_eq!((output.status.code(), printed.matches("no settings").count()), (Some(65), 1), "{printed}");
+    let counts = ["no settings for s", "no settings for other"].map(|line| printed.matches(line).count());
+    assert_eq!((output.status.code(), counts), (Some(65), [1, 1]), "{printed}");
 }
 
 #[test]

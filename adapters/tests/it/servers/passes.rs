@@ -48,6 +48,10 @@ fn writes_and_all_nodes_must_work_again() {
     for words in ["(n2 in 1 of 1", "in 1, too few nodes served", "run/inconclusive.schedule"] {
         assert!(text(&output.stdout).contains(words), "{output:?}");
     }
+    let status = std::fs::read_to_string(store.folder.path().join("run/status.json")).unwrap();
+    assert!(status.contains("in 1, too few nodes served"), "{status}");
+    let shown = store.folder.run("show run/inconclusive.schedule");
+    assert!(!text(&shown.stderr).contains("--trust"), "{shown:?}");
     let replay = store.folder.run("replay run/inconclusive.schedule");
     let printed = text(&replay.stdout) + &text(&replay.stderr);
     assert!(replay.status.code() == Some(2) && printed.contains("too few nodes served"), "{printed}");

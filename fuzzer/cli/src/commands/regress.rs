@@ -98,6 +98,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         }
         writeln!(session.out, " seconds={seconds:.1}")?;
     }
+    print_errors(session, &tested)?;
     if let Some(file) = &arguments.junit {
         let path = session.at(file);
         path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
@@ -111,15 +112,28 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         session.warn(&format!("interrupted: {} of {} schedules were replayed", tested.len(), files.len()))?;
         return Ok(INTERRUPTED);
     }
-    let mut shown = BTreeSet::new();
-    for error in tested.iter().filter_map(|tested| tested.error.as_deref()) {
-        // A server that cannot start gives the same error for each schedule, with other times in its log.
-        if shown.insert(error.lines().next()) {
-            writeln!(session.err, "error: {error}")?;
-        }
-    }
     let has = |code: &u8| tested.iter().any(|tested| tested.outcome.word_and_code().1 == *code);
     Ok([INPUT, FOUND, DIVERGED, UNKNOWN].into_iter().find(has).unwrap_or(OK))
+}
+
+/// Prints each error once. A server that cannot start gives the same one for each of its schedules, with
+/// other times in its log.
+fn print_errors(session: &mut Session<'_>, tested: &[Tested]) -> Result<(), Error> {
+    let mut shown = BTreeSet::new();
+    for Tested { file, error, ran, .. } in tested {
+        let Some(error) = error else { continue };
+        let Some((headline, _)) = error.split_once('\n') else {
+            if shown.insert((None, error.as_str())) {
+                writeln!(session.err, "error: {error}")?;
+            }
+            continue;
+        };
+        // Without a campaign, each schedule has its own server.
+        if shown.insert((Some(ran.campaign.as_ref().unwrap_or(file)), headline)) {
+            writeln!(session.err, "error: {}: {error}", clean(file))?;
+        }
+    }
+    Ok(())
 }
 
 /// The message of a test, without the log that its error quotes. Standard error gets the whole error.

@@ -2,53 +2,59 @@
 
 use crate::plan::Plan;
 use misrule_files::failures::Saver;
-use misrule_files::folder::{Folder, write};
-use misrule_files::schedules;
+use misrule_files::folder::{Folder, INCONCLUSIVE, write};
+use misrule_files::{processor, schedules};
 use misrule_host::exit::Error;
 use misrule_report::Style;
 use misrule_report::terminal::grouped;
 use misrule_search::{KeptExecution, Summary, open};
 use misrule_world::{Expectation, Schedule, ScheduleFile, ServerCounts};
 
-/// The file in the run directory.
-const FILE: &str = "inconclusive.schedule";
-
-/// Writes the first such execution to the run directory, and returns its path as it is shown.
-fn save(saver: &Saver<'_>, execution: &KeptExecution) -> Result<String, Error> {
-    let saver = saver.of(Some(execution.seed), execution.combination);
-    let setup = saver.own_setup()?;
-    let run = open(saver.target, &setup).map_err(|error| Error::Internal(error.to_string()))?;
-    let file = ScheduleFile {
-        header: schedules::header(saver.target, &setup, saver.seed, Expectation::None),
-        schedule: Schedule { choices: execution.choices.clone(), tail: None },
-        comments: Vec::new(),
-        lines: Vec::new(),
-    };
-    write(&saver.folder.path.join(FILE), &schedules::print_file(&*run, &file, saver.spec))?;
-    Ok(saver.folder.shown.join(FILE).display().to_string())
+/// `None` if each phase had a verdict. Only servers have counts of the reasons.
+pub(crate) fn warning(summary: &Summary, servers: Option<&ServerCounts>) -> Option<String> {
+    let all = Some(summary.recovery.inconclusive).filter(|count| *count > 0)?;
+    let reasons = servers.map_or_else(
+        || "at their limit, the nodes may only have needed more time".to_owned(),
+        |counts| reasons(counts, all),
+    );
+    let phases = grouped(summary.recovery.executions);
+    Some(format!("{} of {phases} progress checks were inconclusive: {reasons}", grouped(all)))
 }
 
-/// `None` if each phase had a verdict. Only servers have counts of the reasons.
-pub(crate) fn warning(
+fn reasons(counts: &ServerCounts, all: u64) -> String {
+    let known = counts.doubts.iter().map(|(why, count)| (why.as_str(), *count));
+    // The engine ends these phases, and the servers' checker does not learn of it.
+    let rest = all.saturating_sub(counts.doubts.values().sum());
+    let reasons = known.chain((rest > 0).then_some(("a disk or a link reached misrule's limit", rest)));
+    reasons.map(|(why, count)| format!("in {}, {why}", grouped(count))).collect::<Vec<_>>().join("; ")
+}
+
+/// The warning at the end of a campaign. For servers, this also saves the first such execution.
+pub(crate) fn conclude(
     plan: &Plan<'_>,
     folder: &Folder,
     summary: &Summary,
     servers: Option<&ServerCounts>,
 ) -> Option<String> {
-    let first = summary.first_inconclusive.as_ref()?;
-    let doubts = servers.iter().flat_map(|counts| &counts.doubts);
-    let mut reasons: Vec<_> = doubts.map(|(why, count)| format!("in {}, {why}", grouped(*count))).collect();
-    if reasons.is_empty() {
-        reasons.push("at their limit, the nodes may only have needed more time".to_owned());
-    }
-    let example = match save(&plan.saver(&[], folder, None, Style::Plain), first) {
-        Ok(path) => format!("The first is {path}"),
-        Err(error) => format!("None is saved: {error}"),
+    let warning = warning(summary, servers)?;
+    let first = summary.first_inconclusive.as_ref().filter(|_| servers.is_some());
+    Some(match first.map(|first| save(&plan.saver(&[], folder, None, Style::Plain), first)) {
+        Some(Ok(())) => format!("{warning}. The first is {}", folder.shown.join(INCONCLUSIVE).display()),
+        Some(Err(error)) => format!("{warning}. None is saved: {error}"),
+        None => warning,
+    })
+}
+
+fn save(saver: &Saver<'_>, execution: &KeptExecution) -> Result<(), Error> {
+    let saver = saver.of(Some(execution.seed), execution.combination);
+    let setup = saver.own_setup()?;
+    let run = open(saver.target, &setup).map_err(|error| Error::Internal(error.to_string()))?;
+    let mut file = ScheduleFile {
+        header: schedules::header(saver.target, &setup, saver.seed, Expectation::None),
+        schedule: Schedule { choices: execution.choices.clone(), tail: None },
+        comments: Vec::new(),
+        lines: Vec::new(),
     };
-    Some(format!(
-        "{} of {} progress checks were inconclusive: {}. {example}",
-        grouped(summary.recovery.inconclusive),
-        grouped(summary.recovery.executions),
-        reasons.join("; ")
-    ))
+    processor::record(saver.target, &mut file);
+    write(&saver.folder.path.join(INCONCLUSIVE), &schedules::print_file(&*run, &file, saver.spec))
 }

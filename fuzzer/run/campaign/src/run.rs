@@ -343,7 +343,7 @@ fn conclude<'a>(
     let summary = &outcome.summary;
     let unreached = Unreached::of(&plan.attached, &plan.setup.settings, &summary.tally);
     let mut problems = problems::missed(summary, plan.search.faults, &unreached);
-    problems.extend(inconclusive::warning(&plan, &folder, summary, servers.as_ref()));
+    problems.extend(inconclusive::conclude(&plan, &folder, summary, servers.as_ref()));
     problems.extend(followed.iter().flat_map(Followed::problems));
     problems.extend(until::warnings(&plan, &saved));
     let all_traffic: Vec<&Traffic> =

@@ -53,7 +53,9 @@ fn is_own(session: &Session<'_>, file: &Path) -> bool {
     let real = |path: &Path| session.at(path).canonicalize().ok();
     let Some(file) = real(file) else { return false };
     let is_below = |name: &&str| real(Path::new(name)).is_some_and(|own| file.starts_with(own));
-    ["corpus", "runs"].iter().any(is_below) || file.ancestors().nth(3).is_some_and(Folder::is_made_here)
+    // A schedule lies in the run directory itself, or in the directory of a failure.
+    let is_of_run = |depth| file.ancestors().nth(depth).is_some_and(Folder::is_made_here);
+    ["corpus", "runs"].iter().any(is_below) || is_of_run(1) || is_of_run(3)
 }
 
 /// Refuses a foreign schedule that starts a command, unless the user trusts it. For commands that seem only

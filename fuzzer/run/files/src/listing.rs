@@ -1,5 +1,6 @@
 //! Lists the schedule files in directories.
 
+use crate::folder::INCONCLUSIVE;
 use misrule_host::exit::{Error, is_shortage};
 use misrule_host::session::Session;
 use std::io::ErrorKind;
@@ -41,6 +42,7 @@ pub fn any_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathB
                 open.push(path);
             } else if path.extension().is_some_and(|ending| ending == "schedule")
                 && !is_special(&entry.path())
+                && !is_example_of_run(&entry.path())
             {
                 found.push(path);
             }
@@ -48,6 +50,11 @@ pub fn any_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathB
     }
     found.sort();
     Ok(found)
+}
+
+/// A run directory keeps an inconclusive execution only to look at. It records no verdict to compare.
+fn is_example_of_run(path: &Path) -> bool {
+    path.ends_with(INCONCLUSIVE) && path.with_file_name("manifest.json").exists()
 }
 
 /// Whether it is a pipe or a device, which may never be read to its end.

@@ -49,20 +49,21 @@ impl<'a> Workspace<'a> {
         let Some(project) = names.clone().find_map(project_of_main) else { return Self::default() };
         let crates: BTreeSet<&str> = names.map(crate_of).collect();
         let mut members = BTreeSet::new();
-        let mut published = BTreeSet::new();
+        let mut foreign = BTreeSet::new();
         for directory in directories(data) {
             let last = directory.rsplit('/').next().unwrap_or_default();
-            if let Some((name, version)) = last.rsplit_once('_')
-                && version.contains('.')
-            {
-                published.extend(crates.get(name).copied());
-            } else if !FOREIGN.iter().any(|it| directory.contains(it)) {
-                // The longest name wins, so that `runtime` is not taken for `time`.
-                members.extend((0..last.len()).find_map(|start| crates.get(&last[start..]).copied()));
+            let unversioned = last.rsplit_once('_').filter(|(_, version)| version.contains('.'));
+            if unversioned.is_some() || FOREIGN.iter().any(|it| directory.contains(it)) {
+                foreign.extend(crates.get(unversioned.map_or(last, |(name, _)| name)).copied());
+            } else {
+                // A name without a slash before it may follow another string. The longest crate then wins, so
+                // that `runtime` is not taken for `time`.
+                let mut starts = 0..if directory.contains('/') { 1 } else { last.len() };
+                members.extend(starts.find_map(|start| crates.get(&last[start..]).copied()));
             }
         }
         // The directory of an adapter may have the name of the library that it wraps.
-        Self { project: Some(project), members: &members - &published }
+        Self { project: Some(project), members: &members - &foreign }
     }
 
     pub(super) fn has(&self, path: &str) -> bool {
@@ -83,6 +84,7 @@ mod tests {
             /cache/.cargo/registry/src/index-1/serde-1.0.2/src/de.rs\
             /cache/.cargo/git/checkouts/heed-3f/9c/heed/src/env.rsmilli/src/index.rs\
             vendor/raft/src/raft.rs/build/vendor/log/src/lib.rs\
+            crates/uptime/src/lib.rscrates/raft/src/lib.rs\
             adapters/serde/src/lib.rslibrary/std/src/../../backtrace/src/print.rs";
         let workspace = Workspace::of(own.into_iter().chain(others), data.as_bytes());
         assert_eq!(own.map(|name| workspace.has(name)), [true; 5]);

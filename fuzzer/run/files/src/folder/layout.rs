@@ -4,6 +4,8 @@ use std::path::Path;
 
 /// The directory of all failures, in a run directory.
 pub const FAILURES: &str = "failures";
+/// The first execution of servers whose liveness phase had no verdict, in a run directory.
+pub const INCONCLUSIVE: &str = "inconclusive.schedule";
 /// The schedule of a failure as it was found.
 pub const AS_FOUND: &str = "found.schedule";
 /// The smallest schedule that shows a failure.

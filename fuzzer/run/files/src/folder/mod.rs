@@ -4,7 +4,7 @@
 mod layout;
 mod name;
 
-pub use layout::{AS_FOUND, FAILURES, Layout, MINIMIZED};
+pub use layout::{AS_FOUND, FAILURES, INCONCLUSIVE, Layout, MINIMIZED};
 pub use name::{Name, SAFE_MAX, id, safe};
 
 use misrule_host::clock;
