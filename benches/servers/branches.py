@@ -25,6 +25,8 @@ PROJECTS = {
 }
 # An execution that boots has no snapshot to compare, so a campaign needs more than the 200 that count.
 EXECUTIONS = 220
+# The project's script would run `initdb` in each replay.
+SETTINGS = {"postgres": ["--set=prepare=initdb -A trust -U test pg"]}
 COUNTS = ["branches", "compared", "has_differed", "off"]
 
 
@@ -42,7 +44,7 @@ def main() -> None:
             # Some projects share a client.
             left_out = shutil.ignore_patterns("corpus", "runs")
             projects = Path(shutil.copytree(ROOT / PROJECTS[server], Path(scratch) / "all", ignore=left_out))
-            command = [options.misrule, "fuzz", server, *flags]
+            command = [options.misrule, "fuzz", server, *flags, *SETTINGS.get(server, [])]
             done = subprocess.run(command, cwd=projects / server, stdout=subprocess.PIPE, check=False)
         if done.returncode not in (0, 1):
             sys.exit(f"{server}: exit code {done.returncode}")
