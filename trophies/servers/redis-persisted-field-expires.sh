@@ -9,7 +9,6 @@ ip link set lo up
 data=$(mktemp -d)
 trap '{ kill -9 $(jobs -p); wait; } 2>/dev/null || true; rm -r "$data"' EXIT
 server=(redis-server --bind 127.0.0.1 --dir "$data" --logfile /dev/null --repl-diskless-sync-delay 0)
-server=(redis-server --bind 127.0.0.1 --dir "$data" --logfile /dev/null --repl-diskless-sync-delay 0)
 primary=("${server[@]}" --port 7001 --appendonly yes --appendfsync always)
 
 "${primary[@]}" &
