@@ -186,6 +186,8 @@ fn commands_and_experiments_know_the_server_and_count_its_time() {
 #[ignore = "slow"]
 fn an_experiment_on_granularities_has_long_campaigns_and_measures_them() {
     let project = Project::new("granularities");
+    // The campaign `other` comes first and gets the same settings, but the result must name `s`.
+    project.write("misrule.toml", &project.read("misrule.toml").replace("s.py other", "s.py s"));
     let planned = project.run("experiment s --lens words --time 20m --workers 1 --out ../e --dry-run");
     assert!(planned.status.success(), "{planned:?}");
     let plan = project.read("e/experiment.toml");
@@ -196,11 +198,18 @@ fn an_experiment_on_granularities_has_long_campaigns_and_measures_them() {
     project.write("e/experiment.toml", &short.replace("cpu-budget = \"60000ms\"", "executions = 2"));
     let result = json(&project.run("experiment ../e/experiment.toml --workers 1 --out ../e --json"));
     assert_eq!(result["granularity"]["next"], "misrule fuzz s --guidance mixed", "{result}");
+    assert_eq!(json(&project.run("report ../e --json"))["granularity"], result["granularity"]);
     let rows = project.read("e/results.jsonl");
     assert_eq!(rows.lines().count(), 4, "{rows}");
     for row in rows.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()) {
         assert!(!row["reach"]["states"]["activity@impl"].as_object().unwrap().is_empty(), "{row}");
     }
+    let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nexecutions = 1\n\
+                arm = [{ guidance = 'rounds' }, { guidance = 'frontier' }]\n\
+                bug = [{ name = 'other', target = 's', measure = ['words'] }]";
+    project.write("plan.toml", plan);
+    let result = json(&project.run("experiment ../plan.toml --workers 1 --json"));
+    assert_eq!(result["granularity"]["next"], "misrule fuzz s --guidance mixed", "{result}");
 }
 
 #[test]

@@ -18,9 +18,10 @@ const CAMPAIGNS_MAX: u64 = 10_000;
 
 const TOP: [&str; 9] =
     ["question", "seed", "campaigns", "budget", "cpu-budget", "executions", "against", "bug", "arm"];
-const BUG: [&str; 21] = [
+const BUG: [&str; 22] = [
     "name",
     "target",
+    "from-campaign",
     "version",
     "program",
     "contract",
@@ -186,6 +187,7 @@ fn bug(table: &Table<'_>, default: Option<Budget>) -> Result<Bug, Error> {
     Ok(Bug {
         name: table.text("name")?.or(planted).unwrap_or_else(|| target.clone()),
         target,
+        from_campaign: table.text("from-campaign")?,
         version: table.text("version")?,
         program: table.text("program")?,
         contract: table.text("contract")?,

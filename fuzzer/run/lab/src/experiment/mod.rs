@@ -43,6 +43,9 @@ pub(crate) struct Experiment {
 pub(crate) struct Bug {
     pub(crate) name: String,
     pub(crate) target: String,
+    /// The campaign of `misrule.toml` that has supplied its settings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) from_campaign: Option<String>,
     /// The version that the target must have.
     pub(crate) version: Option<String>,
     /// Another program that has the target, relative to the experiment's file.

@@ -14,6 +14,7 @@ pub(crate) fn resolve(session: &Session<'_>, experiment: &mut Experiment, file: 
         let mut scripts = Vec::new();
         if let Some(named) = project::named_target(session, file, &bug.target)? {
             bug.target = named.target;
+            bug.from_campaign = Some(named.name);
             for (name, value) in named.set {
                 if bug.set.keys().all(|own| toml_file::key(own) != name) {
                     bug.set.insert(name, value);

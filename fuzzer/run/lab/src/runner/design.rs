@@ -141,6 +141,9 @@ impl Design {
             budget.as_millis(),
             json!(target.name)
         );
+        if name != target.name {
+            let _ = writeln!(text, "from-campaign = {}", json!(name));
+        }
         let settings = self.set.iter().map(|(name, value)| (format!("set.{}", json!(name)), value.clone()));
         let contract = self.contract.clone().map(|words| ("contract".to_owned(), words));
         let faults = faults.map(|profile| ("faults".to_owned(), profile.to_string()));

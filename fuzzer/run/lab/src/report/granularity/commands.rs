@@ -29,12 +29,12 @@ impl Commands {
         self.line(cell, &words)
     }
 
-    /// Like [`exact`](Self::exact), but names a campaign in place of its settings, which for a server fill a
-    /// screen. That campaign may have further options, so a seed need not give the same executions.
+    /// Like [`exact`](Self::exact), but names the bug's campaign in place of its settings, which for a server
+    /// fill a screen. That campaign may have further options, such as a specification or a budget. So no
+    /// other campaign may stand in, and a seed need not give the same executions.
     pub(super) fn short(&self, cell: Cell<'_>) -> String {
-        let with_rest = self.campaigns.iter().filter_map(|campaign| in_terms_of(campaign, cell.bug));
-        let shortest = with_rest.min_by_key(|bug| bug.set.len());
-        match shortest.filter(|bug| bug.set.len() < cell.bug.set.len()) {
+        let campaign = self.campaigns.iter().find(|it| Some(&it.name) == cell.bug.from_campaign.as_ref());
+        match campaign.and_then(|campaign| in_terms_of(campaign, cell.bug)) {
             Some(bug) => self.line(cell, &Cell { bug: &bug, ..cell }.search_words()),
             None => self.exact(cell),
         }
@@ -64,12 +64,13 @@ mod tests {
     use crate::experiment::file::File;
 
     #[test]
-    fn a_campaign_replaces_the_settings_that_it_has() {
+    fn only_the_named_campaign_replaces_the_settings_that_it_has() {
         let plan = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '1s'\narm = [{ guidance = 'rounds' }]\n\
-                    bug = [{ target = 't', set = { a = '1', b = '2' } }]";
+                    bug = [{ name = 'twin', target = 't', from-campaign = 'mine', \
+                    set = { a = '1', b = '2' } }]";
         let experiment = File::read("x.toml", plan.to_owned()).unwrap().experiment;
-        let campaign = |name: &str, set: &[(&str, &str)]| NamedTarget {
-            name: name.to_owned(),
+        let campaign = |set: &[(&str, &str)]| NamedTarget {
+            name: "mine".to_owned(),
             project: "".into(),
             target: "t".to_owned(),
             set: set.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
@@ -81,20 +82,23 @@ mod tests {
             let commands = Commands { program: "m".to_owned(), campaigns };
             commands.short(experiment.cells()[0])
         };
-        let near = || campaign("near", &[("a", "1"), ("b", "3")]);
-        let same = || campaign("same", &[("a", "1"), ("b", "2")]);
-        assert_eq!(short(vec![near()]), "m fuzz near --guidance rounds --set b=2");
-        assert_eq!(short(vec![near(), same()]), "m fuzz same --guidance rounds");
+        let near = || campaign(&[("a", "1"), ("b", "3")]);
+        let same = || campaign(&[("a", "1"), ("b", "2")]);
+        let twin = || NamedTarget { name: "twin".to_owned(), ..same() };
+        assert_eq!(short(vec![twin(), near()]), "m fuzz mine --guidance rounds --set b=2");
+        assert_eq!(short(vec![twin(), same()]), "m fuzz mine --guidance rounds");
+        assert_eq!(short(vec![campaign(&[])]), "m fuzz mine --guidance rounds --set a=1 --set b=2");
         let listed = |campaign| NamedTarget { has_set_table: false, ..campaign };
-        assert_eq!(short(vec![listed(same())]), "m fuzz same --guidance rounds");
-        let unfit = vec![
+        assert_eq!(short(vec![listed(same())]), "m fuzz mine --guidance rounds");
+        for unfit in [
+            twin(),
             listed(near()),
-            campaign("more", &[("a", "1"), ("c", "1")]),
-            campaign("unlike", &[("a", "3")]),
+            campaign(&[("a", "1"), ("c", "1")]),
             NamedTarget { target: "u".to_owned(), ..same() },
             NamedTarget { contract: Some("fifo".to_owned()), ..same() },
             NamedTarget { faults: Some("none".to_owned()), ..same() },
-        ];
-        assert_eq!(short(unfit), "m fuzz t --guidance rounds --set a=1 --set b=2");
+        ] {
+            assert_eq!(short(vec![unfit]), "m fuzz t --guidance rounds --set a=1 --set b=2");
+        }
     }
 }
