@@ -147,7 +147,7 @@ fn a_harmless_operator_excuses_no_stall() {
     store.with("harmless", &"look, lock").expect(
         "",
         65,
-        &["`lock` is no key of `operators`; did you mean `look`?"],
+        &["`lock` is no key of `operators` (did you mean `look`?)"],
     );
 }
 

@@ -104,7 +104,7 @@ fn read_harmless(reader: &Reader<'_>, nodes: &[NodeConfig]) -> Result<Vec<String
             return Ok(name.to_owned());
         }
         let hint =
-            nearest(name, operators()).map_or_else(String::new, |it| format!("; did you mean `{it}`?"));
+            nearest(name, operators()).map_or_else(String::new, |it| format!(" (did you mean `{it}`?)"));
         Err(invalid("harmless", format_args!("`{name}` is no key of `operators`{hint}")))
     };
     items(reader.settings.word("harmless")).map(known).collect()
