@@ -130,6 +130,8 @@ while True:
         values.update((key, text) for text in value)
         stir()
         # Only a copy of a connected socket has no name.
-        if "tells" in sys.argv and not far.getsockname():
-            sys.exit("fatal: this is a copy")
+        if "tells" in sys.argv and (not far.getsockname() or value == [b"999"]):
+            sys.exit("fatal: this is a copy, or the value is 999")
+        if key == b"origin":
+            values[key] = b"original" if far.getsockname() else b"copy"
         connection.sendall(b"HTTP/1.0 200 OK\r\n\r\n" + values.get(key, b""))

@@ -2,6 +2,7 @@
 
 use super::{PUT, ROOT, Store};
 use crate::common::json;
+use serde_json::json;
 use std::fs;
 use std::process::Command;
 
@@ -112,6 +113,20 @@ fn neither_snapshots_nor_workers_change_a_campaign_of_servers() {
         keys.map(|key| told.get_mut(key).expect(key).take())
     });
     assert_eq!(others, [first.clone(), first]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn go_gets_one_processor_or_two_unless_the_project_decides() {
+    let store = Store::moody("").with("goals", &json!({ "one": "has 1", "two": "has 2" }));
+    let node = format!("sh -c 'echo has $GOMAXPROCS; exec {}'", store.settings["node"]);
+    let store = store.with("node", &node);
+    // The search gives the first three executions both kinds of seeds.
+    let unreached = |store: &Store| {
+        json(&store.fuzz("--executions 3 --steps-max 20 --faults none --workers 0"))["unreached"].take()
+    };
+    assert_eq!(unreached(&store), json!([]));
+    assert_eq!(unreached(&store.with("env", &json!({ "GOMAXPROCS": "1" }))), json!(["two"]));
 }
 
 #[test]

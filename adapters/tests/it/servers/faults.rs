@@ -102,6 +102,17 @@ fn a_failure_records_its_fault_and_its_processor() {
 
 #[test]
 #[ignore = "slow"]
+fn the_schedule_for_a_goal_records_its_processor() {
+    let store = Store::new("syncs").with("goals", &json!({ "stores": "stored" }));
+    let output =
+        store.fuzz("--goal stores --executions 3 --steps-max 10 --faults none --workers 0 --out run");
+    assert!(output.status.success(), "{output:?}");
+    let schedule = fs::read_to_string(store.folder.path().join("run/goal.schedule")).unwrap();
+    assert!(schedule.contains("\n# processor ") && schedule.contains(" sse2 "), "{schedule}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn an_allowed_exit_excuses_a_stall_unless_all_nodes_are_out() {
     let requests = serde_json::json!({ "generate": { "send": "POST /id" } });
     for (habits, core, verdict) in [

@@ -222,6 +222,37 @@ fn a_load_makes_its_requests_while_time_passes() {
 
 #[test]
 #[ignore = "slow"]
+fn executions_and_loads_differ_in_their_mix_of_operations() {
+    let script = format!("(cat; echo END) >>seen; {}", prints(&json!({ "verdict": "pass" })));
+    let operations = json!({ "heads": {}, "tails": {}, "dump": { "when": "end" } });
+    let store = checked_by(&script).with("operations", &operations);
+    let seen = store.folder.path().join("seen");
+    let assert_each_dominates_once = || {
+        let histories = fs::read_to_string(&seen).unwrap();
+        let count = |history: &str, name| history.matches(&format!(r#""invoke","f":"{name}""#)).count();
+        for (often, seldom) in [("heads", "tails"), ("tails", "heads")] {
+            // Under equal weights, fewer than one history in 5,000 is that lopsided.
+            let is_lopsided = |history| count(history, often) >= 15 + 2 * count(history, seldom);
+            assert!(histories.split("END").any(is_lopsided), "{often}: {histories}");
+        }
+        fs::remove_file(&seen).unwrap();
+    };
+    let output = store.fuzz("--executions 24 --faults none --workers 0");
+    assert!(output.status.success(), "{output:?}");
+    assert_each_dominates_once();
+    let store = store.with("load", &40);
+    for mix in 0..6 {
+        store.expect(
+            &format!("request 1 load requests=40 every=10ms mix={mix}; timer 1 1s; recover 1"),
+            0,
+            &[],
+        );
+    }
+    assert_each_dominates_once();
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_minimizer_replaces_a_load_by_the_requests_that_matter() {
     let store = Store::moody("forgets-at-stop").with("load", &20);
     let load = "request 1 load requests=12 every=10ms mix=1; timer 1 1s";

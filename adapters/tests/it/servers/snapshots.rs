@@ -3,6 +3,7 @@
 use super::{PUT, Store};
 use crate::common::{json, text};
 use serde_json::{Value, json};
+use std::fs;
 
 fn tangled(habits: &str) -> Store {
     let store = Store::moody(habits);
@@ -29,6 +30,47 @@ fn a_copy_keeps_what_a_fork_loses_and_shares_nothing() {
 fn a_failure_that_only_a_copy_has_is_none() {
     let counts = snapshots(&tangled("tells"), "--executions 6");
     assert_eq!((&counts["has_differed"], &counts["branches"]), (&json!(true), &json!(1)), "{counts}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_minimizer_and_crash_states_begin_from_copies() {
+    let store = tangled("").with("workload", &"none").with("checker", &"sh check.sh");
+    let store = store.with("operations", &json!({ "ask": {}, "dump": { "when": "end" } }));
+    let requests = json!({ "ask": { "send": "GET /origin" }, "dump": { "send": "GET /0" } });
+    let store = store.with("requests", &requests);
+    let ask = "request 1 ask client=1; timer 1 replies";
+    for (command, verdict, has_copies) in [
+        ("replay", "pass", false),
+        ("minimize --out small.schedule", "fail", true),
+        ("crash-states server --schedule", "pass", true),
+    ] {
+        let verdict = json!({ "verdict": verdict, "property": "never-holds" });
+        fs::write(store.folder.path().join("check.sh"), format!("cat >>seen; echo '{verdict}'")).unwrap();
+        let output = store.on_steps(command, &format!("{ask}; {ask}; recover 1"));
+        let seen = store.folder.path().join("seen");
+        assert_eq!(fs::read_to_string(&seen).unwrap().contains("copy"), has_copies, "{output:?}");
+        fs::remove_file(seen).unwrap();
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_minimizer_and_crash_states_trust_no_failure_that_only_a_copy_has() {
+    let store = tangled("tells");
+    let get = "request 1 get k0 client=1; timer 1 replies";
+    let output = store.on_steps("crash-states server --json --schedule", &format!("{get}; {get}"));
+    assert!(output.status.success() && json(&output)["states"].as_u64() > Some(0), "{output:?}");
+
+    // In a copy, the get alone fails as this put does.
+    let steps = format!("{get}; request 1 put k0=999 client=1; timer 1 replies");
+    let output = store.on_steps("minimize --out small.schedule", &steps);
+    assert!(output.status.success(), "{output:?}");
+    let schedule = fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
+    assert!(
+        schedule.contains("\nrequest 1 put k0=999") && !schedule.contains("\nrequest 1 get"),
+        "{schedule}"
+    );
 }
 
 #[test]
