@@ -62,7 +62,13 @@ impl Observed {
     /// Discards all keys. If `is_kept`, the last step gets a single key, which is the same for all
     /// executions.
     pub(crate) fn keep_only_end(&mut self, is_kept: bool) {
-        let event = |choice: &Choice| Event { choice: *choice, node: choice.node(), writes: 0, shape: 0 };
+        let event = |choice: &Choice| Event {
+            choice: *choice,
+            node: choice.node(),
+            writes: 0,
+            writer: None,
+            shape: 0,
+        };
         let number = self.execution.steps();
         let event = self.execution.choices[..number as usize].last().map(event);
         let last = is_kept.then_some(KeyedStep { number, event, keys: 1 });

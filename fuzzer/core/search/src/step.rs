@@ -1,6 +1,6 @@
 //! The search's summary of a step, and the hashes by which it compares steps.
 
-use misrule_world::{Choice, Enabled, LastStep, NodeId, mix};
+use misrule_world::{Choice, Cluster, Enabled, LastStep, NodeFault, NodeId, Rng, bits, mix};
 use serde::{Deserialize, Serialize};
 
 /// A step that reached a cell.
@@ -8,7 +8,9 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Event {
     pub(crate) choice: Choice,
     pub(crate) node: Option<NodeId>,
-    /// Its disk operations.
+    /// The node that gets a fault inside the step. Only among servers can it differ from `node`.
+    pub(crate) writer: Option<NodeId>,
+    /// The writer's disk operations.
     pub(crate) writes: u16,
     pub(crate) shape: u32,
 }
@@ -25,9 +27,24 @@ impl Event {
             }
             _ => step.node,
         };
-        let writes = u16::try_from(step.writes).unwrap_or(u16::MAX);
-        Some(Self { choice: step.choice?, node, writes, shape: shape(step) })
+        let (writer, writes) = match enabled.cluster() {
+            Some(cluster) => {
+                let writer = writer_among_servers(node, cluster, enabled);
+                (writer, writer.map_or(0, |writer| enabled.writes_of(writer)))
+            }
+            None => (node, u16::try_from(step.writes).unwrap_or(u16::MAX)),
+        };
+        Some(Self { choice: step.choice?, node, writer, writes, shape: shape(step) })
     }
+}
+
+/// A node that wrote in the last step, and whose role allows a crash or a disk fault. If possible, that is
+/// the preferred one.
+fn writer_among_servers(preferred: Option<NodeId>, cluster: &Cluster, enabled: &Enabled) -> Option<NodeId> {
+    let [no_crash, no_disk] = [NodeFault::Crash, NodeFault::Disk].map(|it| cluster.exclusions.of_fault(it));
+    let exposed = bits(enabled.all_nodes() & !(no_crash & no_disk));
+    let writers: u64 = exposed.filter(|node| enabled.writes_of(*node) > 0).map(|node| 1 << node).sum();
+    preferred.filter(|node| writers >> node & 1 != 0).or_else(|| Rng::new(cluster.digest).bit_of(writers))
 }
 
 /// Equal for steps with the same kind of input, the same kinds of messages sent and the same kinds of disk

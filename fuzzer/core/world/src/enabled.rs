@@ -236,6 +236,14 @@ impl Enabled {
         node < self.nodes && self.up & (1 << node) != 0
     }
 
+    /// Among servers, the disk operations other than reads that a node made in the last step. For misrule's
+    /// other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn writes_of(&self, node: NodeId) -> u16 {
+        let has_written = self.last().writers >> node & 1 != 0;
+        if has_written { self.links.server_writes[usize::from(node)] } else { 0 }
+    }
+
     /// Whether a node may crash now: it runs, and the contract lets one more be down.
     pub fn may_crash(&self, node: NodeId) -> bool {
         self.is_up(node)

@@ -25,6 +25,8 @@ pub struct LastStep {
     pub refused: bool,
     /// Disk operations other than reads.
     pub writes: u32,
+    /// Bit set of the nodes that made them.
+    pub(crate) writers: u64,
     /// A hash of the kinds of these operations, in order. Repeats of a kind count once.
     pub disk: u32,
     /// What happened to disks inside the step.

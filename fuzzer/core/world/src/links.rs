@@ -3,6 +3,7 @@
 use crate::choice::MessageId;
 use crate::failpoint::KnownFunctions;
 use crate::last_step::{LastCall, LastStep};
+use crate::server_roles::Exclusions;
 use crate::slab::Slab;
 use crate::timing::Timing;
 use crate::vocabulary::Argument;
@@ -93,6 +94,8 @@ pub struct Links {
     pub(crate) timing: Option<Timing>,
     /// For `Enabled::functions`, likewise.
     pub(crate) functions: KnownFunctions,
+    /// For `Enabled::writes_of`, likewise. Only the entries of the last step's writers are current.
+    pub(crate) server_writes: [u16; Exclusions::NODES_MAX],
     /// For `Enabled::paused`, likewise.
     pub(crate) paused: u64,
     /// Bit set of the servers whose disk was wiped or damaged.
@@ -115,6 +118,7 @@ crate::clone_in_place!(Links {
     has_processes,
     timing,
     functions,
+    server_writes,
     paused,
     lost_data,
     last_argument,
@@ -136,6 +140,7 @@ impl Links {
             has_long_calls: false,
             has_processes: false,
             timing: None,
+            server_writes: [0; _],
             functions: KnownFunctions::default(),
             paused: 0,
             lost_data: 0,
@@ -149,6 +154,7 @@ impl Links {
         self.step = 0;
         self.last = LastStep::default();
         self.timing = None;
+        self.server_writes.fill(0);
         self.paused = 0;
         self.lost_data = 0;
         self.last_argument = None;

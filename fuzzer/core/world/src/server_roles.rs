@@ -60,6 +60,8 @@ impl Default for Exclusions {
 }
 
 impl Exclusions {
+    /// The most nodes of a cluster.
+    pub const NODES_MAX: usize = u16::BITS as usize;
     /// The most operations of a cluster.
     pub const OPERATIONS_MAX: usize = 64;
 

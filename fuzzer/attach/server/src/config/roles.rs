@@ -2,11 +2,11 @@
 
 use super::reader::{Reader, invalid, items};
 use crate::template::{Layout, check_name, is_placeholder};
-use misrule_world::{NodeFault, NodeId, ServerFault, Settings, SetupError};
+use misrule_world::{Exclusions, NodeFault, NodeId, ServerFault, Settings, SetupError};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
-const NODES_MAX: usize = 16;
+const NODES_MAX: usize = Exclusions::NODES_MAX;
 /// The default of the setting `nodes`.
 const NODES_USUAL: u64 = 3;
 

@@ -123,7 +123,8 @@ fn act(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
         (Place::After, Some(holding)) => Some(Trigger::Holds(holding)),
         // After an earlier start, the step may come at another time or node.
         (Place::Earlier, _) => cx.rng.chance(1, 2).then_some(Trigger::Shape(event.shape)),
-        (Place::After | Place::JustBefore, _) => event.node.map(Trigger::Node),
+        (Place::After, None) => event.node.map(Trigger::Node),
+        (Place::JustBefore, _) => event.writer.or(event.node).map(Trigger::Node),
     };
     let Some(trigger) = trigger.filter(|_| !cx.lacks(Part::Mutants)) else { return false };
     // Cells start at different kinds, because most get only a few branches.

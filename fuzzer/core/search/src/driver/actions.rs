@@ -10,7 +10,7 @@ use crate::sampler::{CompoundAction, draw_crash_point, draw_failing_operation, o
 use crate::step::{Event, shape};
 use misrule_engine::{draw_argument, draw_failpoint, draw_outcome, draw_power_loss};
 use misrule_world::failpoint::FunctionId;
-use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Run, bits};
+use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeFault, NodeId, Run, bits};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Action {
@@ -148,10 +148,12 @@ impl Driver {
     /// Repeats a call with a disk fault or a crash point. Mostly the node restarts at once, and sometimes it
     /// crashes again while it recovers.
     pub(super) fn interrupt(&mut self, event: Event, enabled: &Enabled) {
-        let Some(node) = event.node else { return };
+        let Some(node) = event.writer else { return };
         let writes = u32::from(event.writes);
-        let may_crash = self.allows(ChoiceKind::Crash, enabled);
-        let may_fail = self.allows(ChoiceKind::Disk, enabled);
+        let is_spared =
+            |fault| enabled.cluster().is_some_and(|it| it.exclusions.of_fault(fault) >> node & 1 != 0);
+        let may_crash = self.allows(ChoiceKind::Crash, enabled) && !is_spared(NodeFault::Crash);
+        let may_fail = self.allows(ChoiceKind::Disk, enabled) && !is_spared(NodeFault::Disk);
         let may_restart = self.allows(ChoiceKind::Restart, enabled);
         let Self { rng, script, .. } = self;
         let fault = match draw_outcome(enabled, rng).filter(|_| may_fail) {

@@ -1,6 +1,8 @@
 //! Turns recipes into choices.
 
 mod actions;
+#[cfg(test)]
+mod cluster_tests;
 
 use crate::archive::Archive;
 use crate::recipe::{Mutation, Origin, Planned, Recipe, Trigger};

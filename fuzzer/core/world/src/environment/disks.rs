@@ -151,6 +151,12 @@ impl Environment {
             self.current_step.disk_events.insert(DiskEvents::WRITE);
             self.enabled.totals.writes += u64::from(changes);
             self.enabled.changes[at] = u16::try_from(changes).unwrap_or(u16::MAX);
+            // One step of servers has many calls into each node.
+            if let Some(sum) = self.enabled.links.server_writes.get_mut(at) {
+                let before = if self.current_step.writers >> node & 1 != 0 { *sum } else { 0 };
+                *sum = before.saturating_add(self.enabled.changes[at]);
+                self.current_step.writers |= 1 << node;
+            }
         }
         if disk.has_sent_early() {
             self.current_step.disk_events.insert(DiskEvents::EARLY_SEND);
