@@ -188,8 +188,10 @@ fn an_experiment_on_granularities_has_long_campaigns_and_measures_them() {
     let project = Project::new("granularities");
     // The campaign `other` comes first and gets the same settings, but the result must name `s`.
     project.write("misrule.toml", &project.read("misrule.toml").replace("s.py other", "s.py s"));
+    let hasty = project.run("experiment s --lens words --time 9m --workers 1 --dry-run");
+    assert!(text(&hasty.stderr).contains("give at least --time 10m"), "{hasty:?}");
     let planned = project.run("experiment s --lens words --time 20m --workers 1 --out ../e --dry-run");
-    assert!(planned.status.success(), "{planned:?}");
+    assert!(planned.status.success() && !text(&planned.stderr).contains("at least"), "{planned:?}");
     let plan = project.read("e/experiment.toml");
     for part in ["search of s?", "campaigns = 10 ", "cpu-budget = \"60000ms\""] {
         assert!(plan.contains(part), "{part}: {plan}");
@@ -199,6 +201,10 @@ fn an_experiment_on_granularities_has_long_campaigns_and_measures_them() {
     let result = json(&project.run("experiment ../e/experiment.toml --workers 1 --out ../e --json"));
     assert_eq!(result["granularity"]["next"], "misrule fuzz s --guidance mixed", "{result}");
     assert_eq!(json(&project.run("report ../e --json"))["granularity"], result["granularity"]);
+    let renamed = project.read("e/experiment.toml").replace("campaign = \"s\"", "campaign = \"other\"");
+    project.write("e/experiment.toml", &renamed);
+    let resumed = json(&project.run("experiment ../e/experiment.toml --workers 1 --out ../e --json"));
+    assert_eq!(resumed["granularity"]["next"], "misrule fuzz other --guidance mixed", "{resumed}");
     let rows = project.read("e/results.jsonl");
     assert_eq!(rows.lines().count(), 4, "{rows}");
     for row in rows.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()) {

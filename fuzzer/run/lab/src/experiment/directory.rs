@@ -167,7 +167,8 @@ fn contradiction(old: &Experiment, new: &Experiment) -> Option<String> {
         }
     }
     let bugs = old.bugs.iter().map(|bug| {
-        ("bug", &bug.name, value(bug), new.bugs.iter().find(|now| now.name == bug.name).map(value))
+        let now = new.bugs.iter().find(|now| now.name == bug.name);
+        ("bug", &bug.name, value(&bug.compared()), now.map(|now| value(&now.compared())))
     });
     let arms = old.arms.iter().map(|arm| {
         ("arm", &arm.name, value(arm), new.arms.iter().find(|now| now.name == arm.name).map(value))

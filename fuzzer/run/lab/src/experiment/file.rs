@@ -414,6 +414,7 @@ mod tests {
         let hash = |text: &str| File::read("x.toml", text.to_owned()).unwrap().experiment.registration();
         let first = hash(GOOD);
         assert_eq!(hash(&format!("# a comment\n{GOOD}")), first);
+        assert_eq!(hash(&GOOD.replace("set = ", "from-campaign = 'mine'\nset = ")), first);
         for (from, to) in [
             ("sooner", "later"),
             ("seed = 1", "seed = 2"),

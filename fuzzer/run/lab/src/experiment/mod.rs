@@ -73,6 +73,13 @@ pub(crate) struct Bug {
     pub(crate) at: Range<usize>,
 }
 
+impl Bug {
+    /// The bug without what cannot change a result. A user may rename its campaign and still resume.
+    fn compared(&self) -> Self {
+        Self { from_campaign: None, ..self.clone() }
+    }
+}
+
 /// A search strategy with its options.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Arm {
@@ -155,7 +162,8 @@ impl Experiment {
     /// The hash that is registered before the first run. It covers the question, seed, campaigns, bugs,
     /// budgets, arms and specifications.
     pub(crate) fn registration(&self) -> String {
-        let text = serde_json::to_string(self).unwrap_or_default();
+        let compared = Self { bugs: self.bugs.iter().map(Bug::compared).collect(), ..self.clone() };
+        let text = serde_json::to_string(&compared).unwrap_or_default();
         format!("{:016x}", stable_hash(&text))
     }
 }

@@ -25,6 +25,8 @@ const CAMPAIGNS_MAX: u32 = 30;
 const BUDGET_ENOUGH: Duration = Duration::from_secs(3);
 /// The same for programs. An execution of servers takes about a second, and guidance needs hundreds.
 const BUDGET_ENOUGH_FOR_PROGRAMS: Duration = Duration::from_mins(5);
+/// A shorter campaign of servers has too few executions for the scores of coverage.
+const BUDGET_FOR_SERVERS: Duration = Duration::from_secs(30);
 /// A shorter campaign would mostly measure the program's startup.
 const BUDGET_MIN: Duration = Duration::from_millis(100);
 /// Two arms are compared by a third granularity. This signal stands in if the target has none.
@@ -132,6 +134,15 @@ impl Design {
         let enough =
             if target.capabilities().starts_programs { BUDGET_ENOUGH_FOR_PROGRAMS } else { BUDGET_ENOUGH };
         let (campaigns, budget) = divide(self.time.unwrap_or(TIME), guiding.len() as u32 + 1, enough)?;
+        if target.capabilities().has_cluster_timers && budget < BUDGET_FOR_SERVERS {
+            let seconds = BUDGET_FOR_SERVERS.as_secs() * u64::from(campaigns) * (guiding.len() as u64 + 1);
+            session.warn(&format!(
+                "each campaign gets only {:.1} s, and an execution of servers takes about a second; \
+                 to compare the arms, give at least --time {}m",
+                budget.as_secs_f64(),
+                seconds.div_ceil(60)
+            ))?;
+        }
         let faults = self.faults.as_ref().map(|text| resolve::faults(session, text)).transpose()?;
         let mut text = format!(
             "question = {}\nseed = \"{}\"\ncampaigns = {campaigns}  # for each arm\n\
