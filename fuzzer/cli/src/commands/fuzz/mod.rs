@@ -107,7 +107,8 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "WHEN", value_parser = one_of(&Conformance::ALL), ignore_case = true)]
     #[arg(help_heading = SPECIFICATION)]
     conformance: Option<Conformance>,
-    /// When to end an execution without faults and check that the nodes make progress
+    /// When to end an execution without faults and check that the nodes make progress; for servers,
+    /// `sampled` means `always`
     #[arg(long, value_name = "WHEN", default_value = "sampled")]
     #[arg(value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
     #[arg(help_heading = SEARCH)]
