@@ -31,6 +31,22 @@ fn a_role_gets_only_its_own_faults_and_requests() {
 
 #[test]
 #[ignore = "slow"]
+fn a_fault_that_the_roles_exclude_is_not_called_untested() {
+    let untested = |of_server: &str, of_client: &str| {
+        let store = with_remote_client(&json!({ "client": "http:n1:80", "faults": of_client }));
+        let mut roles: Value = store.settings["roles"].parse().unwrap();
+        roles["db"]["faults"] = of_server.into();
+        // The execution ends after its first request, before any fault.
+        let output = store.with("roles", &roles).fuzz("--executions 1 --steps-max 1 --workers 1");
+        json(&output)["faults_untested"].take()
+    };
+    // A partition needs a second node that allows it.
+    assert_eq!(untested("partition, kill", "none"), json!(["kill"]));
+    assert_eq!(untested("partition", "partition, pause"), json!(["cut", "clog", "pause"]));
+}
+
+#[test]
+#[ignore = "slow"]
 fn neighbors_keep_each_step_at_a_node_that_takes_it() {
     let store = with_remote_client(&json!({ "client": "http:{db:{name}}:80" }));
     let forgetful = store.settings["roles"].replace("moody.py ", "moody.py forgets-at-stop");

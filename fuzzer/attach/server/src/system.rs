@@ -163,6 +163,7 @@ impl NodeStep<'_> {
         execution.shapes.insert((PACKETS, stable_hash(&kind)));
         execution.record(me).sent += u32::from(!bytes.is_empty());
         execution.counts.sent(true);
+        execution.server_counts.packets += u64::from(to != me);
         if self.config.logs_packets {
             execution.log(me, format_args!("sends n{} {packet:?}", to + 1));
         }
@@ -369,6 +370,9 @@ impl System for Servers {
             execution.unmatched = Unmatched::begin(&config.patterns, &mut execution.server_counts);
             config.patterns.declare();
             execution.server_counts.to_check += u64::from(config.relies_on_own_checks());
+            for fault in config.faults_of_roles() {
+                *execution.server_counts.allowed.entry(fault).or_default() += 1;
+            }
             for operation in
                 bits(config.operations_with(|it| matches!(it, Action::Operate | Action::Command(_))))
             {

@@ -2,6 +2,7 @@
 
 use crate::names::kept;
 use crate::server_fault::ServerFault;
+use crate::server_roles::NodeFault;
 use crate::tally::Tally;
 use misrule_models::NodeId;
 use std::collections::BTreeMap;
@@ -13,6 +14,10 @@ const MARK: &str = "@server";
 pub struct ServerCounts {
     /// How often each fault was injected.
     pub faults: BTreeMap<ServerFault, u64>,
+    /// For each kind of fault, the executions in which the roles allowed it.
+    pub allowed: BTreeMap<NodeFault, u64>,
+    /// Packets that a node has sent to another one.
+    pub packets: u64,
     /// Requests that were open at the same time as another one.
     pub overlapping: u64,
     /// For each pattern, such as `view.role`, the executions that had it.
@@ -33,9 +38,11 @@ impl ServerCounts {
     /// Adds these counts to a tally.
     pub fn add_to(&self, tally: &mut Tally) {
         let mut counts = vec![("overlapping requests".to_owned(), self.overlapping)];
+        counts.push(("packets sent".to_owned(), self.packets));
         counts.push(("checks due".to_owned(), self.to_check));
         counts.push(("checks made".to_owned(), self.checked));
         counts.extend(self.faults.iter().map(|(kind, count)| (format!("fault {}", kind.word()), *count)));
+        counts.extend(self.allowed.iter().map(|(kind, count)| (format!("allowed {}", kind.word()), *count)));
         counts.extend(self.patterns.iter().map(|(name, count)| (format!("pattern {name}"), *count)));
         counts.extend(self.matched.iter().map(|(name, count)| (format!("matched {name}"), *count)));
         counts.extend(self.stayed_out.iter().map(|(node, count)| (format!("out {node}"), *count)));
@@ -53,16 +60,26 @@ impl ServerCounts {
                     let kind = ServerFault::faults().find(|kind| kind.word() == word);
                     counts.faults.extend(kind.zip(Some(count)));
                 }
+                ("allowed", word) => {
+                    let kind = NodeFault::all().find(|kind| kind.word() == word);
+                    counts.allowed.extend(kind.zip(Some(count)));
+                }
                 ("pattern", name) => _ = counts.patterns.insert(name.to_owned(), count),
                 ("matched", name) => _ = counts.matched.insert(name.to_owned(), count),
                 ("out", node) => counts.stayed_out.extend(node.parse::<NodeId>().ok().zip(Some(count))),
                 ("doubt", why) => _ = counts.doubts.insert(why.to_owned(), count),
+                ("packets", _) => counts.packets = count,
                 ("checks", "due") => counts.to_check = count,
                 ("checks", _) => counts.checked = count,
                 _ => counts.overlapping = count,
             }
         }
         counts
+    }
+
+    /// Whether the roles allowed the fault in some execution.
+    pub fn roles_allow(&self, kind: NodeFault) -> bool {
+        self.allowed.contains_key(&kind)
     }
 
     /// How often the fault was injected.

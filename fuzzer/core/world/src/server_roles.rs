@@ -4,7 +4,7 @@ use crate::server_fault::ServerFault;
 use misrule_models::NodeId;
 
 /// A kind of fault that a role can allow. For misrule's other crates; it may change in any release.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum NodeFault {
     /// One of the node's links is cut or clogged.
     Partition,

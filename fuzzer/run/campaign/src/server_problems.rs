@@ -4,7 +4,7 @@ use crate::plan::Plan;
 use crate::vary;
 use misrule_report::terminal::grouped;
 use misrule_search::{Conformance, Summary};
-use misrule_world::{ServerCounts, ServerFault};
+use misrule_world::{NodeFault, ServerCounts, ServerFault};
 
 /// Fewer requests are too few to say that none overlap.
 const REQUESTS_MIN: u64 = 100;
@@ -61,6 +61,7 @@ pub fn untested_faults(counts: &ServerCounts, plan: &Plan<'_>) -> Vec<&'static s
     let is_allowed = |kind: &ServerFault| {
         plan.search.faults.draws_choice(kind.at(0, 0))
             && contracts.iter().any(|contract| contract.allows_server_fault(*kind))
+            && counts.roles_allow(NodeFault::Server(*kind))
             && (may_jump || *kind != ServerFault::ClockJump)
     };
     let untested = ServerFault::faults().filter(is_allowed).filter(|kind| counts.of(*kind) == 0);

@@ -20,8 +20,8 @@ use misrule_kernel::Disorder;
 use misrule_launch::Program;
 use misrule_workloads::Entry;
 use misrule_world::{
-    Cluster, DrawName, Exclusions, NodeId, Numbering, ServerFault, Settings, Setup, SetupError, Vocabulary,
-    bits, nearest,
+    Cluster, DrawName, Exclusions, NodeFault, NodeId, Numbering, ServerFault, Settings, Setup, SetupError,
+    Vocabulary, bits, nearest,
 };
 use operations::Operations;
 use own::{OwnOperation, When};
@@ -232,6 +232,14 @@ impl Config {
     /// Whether a pass rests on the user's checker, assertions or commands.
     pub(crate) fn relies_on_own_checks(&self) -> bool {
         self.checker.is_some() || self.entry.operations.is_empty()
+    }
+
+    /// The faults that the roles allow. A partition needs a node at each end of a link.
+    pub(crate) fn faults_of_roles(&self) -> impl Iterator<Item = NodeFault> {
+        NodeFault::all().filter(|fault| {
+            let needed = if *fault == NodeFault::Partition { 2 } else { 1 };
+            self.nodes.iter().filter(|node| node.faults.contains(fault)).count() >= needed
+        })
     }
 
     /// Whether nothing but the SDK's `setup_complete` can tell that the servers are ready for the template.

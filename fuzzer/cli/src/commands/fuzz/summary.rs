@@ -136,7 +136,7 @@ impl CampaignSummary<'_> {
 
     /// The faults that were allowed, and never happened.
     fn untested(&self) -> Vec<&'static str> {
-        let mut words = never_happened(&self.0.outcome.summary, &self.0.plan);
+        let mut words = never_happened(&self.0.outcome.summary, &self.0.plan, self.0.servers.as_ref());
         words.extend(self.0.servers.iter().flat_map(|counts| untested_faults(counts, &self.0.plan)));
         words
     }
