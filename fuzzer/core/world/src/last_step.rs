@@ -25,10 +25,10 @@ pub struct LastStep {
     pub refused: bool,
     /// Disk operations other than reads.
     pub writes: u32,
-    /// Bit set of the nodes that made them.
-    pub(crate) writers: u64,
     /// A hash of the kinds of these operations, in order. Repeats of a kind count once.
     pub disk: u32,
+    /// Bit set of the nodes that made them, among as many nodes as a cluster of servers can have.
+    pub(crate) writers: u64,
     /// What happened to disks inside the step.
     #[doc(hidden)]
     pub disk_events: DiskEvents,
