@@ -15,5 +15,4 @@ pub mod project;
 pub mod session;
 pub mod startup;
 pub mod text;
-#[cfg(feature = "command-line")]
 pub mod toml_file;

@@ -180,7 +180,6 @@ pub fn patience(text: &str) -> Result<Duration, String> {
 ///
 /// # Errors
 /// The text is not a size, or is not between 64 MiB and 16 TiB.
-#[cfg(feature = "command-line")]
 pub fn memory(text: &str) -> Result<u64, String> {
     /// The memory limits that a worker can have, in MiB.
     const MEMORY_MIB: std::ops::RangeInclusive<u64> = 64..=1 << 24;

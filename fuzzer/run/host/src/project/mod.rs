@@ -1,11 +1,8 @@
 //! A project is a directory with a `misrule.toml`. This module finds it, and lets targets find its scripts.
 
-#[cfg(feature = "command-line")]
 mod read;
-#[cfg(feature = "command-line")]
 pub mod settings;
 
-#[cfg(feature = "command-line")]
 pub use read::{campaigns, named_target, named_targets};
 
 use crate::session::Session;
