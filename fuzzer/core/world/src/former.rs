@@ -1,14 +1,14 @@
 //! Names of earlier releases, for code that was written against them.
 
-use crate::choice::{ChoiceKind, MessageId};
-use crate::clients::{CLIENTS_MAX, Call, NO_CLIENT};
-use crate::enabled::Enabled;
-use crate::profile::FaultKind;
-use crate::run::Run;
+use crate::schedule::choice::{ChoiceKind, MessageId, NO_CLIENT};
+use crate::schedule::fault_model::profile::FaultKind;
+use crate::simulation::run::Run;
+use crate::state::clients::{CLIENTS_MAX, Call};
+use crate::state::enabled::Enabled;
 
 pub use crate::checker::Checker as Judge;
-pub use crate::enabled::Enabled as Menu;
 pub use crate::report::Violation as Failure;
+pub use crate::state::enabled::Enabled as Menu;
 
 /// See [`NO_CLIENT`].
 pub const NO_SESSION: u8 = NO_CLIENT;

@@ -4,166 +4,141 @@
 //! An adapter implements [`System`] for the code under test and [`Checker`] for its properties, and combines
 //! them with [`target`]. [`cluster`] and [`system`] are shorter ways.
 //! The engine steps the result through the trait [`Run`], which hides their types.
+//!
+//! Each folder uses only those above it in this table.
+//!
+//! | folder | job |
+//! | --- | --- |
+//! | `support` | bit sets, the random generator, and the catching of panics |
+//! | `schedule` | choices, the names that they use, the fault model, and the text of a schedule |
+//! | `state` | the data of links, disks, clocks and clients, and the enabled choices |
+//! | `report` | what a step reports: violations, goals, log lines and counts |
+//! | `processes` | what targets that start processes share with the commands that run them |
+//! | `adapter` | [`System`], [`Context`], settings, and the values that a specification reads |
+//! | `liveness` | the progress that a target must make once faults stop |
+//! | `checker` | [`Checker`], and the checkers for histories and for models |
+//! | `simulation` | executes a choice: the rules of links, disks and clocks, and [`World`] |
+//! | `target` | [`Target`], which gives a system and its checker a name and settings |
+//! | `builder` | [`cluster`], [`system`] and [`Actor`] |
 
-mod actor_state;
-mod batches;
-mod bit_set;
-mod budget;
-#[doc(hidden)]
-pub mod cancel;
+mod adapter;
+mod builder;
 mod checker;
-mod choice;
-mod clients;
-mod clock;
-mod context;
-mod contract;
-mod copy;
-mod disk;
-mod draw_value;
-mod enabled;
-mod environment;
-mod eventually;
-#[doc(hidden)]
-pub mod failpoint;
-mod follow;
 mod former;
-#[doc(hidden)]
-pub mod function_coverage;
-#[doc(hidden)]
-pub mod goals;
-pub mod histories;
-#[doc(hidden)]
-pub mod inspect;
-mod keep;
-mod kinds;
-mod last_step;
-mod links;
-mod live_nodes;
-mod locals;
-pub mod log;
-#[doc(hidden)]
-pub mod machine;
-mod names;
-mod numbering;
-pub mod observe;
-mod outcome;
-mod panics;
-mod predicates;
-mod profile;
-#[doc(hidden)]
-pub mod programs;
-mod quantity;
-mod recovery;
-#[doc(hidden)]
-pub mod renamed;
+mod liveness;
+mod processes;
 mod report;
-mod rng;
-mod run;
 mod schedule;
-mod server_contract;
-mod server_counts;
-mod server_fault;
-mod server_roles;
-mod settings;
-mod setup;
-mod shape;
-mod simple;
-mod slab;
-mod spelling;
-mod stale;
-mod step_goals;
-mod storage;
-mod system;
-mod tally;
+mod simulation;
+mod state;
+mod support;
 mod target;
-pub mod text;
-mod timing;
-mod trace;
-mod traffic;
-mod vocabulary;
-mod world;
 
-pub use batches::Batches;
-pub use bit_set::{bits, nth_bit};
-pub use budget::SENDS_MAX;
-pub use checker::{Checker, Seen};
-pub use choice::{Choice, ChoiceKind, MessageId, On, Role, Row, When};
-pub use clients::{Answer, CLIENTS_MAX, Call, CallCounts, ClientEvent, NO_CLIENT};
-pub use context::Context;
-pub use contract::{ClockContract, Contract, ContractError, LinkOrder};
+pub use adapter::observe;
+pub use checker::histories;
 #[doc(hidden)]
-pub use disk::DiskImage;
-pub use disk::{
-    CrashState, CrashStates, DISK_BYTES_MAX, DiskError, DiskFile, DiskHandle, DiskOperation, OPERATIONS_MAX,
+pub use processes::function_coverage;
+#[doc(hidden)]
+pub use processes::inspect;
+#[doc(hidden)]
+pub use processes::programs;
+pub use report::log;
+#[doc(hidden)]
+pub use report::machine;
+#[doc(hidden)]
+pub use schedule::choice::failpoint;
+#[doc(hidden)]
+pub use schedule::fault_model::renamed;
+pub use schedule::text;
+#[doc(hidden)]
+pub use support::cancel;
+#[doc(hidden)]
+pub use target::goals;
+
+pub use adapter::context::Context;
+pub use adapter::live_nodes::LiveNodes;
+#[doc(hidden)]
+pub use adapter::locals::Locals;
+#[doc(hidden)]
+pub use adapter::observe::unsupported;
+#[doc(hidden)]
+pub use adapter::settings::TOKIO_RULES;
+pub use adapter::settings::{Setting, SettingError, SettingKind, Settings};
+pub use adapter::setup::{Setup, SetupError};
+pub use adapter::system::{BootError, Input, System};
+#[doc(hidden)]
+pub use builder::debug_kind;
+pub use builder::{
+    Actor, ActorView, Actors, Hidden, Kinds, TargetBuilder, Timers, Transition, Updates, cluster, system,
 };
+pub use checker::follow::{CRASH_POINT, Followed, Follower, Mapping, differ};
 #[doc(hidden)]
-pub use disk::{FileAttributes, FileContent, StoredFile};
-#[doc(hidden)]
-pub use draw_value::with_names;
-pub use enabled::{Enabled, Totals};
-#[doc(hidden)]
-pub use eventually::EVENTUALLY;
-pub use follow::{CRASH_POINT, Followed, Follower, Mapping, differ};
+pub use checker::quantity::quantity_level;
+pub use checker::{Checker, Seen};
 #[doc(hidden)]
 pub use former::*;
-pub use keep::{Keep, KeepError, KeepShape};
-pub use last_step::LastStep;
-pub use links::{Blocked, Link, Links, Messages};
-pub use live_nodes::LiveNodes;
 #[doc(hidden)]
-pub use locals::Locals;
+pub use liveness::eventually::EVENTUALLY;
+pub use liveness::{Direction, Duty, Recovering, Recovers, Recovery, Standing};
 pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::predicates::Tracker;
 pub use misrule_models::{FacetId, Fields, Key, NodeId};
 #[doc(hidden)]
-pub use names::kept;
+pub use processes::server_counts::ServerCounts;
 #[doc(hidden)]
-pub use numbering::Numbering;
-#[doc(hidden)]
-pub use observe::unsupported;
-pub use outcome::{DiskEvents, DiskOutcome};
-pub use panics::caught_panic;
-pub use profile::{FaultKind, FaultProfile, FaultWeights};
-#[doc(hidden)]
-pub use quantity::quantity_level;
-pub use recovery::{
-    CORE_NODES_MAX, Core, Direction, Duty, Recovering, Recovers, Recovery, Standing, whole_core,
-};
+pub use processes::traffic::{Requests, Traffic};
+pub use report::tally::{Repeats, Tally};
 pub use report::{Change, Effect, Report, TraceStep, Violation, Watch};
-pub use rng::{Rng, mix};
-pub use run::{About, FaultCount, Run, Snapshot};
-pub use schedule::{Comment, CommentPlace, Expectation, Header, STEPS_MAX, Schedule, ScheduleFile, Tail};
+pub use schedule::choice::core::{CORE_NODES_MAX, Core, whole_core};
 #[doc(hidden)]
-pub use server_counts::ServerCounts;
+pub use schedule::choice::draw_value::with_names;
+pub use schedule::choice::keep::{Keep, KeepError, KeepShape};
+pub use schedule::choice::outcome::{DiskEvents, DiskOutcome};
 #[doc(hidden)]
-pub use server_fault::{InjectedFault, ServerFault};
-#[doc(hidden)]
-pub use server_roles::{Exclusions, NodeFault};
-#[doc(hidden)]
-pub use settings::TOKIO_RULES;
-pub use settings::{Setting, SettingError, SettingKind, Settings};
-pub use setup::{Setup, SetupError};
-#[doc(hidden)]
-pub use shape::Shape;
-pub use shape::{Below, Peer};
-#[doc(hidden)]
-pub use simple::debug_kind;
-pub use simple::{
-    Actor, ActorView, Actors, Hidden, Kinds, TargetBuilder, Timers, Transition, Updates, cluster, system,
-};
-pub use storage::{
+pub use schedule::choice::server_fault::{InjectedFault, ServerFault};
+pub use schedule::choice::{Choice, ChoiceKind, MessageId, NO_CLIENT, On, Role, Row, When};
+pub use schedule::fault_model::profile::{FaultKind, FaultProfile, FaultWeights};
+pub use schedule::fault_model::storage::{
     Collateral, Completion, DiskPreset, Grid, Media, Namespace, PAGE, SECTOR, StorageContract, Survive,
     SyncFail, Tear, TearMode, WriteOrder,
 };
-pub use system::{BootError, Input, System};
-pub use tally::{Repeats, Tally};
+pub use schedule::fault_model::{ClockContract, Contract, ContractError, LinkOrder};
+pub use schedule::file::{
+    Comment, CommentPlace, Expectation, Header, STEPS_MAX, Schedule, ScheduleFile, Tail,
+};
+#[doc(hidden)]
+pub use schedule::vocabulary::numbering::Numbering;
+#[doc(hidden)]
+pub use schedule::vocabulary::shape::Shape;
+pub use schedule::vocabulary::shape::{Below, Peer};
+pub use schedule::vocabulary::{
+    Argument, DrawName, Keyed, KeyedValues, Operation, TIMERS_MAX, Vocabulary, nearest,
+};
+pub use simulation::run::{About, FaultCount, Run, Snapshot};
+pub use simulation::trace::TraceHash;
+pub use simulation::world::World;
+pub use state::clients::{Answer, CLIENTS_MAX, Call, CallCounts, ClientEvent};
+#[doc(hidden)]
+pub use state::disk::DiskImage;
+pub use state::disk::{
+    CrashState, CrashStates, DISK_BYTES_MAX, DiskError, DiskFile, DiskHandle, DiskOperation, OPERATIONS_MAX,
+};
+#[doc(hidden)]
+pub use state::disk::{FileAttributes, FileContent, StoredFile};
+pub use state::enabled::{Enabled, Totals};
+pub use state::last_step::LastStep;
+pub use state::links::{Blocked, Link, Links, Messages};
+#[doc(hidden)]
+pub use state::roles::{Exclusions, NodeFault};
+#[doc(hidden)]
+pub use state::timing::{Cluster, Standstill, Timing};
+pub use support::bit_set::{bits, nth_bit};
+pub use support::budget::SENDS_MAX;
+#[doc(hidden)]
+pub use support::names::kept;
+pub use support::panics::caught_panic;
+pub use support::rng::{Rng, mix};
 #[doc(hidden)]
 pub use target::Capabilities;
+pub use target::batches::Batches;
 pub use target::{Control, MakeModel, Target, target};
-#[doc(hidden)]
-pub use timing::{Cluster, Standstill, Timing};
-pub use trace::TraceHash;
-#[doc(hidden)]
-pub use traffic::{Requests, Traffic};
-pub use vocabulary::{Argument, DrawName, Keyed, KeyedValues, Operation, TIMERS_MAX, Vocabulary, nearest};
-pub use world::World;

@@ -1,18 +1,20 @@
 //! A target is a system with its checker, settings, contract and lenses, under a name.
 
+pub(crate) mod batches;
 mod capabilities;
+pub mod goals;
 mod model;
 mod observer;
 mod open;
 mod sizes;
 
+use crate::adapter::settings::{Setting, Settings};
+use crate::adapter::setup::{Setup, SetupError};
+use crate::adapter::system::System;
 use crate::checker::Checker;
-use crate::contract::Contract;
-use crate::run::Run;
-use crate::settings::{Setting, Settings};
-use crate::setup::{Setup, SetupError};
-use crate::system::System;
-use crate::world::CloneNode;
+use crate::schedule::fault_model::Contract;
+use crate::simulation::run::Run;
+use crate::simulation::world::CloneNode;
 pub use capabilities::Capabilities;
 use misrule_history::specifications::Named;
 use misrule_interpose::snapshots;

@@ -1,12 +1,12 @@
 //! `Target::model`: a model and its mapping beside any checker.
 
 use super::{Setup, SetupError, SystemType, Target};
+use crate::adapter::settings::Settings;
+use crate::adapter::system::System;
 use crate::checker::Checker;
-use crate::follow::{Follower, Mapping};
-use crate::names;
-use crate::settings::Settings;
-use crate::system::System;
-use crate::world::ModelFollower;
+use crate::checker::follow::{Follower, Mapping};
+use crate::simulation::world::ModelFollower;
+use crate::support::names;
 use misrule_models::predicates::{Granularity, PredicateName};
 use misrule_models::{
     AnyModel, LensSet, Model, ModelLens, Predicates, at_model, has_model_lens, model_lens_name,

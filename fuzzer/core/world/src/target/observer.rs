@@ -1,8 +1,8 @@
 //! `Target::observed`: a specification beside any checker and model.
 
 use super::{Setup, SetupError, Target};
-use crate::environment::Observing;
-use crate::observe::{Observer, has_spec_lens, spec_lens_name};
+use crate::adapter::observe::{Observer, has_spec_lens, spec_lens_name};
+use crate::simulation::environment::Observing;
 use misrule_models::model_lens_name;
 use std::sync::Arc;
 

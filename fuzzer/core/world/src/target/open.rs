@@ -3,11 +3,11 @@
 use super::model::{Attached, Opened};
 use super::observer::Observed;
 use super::{Setup, SetupError, Target};
+use crate::adapter::system::System;
 use crate::checker::Checker;
-use crate::environment::{Observing, Threads};
-use crate::run::Run;
-use crate::system::System;
-use crate::world::{CloneNode, World};
+use crate::simulation::environment::{Observing, Threads};
+use crate::simulation::run::Run;
+use crate::simulation::world::{CloneNode, World};
 
 /// Makes a system and its checker from their setup, and stores them with the model that follows them.
 type Build<'a> = dyn FnMut(&Setup, Option<Opened>) -> Result<(), SetupError> + 'a;

@@ -1,8 +1,8 @@
 //! Refuses a system that is larger than choices can name. Its further timers or operations would never run.
 
 use crate::SetupError;
-use crate::clients::CLIENTS_MAX;
-use crate::vocabulary::{TIMERS_MAX, Vocabulary};
+use crate::schedule::vocabulary::{TIMERS_MAX, Vocabulary};
+use crate::state::clients::CLIENTS_MAX;
 
 /// A choice has one byte for a name.
 const NAMES_MAX: usize = 256;

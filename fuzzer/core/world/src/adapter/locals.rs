@@ -1,0 +1,28 @@
+//! Moves a step to another thread of the same node.
+
+use crate::adapter::observe;
+use crate::report::{log, step_goals};
+use crate::state::disk::{self, Disk};
+use crate::support::panics;
+
+/// The thread-local state of a step: the disk, log lines, panics, goals and events.
+#[derive(Default)]
+pub struct Locals {
+    disk: Option<Box<Disk>>,
+    log: Option<Vec<String>>,
+    panics: panics::Locals,
+    goals: step_goals::Locals,
+    events: observe::events::Locals,
+}
+
+impl Locals {
+    /// Exchanges these with the current thread's. The thread that stops calls it, and then the one that
+    /// continues.
+    pub fn swap(&mut self) {
+        disk::swap(&mut self.disk);
+        log::swap(&mut self.log);
+        self.panics.swap();
+        self.goals.swap();
+        self.events.swap();
+    }
+}

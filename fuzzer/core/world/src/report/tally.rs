@@ -1,0 +1,118 @@
+//! The counts of a checker over all executions.
+
+use crate::support::names;
+use misrule_models::Outcomes;
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+
+/// A checker's counts over all executions.
+// This struct is released and all its fields are public, so it cannot gain one. Further counts travel in its
+// lists, under names that end in `@spec` or `@traffic`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tally {
+    /// How the model responded to the mapping's events.
+    pub events: Outcomes,
+    /// Steps that the model was asked to follow.
+    pub steps_followed: u64,
+    /// Those steps that the model followed by its own actions, without a projection.
+    pub steps_walked: u64,
+    /// Declared deviations and how often each was used.
+    #[serde(deserialize_with = "names::counts")]
+    pub deviations: Vec<(&'static str, u64)>,
+    /// Goals, and how many executions reached each: `sometimes` properties, and the `sometimes!` calls that
+    /// some execution reached.
+    #[serde(deserialize_with = "names::counts")]
+    pub sometimes: Vec<(&'static str, u64)>,
+    /// Transitions of the model by name, and how often each was taken. Empty if the model does not name them.
+    #[serde(deserialize_with = "names::counts")]
+    pub transitions: Vec<(&'static str, u64)>,
+    /// Properties that could not be decided, each with its number of executions. Those executions neither
+    /// pass nor fail.
+    #[serde(deserialize_with = "names::counts")]
+    pub undecided: Vec<(&'static str, u64)>,
+    /// How deterministic the nodes were, if they are processes.
+    pub repeats: Repeats,
+}
+
+/// How often a node got the same input in the same situation again, and how often it then did the same. This
+/// measures the determinism of programs that misrule does not control.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Repeats {
+    /// Steps that were repeated.
+    pub steps: u64,
+    /// The repeated steps that had the same result.
+    pub same: u64,
+}
+
+impl Repeats {
+    fn add(&mut self, other: Self) {
+        self.steps += other.steps;
+        self.same += other.same;
+    }
+}
+
+impl Tally {
+    /// Combines the counts of two checkers. At most one of them may follow a model.
+    #[must_use]
+    pub fn joined(mut self, other: Self) -> Self {
+        if other.steps_followed > 0 {
+            self.events = other.events;
+            self.transitions = other.transitions;
+            self.steps_followed = other.steps_followed;
+            self.steps_walked = other.steps_walked;
+        }
+        self.deviations.extend(other.deviations);
+        self.sometimes.extend(other.sometimes);
+        self.undecided.extend(other.undecided);
+        self.repeats.add(other.repeats);
+        self
+    }
+
+    /// The increase of each count since `earlier`, which must come from the same checker. The lists keep only
+    /// the names whose counts grew.
+    #[must_use]
+    pub fn since(mut self, earlier: &Self) -> Self {
+        self.events = self.events.since(earlier.events);
+        self.steps_followed = self.steps_followed.saturating_sub(earlier.steps_followed);
+        self.steps_walked = self.steps_walked.saturating_sub(earlier.steps_walked);
+        self.repeats.steps = self.repeats.steps.saturating_sub(earlier.repeats.steps);
+        self.repeats.same = self.repeats.same.saturating_sub(earlier.repeats.same);
+        for (counts, before) in [
+            (&mut self.deviations, &earlier.deviations),
+            (&mut self.sometimes, &earlier.sometimes),
+            (&mut self.transitions, &earlier.transitions),
+            (&mut self.undecided, &earlier.undecided),
+        ] {
+            // Two checkers may use one name, so each earlier count is used once. The match is usually at the
+            // front.
+            let mut rest: VecDeque<_> = before.iter().collect();
+            counts.retain_mut(|(name, count)| {
+                let known = rest.iter().position(|(known, _)| known == name).and_then(|at| rest.remove(at));
+                *count = count.saturating_sub(known.map_or(0, |(_, count)| *count));
+                *count > 0
+            });
+        }
+        self
+    }
+
+    /// Adds the counts from other executions of the same target.
+    pub fn add(&mut self, other: &Self) {
+        self.events.join(other.events);
+        self.steps_followed += other.steps_followed;
+        self.steps_walked += other.steps_walked;
+        self.repeats.add(other.repeats);
+        for (counts, more) in [
+            (&mut self.deviations, &other.deviations),
+            (&mut self.sometimes, &other.sometimes),
+            (&mut self.transitions, &other.transitions),
+            (&mut self.undecided, &other.undecided),
+        ] {
+            for (name, count) in more {
+                match counts.iter_mut().find(|(known, _)| known == name) {
+                    Some((_, sum)) => *sum += count,
+                    None => counts.push((name, *count)),
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! When a fault of a server applies. The server's adapter carries it out.
+
+use super::{Environment, Next};
+use crate::adapter::system::Input;
+use crate::schedule::choice::Choice;
+use crate::schedule::choice::failpoint::{Failpoint, Functions};
+use crate::schedule::choice::server_fault::{InjectedFault, ServerFault};
+use crate::schedule::vocabulary::Argument;
+use crate::state::enabled::Enabled;
+
+/// For misrule's other crates; these may change in any release.
+#[doc(hidden)]
+impl Enabled {
+    /// Bit set of the nodes whose server is paused.
+    pub fn paused(&self) -> u64 {
+        self.links.paused
+    }
+
+    /// The most seconds by which a server's clock may jump.
+    pub fn clock_jump_max(&self) -> u32 {
+        // The operation after `kill` is the earlier spelling of a jump, and takes the same distances.
+        match self.cluster().and_then(|cluster| self.operations.get(usize::from(cluster.kill) + 1)) {
+            Some((_, Argument::Below(bound))) => bound - 1,
+            _ => 0,
+        }
+    }
+
+    /// The functions of servers.
+    pub fn functions(&self) -> Option<&dyn Functions> {
+        self.links.functions.0.as_deref()
+    }
+
+    fn refusal_of_failpoint(&self, fault: InjectedFault) -> Option<&'static str> {
+        let name = Failpoint::of(fault.value).function.name();
+        if !self.functions().zip(name).is_some_and(|(functions, name)| functions.has(fault.node, name)) {
+            return Some("the server has no function of that name, its names are stripped, or `rules` is 3");
+        }
+        let is_allowed = |part: Choice| {
+            let kind = part.server_fault().map(|part| part.kind);
+            self.exclusion_of(part).is_none()
+                && kind.map_or(self.contract.down > 0, |kind| self.contract.allows_server_fault(kind))
+        };
+        (!fault.parts().all(is_allowed))
+            .then_some("the contract or the role excludes its pause, kill or crash")
+    }
+
+    /// Why the fault cannot happen now, if so.
+    pub fn refusal_of(
+        &self,
+        fault @ InjectedFault { kind, node, value }: InjectedFault,
+    ) -> Option<&'static str> {
+        if self.cluster().is_none() {
+            return Some("only servers have this fault");
+        }
+        if !self.is_up(node) {
+            return Some("the node is down");
+        }
+        if !self.contract.allows_server_fault(kind) {
+            return Some("the contract excludes the fault");
+        }
+        let is_paused = self.links.paused >> node & 1 != 0;
+        let lost_data = (self.links.lost_data | 1 << node).count_ones();
+        match kind {
+            _ if let Some(why) = self.exclusion_of(kind.at(node, value)) => Some(why),
+            ServerFault::Failpoint => self.refusal_of_failpoint(fault),
+            ServerFault::Pause if is_paused => Some("the server is paused already"),
+            ServerFault::Resume if !is_paused => Some("the server is not paused"),
+            ServerFault::ClockJump => (value.cast_signed().unsigned_abs() > self.clock_jump_max())
+                .then_some("the setting `jumps` does not let a clock jump that far"),
+            ServerFault::Kill | ServerFault::Stop if !self.has_crashes() => {
+                Some("the contract does not let more nodes be down")
+            }
+            _ if lost_data > self.contract.servers().nodes_max(kind).into() => {
+                Some("the contract does not let more nodes lose data")
+            }
+            _ => (value > kind.value_max()).then_some("the fault does not take the value"),
+        }
+    }
+}
+
+impl Environment {
+    pub(super) fn inject(&mut self, InjectedFault { kind, node, value }: InjectedFault) -> Next {
+        let links = &mut self.enabled.links;
+        if kind == ServerFault::Pause {
+            links.paused |= 1 << node;
+        } else if kind == ServerFault::Resume || kind.restarts() {
+            links.paused &= !(1 << node);
+        }
+        links.lost_data |= u64::from(kind.destroys_data()) << node;
+        let input = Input::Request { operation: kind.number(), argument: value, call: None, retry: false };
+        Next::Handle(node, input)
+    }
+}

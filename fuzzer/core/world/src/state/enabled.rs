@@ -1,0 +1,456 @@
+//! The enabled choices, as counts and bit sets. Each step updates them, because listing them would be slow.
+
+use crate::schedule::choice::keep::Keep;
+use crate::schedule::choice::outcome::DiskOutcome;
+use crate::schedule::choice::{Choice, NO_CLIENT};
+use crate::schedule::fault_model::Contract;
+use crate::schedule::vocabulary::{Argument, Keyed, Vocabulary};
+use crate::state::last_step::LastStep;
+use crate::state::links::Links;
+use crate::state::timing::{Cluster, Timing};
+use crate::support::bit_set::nth_bit;
+use misrule_models::NodeId;
+
+/// Counts over all nodes since the start of an execution. Strategies learn from them which steps write or
+/// send, so an adapter has nothing to declare.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Totals {
+    /// Requests and retries.
+    pub requests: u64,
+    /// Messages that nodes sent, lost ones included, and answers other than refusals.
+    pub outputs: u64,
+    /// Disk operations other than reads.
+    pub writes: u64,
+}
+
+/// The choices that a world can execute next.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Enabled {
+    /// The number of nodes.
+    pub nodes: NodeId,
+    /// The contract of the run.
+    pub contract: Contract,
+    /// Bit set of nodes that run.
+    pub up: u64,
+    /// The messages on each link, and whether it is cut or clogged.
+    pub links: Links,
+    /// For each link (`from * nodes + to`), how many messages could be delivered now.
+    pub deliverable: Vec<u16>,
+    /// Sum of `deliverable`.
+    pub waiting: u32,
+    /// How many links are cut.
+    pub cuts: u32,
+    /// How many links are clogged.
+    pub clogs: u32,
+    /// For each node, bit set of timers that may fire now. Without a clock in the contract, that is all that
+    /// are set.
+    pub timers: Vec<u32>,
+    /// How many timers may fire now, all nodes together.
+    pub timers_set: u32,
+    /// For each node, bit set of enabled local steps.
+    pub locals: Vec<u32>,
+    /// Sum of enabled local steps of all nodes.
+    pub locals_enabled: u32,
+    /// For each node, the number of units that a crash now may lose. A unit is a record of the log, a block
+    /// of a write, a change of length, or a change of a name.
+    pub unsynced: Vec<u16>,
+    /// For each node, the number of disk operations in its last call that had any, not counting reads. That
+    /// call had as many crash points.
+    pub changes: Vec<u16>,
+    /// Bit set of nodes that keep files. Nodes that never have any get no crash points or disk outcomes.
+    pub files: u64,
+    /// The number of media faults that have been injected, on all nodes together.
+    pub media_faults: u32,
+    /// For each operation of the workload, its weight and argument.
+    pub operations: Vec<(u16, Argument)>,
+    /// Bit set of the operations that only an operator asks for.
+    pub operators: u64,
+    /// For each draw, the bound of its values.
+    pub draws: Vec<u32>,
+    /// The next value for an [`Argument::Fresh`]. It is above all values that requests have used.
+    pub fresh: u32,
+    /// How many clients there are.
+    pub clients: u8,
+    /// Whether clients give up instead of asking again.
+    pub asks_once: bool,
+    /// Bit set of clients that have a call open.
+    pub clients_waiting: u64,
+    /// For each client, the node that answered it last. `None` after a refusal or an abandoned call.
+    pub served: Vec<Option<NodeId>>,
+    /// For each key of [`Argument::Keyed`], the value in the last request to write it, or 0.
+    pub recent: Vec<u16>,
+    /// Counts since the start of the execution.
+    pub totals: Totals,
+}
+crate::clone_in_place!(Enabled {
+    nodes,
+    contract,
+    up,
+    links,
+    deliverable,
+    waiting,
+    cuts,
+    clogs,
+    timers,
+    timers_set,
+    locals,
+    locals_enabled,
+    unsynced,
+    changes,
+    files,
+    media_faults,
+    operations,
+    operators,
+    draws,
+    fresh,
+    clients,
+    asks_once,
+    clients_waiting,
+    served,
+    recent,
+    totals,
+});
+
+impl Enabled {
+    pub(crate) fn new(vocabulary: &Vocabulary, contract: Contract) -> Self {
+        let nodes = usize::from(vocabulary.nodes);
+        Self {
+            nodes: vocabulary.nodes,
+            contract,
+            up: 0,
+            links: Links::new(vocabulary.nodes, vocabulary.kinds_max()),
+            deliverable: vec![0; nodes * nodes],
+            waiting: 0,
+            cuts: 0,
+            clogs: 0,
+            timers: vec![0; nodes],
+            timers_set: 0,
+            locals: vec![0; nodes],
+            locals_enabled: 0,
+            unsynced: vec![0; nodes],
+            changes: vec![0; nodes],
+            files: 0,
+            media_faults: 0,
+            operations: vocabulary.operations.iter().map(|o| (o.weight, o.argument)).collect(),
+            operators: vocabulary.operators,
+            draws: vocabulary.draws.iter().map(|d| d.below).collect(),
+            fresh: 1,
+            totals: Totals::default(),
+            clients: vocabulary.clients,
+            asks_once: vocabulary.asks_once,
+            clients_waiting: 0,
+            served: vec![None; usize::from(vocabulary.clients)],
+            recent: vec![0; vocabulary.operations.iter().map(|o| o.argument.keys()).max().unwrap_or(0)],
+        }
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.up = 0;
+        self.links.clear();
+        self.deliverable.fill(0);
+        self.waiting = 0;
+        self.cuts = 0;
+        self.clogs = 0;
+        self.timers.fill(0);
+        self.timers_set = 0;
+        self.locals.fill(0);
+        self.locals_enabled = 0;
+        self.unsynced.fill(0);
+        self.changes.fill(0);
+        self.files = 0;
+        self.media_faults = 0;
+        self.fresh = 1;
+        self.clients_waiting = 0;
+        self.served.fill(None);
+        self.recent.fill(0);
+        self.totals = Totals::default();
+    }
+
+    /// What the last step did.
+    #[inline]
+    pub fn last(&self) -> &LastStep {
+        &self.links.last
+    }
+
+    /// Whether the system says that [its calls are long](crate::System::has_long_calls).
+    #[doc(hidden)]
+    pub fn has_long_calls(&self) -> bool {
+        self.links.has_long_calls
+    }
+
+    /// Whether the target declares that [its nodes are processes](crate::Target::processes()).
+    #[doc(hidden)]
+    pub fn has_processes(&self) -> bool {
+        self.links.has_processes
+    }
+
+    /// The last [reported](crate::Context::tell_timing) state of the system's own clock, if it has one.
+    #[doc(hidden)]
+    pub fn timing(&self) -> Option<&Timing> {
+        self.links.timing.as_ref()
+    }
+
+    /// Whether the system has a clock of its own, and a replay repeats the execution so far.
+    #[doc(hidden)]
+    pub fn is_exact(&self) -> bool {
+        self.timing().is_some_and(Timing::is_exact)
+    }
+
+    /// Why a replay may not repeat the execution so far, if the system has reported a reason.
+    #[doc(hidden)]
+    pub fn inexact(&self) -> Option<&'static str> {
+        self.timing()?.inexact
+    }
+
+    /// Bit set of the servers that are up and not paused. A clog of a node's link to itself pauses it.
+    #[doc(hidden)]
+    pub fn awake(&self) -> u64 {
+        (0..self.nodes).map(|node| u64::from(!self.links.get(node, node).clog.on) << node).sum::<u64>()
+            & self.up
+    }
+
+    /// Set if the nodes are servers. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn cluster(&self) -> Option<&Cluster> {
+        self.timing()?.cluster.as_ref()
+    }
+
+    /// Why the roles of servers rule out the choice, if they do. For misrule's other crates; it may change in
+    /// any release.
+    #[doc(hidden)]
+    #[inline]
+    pub fn exclusion_of(&self, choice: Choice) -> Option<&'static str> {
+        self.cluster()?.exclusion_of(choice)
+    }
+
+    /// The argument of the last request, if it had this type. For misrule's other crates; it may change in
+    /// any release.
+    #[doc(hidden)]
+    pub fn last_argument(&self, kind: Argument) -> Option<u32> {
+        self.links.last_argument.filter(|(own, _)| *own == kind).map(|(_, argument)| argument)
+    }
+
+    /// Whether `node` runs.
+    pub fn is_up(&self, node: NodeId) -> bool {
+        node < self.nodes && self.up & (1 << node) != 0
+    }
+
+    /// Among servers, the disk operations other than reads that a node made in the last step. For misrule's
+    /// other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn writes_of(&self, node: NodeId) -> u16 {
+        let has_written = self.last().writers >> node & 1 != 0;
+        if has_written { self.links.server_writes[usize::from(node)] } else { 0 }
+    }
+
+    /// Whether a node may crash now: it runs, and the contract lets one more be down.
+    pub fn may_crash(&self, node: NodeId) -> bool {
+        self.is_up(node)
+            && self.has_crashes()
+            && self.exclusion_of(Choice::Crash { node, keep: Keep::NONE }).is_none()
+    }
+
+    /// Whether the contract lets one more node be down.
+    pub fn has_crashes(&self) -> bool {
+        let down = || u32::from(self.nodes) - self.up.count_ones();
+        self.contract.down == Contract::ANY_NUMBER || down() < u32::from(self.contract.down)
+    }
+
+    /// Whether the contract allows this disk fault now.
+    pub fn may_strike(&self, outcome: DiskOutcome) -> bool {
+        let disk = &self.contract.disk;
+        disk.allows(outcome) && (!outcome.is_media() || self.media_faults < u32::from(disk.media.budget))
+    }
+
+    /// Repairs a choice of a schedule that was changed. A message that cannot go next becomes the first of
+    /// its kind on that link. A crash forgets units that do not exist. A request moves to a client that is
+    /// free.
+    ///
+    /// Mutation and minimization use this. A replay never does.
+    #[must_use]
+    pub fn fitted(&self, choice: Choice) -> Choice {
+        match choice {
+            Choice::Crash { node, keep } if node < self.nodes => {
+                Choice::Crash { node, keep: keep.within(self.unsynced[usize::from(node)]) }
+            }
+            // If the nodes are servers, a timer has the same effect at any node.
+            Choice::Timer { node, timer } if self.cluster().is_some() => {
+                Choice::Timer { node: nth_bit(self.up, 0).unwrap_or(node), timer }
+            }
+            Choice::Request { node, operation, argument, .. } if self.is_of_operator(operation) => {
+                Choice::Request { node, operation, argument, client: NO_CLIENT }
+            }
+            Choice::Request { node, operation, argument, client } if self.is_waiting(client) => {
+                let client = nth_bit(self.clients_free(), 0).unwrap_or(client);
+                Choice::Request { node, operation, argument, client }
+            }
+            other => match other.message() {
+                Some(id) if id.from < self.nodes && id.to < self.nodes => {
+                    let reach = usize::from(self.contract.reach());
+                    if self.links.position(id).is_some_and(|at| at < reach) {
+                        return other;
+                    }
+                    let first = self.links.waiting(id.from, id.to).find(|(found, _)| found.kind == id.kind);
+                    first.map_or(other, |(found, _)| other.with_message(found))
+                }
+                _ => other,
+            },
+        }
+    }
+
+    /// Whether only an operator asks for the operation.
+    pub fn is_of_operator(&self, operation: u8) -> bool {
+        self.operators.checked_shr(operation.into()).is_some_and(|operators| operators & 1 != 0)
+    }
+
+    /// Picks a client to ask for the operation. `number` gets the count of free clients, and returns the
+    /// index of one. The result is [`NO_CLIENT`] if an operator asks or the target has no clients, and `None`
+    /// if all clients wait.
+    pub fn asks(&self, operation: u8, number: impl FnOnce(u32) -> u32) -> Option<u8> {
+        if self.clients == 0 || self.is_of_operator(operation) {
+            return Some(NO_CLIENT);
+        }
+        let free = self.clients_free();
+        nth_bit(free, number(free.count_ones()))
+    }
+
+    /// Whether a request is possible. That takes a running node, and a free client unless none is needed.
+    pub fn can_ask(&self) -> bool {
+        self.up != 0 && (self.clients == 0 || self.operators != 0 || self.clients_free() != 0)
+    }
+
+    /// Bit set of clients that have no call open.
+    pub fn clients_free(&self) -> u64 {
+        let all = u64::MAX.checked_shr(64 - u32::from(self.clients)).unwrap_or(0);
+        all & !self.clients_waiting
+    }
+
+    /// Whether there is such a client, and it has a call open.
+    pub fn is_waiting(&self, client: u8) -> bool {
+        client < self.clients && self.clients_waiting & (1 << client) != 0
+    }
+
+    /// The client has made a call.
+    pub(crate) fn asked(&mut self, client: u8) {
+        debug_assert!(!self.is_waiting(client), "a client has at most one call open");
+        self.clients_waiting |= 1 << client;
+    }
+
+    /// The call of the client has ended. `served` is the node that gave it a result, if any did.
+    pub(crate) fn ended(&mut self, client: u8, served: Option<NodeId>) {
+        debug_assert!(self.is_waiting(client), "only an open call can end");
+        self.clients_waiting &= !(1 << client);
+        self.served[usize::from(client)] = served;
+        self.totals.outputs += u64::from(served.is_some());
+    }
+
+    /// Takes note of the values that a request uses.
+    pub(crate) fn note_argument(&mut self, operation: u8, argument: u32) {
+        self.links.last_argument = self.operations.get(usize::from(operation)).map(|it| (it.1, argument));
+        // The number that packs a server's fields is no value, and would use up the few that keys have.
+        if self.cluster().and(self.links.last_argument).is_some_and(|(kind, _)| kind.shape().is_some()) {
+            return;
+        }
+        let mut value = argument;
+        if let Some((_, Argument::Keyed { .. })) = self.operations.get(usize::from(operation)) {
+            let keyed = Keyed::of(argument);
+            value = u32::from(keyed.value);
+            if let Some(recent) = self.recent.get_mut(usize::from(keyed.key)).filter(|_| keyed.value > 0) {
+                *recent = keyed.value;
+            }
+        }
+        // A schedule may use any value. Fresh ones must lie above them all, so that checkers can tell writes
+        // apart.
+        self.fresh = self.fresh.max(value.saturating_add(1));
+    }
+
+    /// The position of a link in `deliverable`.
+    pub fn link(&self, from: NodeId, to: NodeId) -> usize {
+        usize::from(from) * usize::from(self.nodes) + usize::from(to)
+    }
+
+    /// How many messages at the front of a link may be delivered next.
+    pub fn reach(&self, from: NodeId, to: NodeId) -> u16 {
+        self.deliverable[self.link(from, to)].min(self.contract.reach())
+    }
+
+    /// Bit set of all nodes.
+    pub fn all_nodes(&self) -> u64 {
+        u64::MAX >> (64 - u32::from(self.nodes))
+    }
+
+    /// The sender and receiver of a link. This is the inverse of [`Enabled::link`].
+    pub fn ends(&self, link: usize) -> (NodeId, NodeId) {
+        let nodes = usize::from(self.nodes);
+        ((link / nodes) as NodeId, (link % nodes) as NodeId)
+    }
+
+    #[inline]
+    pub(crate) fn set_timers(&mut self, node: NodeId, timers: u32, locals: u32) {
+        let at = usize::from(node);
+        // Most calls set no timer, or set the same one again.
+        if self.timers[at] == timers && self.locals[at] == locals {
+            return;
+        }
+        replace(&mut self.timers[at], timers, &mut self.timers_set);
+        replace(&mut self.locals[at], locals, &mut self.locals_enabled);
+    }
+
+    /// Counts the messages that a link could deliver, from the link itself.
+    pub(crate) fn count_deliverable(&self, from: NodeId, to: NodeId) -> u16 {
+        let link = self.links.get(from, to);
+        let is_open = self.is_up(to) && !link.cut.on && !link.clog.on;
+        if is_open { link.len() as u16 } else { 0 }
+    }
+
+    /// Checks the counts that steps update against the state that they count. Strategies pick by these
+    /// counts, so a wrong one would make them pick a choice that is not enabled.
+    #[cfg(debug_assertions)]
+    pub(crate) fn assert_counts(&self) {
+        let mut waiting = 0;
+        let mut cuts = 0;
+        let mut clogs = 0;
+        for (at, link) in self.links.all().iter().enumerate() {
+            let (from, to) = self.ends(at);
+            assert_eq!(self.deliverable[at], self.count_deliverable(from, to), "link {from}->{to}");
+            waiting += u32::from(self.deliverable[at]);
+            cuts += u32::from(link.cut.on);
+            clogs += u32::from(link.clog.on);
+        }
+        assert_eq!(self.waiting, waiting);
+        assert_eq!(self.cuts, cuts);
+        assert_eq!(self.clogs, clogs);
+        let members = |sets: &[u32]| sets.iter().map(|set| set.count_ones()).sum::<u32>();
+        assert_eq!(self.timers_set, members(&self.timers));
+        assert_eq!(self.locals_enabled, members(&self.locals));
+    }
+
+    /// Counts one more deliverable message.
+    #[inline]
+    pub(crate) fn add_deliverable(&mut self, link: usize) {
+        self.deliverable[link] += 1;
+        self.waiting += 1;
+    }
+
+    #[inline]
+    pub(crate) fn set_deliverable(&mut self, link: usize, count: u16) {
+        self.waiting = self.waiting + u32::from(count) - u32::from(self.deliverable[link]);
+        self.deliverable[link] = count;
+    }
+}
+
+/// Replaces a bit set and keeps the sum over all sets up to date. Few bits differ, so looking at each is
+/// cheaper than counting all.
+fn replace(set: &mut u32, with: u32, sum: &mut u32) {
+    let mut differ = *set ^ with;
+    while differ != 0 {
+        let bit = differ & differ.wrapping_neg();
+        if with & bit != 0 {
+            *sum += 1;
+        } else {
+            *sum -= 1;
+        }
+        differ ^= bit;
+    }
+    *set = with;
+}
