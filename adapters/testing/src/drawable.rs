@@ -1,7 +1,7 @@
 //! Checks that the samplers can draw each step of the failing schedules in this repository.
 
 use misrule_engine::ChoiceGenerator;
-use misrule_search::arbitrary;
+use misrule_engine::sampler::arbitrary;
 use misrule_world::text::{parse_body, parse_header};
 use misrule_world::{
     Argument, Choice, Effect, Enabled, Expectation, FaultProfile, Keep, Keyed, Report, Rng, Target, Watch,

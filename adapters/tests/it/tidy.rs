@@ -48,7 +48,7 @@ fn files(endings: &[&str]) -> BTreeMap<String, String> {
 
 /// Whether only tests compile this file.
 fn is_test(path: &str) -> bool {
-    path.contains("/tests/") || path.ends_with("/tests.rs") || path.ends_with("/fixtures.rs")
+    path.contains("/tests/") || path.ends_with("tests.rs") || path.ends_with("/fixtures.rs")
 }
 
 /// Fails with one line for each problem.
@@ -247,6 +247,45 @@ fn boundaries_hold() {
                 && !path.ends_with("tests/it/tidy.rs")
             {
                 problems.push(format!("{path}: names LibAFL: {line}"));
+            }
+        }
+    }
+    none(&problems);
+}
+
+/// What only servers need belongs into their `Tactics`, or into the world's modules that are named for them.
+#[test]
+fn the_core_does_not_ask_whether_a_target_is_a_server() {
+    let questions = ["is_of_servers", ".cluster()", "Cluster::", "ServerFault::", "failpoint::"];
+    let in_world = ["is_of_servers()", "cluster().is_", ".is_of_servers &", ".is_of_servers {"];
+    let mut problems = Vec::new();
+    for (path, text) in files(&["rs"]) {
+        let words: &[&str] = match path.strip_prefix("fuzzer/core/") {
+            _ if is_test(&path) || path.contains("server") => continue,
+            Some(path) if path.starts_with("world/") => &in_world,
+            Some(_) => &questions,
+            None => continue,
+        };
+        let asks = text.lines().filter(|line| words.iter().any(|word| line.contains(word)));
+        problems.extend(asks.map(|line| format!("{path}: {line}")));
+    }
+    none(&problems);
+}
+
+/// The faults of servers are packed into `Choice::Draw`, so a pattern on it would take them for draws.
+#[test]
+fn only_decoded_choices_are_matched_as_draws() {
+    let mut problems = Vec::new();
+    for (path, text) in files(&["rs"]) {
+        // `foreign` changes a choice that it has just read as a draw, and reports have their own `Choice`.
+        let is_exempt = path.ends_with("text/foreign.rs") || path.starts_with("fuzzer/run/report/");
+        if !path.starts_with("fuzzer/") || is_test(&path) || is_exempt {
+            continue;
+        }
+        for line in text.lines() {
+            let Some((before, after)) = line.split_once("Choice::Draw {") else { continue };
+            if after.contains("=>") || after.contains(" = ") || before.contains("matches!") {
+                problems.push(format!("{path}: match on `choice.decode()` here: {line}"));
             }
         }
     }

@@ -30,7 +30,7 @@ impl Entry {
         let text = text.unwrap_or_default();
         let Some(header) = header_of(text.as_bytes()) else { return Ok(None) };
         let target = session.target(&header.target).ok();
-        let Some(target) = target.filter(|it| it.capabilities().has_cluster_timers) else { return Ok(None) };
+        let Some(target) = target.filter(|it| it.is_of_servers()) else { return Ok(None) };
         let project = project::of(session, path);
         let described = match &project {
             Some(project) => Described::find(&text, target, &project::named_targets(session, project)?),

@@ -7,7 +7,7 @@ use misrule_models::{Key, stable_hash};
 use misrule_world::histories::Linearizable;
 use misrule_world::observe::error_of;
 use misrule_world::{
-    Checker, Choice, Duty, NodeId, Recovering, Recovers, Recovery, Report, Seen, System, Tally, Traffic,
+    Checker, Choice, Duty, ExtraCounts, NodeId, Recovering, Recovers, Recovery, Report, Seen, System, Tally,
     Violation,
 };
 use std::cell::Cell;
@@ -115,11 +115,11 @@ impl Checker<Cluster> for ServiceChecker {
 
     fn tally(&self) -> Tally {
         let undecided = self.clients.iter().map(Linearizable::undecided).collect();
-        let mut tally = Tally { undecided, ..Tally::default() };
-        if self.has_written.get() {
-            Traffic::note_file_write(&mut tally);
-        }
-        tally
+        Tally { undecided, ..Tally::default() }
+    }
+
+    fn extra_counts(&self) -> ExtraCounts {
+        ExtraCounts { has_file_write: self.has_written.get(), ..ExtraCounts::default() }
     }
 }
 

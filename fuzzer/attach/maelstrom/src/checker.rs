@@ -9,8 +9,8 @@ use misrule_models::{Key, NodeId, stable_hash};
 use misrule_workloads::{Entry, ExecutionCounter, has_v1_rules};
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
-    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Settings, Tally,
-    Violation, bits, cancel,
+    Checker, Choice, Direction, Enabled, ExtraCounts, Recovering, Recovers, Recovery, Report, Seen, Settings,
+    Tally, Violation, bits, cancel,
 };
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -207,9 +207,12 @@ impl Checker<Nodes> for WorkloadChecker {
         let execution = self.execution.borrow();
         let mut undecided = self.listener.undecided();
         undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
-        let mut tally = Tally { undecided, repeats: execution.repeated.counts, ..Tally::default() };
-        execution.counts.add_to(self.entry.operations, &mut tally);
-        tally
+        Tally { undecided, repeats: execution.repeated.counts, ..Tally::default() }
+    }
+
+    fn extra_counts(&self) -> ExtraCounts {
+        let traffic = self.execution.borrow().counts.traffic(self.entry.operations);
+        ExtraCounts { traffic, ..ExtraCounts::default() }
     }
 }
 

@@ -29,6 +29,7 @@ mod recovery;
 mod repeats;
 mod services;
 mod settings;
+mod tactics;
 
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
 #[path = "linux.rs"]
@@ -43,7 +44,7 @@ use launcher::Launcher;
 use misrule_history::specifications::{Cell, Named};
 use misrule_workloads::{Entry, WORKLOADS, numbering};
 use misrule_world::histories::Linearizable;
-use misrule_world::{Control, Setup, SetupError, Target, target};
+use misrule_world::{Capabilities, Control, Setup, SetupError, Target, target};
 use node::Nodes;
 use protocol::Directory;
 use std::cell::RefCell;
@@ -59,7 +60,10 @@ fn target_of(entry: &'static Entry) -> Target {
         .version("0.2.0")
         .description(entry.guarantee)
         // The search then traces every execution: a replay takes long, and may not fail again.
-        .processes()
+        .with_capabilities(Capabilities {
+            tactics: misrule_engine::tactics(&tactics::TACTICS),
+            ..Capabilities::PROCESSES
+        })
         .formerly("rules", "2")
         // Maelstrom's network loses and repeats nothing by itself, and its nodes keep running.
         .contract("reorder,no-crash,capacity=1000")

@@ -11,8 +11,8 @@ use misrule_models::NodeId;
 use misrule_workloads::ExecutionCounter;
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
-    Checker, Choice, ClientEvent, Direction, DiskOutcome, Enabled, Recovering, Recovers, Recovery, Report,
-    Role, Seen, ServerFault, Setup, Tally, Violation, bits, cancel,
+    Checker, Choice, ClientEvent, Direction, DiskOutcome, Enabled, ExtraCounts, Recovering, Recovers,
+    Recovery, Report, Role, Seen, ServerFault, Setup, Tally, Violation, bits, cancel,
 };
 use serde_json::json;
 use std::any::Any;
@@ -159,10 +159,13 @@ impl Checker<Servers> for ServerChecker {
     fn tally(&self) -> Tally {
         let mut undecided = self.listener.undecided();
         undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
-        let mut tally = Tally { undecided, ..Tally::default() };
-        self.execution.borrow().finished_counts().add_to(&self.config.vocabulary.operations, &mut tally);
-        self.execution.borrow().server_counts.add_to(&mut tally);
-        tally
+        Tally { undecided, ..Tally::default() }
+    }
+
+    fn extra_counts(&self) -> ExtraCounts {
+        let execution = self.execution.borrow();
+        let traffic = execution.finished_counts().traffic(&self.config.vocabulary.operations);
+        ExtraCounts { traffic, servers: execution.server_counts.clone(), ..ExtraCounts::default() }
     }
 }
 

@@ -216,7 +216,7 @@ pub(crate) struct Execution {
     pub(crate) has_had_fault: bool,
     pub(crate) inexact: Option<Inexact>,
     pub(crate) digest: u64,
-    /// For [`Cluster::work`](misrule_world::Cluster::work).
+    /// For [`Timing::work`](misrule_world::Timing::work).
     pub(crate) work: u64,
     pub(crate) reach: Arc<Reach>,
     /// The codes of the functions that this step has reached first.

@@ -37,9 +37,11 @@ mod prepare;
 mod probes;
 mod recovery;
 mod running;
+mod seed;
 mod snapshot;
 mod start;
 mod system;
+mod tactics;
 mod template;
 
 use checker::ServerChecker;
@@ -82,7 +84,9 @@ pub fn server() -> Target {
             "operations",
         ],
         has_snapshots: true,
-        has_cluster_timers: true,
+        has_waits: true,
+        is_of_servers: true,
+        tactics: misrule_engine::tactics(&tactics::TACTICS),
         has_configured_requests: true,
         ..Capabilities::PROCESSES
     })

@@ -99,7 +99,7 @@ fn load<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Loaded<'
         loaded.reopen(&arguments.set, arguments.contract.as_deref())?;
     }
     // A server's checkers see only replies, so without the final reads they would miss every lost write.
-    if loaded.target.capabilities().has_cluster_timers {
+    if loaded.target.is_of_servers() {
         let recover = loaded.missing_recovery();
         loaded.file.schedule.choices.extend(recover);
     }

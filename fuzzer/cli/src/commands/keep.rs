@@ -108,7 +108,7 @@ fn in_corpus(corpus: &Path, name: &str) -> PathBuf {
 fn tie_to_project(session: &Session<'_>, loaded: &mut Loaded<'_>, source: &Path) -> PathBuf {
     let of_run = Tie::of_failure(&session.at(source), &loaded.setup.settings);
     let project = project::here(session).unwrap_or_default();
-    if !loaded.target.capabilities().has_cluster_timers {
+    if !loaded.target.is_of_servers() {
         return of_run.map(|_| project).unwrap_or_default();
     }
     let campaigns = project::named_targets(session, &project).unwrap_or_default();

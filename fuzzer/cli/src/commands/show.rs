@@ -50,7 +50,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let violates = replay.violation.as_ref().map(|_| last);
     let note = misrule_report::note(&all, loaded.run.vocabulary().nodes);
     // Causes follow fields and delivered messages, and most steps of a server show neither.
-    let is_opaque = loaded.target.capabilities().has_cluster_timers;
+    let is_opaque = loaded.target.is_of_servers();
     let steps = match arguments.why {
         Some(step) if step > last => {
             return Err(Error::Usage(format!("--why {step}: the schedule has steps 0 to {last}")));

@@ -51,7 +51,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 /// A toy that commands treat as a server.
 fn like_a_server(target: Target) -> Target {
     let mut capabilities = *target.capabilities();
-    capabilities.has_cluster_timers = true;
+    capabilities.has_waits = true;
+    capabilities.is_of_servers = true;
     target.with_capabilities(capabilities)
 }
 

@@ -68,7 +68,7 @@ impl Capture {
             drift: Vec::new(),
             violation: Some(violation.clone()),
             recovery,
-            disk_full: false,
+            ended_early: false,
         }
     }
 }

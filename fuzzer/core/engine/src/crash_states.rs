@@ -7,7 +7,8 @@
 use crate::execute::{IfDisabled, Mode, apart, execute_explicit, follow};
 use crate::execution::{Execution, RecoveryEnd, Unwatched};
 use crate::fingerprint::Fingerprint;
-use misrule_world::{Choice, DiskEvents, Keep, NodeId, Report, Run, Snapshot, Violation, Watch};
+use crate::tactics_of;
+use misrule_world::{Choice, DiskEvents, Keep, NodeFault, NodeId, Report, Run, Snapshot, Violation, Watch};
 use std::collections::BTreeSet;
 
 /// Bounds of an exploration.
@@ -107,7 +108,7 @@ pub fn crash_states(
     // Crash points belong to the calls that really ran, so skipped and repaired choices are settled first.
     let workload = explorer.execution.choices.clone();
     let enabled = explorer.run.enabled();
-    explorer.has_snapshots = enabled.cluster().is_some() && enabled.is_exact();
+    explorer.has_snapshots = tactics_of(enabled).copier().is_some() && enabled.is_exact();
     let mut before = Vec::with_capacity(workload.len() + 4);
     for (at, choice) in workload.iter().enumerate() {
         explorer.move_base(&before);
@@ -128,7 +129,7 @@ struct Explorer<'a> {
     execution: Execution,
     should_continue: &'a mut dyn FnMut(&CrashCounts) -> bool,
     stopped: bool,
-    /// A snapshot of servers after the steps with which all further executions begin.
+    /// A copy of processes after the steps with which all further executions begin.
     base: Option<(Snapshot, Execution)>,
     has_snapshots: bool,
 }
@@ -137,10 +138,10 @@ impl Explorer<'_> {
     /// Crashes the node of a call after each of its disk operations, and after the call. Leaves `before` as
     /// it was.
     fn call(&mut self, before: &mut Vec<Choice>, call: Choice, rest: &[Choice], crashes: u32) {
-        // Among servers, a timer step runs every node, so any of them can crash in it.
-        let is_wait = self.run.enabled().cluster().is_some() && matches!(call, Choice::Timer { .. });
+        // A wait runs every node, so any of them can crash in it.
+        let is_wait = self.run.enabled().capabilities().is_wait(call);
         for node in (0..self.run.enabled().nodes).filter(|node| is_wait || call.caller() == Some(*node)) {
-            if self.run.enabled().exclusion_of(Choice::Crash { node, keep: Keep::NONE }).is_none() {
+            if self.run.enabled().exposed_to(NodeFault::Crash) >> node & 1 != 0 {
                 self.call_of(node, before, call, rest, crashes);
             }
         }

@@ -1,4 +1,5 @@
-//! The one loop that drives a world: campaigns, replay, minimizer and checks all come through here.
+//! The loop that drives a world for campaigns, replays and checks. Only the minimizer's candidates, which
+//! repair their choices as they go, and liveness phases step a world themselves.
 
 use crate::draw::ChoiceGenerator;
 use crate::execution::{Execution, Unwatched, Watcher};
@@ -70,7 +71,7 @@ pub fn execute(
     apart(run, |run| {
         out.clear();
         if !start(run, mode.seed, mode.watch, report) {
-            out.disk_full = true;
+            out.ended_early = true;
             return;
         }
         notify_watcher(run, watcher, report, out);
@@ -100,8 +101,8 @@ pub(crate) fn follow(
         if step(run, mode.if_disabled, *choice, report) {
             out.choices.push(report.choice);
             notify_watcher(run, watcher, report, out);
-        } else if report.effect == Effect::DISK_FULL {
-            out.disk_full = true;
+        } else if report.effect.ends_execution() {
+            out.ended_early = true;
             return;
         } else {
             out.skipped += 1;
@@ -115,7 +116,7 @@ pub(crate) fn follow(
         choose(run, chooser, watcher, report, out);
     }
     conclude(run, report, out);
-    let is_over = out.disk_full || out.violation.is_some();
+    let is_over = out.ended_early || out.violation.is_some();
     if !is_over && let Some(core) = core {
         recover(run, core, watcher, report, out);
     }
@@ -123,13 +124,13 @@ pub(crate) fn follow(
 
 /// Starts an execution. Returns false if it has ended already, undecided.
 ///
-/// A wrapper of [`Run`] cuts an execution short by reporting [`Effect::DISK_FULL`]. That way the engine needs
+/// A wrapper of [`Run`] cuts an execution short by reporting [`Effect::CANCELED`]. That way the engine needs
 /// no clock, and a task keeps its counts.
 pub(crate) fn start(run: &mut dyn Run, seed: u64, watch: Watch, report: &mut Report) -> bool {
     // The report is reused, and may still hold the effect that ended the last execution.
     report.effect = Effect::Applied;
     run.reset(seed, watch, report);
-    report.effect != Effect::DISK_FULL
+    !report.effect.ends_execution()
 }
 
 /// Continues with the choices of `chooser` from a snapshot that `run` has just restored, `resumed` steps
@@ -172,8 +173,8 @@ fn choose(
         if report.effect == Effect::Applied {
             out.choices.push(report.choice);
             notify_watcher(run, watcher, report, out);
-        } else if report.effect == Effect::DISK_FULL {
-            out.disk_full = true;
+        } else if report.effect.ends_execution() {
+            out.ended_early = true;
             break;
         } else {
             out.skipped += 1;

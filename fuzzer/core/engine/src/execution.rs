@@ -1,7 +1,7 @@
 //! The record of an execution, and the trait that watches one while it runs.
 
 use crate::fingerprint::Fingerprint;
-use misrule_world::{Choice, DiskEvents, Report, Run, Violation};
+use misrule_world::{Choice, DiskEvents, LastStep, NodeId, Report, Run, Violation};
 use serde::{Deserialize, Serialize};
 
 /// What happened in an execution, in buffers that are reused.
@@ -23,10 +23,10 @@ pub struct Execution {
     pub recovery: Option<Recovered>,
     /// Whether the execution ended early, and undecided, because a disk outgrew the simulator or its driver
     /// cut it short.
-    pub disk_full: bool,
+    pub ended_early: bool,
     /// The disk events of all steps.
     pub disk_events: DiskEvents,
-    /// The [work](misrule_world::Cluster::work) of servers after the first `resumed` steps. The search sets
+    /// The [work](misrule_world::Timing::work) of processes after the first `resumed` steps. The search sets
     /// it.
     pub work: Option<u64>,
 }
@@ -49,7 +49,7 @@ impl Execution {
         self.drift.clear();
         self.violation = None;
         self.recovery = None;
-        self.disk_full = false;
+        self.ended_early = false;
         self.work = None;
         self.disk_events = DiskEvents::default();
     }
@@ -122,4 +122,23 @@ pub struct Unwatched;
 
 impl Watcher for Unwatched {
     fn on_step(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
+}
+
+/// The nodes that took part in a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Participants {
+    /// The node that ran. If several did, one stands for them.
+    pub node: Option<NodeId>,
+    /// The node that gets a fault inside the step.
+    pub writer: Option<NodeId>,
+    /// The writer's disk operations.
+    pub writes: u16,
+}
+
+impl Participants {
+    /// Those of a step in which only one node ran.
+    #[inline]
+    pub fn of(step: &LastStep) -> Self {
+        Self { node: step.node, writer: step.node, writes: u16::try_from(step.writes).unwrap_or(u16::MAX) }
+    }
 }

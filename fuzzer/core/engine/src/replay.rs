@@ -80,7 +80,7 @@ pub struct Replay {
     /// The result of the recovery, if the schedule ends in one.
     pub recovery: Option<Recovered>,
     /// Whether the execution ended early, and undecided, because a disk outgrew the simulator.
-    pub disk_full: bool,
+    pub ended_early: bool,
 }
 
 impl Replay {
@@ -91,7 +91,7 @@ impl Replay {
 
     /// Why the replay is neither a pass nor a failure, if one of misrule's limits ended it.
     pub fn inconclusive(&self) -> Option<String> {
-        if self.disk_full
+        if self.ended_early
             && let Effect::Skipped(why) = Effect::DISK_FULL
         {
             return Some(format!("inconclusive: {why}"));
@@ -223,7 +223,7 @@ pub fn replay_watched(
         drift: execution.drift,
         violation: execution.violation,
         recovery: execution.recovery,
-        disk_full: execution.disk_full,
+        ended_early: execution.ended_early,
     }
 }
 

@@ -1,7 +1,7 @@
 //! The counters that a world accumulates over its executions.
 
 use misrule_world::observe::SpecCounts;
-use misrule_world::{CallCounts, ChoiceKind, FaultCount, Run, Tally};
+use misrule_world::{About, CallCounts, ChoiceKind, ExtraCounts, FaultCount, Run, Tally};
 use serde::{Deserialize, Serialize};
 
 /// The counts of [`Run::about`], or a sum of them.
@@ -11,12 +11,13 @@ pub(crate) struct Counts {
     pub(crate) faults: [FaultCount; ChoiceKind::COUNT],
     pub(crate) overflow: u64,
     pub(crate) calls: CallCounts,
+    pub(crate) extra: ExtraCounts,
 }
 
 impl Counts {
     pub(crate) fn of(run: &dyn Run) -> Self {
-        let about = run.about();
-        Self { tally: about.tally, faults: about.faults, overflow: about.overflow, calls: about.calls }
+        let About { tally, faults, overflow, calls, .. } = run.about();
+        Self { tally, faults, overflow, calls, extra: run.extra_counts() }
     }
 
     pub(crate) fn add(&mut self, other: &Self) {
@@ -24,6 +25,7 @@ impl Counts {
         add_faults(&mut self.faults, &other.faults);
         self.overflow += other.overflow;
         self.calls.add(other.calls);
+        self.extra.add(&other.extra);
     }
 
     /// The counts of a branch that continued from its origin without a restore. A specification cannot see
@@ -57,6 +59,7 @@ impl Counts {
             faults: self.faults,
             overflow: self.overflow - earlier.overflow,
             calls: self.calls.since(earlier.calls),
+            extra: self.extra.since(&earlier.extra),
         }
     }
 }

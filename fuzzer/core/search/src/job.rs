@@ -62,7 +62,7 @@ impl Job {
                 Ok(Done::Task(result.into()))
             }
             Self::Minimize(found) => {
-                snapshots.release_servers();
+                snapshots.release_copies();
                 let failure = minimize(campaign, *found, observer)?;
                 Ok(Done::Minimize(failure.into()))
             }

@@ -22,7 +22,6 @@
 //! | root | an execution from the start |
 //! | branch | an execution that leaves a kept schedule at some step, its origin |
 //! | turn | the consecutive branches from one exemplar |
-//! | contract | the fault model |
 //! | combination | the values that a root draws for the settings that vary |
 //! | exemplar | a recipe, and the step at which it reaches a cell |
 //! | generation, shard | a round of tasks, and the number of a task within it |
@@ -49,7 +48,6 @@ mod path;
 mod recipe;
 mod recovery;
 mod running;
-mod sampler;
 mod seeds;
 mod signal;
 mod snapshot_use;
@@ -73,7 +71,6 @@ pub use job::{Done, Job, Work};
 pub use mutate::{MUTATORS, Mutate, MutationContext, MutatorYield};
 pub use outline::Outline;
 pub use recovery::{RecoverySummary, RecoveryWhen};
-pub use sampler::arbitrary;
 pub use seeds::{Find, Seed, SeedCounts};
 pub use signal::{CELL_ORDER, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached};
 pub use snapshot_use::{SnapshotCounts, SnapshotUse};

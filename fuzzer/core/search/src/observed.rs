@@ -22,9 +22,9 @@ pub(crate) struct Observed {
     pub(crate) combination: Combination,
     /// Its trace, if nodes are processes.
     pub(crate) trace: TraceRecorder,
-    /// Among servers, the whole execution if it has a failure to report.
+    /// If it began from a copy of processes, the whole execution if it has a failure to report.
     pub(crate) capture: Option<Capture>,
-    /// The work of servers up to its origin.
+    /// The work of processes up to its origin.
     pub(crate) work_before: u64,
     /// The choices before the snapshot that it began from.
     pub(crate) before: Path,
@@ -79,7 +79,7 @@ impl Observed {
 
     /// Whether two runs of one branch have the same choices, outcome and coverage.
     pub(crate) fn is_same_branch(&self, other: &Self) -> bool {
-        let end = |it: &Execution| (it.resumed, it.skipped, it.fingerprint(), it.recovery, it.disk_full);
+        let end = |it: &Execution| (it.resumed, it.skipped, it.fingerprint(), it.recovery, it.ended_early);
         end(&self.execution) == end(&other.execution)
             && self.choices() == other.choices()
             && (&self.keys, &self.steps) == (&other.keys, &other.steps)

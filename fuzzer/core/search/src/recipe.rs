@@ -5,9 +5,9 @@
 //! whose state matters as much as the world's: the partition, the late messages, and the node that clients
 //! take for the leader.
 
-use crate::sampler::{DiskStats, Tuning};
 use crate::step::Event;
 use misrule_engine::Combination;
+use misrule_engine::sampler::{DiskStats, Tuning};
 use misrule_models::predicates::Holding;
 use misrule_world::{Choice, NodeId, Rng};
 use serde::{Deserialize, Serialize};
@@ -101,8 +101,8 @@ pub(crate) enum Mutation {
     Retune,
     /// Repeats this step with a crash point or a disk fault inside it.
     Interrupt(Event),
-    /// Repeats this step with a failpoint at a function that it has reached, given by the code of its key.
-    Failpoint(Event, u64),
+    /// Repeats this step with a fault at a place that it has reached, given by the code of its key.
+    FaultInCode(Event, u64),
     /// Actions that hit one node, one after the other.
     Act(Trigger, Vec<Planned>),
 }

@@ -100,7 +100,7 @@ impl Recoveries {
         execution: &mut Execution,
     ) {
         if let Some(core) = self.draw(execution, run)
-            && !execution.disk_full
+            && !execution.ended_early
         {
             recover(run, core, watcher, report, execution);
             let steps = execution.recovery.map_or(0, |recovered| recovered.steps);

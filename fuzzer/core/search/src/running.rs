@@ -17,7 +17,7 @@ use crate::strategy::{Strategy, StrategyEntry, TaskSizing};
 use crate::summary::{KeptExecution, Summary};
 use crate::task::{Place, Task, TaskResult};
 use crate::varying::Worlds;
-use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded};
+use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded, tactics_in};
 use misrule_world::observe::error_of;
 use misrule_world::{Choice, Enabled, Expectation, Setup, Violation, Vocabulary, mix};
 use std::ops::ControlFlow;
@@ -34,8 +34,8 @@ fn strategy(
     enabled: &Enabled,
 ) -> Box<dyn Strategy> {
     let Campaign { target, options, .. } = campaign;
-    if target.capabilities().has_cluster_timers {
-        return entry.make_for_servers(options.faults, options.steps_max);
+    if tactics_in(target.capabilities()).numbers().is_guided_at_once {
+        return entry.make_guided_at_once(options.faults, options.steps_max);
     }
     let is_costly = target.has_costly_steps || target.capabilities().is_slow || enabled.has_long_calls();
     let generation = if target.capabilities().has_snapshots {
@@ -269,9 +269,10 @@ impl TaskRunner<'_> {
         sizing: TaskSizing,
     ) -> Result<(), CampaignError> {
         let reached = |limit: Option<u64>, value| limit.is_some_and(|limit| value >= limit);
+        let numbers = tactics_in(self.campaign.target.capabilities()).numbers();
         let mut work = 0;
         while !reached(executions, self.progress.executions)
-            && !sizing.is_spent(self.progress.executions, work)
+            && !sizing.is_spent(numbers, self.progress.executions, work)
             && !reached(steps, self.progress.steps)
             && (failures == 0 || self.counted < failures)
         {

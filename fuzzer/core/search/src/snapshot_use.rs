@@ -29,14 +29,14 @@ impl SnapshotUse {
 /// A campaign's snapshot statistics. Unlike its other counts, these depend on the workers.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SnapshotCounts {
-    /// Branches that began from a snapshot. Among servers, roots do too.
+    /// Branches that began from a snapshot. With copies of processes, roots do too.
     pub branches: u64,
     /// How many of those branches were also replayed from the start.
     pub compared: u64,
     /// Steps that were replayed to make a snapshot, to verify one, or because none was available. No budget
     /// counts them.
     pub steps_replayed: u64,
-    /// The peak size of one worker's images or copies of servers, in bytes.
+    /// The peak size of one worker's images or copies of processes, in bytes.
     /// 0 if the target copies its own state.
     pub bytes_max: u64,
     /// Why a worker has stopped taking snapshots.

@@ -1,7 +1,7 @@
 //! Names of earlier releases, for code that was written against them.
 
 use crate::schedule::choice::{ChoiceKind, MessageId, NO_CLIENT};
-use crate::schedule::fault_model::profile::FaultKind;
+use crate::schedule::profile::FaultKind;
 use crate::simulation::run::Run;
 use crate::state::clients::{CLIENTS_MAX, Call};
 use crate::state::enabled::Enabled;

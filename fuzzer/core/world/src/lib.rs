@@ -4,22 +4,6 @@
 //! An adapter implements [`System`] for the code under test and [`Checker`] for its properties, and combines
 //! them with [`target`]. [`cluster`] and [`system`] are shorter ways.
 //! The engine steps the result through the trait [`Run`], which hides their types.
-//!
-//! Each folder uses only those above it in this table.
-//!
-//! | folder | job |
-//! | --- | --- |
-//! | `support` | bit sets, the random generator, and the catching of panics |
-//! | `schedule` | choices, the names that they use, the fault model, and the text of a schedule |
-//! | `state` | the data of links, disks, clocks and clients, and the enabled choices |
-//! | `report` | what a step reports: violations, goals, log lines and counts |
-//! | `processes` | what targets that start processes share with the commands that run them |
-//! | `adapter` | [`System`], [`Context`], settings, and the values that a specification reads |
-//! | `liveness` | the progress that a target must make once faults stop |
-//! | `checker` | [`Checker`], and the checkers for histories and for models |
-//! | `simulation` | executes a choice: the rules of links, disks and clocks, and [`World`] |
-//! | `target` | [`Target`], which gives a system and its checker a name and settings |
-//! | `builder` | [`cluster`], [`system`] and [`Actor`] |
 
 mod adapter;
 mod builder;
@@ -48,7 +32,7 @@ pub use report::machine;
 #[doc(hidden)]
 pub use schedule::choice::failpoint;
 #[doc(hidden)]
-pub use schedule::fault_model::renamed;
+pub use schedule::contract::renamed;
 pub use schedule::text;
 #[doc(hidden)]
 pub use support::cancel;
@@ -84,12 +68,12 @@ pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::predicates::Tracker;
 pub use misrule_models::{FacetId, Fields, Key, NodeId};
 #[doc(hidden)]
-pub use processes::server_counts::ServerCounts;
-#[doc(hidden)]
-pub use processes::traffic::{Requests, Traffic};
+pub use processes::counts::{ExtraCounts, Requests, ServerCounts, Traffic};
 pub use report::tally::{Repeats, Tally};
 pub use report::{Change, Effect, Report, TraceStep, Violation, Watch};
 pub use schedule::choice::core::{CORE_NODES_MAX, Core, whole_core};
+#[doc(hidden)]
+pub use schedule::choice::decoded::Decoded;
 #[doc(hidden)]
 pub use schedule::choice::draw_value::with_names;
 pub use schedule::choice::keep::{Keep, KeepError, KeepShape};
@@ -97,15 +81,15 @@ pub use schedule::choice::outcome::{DiskEvents, DiskOutcome};
 #[doc(hidden)]
 pub use schedule::choice::server_fault::{InjectedFault, ServerFault};
 pub use schedule::choice::{Choice, ChoiceKind, MessageId, NO_CLIENT, On, Role, Row, When};
-pub use schedule::fault_model::profile::{FaultKind, FaultProfile, FaultWeights};
-pub use schedule::fault_model::storage::{
+pub use schedule::contract::storage::{
     Collateral, Completion, DiskPreset, Grid, Media, Namespace, PAGE, SECTOR, StorageContract, Survive,
     SyncFail, Tear, TearMode, WriteOrder,
 };
-pub use schedule::fault_model::{ClockContract, Contract, ContractError, LinkOrder};
+pub use schedule::contract::{ClockContract, Contract, ContractError, LinkOrder};
 pub use schedule::file::{
     Comment, CommentPlace, Expectation, Header, STEPS_MAX, Schedule, ScheduleFile, Tail,
 };
+pub use schedule::profile::{FaultKind, FaultProfile, FaultWeights};
 #[doc(hidden)]
 pub use schedule::vocabulary::numbering::Numbering;
 #[doc(hidden)]
@@ -117,6 +101,8 @@ pub use schedule::vocabulary::{
 pub use simulation::run::{About, FaultCount, Run, Snapshot};
 pub use simulation::trace::TraceHash;
 pub use simulation::world::World;
+#[doc(hidden)]
+pub use state::capabilities::{AnyTactics, Capabilities};
 pub use state::clients::{Answer, CLIENTS_MAX, Call, CallCounts, ClientEvent};
 #[doc(hidden)]
 pub use state::disk::DiskImage;
@@ -129,16 +115,16 @@ pub use state::enabled::{Enabled, Totals};
 pub use state::last_step::LastStep;
 pub use state::links::{Blocked, Link, Links, Messages};
 #[doc(hidden)]
-pub use state::roles::{Exclusions, NodeFault};
+pub use state::servers::Cluster;
 #[doc(hidden)]
-pub use state::timing::{Cluster, Standstill, Timing};
+pub use state::servers::roles::{Exclusions, NodeFault};
+#[doc(hidden)]
+pub use state::timing::{Standstill, Timing};
 pub use support::bit_set::{bits, nth_bit};
 pub use support::budget::SENDS_MAX;
 #[doc(hidden)]
 pub use support::names::kept;
 pub use support::panics::caught_panic;
 pub use support::rng::{Rng, mix};
-#[doc(hidden)]
-pub use target::Capabilities;
 pub use target::batches::Batches;
 pub use target::{Control, MakeModel, Target, target};

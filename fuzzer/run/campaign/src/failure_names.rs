@@ -40,7 +40,7 @@ pub(crate) fn has_own_properties(target: &Target, settings: &Settings) -> bool {
     let is_set = |(name, value)| {
         matches!(name, "checker" | "template" | "roles" | "antithesis") && !matches!(value, "" | "off")
     };
-    target.capabilities().has_cluster_timers && settings.iter().any(is_set)
+    target.is_of_servers() && settings.iter().any(is_set)
 }
 
 pub(crate) fn declares_all(target: &Target) -> bool {

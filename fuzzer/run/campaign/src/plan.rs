@@ -276,7 +276,7 @@ impl<'a> Plan<'a> {
         };
         let file = if self.faults == options.faults { String::new() } else { format!(" ({})", self.faults) };
         // An execution of servers costs so much that no check is left to a sample.
-        let has_servers = self.target.capabilities().has_cluster_timers;
+        let has_servers = self.target.is_of_servers();
         let conformance = match search.conformance {
             Conformance::Sampled if has_servers => Conformance::Always,
             other => other,

@@ -8,15 +8,13 @@ use misrule_report::Exercised;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, RecoveryWhen, Summary};
 use misrule_world::{
-    Batches, ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, ServerCounts, Survive, Target,
-    Traffic, whole_core,
+    Batches, ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Survive, Target, Traffic,
+    whole_core,
 };
 use std::collections::BTreeMap;
 
 /// Campaigns of fewer steps are too short to say that something was never seen.
 const LONG_CAMPAIGN_STEPS: u64 = 1_000_000;
-/// The same for the goals of servers, whose steps take thousands of times as long.
-const LONG_STEPS_OF_SERVERS: u64 = 1_000;
 
 /// After this many steps, some message should have arrived.
 const WARM_UP_STEPS: u64 = 10_000;
@@ -48,7 +46,7 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
         ));
     }
     let steps = grouped(summary.steps);
-    if summary.steps >= if unreached.is_of_servers { LONG_STEPS_OF_SERVERS } else { LONG_CAMPAIGN_STEPS } {
+    if summary.steps >= unreached.steps_min {
         for name in &unreached.expected {
             problems.push(format!("the goal `{name}` was never reached in {steps} steps"));
         }
@@ -114,7 +112,7 @@ pub(crate) fn decided_nothing(summary: &Summary, plan: &Plan<'_>, traffic: &[&Tr
     let target = plan.target;
     let recovery = summary.recovery;
     // The driver of a test template may check assertions forever, so its successes are no measure.
-    let has_only_commands = target.capabilities().has_cluster_timers && summary.calls.asked == 0;
+    let has_only_commands = target.is_of_servers() && summary.calls.asked == 0;
     let traffic = if has_only_commands { &[] } else { traffic };
     // If the user configures the requests, as for servers, one that never succeeds is misconfigured. Other
     // targets pass with a warning.
@@ -279,7 +277,7 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
     let why = |kind: ChoiceKind, drawn: u64| match drawn {
         _ if !is_allowed(kind) => "the contract excludes it".to_owned(),
         _ if !campaign.options.faults.draws(kind) => "the fault profile leaves it out".to_owned(),
-        0 if campaign.target.capabilities().has_cluster_timers => "it was never drawn".to_owned(),
+        0 if campaign.target.is_of_servers() => "it was never drawn".to_owned(),
         0 => "it was never possible".to_owned(),
         drawn => format!("drawn {} times, without an effect", grouped(drawn)),
     };
@@ -287,7 +285,7 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
         let why = if count.applied > 0 { String::new() } else { why(kind, count.drawn) };
         (kind.word().to_owned(), count.applied, why)
     });
-    let of_servers = ServerCounts::take(&mut summary.tally.clone()).faults.into_iter();
+    let of_servers = summary.extra.servers.faults.clone().into_iter();
     let faults = faults.chain(of_servers.map(|(kind, count)| (kind.word().to_owned(), count, String::new())));
     let named = |counts: &[(&'static str, u64)]| {
         counts.iter().map(|(name, count)| ((*name).to_owned(), *count, String::new())).collect()

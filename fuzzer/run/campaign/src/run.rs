@@ -28,7 +28,7 @@ use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_report::terminal::counted;
 use misrule_search::{Campaign, Outcome, Summary};
-use misrule_world::{ServerCounts, Target, Traffic};
+use misrule_world::{ExtraCounts, ServerCounts, Target, Traffic};
 use std::time::Duration;
 
 /// After a failure of the steady execution, the campaign looks this long for a short schedule.
@@ -334,10 +334,8 @@ fn conclude<'a>(
     purpose: Purpose,
 ) -> Finished<'a> {
     let Ended { mut outcome, mut saved, witness, moment, growth, can_resume, error, missing, .. } = ended;
-    let writes_files = Traffic::has_file_write(&outcome.summary.tally);
-    let traffic = Traffic::take(&mut outcome.summary.tally);
-    let is_of_servers = plan.target.capabilities().has_cluster_timers;
-    let servers = is_of_servers.then(|| ServerCounts::take(&mut outcome.summary.tally));
+    let ExtraCounts { traffic, servers, has_file_write: writes_files } = outcome.summary.extra.clone();
+    let servers = plan.target.is_of_servers().then_some(servers);
     let followed = Followed::take(&mut outcome.summary, &plan);
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);
     let summary = &outcome.summary;

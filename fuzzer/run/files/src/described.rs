@@ -122,7 +122,7 @@ impl Described {
         let Some(text) = utf8(bytes).ok().filter(|text| text.contains(COMMENT)) else { return Ok(None) };
         let Ok((header, _)) = parse_header(text) else { return Ok(None) };
         let Ok(target) = session.target(&header.target) else { return Ok(None) };
-        let is_bare = target.capabilities().has_cluster_timers && is_bare(&header);
+        let is_bare = target.is_of_servers() && is_bare(&header);
         let Some(project) = is_bare.then(|| project::of(session, path)).flatten() else { return Ok(None) };
         let campaigns = project::named_targets(session, &project)?;
         Self::find(text, target, &campaigns).map_err(|why| Error::Input(format!("{}: {why}", path.display())))

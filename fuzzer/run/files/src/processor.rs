@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 const START: &str = "# processor ";
 
 fn features(target: &Target) -> Option<&'static [&'static str]> {
-    PROCESSOR_FEATURES.get().filter(|_| target.capabilities().has_cluster_timers).map(Vec::as_slice)
+    PROCESSOR_FEATURES.get().filter(|_| target.is_of_servers()).map(Vec::as_slice)
 }
 
 /// Makes the file name this machine's features, if the target's nodes are servers.

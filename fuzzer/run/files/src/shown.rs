@@ -17,23 +17,23 @@ pub fn steps(trace: &Trace, target: &Target, vocabulary: &Vocabulary) -> Vec<Ste
 
 /// One step.
 pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabulary: &Vocabulary) -> Step {
-    let has_cluster_timers = target.capabilities().has_cluster_timers;
+    let capabilities = target.capabilities();
     let told = &step.details;
     let numbering = vocabulary.numbering();
     let changes = match told.node {
         // The fields of a cluster already contain their nodes' names.
-        _ if has_cluster_timers => told.changes.iter().map(|change| field(None, change)).collect(),
+        _ if capabilities.is_of_servers => told.changes.iter().map(|change| field(None, change)).collect(),
         Some(node) => told.changes.iter().map(|change| field(Some(numbering.name(node)), change)).collect(),
         None => start(&told.changes, numbering),
     };
-    let is_wait = has_cluster_timers && matches!(step.choice, Some(Choice::Timer { .. }));
+    let is_wait = step.choice.is_some_and(|choice| capabilities.is_wait(choice));
     Step {
         number,
         node: told.node.or(step.choice.and_then(|choice| choice.node())).filter(|_| !is_wait),
         choice: step.choice.map_or_else(|| "start".to_owned(), |made| choice(made, step.sent_at, vocabulary)),
         typed: step
             .choice
-            .map(|made| misrule_host::choices::named(made, step.sent_at, target.capabilities(), vocabulary)),
+            .map(|made| misrule_host::choices::named(made, step.sent_at, capabilities, vocabulary)),
         label: None,
         effects: told.effects.clone(),
         changes,
@@ -45,7 +45,7 @@ pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabula
         recovery: step.recovery,
         is_cut_by_crash: step.is_cut_by_crash,
         from_n0: numbering == Numbering::FromZero,
-        shows_answers: has_cluster_timers,
+        shows_answers: capabilities.has_waits,
         events: step.events.as_ref().map(events),
     }
     .labelled(told.effects.first())

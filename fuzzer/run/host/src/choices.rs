@@ -1,10 +1,10 @@
 //! Converts the simulator's choices into those of reports, which have names in place of numbers.
 
-use misrule_report::{Choice as Named, Link, Sent, ServerFault as NamedFault};
+use misrule_report::{Choice as Named, Link, Sent, ServerFault as NamedFault, Span};
 use misrule_world::failpoint::{Failpoint, Then};
 use misrule_world::{
-    Argument, Capabilities, Choice, Cluster, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, ServerFault,
-    Vocabulary,
+    Argument, Capabilities, Choice, Cluster, Decoded, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT,
+    ServerFault, Vocabulary,
 };
 
 /// The choice with the target's names. `sent_at` is the step that sent its message, if it has one.
@@ -14,74 +14,76 @@ pub fn named(
     capabilities: &Capabilities,
     vocabulary: &Vocabulary,
 ) -> Named {
-    let has_cluster_timers = capabilities.has_cluster_timers;
     let sent = |id: MessageId| Sent {
         link: Link { from: id.from, to: id.to },
         kind: or_number(vocabulary.kind_name(id.kind), id.kind),
         step: sent_at.map(|step| step as usize),
     };
     let among = |names: &[&str], at: u8| or_number(names.get(usize::from(at)).copied(), at);
-    match choice {
-        _ if let Some(it) = choice.server_fault() => {
-            Named::Server { node: it.node, fault: server_fault(it.kind, it.value) }
-        }
-        Choice::Deliver(id) => Named::Deliver(sent(id)),
-        Choice::Drop(id) => Named::Drop(sent(id)),
-        Choice::Duplicate(id) => Named::Duplicate(sent(id)),
-        Choice::Timer { timer, .. } if has_cluster_timers => {
+    match choice.decode() {
+        Decoded::Server(it) => Named::Server { node: it.node, fault: server_fault(it.kind, it.value) },
+        Decoded::Deliver(id) => Named::Deliver(sent(id)),
+        Decoded::Drop(id) => Named::Drop(sent(id)),
+        Decoded::Duplicate(id) => Named::Duplicate(sent(id)),
+        Decoded::Timer { timer, .. } if capabilities.has_waits => {
             Named::Wait { time: (timer > 0).then(|| among(&vocabulary.timers, timer)) }
         }
-        Choice::Timer { node, timer } => Named::Timer { node, name: among(&vocabulary.timers, timer) },
-        Choice::Local { node, step } => Named::Local { node, name: among(&vocabulary.locals, step) },
-        Choice::Request { node, operation: at, client, argument } => Named::Request {
+        Decoded::Timer { node, timer } => Named::Timer { node, name: among(&vocabulary.timers, timer) },
+        Decoded::Local { node, step } => Named::Local { node, name: among(&vocabulary.locals, step) },
+        Decoded::Request { node, operation: at, client, argument } => Named::Request {
             node,
             operation: operation(vocabulary, at, argument),
             client: (client != NO_CLIENT).then_some(client),
         },
-        Choice::Retry { node, client } => Named::Retry { node, client },
-        Choice::Abandon { client } => Named::Abandon { client },
-        Choice::Crash { node, keep } => {
+        Decoded::Retry { node, client } => Named::Retry { node, client },
+        Decoded::Abandon { client } => Named::Abandon { client },
+        Decoded::Crash { node, keep } => {
             Named::Crash { node, keep: (keep != Keep::NONE).then(|| keep.to_string()) }
         }
-        Choice::CrashAt { node, at, keep } => Named::CrashAt { node, at, is_late: keep == Keep::SENT },
-        Choice::Restart { node } => Named::Restart { node },
-        Choice::Cut { from, to } => Named::Cut(Link { from, to }),
-        Choice::Heal { from, to } => Named::Heal(Link { from, to }),
-        Choice::Clog { from, to } => Named::Clog(Link { from, to }),
-        Choice::Unclog { from, to } => Named::Unclog(Link { from, to }),
-        Choice::Disk { node, outcome, at } => Named::Disk { node, outcome: outcome.word().to_owned(), at },
-        Choice::Draw { node, name: Cluster::STALL, value } if has_cluster_timers => {
+        Decoded::CrashAt { node, at, keep } => Named::CrashAt { node, at, is_late: keep == Keep::SENT },
+        Decoded::Restart { node } => Named::Restart { node },
+        Decoded::Cut { from, to } => Named::Cut(Link { from, to }),
+        Decoded::Heal { from, to } => Named::Heal(Link { from, to }),
+        Decoded::Clog { from, to } => Named::Clog(Link { from, to }),
+        Decoded::Unclog { from, to } => Named::Unclog(Link { from, to }),
+        Decoded::Disk { node, outcome, at } => Named::Disk { node, outcome: outcome.word().to_owned(), at },
+        Decoded::Draw { node, name: Cluster::STALL, value } if capabilities.is_of_servers => {
             Named::Server { node, fault: server_fault(ServerFault::Stall, value) }
         }
-        Choice::Draw { node, name, value } => {
+        Decoded::Draw { node, name, value } => {
             let draw = vocabulary.draws.get(usize::from(name));
             Named::Draw { node, name: or_number(draw.map(|draw| draw.name), name), value }
         }
-        Choice::Jump { node, ticks } => Named::Jump { node, ticks },
-        Choice::Recover { core } => {
+        Decoded::Jump { node, ticks } => Named::Jump { node, ticks },
+        Decoded::Recover { core } => {
             let beyond = misrule_world::CORE_NODES_MAX..vocabulary.nodes;
             Named::Recover { core: misrule_world::bits(core).chain(beyond).collect() }
         }
     }
 }
 
+/// How reports describe a fault, and how long their timeline shows it.
 fn server_fault(kind: ServerFault, value: u32) -> NamedFault {
-    match kind {
-        ServerFault::Pause => NamedFault::Pause,
-        ServerFault::Resume => NamedFault::Resume,
-        ServerFault::Stall => NamedFault::Stall { milliseconds: value },
-        ServerFault::Disorder => NamedFault::Disorder,
-        ServerFault::Kill => NamedFault::Kill,
-        ServerFault::Stop => NamedFault::Stop,
-        ServerFault::ClockJump => NamedFault::ClockJump { seconds: value.cast_signed() },
-        ServerFault::Wipe => NamedFault::Wipe,
-        ServerFault::Damage => NamedFault::Damage,
-        ServerFault::Failpoint => {
-            let it = Failpoint::of(value);
-            let then = (it.then != Then::Continue).then(|| it.then.word());
-            NamedFault::Failpoint { function: it.name(), call: it.call, milliseconds: it.hold, then }
+    let (part, what, span) = match kind {
+        ServerFault::Pause => (None, "is paused".to_owned(), Span::Pause),
+        ServerFault::Resume => (None, "runs again".to_owned(), Span::EndOfPause),
+        ServerFault::Stall => (Some("syncs"), format!("hang for {value}ms"), Span::Milliseconds(value)),
+        ServerFault::Disorder => (Some("threads"), "race".to_owned(), Span::NextWait),
+        ServerFault::Kill => (None, "is killed and restarts".to_owned(), Span::Instant),
+        ServerFault::Stop => (None, "gets SIGTERM".to_owned(), Span::UntilStart),
+        ServerFault::ClockJump => {
+            (Some("clock"), format!("jumps by {:+}s", value.cast_signed()), Span::Instant)
         }
-    }
+        ServerFault::Wipe => (None, "restarts on an empty disk".to_owned(), Span::Instant),
+        ServerFault::Damage => (None, "restarts with a damaged file".to_owned(), Span::Instant),
+        ServerFault::Failpoint => (None, failpoint(Failpoint::of(value)), Span::Later),
+    };
+    NamedFault { word: kind.word(), part, what, span, restarts: kind.restarts() }
+}
+
+fn failpoint(failpoint @ Failpoint { call, hold, then, .. }: Failpoint) -> String {
+    let then = if then == Then::Continue { String::new() } else { format!(", then a {}", then.word()) };
+    format!("gets a failpoint at call {call} of {}: a hold of {hold}ms{then}", failpoint.name())
 }
 
 fn or_number(name: Option<&str>, number: u8) -> String {

@@ -142,7 +142,7 @@ impl<R: DerefMut<Target = dyn Run>> DeadlineRun<R> {
 
 /// Ends the execution as undecided, and discards the report of the unfinished step.
 fn mark_canceled(report: &mut Report) {
-    *report = Report { effect: Effect::DISK_FULL, ..Report::default() };
+    *report = Report { effect: Effect::CANCELED, ..Report::default() };
 }
 
 impl<R: DerefMut<Target = dyn Run>> Run for DeadlineRun<R> {

@@ -50,36 +50,37 @@ pub enum Choice {
 }
 
 /// What happens to a server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the variants are the words of schedules")]
-pub enum ServerFault {
-    Pause,
-    Resume,
-    Stall { milliseconds: u32 },
-    Disorder,
-    Kill,
-    Stop,
-    ClockJump { seconds: i32 },
-    Wipe,
-    Damage,
-    Failpoint { function: &'static str, call: u32, milliseconds: u32, then: Option<&'static str> },
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServerFault {
+    /// Its word in schedules.
+    pub word: &'static str,
+    /// The part of the node that it acts on, such as `clock`, unless that is the server itself.
+    pub part: Option<&'static str>,
+    /// What happens to that, such as `jumps by +3s`.
+    pub what: String,
+    /// How long it lasts.
+    pub span: Span,
+    /// Whether the server ends, and starts again.
+    pub restarts: bool,
 }
 
-impl ServerFault {
-    fn word(self) -> &'static str {
-        match self {
-            Self::Pause => "pause",
-            Self::Resume => "resume",
-            Self::Stall { .. } => "stall",
-            Self::Disorder => "disorder",
-            Self::Kill => "kill",
-            Self::Stop => "stop",
-            Self::ClockJump { .. } => "clock-jump",
-            Self::Wipe => "wipe",
-            Self::Damage => "damage",
-            Self::Failpoint { .. } => "failpoint",
-        }
-    }
+/// How long a fault of a server lasts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Span {
+    /// It is over at once.
+    Instant,
+    /// It lasts for this time.
+    Milliseconds(u32),
+    /// It lasts until the next wait ends.
+    NextWait,
+    /// It lasts until the server starts again.
+    UntilStart,
+    /// It lasts until the server resumes or ends.
+    Pause,
+    /// It is no fault, but ends a pause.
+    EndOfPause,
+    /// It strikes later, and an event then says for how long.
+    Later,
 }
 
 /// One direction between two nodes.
@@ -144,10 +145,10 @@ impl Choice {
             Self::Clog(link) => ("clog", Role::Fault, On::Link(*link)),
             Self::Unclog(link) => ("unclog", Role::EndOfFault, On::Link(*link)),
             Self::Disk { .. } => ("disk", Role::Fault, On::Other),
-            Self::Server { fault: fault @ ServerFault::Resume, .. } => {
-                (fault.word(), Role::EndOfFault, On::Other)
+            Self::Server { fault, .. } if fault.span == Span::EndOfPause => {
+                (fault.word, Role::EndOfFault, On::Other)
             }
-            Self::Server { fault, .. } => (fault.word(), Role::Fault, On::Other),
+            Self::Server { fault, .. } => (fault.word, Role::Fault, On::Other),
             Self::Draw { .. } => ("draw", Role::Protocol, On::Other),
             Self::Jump { .. } => ("jump", Role::Fault, On::Other),
             Self::Recover { .. } => ("recover", Role::Protocol, On::Other),

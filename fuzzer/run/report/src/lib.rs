@@ -48,7 +48,7 @@ mod values;
 pub mod words;
 
 pub use campaign::{Advice, Campaign, Exercised, FailureEntry, campaign_page};
-pub use choice::{Choice, Link, Sent, ServerFault};
+pub use choice::{Choice, Link, Sent, ServerFault, Span};
 pub use events::{Event, EventKind, Events, Outcome};
 pub use explained::{failure, note};
 pub use functions::Package;

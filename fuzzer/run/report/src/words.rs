@@ -1,6 +1,6 @@
 //! Steps and values in words.
 
-use crate::choice::{Choice, Link, Sent, ServerFault};
+use crate::choice::{Choice, Link, Sent};
 use crate::contrast::{contrast, window};
 use crate::values::{Field, Step};
 
@@ -24,9 +24,9 @@ pub fn event(step: &Step) -> String {
         Choice::Duplicate(sent) => format!("{} is copied", route(step, sent)),
         Choice::Timer { name, .. } => format!("{name} (timer)"),
         Choice::Wait { time } => format!("all run {}", span(time.as_deref())),
-        Choice::Server { fault, .. } => match server_fault(*fault) {
+        Choice::Server { fault, .. } => match (fault.part, &fault.what) {
             (Some(part), what) => format!("{part} {what}"),
-            (None, what) => what,
+            (None, what) => what.clone(),
         },
         Choice::Local { name, .. } => disconnection(step).unwrap_or(name).clone(),
         Choice::Request { operation, client: Some(by), .. } => format!("{} asks: {operation}", client(*by)),
@@ -67,7 +67,7 @@ pub fn sentence(step: &Step) -> String {
         Choice::Drop(_) | Choice::Duplicate(_) | Choice::Abandon { .. } => event(step),
         Choice::Timer { node: at, name } => format!("Timer `{name}` fires at {}", node(*at)),
         Choice::Wait { time } => format!("All nodes run {}", span(time.as_deref())),
-        Choice::Server { node: at, fault } => match server_fault(*fault) {
+        Choice::Server { node: at, fault } => match (fault.part, &fault.what) {
             (Some(part), what) => format!("The {part} of {} {what}", node(*at)),
             (None, what) => format!("{} {what}", node(*at)),
         },
@@ -96,25 +96,6 @@ pub fn sentence(step: &Step) -> String {
         Choice::Draw { node: at, name, value } => format!("{} will draw `{name} = {value}`", node(*at)),
         Choice::Jump { node: at, ticks } => format!("The clock of {} jumps by {ticks:+} ticks", node(*at)),
         Choice::Recover { core } => format!("Faults stop. {} must make progress", nodes(step, core)),
-    }
-}
-
-/// The part of the node that a fault acts on, unless that is the server itself, and what happens to it.
-fn server_fault(fault: ServerFault) -> (Option<&'static str>, String) {
-    match fault {
-        ServerFault::Pause => (None, "is paused".to_owned()),
-        ServerFault::Resume => (None, "runs again".to_owned()),
-        ServerFault::Stall { milliseconds } => (Some("syncs"), format!("hang for {milliseconds}ms")),
-        ServerFault::Disorder => (Some("threads"), "race".to_owned()),
-        ServerFault::Kill => (None, "is killed and restarts".to_owned()),
-        ServerFault::Stop => (None, "gets SIGTERM".to_owned()),
-        ServerFault::ClockJump { seconds } => (Some("clock"), format!("jumps by {seconds:+}s")),
-        ServerFault::Wipe => (None, "restarts on an empty disk".to_owned()),
-        ServerFault::Damage => (None, "restarts with a damaged file".to_owned()),
-        ServerFault::Failpoint { function, call, milliseconds, then } => {
-            let then = then.map(|fault| format!(", then a {fault}")).unwrap_or_default();
-            (None, format!("gets a failpoint at call {call} of {function}: a hold of {milliseconds}ms{then}"))
-        }
     }
 }
 

@@ -3,7 +3,7 @@
 mod stable;
 
 use misrule_tracer::Inexact;
-use misrule_world::{Operation, Requests, Tally, Traffic};
+use misrule_world::{Operation, Requests, Traffic};
 use serde_json::Value;
 use stable::StableLatencies;
 use std::collections::BTreeMap;
@@ -76,12 +76,12 @@ impl Counts {
         self.real_time = true;
     }
 
-    /// Adds the statistics to a tally.
-    pub fn add_to(&self, operations: &[Operation], tally: &mut Tally) {
+    /// The statistics, with the names of the operations.
+    pub fn traffic(&self, operations: &[Operation]) -> Traffic {
         let requests = self.requests.iter().filter_map(|(operation, &(asked, succeeded))| {
             Some(Requests { name: operations.get(usize::from(*operation))?.name, asked, succeeded })
         });
-        let traffic = Traffic {
+        Traffic {
             requests: requests.collect(),
             messages: self.messages,
             between_nodes: self.between_nodes,
@@ -90,8 +90,7 @@ impl Counts {
             after_fault: self.after_fault,
             inexact: self.inexact.iter().map(|(why, executions)| (why.text(), *executions)).collect(),
             stable_after: self.stable.latencies(),
-        };
-        traffic.add_to(tally);
+        }
     }
 }
 

@@ -16,7 +16,7 @@ use crate::session::Session;
 use crate::{numbers, resolve};
 use clap::Args;
 use hangs::HangWatchdog;
-use misrule_engine::{Difference, Schedules};
+use misrule_engine::{Difference, Schedules, tactics_in};
 use misrule_files::spec::{attached, evaluated};
 use misrule_interpose::{RecordedCall, record, recorded};
 use misrule_world::{Expectation, Run, Schedule, Setup, Target};
@@ -78,11 +78,11 @@ pub(super) struct Arguments {
 
 impl Arguments {
     fn executions(&self, target: &Target) -> u64 {
-        self.executions.unwrap_or(if target.capabilities().has_cluster_timers { 5 } else { 100 })
+        self.executions.unwrap_or(tactics_in(target.capabilities()).numbers().check_executions)
     }
 
     fn steps(&self, target: &Target) -> u32 {
-        self.steps.unwrap_or(if target.capabilities().has_cluster_timers { 60 } else { 1_000 })
+        self.steps.unwrap_or(tactics_in(target.capabilities()).numbers().check_steps)
     }
 }
 
@@ -165,7 +165,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let asked = recorded();
     let digest = checked.as_ref().ok().map(|hash| format!("{hash:016x}"));
     let differs = match (error, checked) {
-        (Some(Error::Input(text)), _) if target.capabilities().has_cluster_timers => {
+        (Some(Error::Input(text)), _) if target.is_of_servers() => {
             let header = header(target, &setup, seed, Expectation::None);
             let schedule = print(&*one, header, spec.as_ref(), Schedule { choices, tail: None });
             Err(Error::Input(format!("{text}\n{}", saved::hint(session, &schedule))))

@@ -43,7 +43,7 @@ pub(super) fn of_spec_violation(
 ) -> (Class, String) {
     let (first, counts) = follow(run, seed, choices);
     let (mut second, _) = follow(run, seed, choices);
-    if first.choices != second.choices || first.fingerprint() != second.fingerprint() || second.disk_full {
+    if first.choices != second.choices || first.fingerprint() != second.fingerprint() || second.ended_early {
         return (Class::Adapter, "two replays in a row differ".to_owned());
     }
     if Source::of(violation) == Some(Source::SpecInvariant) {
@@ -65,7 +65,7 @@ pub(super) fn of_spec_violation(
     let mode = Mode { seed, watch: PLAIN, if_disabled: IfDisabled::Skip };
     execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut Report::default(), &mut second);
     // The execution was cut short, so the source of the violation is the only evidence.
-    if second.disk_full {
+    if second.ended_early {
         return super::of_processes(violation);
     }
     let later = second.steps().saturating_sub(first.steps());
@@ -83,7 +83,7 @@ pub(super) fn with_spec_verdict(
         return (class, evidence);
     }
     let (execution, counts) = follow(run, seed, choices);
-    if execution.disk_full {
+    if execution.ended_early {
         return (class, evidence);
     }
     let source = execution.violation.as_ref().and_then(Source::of);

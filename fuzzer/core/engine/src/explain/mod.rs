@@ -49,8 +49,8 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let Some(violation) = &replay.violation else { return Explanation::default() };
     let trace = &replay.trace;
     let Some(last) = trace.steps.len().checked_sub(1) else { return Explanation::default() };
-    if run.enabled().cluster().is_some() {
-        // Among servers, each wait runs all nodes, so a step depends on all earlier steps.
+    if run.enabled().capabilities().has_waits {
+        // Each wait runs all nodes, so a step depends on all earlier steps.
         let steps = (1..=last).filter(|at| !trace.steps[*at].recovery || *at == last).collect();
         return Explanation { steps, needs: needs::needs(run, seed, replay), ..Explanation::default() };
     }

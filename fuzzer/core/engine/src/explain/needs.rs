@@ -4,12 +4,12 @@
 use crate::execute::{IfDisabled, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::replay::Replay;
+use crate::tactics_of;
 use crate::target::has_processes;
 use crate::watch::{FULL, watches};
 use misrule_history::sort::sort_by_number;
 use misrule_world::{
-    Choice, ChoiceKind, Cluster, LinkOrder, MessageId, NodeId, Numbering, Role, Run, ServerFault, Timing,
-    Watch, bits,
+    Choice, ChoiceKind, Decoded, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Watch, bits,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,23 +25,21 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     let failpoints = replay.choices.iter().filter_map(|choice| choice.server_fault()?.failpoint()).count();
     for choice in replay.choices.iter().filter(|choice| choice.role() == Role::Fault) {
-        let (phrase, place) = match *choice {
-            Choice::Clog { from, to } if from == to && has_processes(run) => ("a pause", numbering.name(to)),
-            _ if let Some(fault) = choice.server_fault() => {
+        let (phrase, place) = match choice.decode() {
+            Decoded::Clog { from, to } if from == to && has_processes(run) => ("a pause", numbering.name(to)),
+            Decoded::Server(fault) => {
                 let named = fault.failpoint().filter(|_| failpoints <= FUNCTIONS_MAX);
                 let function = named.map(|it| format!(" in {}", it.name())).unwrap_or_default();
-                (server_phrase(fault.kind), numbering.name(fault.node) + &function)
+                (fault.kind.phrase(), numbering.name(fault.node) + &function)
             }
             _ => (phrase(choice.kind()), place(*choice, numbering)),
         };
         places.entry(phrase).or_default().insert(place);
     }
-    for (phrase, node) in replay
-        .choices
-        .iter()
-        .filter(|_| has_processes(run))
-        .filter_map(|choice| process_fault(*choice, run.enabled().cluster()))
-    {
+    let enabled = run.enabled();
+    let hidden =
+        replay.choices.iter().filter_map(|choice| tactics_of(enabled).hidden_fault(*choice, enabled));
+    for (phrase, node) in hidden {
         places.entry(phrase).or_default().insert(numbering.name(node));
     }
     if let Some(Choice::Recover { core }) = replay.choices.last() {
@@ -111,44 +109,12 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
     let mode = Mode { seed, watch, if_disabled: IfDisabled::Skip };
     execute_explicit(run, mode, &choices, &mut execution);
     // An execution that was cut short does not prove that reordering is needed.
-    if execution.disk_full {
+    if execution.ended_early {
         return true;
     }
     // Extra deliveries may change the details, so fingerprints would be too strict.
     let property = |violation: &misrule_world::Violation| violation.property.clone();
     execution.violation.as_ref().map(property) == replay.violation.as_ref().map(property)
-}
-
-/// The phrase and the node of a fault that processes express as a draw or a request. Servers do that only in
-/// schedules before format 6.
-fn process_fault(choice: Choice, cluster: Option<&Cluster>) -> Option<(&'static str, NodeId)> {
-    match choice {
-        Choice::Draw { node, name: Cluster::STALL, .. } if cluster.is_some() => Some(("a slow sync", node)),
-        Choice::Request { node, operation, .. } => match operation.checked_sub(cluster?.kill)? {
-            0 => Some((server_phrase(ServerFault::Kill), node)),
-            1 | 2 => Some((server_phrase(ServerFault::ClockJump), node)),
-            _ => None,
-        },
-        Choice::Draw { node, name: Timing::HOLD | Timing::ORDER, .. } => Some(("threads that race", node)),
-        Choice::Draw { node, name: Timing::OVERTAKE, .. } => {
-            Some(("a link to a service that reorders", node))
-        }
-        _ => None,
-    }
-}
-
-fn server_phrase(kind: ServerFault) -> &'static str {
-    match kind {
-        ServerFault::Pause | ServerFault::Resume => "a pause",
-        ServerFault::Stall => "a slow sync",
-        ServerFault::Disorder => "threads that race",
-        ServerFault::Kill => "a kill",
-        ServerFault::Stop => "a graceful stop",
-        ServerFault::ClockJump => phrase(ChoiceKind::Jump),
-        ServerFault::Wipe => "a wiped disk",
-        ServerFault::Damage => "a damaged file",
-        ServerFault::Failpoint => "a failpoint",
-    }
 }
 
 fn phrase(kind: ChoiceKind) -> &'static str {

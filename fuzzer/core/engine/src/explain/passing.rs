@@ -92,7 +92,7 @@ impl Search<'_> {
         let recovery = self.execution.recovery.map_or(0, |recovery| recovery.steps);
         self.left = self.left.saturating_sub(self.execution.steps() + recovery + 1);
         // A schedule that skips a choice may pass only because of that.
-        self.execution.drift.is_empty() && self.execution.violation.is_none() && !self.execution.disk_full
+        self.execution.drift.is_empty() && self.execution.violation.is_none() && !self.execution.ended_early
     }
 }
 
@@ -137,5 +137,5 @@ pub(super) fn nearest(
     let schedule = Schedule { choices: change.apply(choices), tail: None };
     let passing = replay(run, seed, &schedule, FULL, true, &mut |_, _| {});
     // Processes may fail this time, although they have just passed.
-    (passing.violation.is_none() && !passing.disk_full).then_some(Passing { change, trace: passing.trace })
+    (passing.violation.is_none() && !passing.ended_early).then_some(Passing { change, trace: passing.trace })
 }

@@ -1,11 +1,11 @@
 //! Deletes and simplifies choices, greedily.
 
-use super::Search;
+use super::Minimizer;
 use super::cone::cone;
 use super::item::Item;
 use super::pins::{fewer_steps, without_orphaned_pins};
 use super::simpler::{FIRST, is_simpler, on_one_key, renamed, simpler};
-use misrule_world::{Choice, ChoiceKind, NodeId, Role, ServerFault, whole_core};
+use misrule_world::{Choice, NodeId, Role, whole_core};
 use std::collections::BTreeSet;
 
 /// Chunks of up to this many choices are tried in every size.
@@ -20,7 +20,7 @@ fn is_external(choice: Choice) -> bool {
     choice.role() != Role::Protocol
 }
 
-impl Search<'_> {
+impl Minimizer<'_> {
     /// Accepts the executed steps of a candidate if it fails the same way in fewer steps.
     pub(super) fn attempt_shorter(&mut self, candidate: Vec<Item>) -> bool {
         if self.is_pinned {
@@ -96,7 +96,7 @@ impl Search<'_> {
 
     /// Leaves out every choice of one kind at once: cheap, and often right for faults that play no part.
     pub(super) fn drop_kinds(&mut self) {
-        for kind in 0..(ChoiceKind::COUNT + ServerFault::ALL.len()) as u8 {
+        for kind in 0..Choice::KIND_NUMBERS {
             if self.exhausted() || !self.current.iter().any(|item| item.choice.kind_number() == kind) {
                 continue;
             }
@@ -117,7 +117,7 @@ impl Search<'_> {
     }
 
     /// Deletes chunks of the choices that `among` selects, large ones first, down to `smallest`.
-    pub(super) fn delete(&mut self, among: impl Fn(Choice) -> bool, smallest: usize) {
+    pub fn delete(&mut self, among: impl Fn(Choice) -> bool, smallest: usize) {
         let mut chunk = self.selected(&among).max(1);
         while chunk >= smallest.max(1) {
             self.sweep(&among, chunk);
@@ -127,7 +127,10 @@ impl Search<'_> {
     }
 
     /// Tries once to delete each chunk of this size.
-    pub(super) fn sweep(&mut self, among: &impl Fn(Choice) -> bool, chunk: usize) {
+    ///
+    /// # Panics
+    /// If the size is 0.
+    pub fn sweep(&mut self, among: &impl Fn(Choice) -> bool, chunk: usize) {
         assert!(chunk > 0, "an empty chunk would never advance");
         // After a deletion the next chunk has moved to the same position.
         let mut passed = 0;
@@ -138,7 +141,8 @@ impl Search<'_> {
         }
     }
 
-    pub(super) fn selected(&self, among: &impl Fn(Choice) -> bool) -> usize {
+    /// How many choices `among` selects.
+    pub fn selected(&self, among: &impl Fn(Choice) -> bool) -> usize {
         self.current.iter().filter(|item| among(item.choice) && !self.is_pin(item)).count()
     }
 

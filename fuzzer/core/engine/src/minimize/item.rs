@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 
 /// One choice of a schedule, with facts from the execution that it comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Item {
-    pub(super) choice: Choice,
+pub struct Item {
+    /// The choice.
+    pub choice: Choice,
     /// Its step in that execution, counted from 1; 0 for a new choice.
     pub(super) step: u32,
     /// For a message, the step of that execution that sent it; 0 is the start.
@@ -21,7 +22,7 @@ pub(super) struct Item {
 
 impl Item {
     /// A choice that comes from no execution.
-    pub(super) fn new(choice: Choice) -> Self {
+    pub fn new(choice: Choice) -> Self {
         Self { choice, step: 0, sent_at: None, cause: None, is_idle: false, time: 0 }
     }
 }

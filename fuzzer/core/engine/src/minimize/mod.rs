@@ -13,8 +13,8 @@
 mod candidate;
 mod cone;
 mod delete;
+mod expand;
 pub(crate) mod item;
-mod loads;
 mod missing;
 mod mutate;
 mod nearby;
@@ -34,11 +34,13 @@ pub(crate) use settings::{ShrunkSetup, minimize_with_settings};
 use crate::capture::Capture;
 use crate::execute::apart;
 use crate::fingerprint::Fingerprint;
+use crate::replay::Trace;
+use crate::tactics_of;
 use crate::target::has_processes;
 use candidate::{Candidate, ItemRun, Pick, Repair};
 use item::{Item, choices_of, items_of};
 use misrule_models::stable_hash;
-use misrule_world::{Choice, Run, Violation, Watch};
+use misrule_world::{Choice, Enabled, Run, Violation, Watch};
 use prefixes::Prefixes;
 use simpler::is_simpler;
 use std::collections::BTreeSet;
@@ -113,8 +115,8 @@ pub fn minimize(
     // Processes may never fail the same way again, so each candidate is traced while it runs.
     let watch = Watch { trace: has_processes(run), ..watch };
     let executor = Executor::InProcess(Wanted { seed, watch, fingerprint, ends_like: None });
-    let prefixes = run.inspector().map(|_| Prefixes::default());
-    let mut search = Search::new(run, executor, choices, budget, should_continue);
+    let prefixes = tactics_of(run.enabled()).copier().map(Prefixes::new);
+    let mut search = Minimizer::new(run, executor, choices, budget, should_continue);
     search.items.prefixes = prefixes;
     let minimized = search.minimize()?;
     if !search.items.prefixes.take().is_some_and(|prefixes| prefixes.was_used) {
@@ -144,7 +146,7 @@ pub fn minimize_with(
     budget: Budget,
     should_continue: &mut ShouldContinue<'_>,
 ) -> Option<Minimized> {
-    Search::new(run, Executor::External(attempt), choices, budget, should_continue).minimize()
+    Minimizer::new(run, Executor::External(attempt), choices, budget, should_continue).minimize()
 }
 
 /// The failure that candidates must show, and how they are executed.
@@ -178,7 +180,8 @@ enum Executor<'a> {
     External(&'a mut Attempt<'a>),
 }
 
-struct Search<'a> {
+/// A minimization in progress. The passes of a target's [`Tactics`](crate::Tactics) propose candidates to it.
+pub struct Minimizer<'a> {
     run: &'a mut dyn Run,
     executor: Executor<'a>,
     budget: Budget,
@@ -208,7 +211,7 @@ struct Search<'a> {
     captured: Option<(Violation, Capture)>,
 }
 
-impl<'a> Search<'a> {
+impl<'a> Minimizer<'a> {
     fn new(
         run: &'a mut dyn Run,
         executor: Executor<'a>,
@@ -255,7 +258,7 @@ impl<'a> Search<'a> {
         };
         assert!(!is_simpler(&first, &self.best), "the best schedule only gets simpler");
         if minimal {
-            self.unroll_loads();
+            self.expand();
         }
         let choices = choices_of(&self.best);
         let captured = self.captured.take();
@@ -288,7 +291,12 @@ impl<'a> Search<'a> {
 
     /// Runs a second search on another run. Its executions count against this search's budget, and
     /// `should_continue` keeps seeing this search's best schedule.
-    fn nested<R>(&mut self, run: &mut dyn Run, wanted: Wanted, work: impl FnOnce(&mut Search<'_>) -> R) -> R {
+    fn nested<R>(
+        &mut self,
+        run: &mut dyn Run,
+        wanted: Wanted,
+        work: impl FnOnce(&mut Minimizer<'_>) -> R,
+    ) -> R {
         let mut should_continue = |attempts: &Attempts<'_>| {
             let executions = self.executions + attempts.executions;
             (self.should_continue)(&Attempts { executions, best: &self.best })
@@ -297,11 +305,11 @@ impl<'a> Search<'a> {
             stop_after_steps: self.budget.stop_after_steps.saturating_sub(self.steps),
             stop_after_executions: self.budget.stop_after_executions.saturating_sub(self.executions),
         };
-        let other = Search::new(run, Executor::InProcess(wanted), &[], budget, &mut should_continue);
+        let other = Minimizer::new(run, Executor::InProcess(wanted), &[], budget, &mut should_continue);
         let mut other =
-            Search { faults: self.faults, stopped: self.stopped, steps_before: self.steps, ..other };
+            Minimizer { faults: self.faults, stopped: self.stopped, steps_before: self.steps, ..other };
         let result = work(&mut other);
-        let Search { steps, executions, stopped, .. } = other;
+        let Minimizer { steps, executions, stopped, .. } = other;
         self.steps += steps;
         self.executions += executions;
         self.stopped = stopped;
@@ -325,10 +333,31 @@ impl<'a> Search<'a> {
         }
     }
 
-    fn exhausted(&self) -> bool {
+    /// Whether the budget is spent, or the caller has stopped the minimization.
+    pub fn exhausted(&self) -> bool {
         self.stopped
             || self.steps >= self.budget.stop_after_steps
             || self.executions >= self.budget.stop_after_executions
+    }
+
+    /// The schedule that candidates are made from.
+    pub fn items(&self) -> &[Item] {
+        &self.current
+    }
+
+    /// The steps of that schedule, if candidates are traced.
+    pub fn trace(&self) -> Option<&Trace> {
+        self.captured.as_ref().map(|(_, capture)| capture.trace(self.run.vocabulary()))
+    }
+
+    /// The world's state after the last candidate.
+    pub fn enabled(&self) -> &Enabled {
+        self.run.enabled()
+    }
+
+    /// Executes a candidate. Returns true, and goes on from it, if it fails in the same way and is simpler.
+    pub fn propose(&mut self, items: &[Item]) -> bool {
+        self.attempt(items, is_simpler)
     }
 
     fn choices(&self) -> Vec<Choice> {

@@ -8,7 +8,7 @@ use super::candidate::{Candidate, Repair};
 use super::item::Item;
 use super::mutate::{Mutant, Picker, below};
 use super::order::regrouped;
-use super::{Executor, Search};
+use super::{Executor, Minimizer};
 use misrule_world::{Choice, Rng};
 use std::collections::BTreeMap;
 
@@ -45,7 +45,7 @@ const LONG_CALLS_DIVISOR: u64 = 8;
 /// At least this many mutants are tried to carry a schedule over to other settings.
 const TRIES: u64 = 128;
 
-impl Search<'_> {
+impl Minimizer<'_> {
     /// An RNG and a picker. The seed depends only on the failure, so equal inputs give equal results.
     fn rng_and_picker(&self) -> (Rng, Picker) {
         let seed = if let Executor::InProcess(wanted) = self.executor { wanted.fingerprint.0 } else { 0 };

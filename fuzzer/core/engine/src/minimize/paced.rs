@@ -4,11 +4,11 @@
 //! the schedule leaves one undelivered, and no timeout fires again. A *paced* candidate therefore lists only
 //! the external choices, each with its time. Between them, the protocol runs undisturbed.
 
-use super::Search;
+use super::Minimizer;
 use super::candidate::{Candidate, Repair};
 use super::item::Item;
 use misrule_models::stable_hash;
-use misrule_world::Choice;
+use misrule_world::Decoded;
 
 /// Shorter schedules skip this pass, because the other passes are fast enough for them.
 const STEPS_MIN: usize = 40;
@@ -21,16 +21,16 @@ fn is_fault(item: &Item) -> bool {
 
 /// The external choices, in groups that are deleted together, such as all cuts of one partition.
 fn external_groups(items: &[Item]) -> Vec<Vec<Item>> {
-    let is_outside = |item: &&Item| match item.choice {
-        Choice::Timer { .. } | Choice::Local { .. } | Choice::Draw { .. } => false,
-        choice => choice.message().is_none(),
+    let is_outside = |item: &&Item| match item.choice.decode() {
+        Decoded::Timer { .. } | Decoded::Local { .. } | Decoded::Draw { .. } => false,
+        _ => item.choice.message().is_none(),
     };
     let outside: Vec<Item> = items.iter().filter(is_outside).copied().collect();
     let groups = outside.chunk_by(|a, b| is_fault(a) && is_fault(b) && a.step + 1 == b.step);
     groups.map(<[Item]>::to_vec).collect()
 }
 
-impl Search<'_> {
+impl Minimizer<'_> {
     /// Deletes chunks of external choices: first together with the time that they took, then only their
     /// requests. `keeps_start` preserves all steps before a chunk, and so the random timeouts that they drew.
     pub(super) fn reduce_paced(&mut self, keeps_start: bool) {

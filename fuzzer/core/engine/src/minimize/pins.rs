@@ -7,14 +7,14 @@
 
 use super::candidate::{Candidate, Repair};
 use super::item::Item;
-use super::{Executor, Search};
+use super::{Executor, Minimizer};
 use crate::replay::{Step, replay};
-use misrule_world::{Choice, ChoiceKind, Schedule, Vocabulary};
+use misrule_world::{Choice, Decoded, Schedule, Vocabulary};
 
 /// How many steps at the start of a schedule are sampled to see whether most steps draw.
 const PROBE_STEPS: usize = 64;
 
-impl Search<'_> {
+impl Minimizer<'_> {
     /// Whether most steps draw.
     pub(super) fn draws_often(&mut self) -> bool {
         if self.run.enabled().draws.is_empty() {
@@ -79,7 +79,7 @@ fn pins(step: &Step, vocabulary: &Vocabulary) -> impl Iterator<Item = Choice> {
 }
 
 fn is_draw(choice: Choice) -> bool {
-    choice.kind() == ChoiceKind::Draw
+    matches!(choice.decode(), Decoded::Draw { .. })
 }
 
 /// Whether `candidate` is shorter than `current`, pins aside.

@@ -1,9 +1,11 @@
-//! Candidates of servers skip the boot, and the first steps that they share with earlier candidates.
+//! If snapshots are copies of processes, a candidate skips the boot, and the first steps that it shares with
+//! earlier candidates.
 
 use super::item::Item;
 use crate::capture::TraceRecorder;
-use crate::cluster_cache::{ClusterCache, work_of};
-use misrule_world::{Run, Watch};
+use crate::snapshot_cache::{Copier, SnapshotCache, work_of};
+use misrule_models::stable_hash;
+use misrule_world::{Run, Snapshot, Watch};
 
 /// The steps up to a snapshot.
 #[derive(Clone)]
@@ -13,42 +15,61 @@ pub(super) struct Prefix {
 }
 
 /// Snapshots of executions with one seed and one watch.
-#[derive(Default)]
 pub(super) struct Prefixes {
-    cache: ClusterCache<Prefix>,
+    copier: &'static dyn Copier,
+    cache: SnapshotCache<(Snapshot, Prefix)>,
     /// The work up to the running execution's last snapshot.
     saved_at: u64,
+    /// The size of the last snapshot that was taken.
+    bytes: u64,
     pub(super) was_used: bool,
 }
 
-/// Whether the items begin with these steps. A message is known by the step that sent it, so the numbers of
-/// the steps must agree too.
-fn begins_with(items: &[Item], executed: &[Item]) -> bool {
-    let key = |item: &Item| (item.choice, item.step, item.sent_at);
-    items.iter().take(executed.len()).map(key).eq(executed.iter().map(key))
+/// The ID of each prefix of the items, the empty one first. A message is known by the step that sent it, so
+/// the numbers of the steps count too.
+fn prefix_ids(items: &[Item]) -> Vec<u64> {
+    let mut ids = vec![0];
+    for (at, item) in items.iter().enumerate() {
+        ids.push(stable_hash(&(ids[at], item.choice, item.step, item.sent_at)));
+    }
+    ids
 }
 
 impl Prefixes {
+    pub(super) fn new(copier: &'static dyn Copier) -> Self {
+        Self { copier, cache: SnapshotCache::default(), saved_at: 0, bytes: 0, was_used: false }
+    }
+
     /// Returns to the last snapshot on the way of these items.
     pub(super) fn restore(&mut self, run: &mut dyn Run, items: &[Item], watch: Watch) -> Option<Prefix> {
-        let depth = |it: &Prefix| begins_with(items, &it.executed).then_some(it.executed.len());
-        let (_, prefix) = self.cache.deepest(depth).filter(|(snapshot, _)| run.restore(snapshot, watch))?;
+        let mut deepest = None;
+        // All snapshots on the way count as used, so that the one after the boot outlasts its descendants.
+        for id in prefix_ids(items).into_iter().rev() {
+            let held = self.cache.nearest((id, 0));
+            deepest = deepest.or_else(|| held.cloned());
+        }
+        let (_, prefix) = deepest.filter(|(snapshot, _)| run.restore(snapshot, watch))?;
         self.saved_at = work_of(run);
         self.was_used = true;
-        Some(prefix.clone())
+        Some(prefix)
     }
 
     /// Takes a snapshot if that pays. It does not after a candidate's first change, since most candidates are
     /// rejected.
     pub(super) fn offer(&mut self, run: &dyn Run, items: &[Item], executed: &[Item], trace: &TraceRecorder) {
         let work = work_of(run);
-        let is_due = executed.is_empty() || self.cache.is_worth(work - self.saved_at);
-        if is_due {
-            self.saved_at = work;
+        if !executed.is_empty() && !self.copier.is_worth(self.bytes, work - self.saved_at) {
+            return;
         }
-        if is_due && run.enabled().is_exact() && begins_with(items, executed) {
-            // Without it, later candidates only take longer.
-            _ = self.cache.save(run, Prefix { executed: executed.to_vec(), trace_recorder: trace.clone() });
+        self.saved_at = work;
+        let id = prefix_ids(executed)[executed.len()];
+        if !run.enabled().is_exact() || prefix_ids(items).get(executed.len()) != Some(&id) {
+            return;
         }
+        // Without a snapshot, later candidates only take longer. So an obstacle is no error.
+        let Ok(Some(copy)) = self.copier.copy(run) else { return };
+        self.bytes = copy.1;
+        let prefix = Prefix { executed: executed.to_vec(), trace_recorder: trace.clone() };
+        _ = self.cache.hold_copy((id, 0), copy, prefix);
     }
 }

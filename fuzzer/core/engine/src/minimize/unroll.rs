@@ -5,7 +5,7 @@
 
 use super::candidate::{Candidate, Repair};
 use super::item::items_of;
-use super::{Executor, Search};
+use super::{Executor, Minimizer};
 use crate::execute::{IfDisabled, Mode, execute};
 use crate::execution::{Execution, RecoveryEnd, Watcher};
 use misrule_world::{Choice, Report, Run};
@@ -21,7 +21,7 @@ impl Watcher for Steps {
     }
 }
 
-impl Search<'_> {
+impl Minimizer<'_> {
     /// Starts over from the schedule with its recovery spelled out, if that fails in the same way. Call it
     /// right after the current schedule has run.
     pub(super) fn unroll_recovery(&mut self) {

@@ -4,7 +4,7 @@
 //! seconds.
 
 use super::{Driver, Stop};
-use crate::draw_clients::draw_argument;
+use crate::draw::clients::draw_argument;
 use misrule_world::{Choice, Direction, EVENTUALLY, Rng, Violation};
 
 impl Driver<'_> {

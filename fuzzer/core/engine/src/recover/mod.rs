@@ -72,13 +72,13 @@ pub fn recover(
         driver.run.conclude(driver.report);
         stop = driver.report.violation.take().map_or(stop, Stop::Failed);
     }
-    out.disk_full |= matches!(stop, Stop::DiskFull);
+    out.ended_early |= matches!(stop, Stop::EndedEarly);
     let (end, violation) = match stop {
         Stop::Progressed => (RecoveryEnd::Progressed, None),
         Stop::Failed(violation) => (RecoveryEnd::Failed, Some(violation)),
         // Only a core that was promised progress can be stalled or inconclusive.
-        Stop::Inconclusive | Stop::DiskFull if promised => (RecoveryEnd::Inconclusive, None),
-        Stop::Inconclusive | Stop::DiskFull => (RecoveryEnd::Unknown, None),
+        Stop::Inconclusive | Stop::EndedEarly if promised => (RecoveryEnd::Inconclusive, None),
+        Stop::Inconclusive | Stop::EndedEarly => (RecoveryEnd::Unknown, None),
         Stop::Stalled(_) if !promised => (RecoveryEnd::Unknown, None),
         Stop::Stalled(violation) => (RecoveryEnd::Stalled, Some(violation)),
     };
@@ -98,7 +98,7 @@ enum Stop {
     /// A limit was reached while the core was advancing.
     Inconclusive,
     /// A disk has outgrown the simulator.
-    DiskFull,
+    EndedEarly,
 }
 
 struct Driver<'a> {
@@ -158,7 +158,7 @@ impl Driver<'_> {
         );
         // The grace period can only withdraw the stall. Progress in it does not count as a pass, because no
         // watcher has seen those steps.
-        let advances = matches!(result, Ok(()) | Err(Stop::DiskFull))
+        let advances = matches!(result, Ok(()) | Err(Stop::EndedEarly))
             || grace_period.advances(&*self.run, &self.policy, &self.trend, self.rounds);
         // The counts must match the trace, which ends at the limit.
         self.rounds = grace_period.rounds;
@@ -311,7 +311,7 @@ impl Driver<'_> {
         let before = node.map_or(0, |node| self.run.enabled().timers[usize::from(node)]);
         self.run.step(choice, self.report);
         if self.report.effect != Effect::Applied {
-            return if self.report.effect == Effect::DISK_FULL { Err(Stop::DiskFull) } else { Ok(()) };
+            return if self.report.effect.ends_execution() { Err(Stop::EndedEarly) } else { Ok(()) };
         }
         self.steps += 1;
         if let Some(pending_call) = &mut self.pending_call {

@@ -63,7 +63,7 @@ impl Run for OutOfTime {
     }
 
     fn step(&mut self, _: Choice, report: &mut Report) {
-        *report = Report { effect: Effect::DISK_FULL, ..Report::default() };
+        *report = Report { effect: Effect::CANCELED, ..Report::default() };
     }
 
     fn save(&self) -> Option<Snapshot> {

@@ -196,7 +196,7 @@ fn files_that_grow_over_many_steps_end_the_execution_undecided() {
     assert_eq!((full.steps(), &full.violation, full.recovery, full.drift.len()), (3, &None, None, 0));
     assert!(full.inconclusive().unwrap().contains("128 MiB"));
     let in_recovery = replayed(&mut run, &[TICK, TICK, TICK, Choice::Recover { core: 1 }]);
-    assert_eq!((in_recovery.disk_full, in_recovery.violation), (true, None));
+    assert_eq!((in_recovery.ended_early, in_recovery.violation), (true, None));
     let large = replayed(&mut run, &[TICK, TICK]);
     assert_eq!((large.steps(), large.inconclusive(), large.violation), (2, None, None));
     assert_eq!(run.about().tally.undecided, [("disk-bytes-per-node", 2)]);

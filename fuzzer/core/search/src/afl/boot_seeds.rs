@@ -1,17 +1,17 @@
-//! The seeds with which servers boot. A seed picks the first leader and the latency of links, so a campaign
-//! needs several. But only executions with the same seed can share a snapshot.
+//! The seeds with which processes boot. A seed may pick the first leader and the latency of links, so a
+//! campaign needs several. But only executions with the same seed can share a copy.
 
 use crate::observed::Observed;
-use misrule_world::{Cluster, mix};
+use misrule_engine::Copier;
+use misrule_world::mix;
 
 /// A task moves on to the next seed once its roots have done this many times the work of a boot.
 const WORK_PER_BOOT: u64 = 6;
-/// One position in this many gets a seed with slow links.
-const SLOW_ONE_IN: u64 = 3;
 
 /// One sequence serves all tasks of a campaign. Each generation begins one seed later, and its shards begin
 /// at neighboring seeds.
 pub(super) struct BootSeeds {
+    copier: &'static dyn Copier,
     campaign: u64,
     position: u64,
     work: u64,
@@ -22,19 +22,18 @@ pub(super) struct BootSeeds {
 }
 
 impl BootSeeds {
-    pub(super) fn new(campaign: u64, generation: u32, shard: u32) -> Self {
-        let position = u64::from(generation) + u64::from(shard) % SLOW_ONE_IN;
-        // A short campaign ends in its first task, and must still see replicas lag.
-        let turns = if (generation, shard) == (1, 0) { SLOW_ONE_IN } else { 1 };
-        Self { campaign, position, work: 0, turns, roots: 0 }
+    pub(super) fn new(copier: &'static dyn Copier, campaign: u64, generation: u32, shard: u32) -> Self {
+        let position = u64::from(generation) + u64::from(shard) % copier.seed_period();
+        // A short campaign ends in its first task, and must still see each kind of seed.
+        let turns = if (generation, shard) == (1, 0) { copier.seed_period() } else { 1 };
+        Self { copier, campaign, position, work: 0, turns, roots: 0 }
     }
 
-    /// Slow links and two processors come in turns and not by chance, so that a short campaign has each.
+    /// The kinds of seeds come in turns and not by chance, so that a short campaign has each.
     pub(super) fn current(&self) -> u64 {
         let position = self.position + self.roots % self.turns;
-        let wanted = (position % SLOW_ONE_IN == 2, position % 2 == 1);
         let mut seed = mix(self.campaign ^ mix(position));
-        while (Cluster::has_slow_links(seed), Cluster::has_two_processors(seed)) != wanted {
+        while !self.copier.is_seed_for(seed, position) {
             seed = mix(seed.wrapping_add(1));
         }
         seed
@@ -54,20 +53,41 @@ impl BootSeeds {
 mod tests {
     use super::BootSeeds;
     use crate::observed::Observed;
-    use misrule_world::Cluster;
+    use misrule_engine::Copier;
+    use misrule_world::{Run, Snapshot};
+
+    struct ThreeKinds;
+
+    impl Copier for ThreeKinds {
+        fn copy(&self, _: &dyn Run) -> Result<Option<(Snapshot, u64)>, String> {
+            Ok(None)
+        }
+
+        fn is_worth(&self, _: u64, _: u64) -> bool {
+            false
+        }
+
+        fn seed_period(&self) -> u64 {
+            3
+        }
+
+        fn is_seed_for(&self, seed: u64, position: u64) -> bool {
+            seed % 3 == position % 3
+        }
+    }
 
     #[track_caller]
     fn assert_each_kind(seeds: [u64; 3]) {
-        for has in [Cluster::has_slow_links, Cluster::has_two_processors] {
-            assert!(seeds.map(has).contains(&true) && seeds.map(has).contains(&false), "{seeds:?}");
-        }
+        let mut kinds = seeds.map(|seed| seed % 3);
+        kinds.sort_unstable();
+        assert_eq!(kinds, [0, 1, 2]);
     }
 
     #[test]
     fn the_first_three_roots_have_each_kind_of_seed_however_long_a_boot_takes() {
         let root = Observed { work_before: 1 << 30, ..Observed::default() };
         for campaign in 0..20 {
-            let mut seeds = BootSeeds::new(campaign, 1, 0);
+            let mut seeds = BootSeeds::new(&ThreeKinds, campaign, 1, 0);
             assert_each_kind([(); 3].map(|()| {
                 let seed = seeds.current();
                 seeds.count_root(&root);
@@ -79,7 +99,9 @@ mod tests {
     #[test]
     fn the_first_three_tasks_of_a_generation_have_each_kind_of_seed() {
         for (campaign, generation) in (0..20).zip((2..8).cycle()) {
-            assert_each_kind([0, 1, 2].map(|shard| BootSeeds::new(campaign, generation, shard).current()));
+            assert_each_kind(
+                [0, 1, 2].map(|shard| BootSeeds::new(&ThreeKinds, campaign, generation, shard).current()),
+            );
         }
     }
 }

@@ -4,8 +4,8 @@
 use super::context::{Branching, Context};
 use super::input::{Candidate, Place};
 use crate::recipe::{Mutation, Origin, Planned, Recipe, Trigger};
-use crate::sampler::{one_of, small};
 use crate::strategy::Part;
+use misrule_engine::sampler::{one_of, small};
 use misrule_world::{Rng, mix};
 
 /// The mutators with their names, in the order in which they apply.
@@ -17,8 +17,6 @@ pub(super) const BRANCHING: [(&str, Branching); 5] =
 const LENGTHS: [u32; 8] = [64, 128, 128, 256, 256, 512, 512, 1_024];
 /// The same for a branch that may interrupt a write. A bad recovery mostly shows at the restart.
 const LENGTHS_AT_WRITES: [u32; 8] = [8, 8, 8, 8, 32, 128, 256, 512];
-/// The same among servers, where an episode with one fault has about 25 steps.
-const LENGTHS_OF_SERVERS: [u32; 4] = [10, 16, 24, 40];
 /// The same without snapshots.
 const LENGTHS_OF_REPLAYS: [u32; 8] = [32, 32, 64, 64, 128, 256, 256, 512];
 /// The length in `frontier-without-suffixes`.
@@ -31,7 +29,9 @@ fn rewind(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let origin = Origin::Branch(cx.archive.rewound(cx.turn.exemplar.point, back));
     let length = match place {
         _ if cx.lacks(Part::Suffixes) => ONLY_LENGTH,
-        _ if cx.settings.has_servers => one_of(LENGTHS_OF_SERVERS, &mut cx.rng),
+        _ if let Some(own) = cx.settings.numbers.branch_lengths => {
+            own[cx.rng.below(own.len() as u32) as usize]
+        }
         _ if !cx.settings.has_snapshots => one_of(LENGTHS_OF_REPLAYS, &mut cx.rng),
         Place::JustBefore => one_of(LENGTHS_AT_WRITES, &mut cx.rng),
         Place::After | Place::Earlier | Place::Onward => one_of(LENGTHS, &mut cx.rng),
@@ -46,7 +46,7 @@ fn draw_place(cx: &Context<'_>) -> (Place, u32) {
     if cx.lacks(Part::Cells) {
         return (Place::After, 0);
     }
-    if is_at_function(cx) {
+    if is_in_code(cx) {
         return (Place::JustBefore, 1);
     }
     // All branches of a turn draw the same place, so they share one snapshot.
@@ -59,7 +59,7 @@ fn draw_place(cx: &Context<'_>) -> (Place, u32) {
     let just_before = u32::from(cx.turn.exemplar.event.writes).min(8);
     match rng.below(5 + just_before) {
         0..3 => (Place::After, 0),
-        3..5 => (Place::Earlier, 2 + small(if cx.settings.has_servers { 3 } else { 7 }, &mut rng)),
+        3..5 => (Place::Earlier, 2 + small(cx.settings.numbers.rewind_bits, &mut rng)),
         _ => (Place::JustBefore, 1),
     }
 }
@@ -85,13 +85,13 @@ fn retune(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     retunes
 }
 
-fn is_at_function(cx: &Context<'_>) -> bool {
-    Some(cx.turn.facet.0) == cx.settings.functions && !cx.lacks(Part::Mutants)
+fn is_in_code(cx: &Context<'_>) -> bool {
+    Some(cx.turn.facet.0) == cx.settings.places && !cx.lacks(Part::Mutants)
 }
 
-/// The code of the cell's function, or of another that its step has reached first. One step reaches dozens,
+/// The code of the cell's place, or of another that its step has reached first. One step reaches dozens,
 /// and they share the snapshot.
-fn draw_function(cx: &mut Context<'_>) -> u64 {
+fn draw_place_in_code(cx: &mut Context<'_>) -> u64 {
     let cell = |at: &u32| &cx.archive.cells()[*at as usize];
     let all = cx.archive.cells_of(cx.turn.facet).iter().map(cell);
     let of_step: Vec<_> = all.filter(|cell| cell.is_reached_at(cx.turn.exemplar.point)).collect();
@@ -99,11 +99,11 @@ fn draw_function(cx: &mut Context<'_>) -> u64 {
     drawn.unwrap_or(cell(&cx.turn.cell)).as_key().code
 }
 
-/// Puts a fault inside the cell's step, if that step writes to disk, or the cell is a server's function.
+/// Puts a fault inside the cell's step, if that step writes to disk, or the cell is a place in the code.
 fn interrupt(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let event = cx.turn.exemplar.event;
-    if is_at_function(cx) {
-        input.recipe.mutations.push(Mutation::Failpoint(event, draw_function(cx)));
+    if is_in_code(cx) {
+        input.recipe.mutations.push(Mutation::FaultInCode(event, draw_place_in_code(cx)));
         return true;
     }
     let writes = u32::from(event.writes);
@@ -118,7 +118,7 @@ fn interrupt(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
 fn act(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let event = cx.turn.exemplar.event;
     let trigger = match (input.place, cx.turn.holding) {
-        _ if is_at_function(cx) && cx.rng.chance(1, 2) => None,
+        _ if is_in_code(cx) && cx.rng.chance(1, 2) => None,
         (Place::Onward, _) => None,
         (Place::After, Some(holding)) => Some(Trigger::Holds(holding)),
         // After an earlier start, the step may come at another time or node.
@@ -130,7 +130,7 @@ fn act(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     // Cells start at different kinds, because most get only a few branches.
     let first = mix(cx.turn.cell.into()).wrapping_add(cx.archive.cells()[cx.turn.cell as usize].branches);
     let mut planned = vec![Planned { after: 0, kind: first as u32 }];
-    let gap_bits = if cx.settings.has_servers { 3 } else { 6 };
+    let gap_bits = cx.settings.numbers.action_gap_bits;
     while cx.rng.chance(1, 2) {
         planned.push(Planned { after: small(gap_bits, &mut cx.rng), kind: cx.rng.next() as u32 });
     }

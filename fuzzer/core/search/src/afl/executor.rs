@@ -11,7 +11,6 @@ use crate::driver::{Driver, PathSection, Route, ancestors};
 use crate::observed::{Observed, Recorder};
 use crate::path::Path;
 use crate::recovery::Recoveries;
-use crate::sampler::DiskStats;
 use crate::snapshots::{Branch, Order, Snapshots, TaskContext};
 use crate::strategy::{Strategy, is_allowed};
 use crate::varying::Worlds;
@@ -19,7 +18,8 @@ use libafl::executors::{Executor, ExitKind, HasObservers};
 use libafl::state::HasExecutions;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::tuples::RefIndexable;
-use misrule_engine::{Chooser, Combination, Mode, Watcher, apart, execute, resume};
+use misrule_engine::sampler::DiskStats;
+use misrule_engine::{Chooser, Combination, Mode, Watcher, apart, execute, resume, tactics_in};
 use misrule_world::function_coverage::FunctionCollector;
 use misrule_world::{Choice, Report, Rng, Run, SetupError};
 use std::cell::RefCell;
@@ -89,10 +89,10 @@ impl<'a> WorldExecutor<'a> {
         let mode = self.settings.measuring.map_or(searched, |measuring| measuring.widen(searched));
         let until = recipe.depth().saturating_add(input.steps).min(self.settings.steps_max);
         let origin = recipe.parent().filter(|_| self.settings.has_snapshots);
-        if self.settings.has_servers {
+        if let Some(copier) = tactics_in(self.campaign.target.capabilities()).copier() {
             let is_reported = &|fingerprint| seen.is_next_minimized(fingerprint);
-            let order = Order { recipe, mode, archive, campaign: self.campaign, is_reported };
-            self.execute_servers(input, until, order)?;
+            let order = Order { copier, recipe, mode, archive, campaign: self.campaign, is_reported };
+            self.execute_from_copy(input, until, order)?;
         } else if let Some(origin) = origin {
             let branch = Branch { recipe, origin, until, mode, archive, campaign: self.campaign };
             let mut task = TaskContext {
@@ -117,7 +117,12 @@ impl<'a> WorldExecutor<'a> {
         Ok(())
     }
 
-    fn execute_servers(&mut self, input: &Candidate, until: u32, order: Order<'_>) -> Result<(), SetupError> {
+    fn execute_from_copy(
+        &mut self,
+        input: &Candidate,
+        until: u32,
+        order: Order<'_>,
+    ) -> Result<(), SetupError> {
         let Self { strategy, recoveries, functions, .. } = self;
         let Order { recipe, archive, campaign, .. } = order;
         let strategy_picks = input.picker == Picker::Strategy;
@@ -133,9 +138,9 @@ impl<'a> WorldExecutor<'a> {
             let chooser: &mut dyn Chooser = if strategy_picks { &mut drawn } else { drawn.route };
             resume(run, recipe.depth(), chooser, &mut recorder, report, execution);
             recoveries.conclude(run, recorder.trace, report, execution);
-            run.inspector().inspect(|servers| servers.collect_functions(functions));
+            run.inspector().inspect(|nodes| nodes.collect_functions(functions));
         };
-        self.closed.add(&self.snapshots.run_servers(order, &mut go_on, &mut self.observers.0.observed)?);
+        self.closed.add(&self.snapshots.run_from_copy(order, &mut go_on, &mut self.observers.0.observed)?);
         Ok(())
     }
 

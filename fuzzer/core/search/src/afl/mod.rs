@@ -21,7 +21,6 @@ use crate::counts::Counts;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::recipe::{Mutation, Recipe};
-use crate::sampler::DiskStats;
 use crate::seeds::Seed;
 use crate::signal::{times_counted, times_reached};
 use crate::snapshots::Snapshots;
@@ -43,7 +42,8 @@ use libafl::{Error, HasMetadata};
 use libafl_bolts::impl_serdeany;
 use libafl_bolts::rands::StdRand;
 use libafl_bolts::tuples::Handled;
-use misrule_engine::{Combination, Fingerprint};
+use misrule_engine::sampler::DiskStats;
+use misrule_engine::{Combination, Fingerprint, tactics_in};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, FacetId, Rng, Run, bits, mix};
 use mutators::Stack;
@@ -102,7 +102,7 @@ pub(crate) struct FuzzLoop<'a> {
     yields: Vec<MutatorYield>,
     /// How many executions have run from the start.
     fresh: u64,
-    /// `None` unless the nodes are servers.
+    /// `None` unless snapshots are copies of processes.
     boot_seeds: Option<BootSeeds>,
     is_done: bool,
 }
@@ -158,6 +158,7 @@ impl<'a> FuzzLoop<'a> {
         state.add_metadata(Seen(seen));
         let stack = Stack::new(&settings);
         let yields = stack.names().map(MutatorYield::new).collect();
+        let copier = tactics_in(campaign.target.capabilities()).copier();
         let _numbering = NUMBERING.lock().unwrap_or_else(PoisonError::into_inner);
         Ok(Self {
             state,
@@ -172,7 +173,7 @@ impl<'a> FuzzLoop<'a> {
                 .then(|| CombinationSampler::new(varied, settings.seed, settings.nodes, generation)),
             yields,
             fresh: 0,
-            boot_seeds: settings.has_servers.then(|| BootSeeds::new(settings.draw_seed, generation, shard)),
+            boot_seeds: copier.map(|copier| BootSeeds::new(copier, settings.draw_seed, generation, shard)),
             is_done: false,
         })
     }

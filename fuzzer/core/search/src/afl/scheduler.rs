@@ -173,7 +173,7 @@ impl Scheduler<Candidate, State> for CellScheduler {
         let observed = observed(observers, &self.observer)?;
         let cost = steps_cost(&observed.execution);
         let turn = state.metadata_mut::<Turn>()?;
-        turn.charge(if self.settings.has_servers { Turn::BRANCH_OF_SERVERS } else { cost });
+        turn.charge(self.settings.numbers.branch_charge.unwrap_or(cost));
         let Turn { cell, facet, exemplar, .. } = *turn;
         *self.spent.entry(facet).or_default() += u64::from(cost);
         let archive = state.metadata_mut::<Archive>()?;

@@ -8,8 +8,8 @@ use crate::recipe::Recipe;
 use crate::recovery::RecoveryWhen;
 use crate::signal::growth_facet;
 use crate::strategy::{Mutants, Part, StrategyEntry};
-use misrule_engine::{IfDisabled, Mode};
-use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, failpoint, mix};
+use misrule_engine::{IfDisabled, Mode, Numbers, tactics_in};
+use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
 
 /// Only roots that share a seed can start from copies of the same nodes.
 const ROOTS_PER_SEED: u64 = 8;
@@ -33,7 +33,9 @@ pub(crate) struct Settings {
     is_traced: bool,
     /// How many consecutive roots share a seed, if nodes draw their own random numbers.
     roots_per_seed: Option<u64>,
-    pub(crate) has_servers: bool,
+    pub(crate) numbers: &'static Numbers,
+    /// Whether snapshots are copies of processes.
+    pub(crate) has_copies: bool,
     pub(crate) recovery: RecoveryWhen,
     /// Longest execution, in steps.
     pub(crate) steps_max: u32,
@@ -47,8 +49,8 @@ pub(crate) struct Settings {
     pub(crate) growth: Option<FacetId>,
     /// The position of the `predicates` lens, if actions are aimed by predicates.
     pub(crate) predicates: Option<u8>,
-    /// The position of the lens for the functions of servers.
-    pub(crate) functions: Option<u8>,
+    /// The position of the lens for places in the target's code.
+    pub(crate) places: Option<u8>,
     pub(crate) mutants: Option<Mutants>,
     pub(crate) without: Option<Part>,
     pub(crate) measuring: Option<Measuring>,
@@ -63,6 +65,7 @@ impl Settings {
         enabled: &Enabled,
     ) -> Self {
         let Campaign { target, setup, options, .. } = *campaign;
+        let tactics = tactics_in(target.capabilities());
         let draw_seed = mix(options.seed);
         Self {
             seed,
@@ -75,7 +78,8 @@ impl Settings {
             is_followed: Following::of(campaign) == Following::Always,
             is_traced: !target.capabilities().replays_exactly,
             roots_per_seed: target.capabilities().has_own_randomness.then_some(ROOTS_PER_SEED),
-            has_servers: target.capabilities().has_cluster_timers,
+            numbers: tactics.numbers(),
+            has_copies: tactics.copier().is_some(),
             recovery: options.recovery,
             steps_max: options.steps_max,
             has_lenses: !setup.lenses.is_empty(),
@@ -83,10 +87,10 @@ impl Settings {
             has_snapshots: target.capabilities().has_snapshots && strategy.without != Some(Part::Snapshots),
             growth: growth_facet(setup),
             predicates: predicates_among(&setup.lenses).filter(|_| strategy.without != Some(Part::Aiming)),
-            functions: setup
+            places: setup
                 .lenses
                 .iter()
-                .position(|lens| lens == failpoint::LENS && target.capabilities().has_cluster_timers)
+                .position(|lens| Some(&**lens) == tactics.lens_of_places())
                 .map(|at| at as u8),
             mutants: strategy.mutants,
             without: strategy.without,
@@ -109,8 +113,8 @@ impl Settings {
     fn watch(&self, root: u32, is_keyed: bool) -> Watch {
         let conformance = match self.conformance {
             Conformance::Always => true,
-            // All roots of servers need the same watch, to share the snapshot after the boot.
-            Conformance::Sampled if self.has_servers => true,
+            // All roots need the same watch, to share the copy after the boot.
+            Conformance::Sampled if self.has_copies => true,
             // By root, so that a branch runs the model exactly if its snapshot did.
             Conformance::Sampled => mix(root.into()) & 1 == 0,
             Conformance::Off => false,

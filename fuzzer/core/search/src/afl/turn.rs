@@ -23,9 +23,6 @@ pub(super) struct Turn {
 impl_metadata!(Turn);
 
 impl Turn {
-    /// Servers differ a hundredfold in the cost of a branch, so their turns have five or six branches.
-    pub(super) const BRANCH_OF_SERVERS: u32 = 180;
-
     pub(super) fn new(
         cell: u32,
         facet: FacetId,

@@ -6,10 +6,10 @@
 
 use super::Driver;
 use crate::recipe::Trigger;
-use crate::sampler::{CompoundAction, draw_crash_point, draw_failing_operation, offered};
 use crate::step::{Event, shape};
-use misrule_engine::{draw_argument, draw_failpoint, draw_outcome, draw_power_loss};
-use misrule_world::failpoint::FunctionId;
+use misrule_engine::sampler::workload::offered;
+use misrule_engine::sampler::{CompoundAction, draw_crash_point, draw_failing_operation};
+use misrule_engine::{draw_argument, draw_outcome, draw_power_loss, tactics_of};
 use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeFault, NodeId, Run, bits};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,9 +103,7 @@ impl Driver {
         actions.extend(bits(locals).map(|step| Action::Choose(Choice::Local { node, step })));
         actions
             .extend(self.generator.ask(ChoiceKind::Retry, node, enabled, &mut self.rng).map(Action::Choose));
-        let is_taken = |operation: &u8| {
-            enabled.cluster().is_none_or(|it| it.exclusions.of_operation(*operation) >> node & 1 == 0)
-        };
+        let is_taken = |operation: &u8| enabled.takers_of(*operation) >> node & 1 != 0;
         actions.extend(offered(enabled).filter(is_taken).map(Action::Request));
         let inbox = (0..enabled.nodes)
             .filter(|from| enabled.reach(*from, node) > 0)
@@ -138,10 +136,9 @@ impl Driver {
         self.script.push_back(Choice::Request { node, operation, argument, client });
     }
 
-    pub(super) fn set_failpoint(&mut self, event: Event, code: u64, enabled: &Enabled) {
-        let (function, node) = FunctionId::in_code(code);
-        let failpoint = draw_failpoint(function, node, enabled, &mut self.rng);
-        self.script.extend(failpoint.filter(|choice| self.generator.faults().draws_choice(*choice)));
+    pub(super) fn set_fault_in_code(&mut self, event: Event, code: u64, enabled: &Enabled) {
+        let fault = tactics_of(enabled).fault_at(code, enabled, &mut self.rng);
+        self.script.extend(fault.filter(|choice| self.generator.faults().draws_choice(*choice)));
         self.script.push_back(event.choice);
     }
 
@@ -150,10 +147,9 @@ impl Driver {
     pub(super) fn interrupt(&mut self, event: Event, enabled: &Enabled) {
         let Some(node) = event.writer else { return };
         let writes = u32::from(event.writes);
-        let is_spared =
-            |fault| enabled.cluster().is_some_and(|it| it.exclusions.of_fault(fault) >> node & 1 != 0);
-        let may_crash = self.allows(ChoiceKind::Crash, enabled) && !is_spared(NodeFault::Crash);
-        let may_fail = self.allows(ChoiceKind::Disk, enabled) && !is_spared(NodeFault::Disk);
+        let is_exposed = |fault| enabled.exposed_to(fault) >> node & 1 != 0;
+        let may_crash = self.allows(ChoiceKind::Crash, enabled) && is_exposed(NodeFault::Crash);
+        let may_fail = self.allows(ChoiceKind::Disk, enabled) && is_exposed(NodeFault::Disk);
         let may_restart = self.allows(ChoiceKind::Restart, enabled);
         let Self { rng, script, .. } = self;
         let fault = match draw_outcome(enabled, rng).filter(|_| may_fail) {
@@ -196,7 +192,7 @@ fn triggered(trigger: Trigger, run: &dyn Run) -> Option<NodeId> {
 mod tests {
     use super::{Driver, triggered};
     use crate::recipe::{Recipe, Trigger};
-    use crate::sampler::{CompoundAction, DiskStats};
+    use misrule_engine::sampler::{CompoundAction, DiskStats};
     use misrule_models::predicates::Holding;
     use misrule_world::{Choice, FaultProfile, Report, Run, Target, Watch};
 

@@ -2,12 +2,12 @@
 
 mod actions;
 #[cfg(test)]
-mod cluster_tests;
+mod role_tests;
 
 use crate::archive::Archive;
 use crate::recipe::{Mutation, Origin, Planned, Recipe, Trigger};
-use crate::sampler::{self, DiskStats, Sampler};
 use crate::seeds::Seed;
+use misrule_engine::sampler::{self, DiskStats, Sampler};
 use misrule_engine::{ChoiceGenerator, Chooser, Fitter, draw_argument};
 use misrule_world::{Argument, Choice, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run};
 use std::collections::VecDeque;
@@ -79,7 +79,7 @@ impl Driver {
                     self.sampler.iter_mut().for_each(|it| it.retune(&recipe.tuning, enabled, &mut self.rng));
                 }
                 Mutation::Interrupt(event) => self.interrupt(*event, enabled),
-                Mutation::Failpoint(event, code) => self.set_failpoint(*event, *code, enabled),
+                Mutation::FaultInCode(event, code) => self.set_fault_in_code(*event, *code, enabled),
                 Mutation::Act(trigger, planned) => {
                     self.trigger = *trigger;
                     self.planned.extend(planned);

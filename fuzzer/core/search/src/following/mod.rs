@@ -286,7 +286,7 @@ impl SpecSampler {
             replay.cursor.resume(run);
             execute(run, mode, &[], Some(&mut replay), &mut Unwatched, &mut report, &mut execution);
             let has_run_all = replay.given == choices.len();
-            let has_passed = execution.violation.is_none() && !execution.disk_full;
+            let has_passed = execution.violation.is_none() && !execution.ended_early;
             if let Some(core) = core
                 && has_run_all
                 && has_passed

@@ -6,7 +6,7 @@
 //! such as the first compaction.
 
 use super::{Emit, Signal};
-use crate::step::input_kind;
+use misrule_engine::sampler::input_kind;
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Enabled, Keep, KeepShape, Report, Run, Vocabulary, bits, mix};
 use std::rc::Rc;

@@ -82,7 +82,7 @@ pub(super) fn replay_route(
         Start::Reset(mode) => execute(run, mode, &[], Some(route), &mut Heartbeat, report, execution),
         Start::Here => resume(run, depth, route, &mut Heartbeat, report, execution),
     }
-    execution.violation.is_none() && !execution.disk_full && Some(run.enabled().last().number) == end
+    execution.violation.is_none() && !execution.ended_early && Some(run.enabled().last().number) == end
 }
 
 /// Runs a branch in a world that is at its origin. Call it inside [`apart`].

@@ -8,9 +8,9 @@ use crate::archive::Archive;
 use crate::driver::PathSection;
 use crate::path::Path;
 use crate::recipe::Point;
+use misrule_engine::SnapshotCache;
 use misrule_interpose::snapshots::ProcessError;
 use misrule_world::Choice;
-use std::collections::BTreeMap;
 
 /// Snapshots held at once; the least recently used one is dropped.
 const HELD_MAX: usize = 500;
@@ -60,18 +60,12 @@ pub(super) struct Saved<S> {
     pub(super) path: Path,
 }
 
-pub(super) struct Cache<S> {
-    /// The snapshots by recipe and depth, each with the time of its last use.
-    held: BTreeMap<(u64, u32), (Saved<S>, u64)>,
-    /// The keys of `held`, by the time of their last use.
-    by_use: BTreeMap<u64, (u64, u32)>,
-    /// Counts uses.
-    clock: u64,
-}
+/// The snapshots by recipe and depth.
+pub(super) struct Cache<S>(SnapshotCache<Saved<S>>);
 
 impl<S> Default for Cache<S> {
     fn default() -> Self {
-        Self { held: BTreeMap::new(), by_use: BTreeMap::new(), clock: 0 }
+        Self(SnapshotCache::default())
     }
 }
 
@@ -107,8 +101,8 @@ impl<S: Clone> Cache<S> {
         }
     }
 
-    pub(super) fn into_states(self) -> impl Iterator<Item = S> {
-        self.held.into_values().map(|(saved, _)| saved.state)
+    pub(super) fn into_states(mut self) -> impl Iterator<Item = S> {
+        std::iter::from_fn(move || self.0.pop_oldest()).map(|saved| saved.state)
     }
 
     /// The sections to a point from the last snapshot on its path, or from the start.
@@ -121,13 +115,9 @@ impl<S: Clone> Cache<S> {
         let mut next = Some(point);
         while let Some(Point { recipe: id, depth }) = next {
             let recipe = archive.recipe(id).ok_or(Miss::Diverged)?;
-            let nearest = self.held.range_mut((id, 0)..=(id, depth)).next_back();
+            let nearest = self.0.nearest((id, depth));
             sections.push(PathSection { recipe, until: depth, has_begun: nearest.is_some() });
-            if let Some((key, (saved, used))) = nearest {
-                self.clock += 1;
-                self.by_use.remove(used);
-                *used = self.clock;
-                self.by_use.insert(self.clock, *key);
+            if let Some(saved) = nearest {
                 return Ok((sections, Some(saved.clone())));
             }
             next = recipe.parent();
@@ -137,15 +127,13 @@ impl<S: Clone> Cache<S> {
 
     fn hold(&mut self, key: (u64, u32), saved: Saved<S>, backend: &mut impl Backend<State = S>) {
         // A backend reports its size with a delay, so evict only a few snapshots at a time.
-        let surplus = if backend.is_full() { 2 } else { usize::from(self.held.len() == HELD_MAX) };
-        for (_, oldest) in std::iter::from_fn(|| self.by_use.pop_first()).take(surplus) {
-            self.held.remove(&oldest).into_iter().for_each(|(saved, _)| backend.forget(saved.state));
+        let surplus = if backend.is_full() { 2 } else { usize::from(self.0.count() == HELD_MAX) };
+        for oldest in std::iter::from_fn(|| self.0.pop_oldest()).take(surplus) {
+            backend.forget(oldest.state);
         }
-        self.clock += 1;
-        self.by_use.insert(self.clock, key);
-        let known = self.held.insert(key, (saved, self.clock));
-        debug_assert!(known.is_none(), "a snapshot that is held is not made again");
-        debug_assert_eq!(self.held.len(), self.by_use.len(), "each snapshot has one time of use");
-        debug_assert!(self.held.len() <= HELD_MAX, "the cache is bounded");
+        let others = self.0.count();
+        self.0.insert(key, saved, 0);
+        debug_assert!(self.0.count() > others, "a snapshot that is held is not made again");
+        debug_assert!(self.0.count() <= HELD_MAX, "the cache is bounded");
     }
 }

@@ -1,7 +1,7 @@
-//! Snapshots of any target: images of the memory of another process, which runs the `server`.
+//! Snapshots of any target: images of the memory of another process, which runs `image_process`.
 
 use super::cache::{Backend, Cache, Miss, Saved};
-use super::server::{BranchResult, Request, Server};
+use super::image_process::{BranchResult, Handler, Request};
 use super::{Branch, SnapshotCounts, TaskContext};
 use crate::campaign::Campaign;
 use crate::codec::{decode, encode};
@@ -33,8 +33,8 @@ struct Client {
 impl Images {
     pub(super) fn start(campaign: &Campaign<'_>, bytes_max: u64) -> Result<Self, ProcessError> {
         let process = Process::start(&|| {
-            let mut server = Server::new(campaign);
-            Box::new(move |request| server.answer(request))
+            let mut handler = Handler::new(campaign);
+            Box::new(move |request| handler.answer(request))
         })?;
         Ok(Self {
             cache: Cache::default(),

@@ -2,18 +2,18 @@
 //!
 //! It starts with the target's own copies (`clones`). If the target has none, it takes `images` of the memory
 //! of another process. If those fail too, it replays each branch from the start. Snapshots are only a cache:
-//! a branch that fails is replayed, and so is a sample of the others. Servers have a mechanism of their own,
-//! `clusters`.
+//! a branch that fails is replayed, and so is a sample of the others. A target that has a copier
+//! of processes gets `copies` in place of all this.
 
 mod branch;
 mod cache;
 mod clones;
-mod clusters;
+mod copies;
+mod image_process;
 mod images;
-mod server;
 
 pub(crate) use branch::Branch;
-pub(crate) use clusters::Order;
+pub(crate) use copies::Order;
 
 use crate::counts::Counts;
 use crate::following::SpecCache;
@@ -23,13 +23,13 @@ use crate::snapshot_use::{SnapshotCounts, SnapshotUse};
 use crate::varying::Worlds;
 use cache::Miss;
 use clones::Clones;
-use clusters::{Clusters, Continue};
+use copies::{Continue, Copies};
 use images::Images;
 use misrule_engine::Fingerprint;
 use misrule_interpose::snapshots::ProcessError;
 use misrule_world::{Run, SetupError, cancel};
 
-/// Replays that verify snapshots get one step per this many steps of branches.
+/// Replays that verify snapshots get one part in this many of the steps or the work of branches.
 const COMPARED_ONE_IN: u64 = 64;
 /// How often the image process is restarted. A restart often helps: the new process does not inherit a lock
 /// that was held, or it sees a static that was initialized since.
@@ -46,7 +46,7 @@ enum Mechanism {
 /// campaigns.
 pub struct Snapshots {
     mechanism: Mechanism,
-    clusters: Clusters,
+    copies: Copies,
     /// The lenses of its worlds.
     lenses: Vec<String>,
     /// Replays run in worlds of their own, so that a task's counts do not depend on them.
@@ -70,7 +70,7 @@ impl Default for Snapshots {
     fn default() -> Self {
         Self {
             mechanism: Mechanism::Clones(Box::default()),
-            clusters: Clusters::default(),
+            copies: Copies::default(),
             lenses: Vec::new(),
             worlds: Worlds::default(),
             spec_cache: SpecCache::default(),
@@ -97,23 +97,23 @@ impl Snapshots {
     /// Replays all branches from now on.
     fn turn_off(&mut self) {
         self.mechanism = Mechanism::Replays;
-        self.clusters.is_off = true;
-        self.clusters.clear();
+        self.copies.is_off = true;
+        self.copies.clear();
     }
 
-    /// Leaves the memory for copies of servers to the minimizer.
-    pub(crate) fn release_servers(&mut self) {
-        self.clusters.clear();
+    /// Leaves the memory for copies of processes to the minimizer.
+    pub(crate) fn release_copies(&mut self) {
+        self.copies.clear();
     }
 
-    /// Runs an execution of servers, and returns its counts.
-    pub(crate) fn run_servers(
+    /// Runs a root or a branch from a copy of processes, and returns its counts.
+    pub(crate) fn run_from_copy(
         &mut self,
         order: Order<'_>,
         go_on: &mut Continue<'_>,
         observed: &mut Observed,
     ) -> Result<Counts, SetupError> {
-        self.clusters.run(order, go_on, observed, &mut self.counts)
+        self.copies.run(order, go_on, observed, &mut self.counts)
     }
 
     /// Prepares for a task. Drops all snapshots and worlds if the lenses have changed.
@@ -126,7 +126,7 @@ impl Snapshots {
         }
         self.lenses = lenses.to_vec();
         self.worlds = Worlds::default();
-        self.clusters.clear();
+        self.copies.clear();
         match &mut self.mechanism {
             Mechanism::Clones(clones) => **clones = Clones::default(),
             Mechanism::Images(images) => images.iter_mut().for_each(|images| images.clear()),

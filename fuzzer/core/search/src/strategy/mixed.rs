@@ -68,8 +68,7 @@ impl Mixed {
     /// finds most bugs sooner than that. So the share of guidance grows with the campaign.
     pub(super) fn new(cx: Context) -> Self {
         let mut shares = match cx.generation {
-            // Beside servers, lenses cost nothing, and a whole campaign may have only a few generations.
-            _ if cx.has_servers => Shares { roots: 32, mutants: 32, rounds: 0, walks: 0 },
+            _ if cx.is_guided_at_once => Shares { roots: 32, mutants: 32, rounds: 0, walks: 0 },
             0 | 1 => Shares { roots: 8, mutants: 0, rounds: 52, walks: 2 },
             2 | 3 => Shares { roots: 20, mutants: 16, rounds: 26, walks: 1 },
             _ => Shares { roots: 14, mutants: 32, rounds: 16, walks: 1 },

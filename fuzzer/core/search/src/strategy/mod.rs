@@ -97,7 +97,7 @@ struct Context {
     generation: u32,
     /// Whether lenses run in every execution of `rounds` within `mixed`.
     watches_all: bool,
-    has_servers: bool,
+    is_guided_at_once: bool,
     without: Option<Part>,
 }
 
@@ -111,14 +111,14 @@ pub(crate) fn is_allowed(choice: Choice, enabled: &Enabled) -> bool {
     }
 }
 
-/// With this, a branch of servers costs about as many steps as a branch of other targets has.
+/// With this, a branch that counts work costs about as many steps as a branch of other targets has.
 const CALLS_PER_STEP: u64 = 16;
 
 /// The cost of an execution, in steps; at least 1. Replays that make a snapshot are not counted, because
 /// they depend on the worker's cache.
 pub(crate) fn steps_cost(run: &Execution) -> u32 {
     if let Some(work) = run.work {
-        // One step of servers may be a millisecond's wait or a restart, so their calls count instead.
+        // One step may be a millisecond's wait or a restart, so the system calls count instead.
         return u32::try_from(30 + work / CALLS_PER_STEP).unwrap_or(u32::MAX);
     }
     // An estimate: restoring a snapshot takes longer the deeper it is.

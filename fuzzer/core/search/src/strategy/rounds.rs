@@ -2,7 +2,7 @@
 
 use super::{Plan, Strategy};
 use crate::archive::Archive;
-use crate::sampler::{self, DiskStats, Sampler, Tuning};
+use misrule_engine::sampler::{self, DiskStats, Sampler, Tuning};
 use misrule_engine::{ChoiceGenerator, Execution};
 use misrule_world::{Choice, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;

@@ -75,20 +75,20 @@ impl StrategyEntry {
             steps_max,
             generation,
             watches_all,
-            has_servers: false,
+            is_guided_at_once: false,
             without: self.without,
         })
     }
 
-    /// A strategy for servers, which is the same in each generation.
-    pub(crate) fn make_for_servers(&self, faults: FaultProfile, steps_max: u32) -> Box<dyn Strategy> {
+    /// The strategy with shares that are the same in each generation.
+    pub(crate) fn make_guided_at_once(&self, faults: FaultProfile, steps_max: u32) -> Box<dyn Strategy> {
         let without = self.without;
         (self.make)(Context {
             faults,
             steps_max,
             generation: 1,
             watches_all: true,
-            has_servers: true,
+            is_guided_at_once: true,
             without,
         })
     }

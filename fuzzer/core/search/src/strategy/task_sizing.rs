@@ -1,5 +1,6 @@
 //! How long the tasks of a strategy are.
 
+use misrule_engine::{Numbers, tactics_in};
 use misrule_world::Capabilities;
 
 /// How a campaign is divided into tasks. Tasks are short at first, because most bugs are found early, and
@@ -36,17 +37,17 @@ impl TaskSizing {
     /// The most executions and steps of a task. A slow target gets short tasks, because a task that is
     /// stopped must run again.
     pub(crate) fn longest(self, capabilities: &Capabilities) -> (u64, u64) {
-        match capabilities {
-            _ if self == Self::Whole || !capabilities.is_slow => (u64::MAX, u64::MAX),
-            Capabilities { has_cluster_timers: true, .. } => (40, 3_000),
-            _ => (100, 20_000),
+        if self == Self::Whole || !capabilities.is_slow {
+            return (u64::MAX, u64::MAX);
         }
+        let numbers = tactics_in(capabilities).numbers();
+        (numbers.task_executions_max, numbers.task_steps_max)
     }
 
-    /// Whether a task of servers has done enough [work](misrule_world::Cluster::work), which takes about 20
-    /// seconds. It has at least one turn of branches, however slow the servers are.
-    pub(crate) fn is_spent(self, executions: u64, work: u64) -> bool {
-        self != Self::Whole && executions >= 10 && work >= 400_000
+    /// Whether a task has done enough [work](misrule_world::Timing::work). It has at least one turn of
+    /// branches, however slow the target is.
+    pub(crate) fn is_spent(self, numbers: &Numbers, executions: u64, work: u64) -> bool {
+        self != Self::Whole && executions >= 10 && work >= numbers.task_work_max
     }
 
     /// Executions of a task, in a campaign that counts them. They double five times.

@@ -4,6 +4,7 @@ use super::Tasks;
 use crate::job::Work;
 use crate::strategy::{StrategyEntry, TaskSizing};
 use crate::task::Place;
+use misrule_engine::tactics_in;
 
 impl Tasks<'_> {
     /// How many tasks a generation has.
@@ -11,8 +12,7 @@ impl Tasks<'_> {
         match generation {
             0 => (self.campaign.corpus.len() + self.batches.len()) as u32,
             _ if self.is_whole() => 1,
-            // A task sees the finds of others only two generations later, and tasks of servers are long.
-            _ if self.campaign.target.capabilities().has_cluster_timers => {
+            _ if tactics_in(self.campaign.target.capabilities()).numbers().adds_shards_slowly => {
                 self.campaign.options.shards.min(generation.saturating_add(1))
             }
             _ => self.campaign.options.shards,

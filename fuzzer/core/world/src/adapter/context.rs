@@ -2,7 +2,7 @@
 
 use crate::adapter::actor_state::ActorState;
 use crate::schedule::choice::failpoint::{Functions, KnownFunctions};
-use crate::schedule::fault_model::Contract;
+use crate::schedule::contract::Contract;
 use crate::schedule::vocabulary::Vocabulary;
 use crate::state::clients::{Answer, Call};
 use crate::state::disk::{self, DiskHandle};

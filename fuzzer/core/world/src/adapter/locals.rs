@@ -1,4 +1,7 @@
 //! Moves a step to another thread of the same node.
+//!
+//! The threads of a tokio node take turns, and the thread whose turn it is gets this state. So each new
+//! thread-local of a step must be added here.
 
 use crate::adapter::observe;
 use crate::report::{log, step_goals};

@@ -1,6 +1,6 @@
 //! Settings of targets: typed, with ranges and defaults.
 
-use crate::schedule::fault_model::renamed;
+use crate::schedule::contract::renamed;
 use crate::schedule::vocabulary::nearest;
 use crate::support::spelling;
 use std::collections::BTreeMap;

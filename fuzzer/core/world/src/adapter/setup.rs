@@ -1,7 +1,7 @@
 //! The values that a target is opened with.
 
 use crate::adapter::settings::Settings;
-use crate::schedule::fault_model::Contract;
+use crate::schedule::contract::Contract;
 
 /// The options that a target is opened with. misrule checks them against the target first.
 #[derive(Clone, Debug)]

@@ -10,6 +10,7 @@ use crate::adapter::live_nodes::LiveNodes;
 use crate::adapter::system::{Input, System};
 use crate::liveness::Recovers;
 use crate::liveness::eventually::Eventually;
+use crate::processes::counts::ExtraCounts;
 use crate::report::tally::Tally;
 use crate::report::{Report, Violation, Watch};
 use crate::schedule::choice::Choice;
@@ -58,7 +59,7 @@ impl<'a, S: System> Seen<'a, S> {
     /// The nodes that run and belong to the cluster.
     #[inline]
     pub fn members(&self) -> LiveNodes<'a, S::View> {
-        LiveNodes::new(self.views, self.up & !self.links.links.absent)
+        LiveNodes::new(self.views, self.up & !self.links.links.extras.absent)
     }
 }
 
@@ -116,6 +117,12 @@ pub trait Checker<S: System>: 'static {
     /// The checker's counts over all executions.
     fn tally(&self) -> Tally {
         Tally::default()
+    }
+
+    /// Further counts over all executions. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    fn extra_counts(&self) -> ExtraCounts {
+        ExtraCounts::default()
     }
 
     /// Shows the model's state field by field, for traces.

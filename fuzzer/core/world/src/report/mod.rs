@@ -88,6 +88,18 @@ impl Effect {
         "a node's files have grown beyond the 128 MiB that misrule simulates (4 GiB for a server), \
          or a disk error has stopped a node that the fault model does not allow to crash",
     );
+
+    /// The effect of every choice once a wrapper of [`Run`](crate::Run) has canceled the execution, as at a
+    /// deadline. For misrule's other crates, like the next method; it may change in any release.
+    #[doc(hidden)]
+    pub const CANCELED: Self = Self::Skipped("the execution was canceled");
+
+    /// Whether the execution ends here, undecided.
+    #[doc(hidden)]
+    #[inline]
+    pub fn ends_execution(self) -> bool {
+        self == Self::DISK_FULL || self == Self::CANCELED
+    }
 }
 
 /// A failure: a step has violated a property.

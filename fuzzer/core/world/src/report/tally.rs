@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
 /// A checker's counts over all executions.
-// This struct is released and all its fields are public, so it cannot gain one. Further counts travel in its
-// lists, under names that end in `@spec` or `@traffic`.
+// This struct is released and all its fields are public, so it cannot gain one. Further counts are in
+// `ExtraCounts`. Only those of a specification travel in its lists, because released methods read them here.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
     /// How the model responded to the mapping's events.

@@ -1,7 +1,7 @@
 //! Schedules: the fuzz input, and the header that makes a file of one replayable.
 
 use crate::schedule::choice::Choice;
-use crate::schedule::fault_model::profile::FaultProfile;
+use crate::schedule::profile::FaultProfile;
 use serde::{Deserialize, Serialize};
 
 /// The most steps of an execution. A file that asked for more could take hours and all memory.

@@ -1,6 +1,7 @@
 //! The trait through which the engine steps a target. It hides the target's types.
 
 use crate::liveness::{Direction, Duty, Recovery, Standing};
+use crate::processes::counts::ExtraCounts;
 use crate::processes::inspect::Inspector;
 use crate::report::tally::Tally;
 use crate::report::{Report, Violation, Watch};
@@ -133,6 +134,12 @@ pub trait Run {
     /// The target's names and counts.
     fn about(&self) -> About<'_>;
 
+    /// The checker's further counts. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    fn extra_counts(&self) -> ExtraCounts {
+        ExtraCounts::default()
+    }
+
     /// The target's names. Unlike [`about`](Self::about), it gathers no counts.
     fn vocabulary(&self) -> &Vocabulary {
         self.about().vocabulary
@@ -234,6 +241,10 @@ macro_rules! forward_run {
 
         fn about(&self) -> $crate::About<'_> {
             self.$field.about()
+        }
+
+        fn extra_counts(&self) -> $crate::ExtraCounts {
+            self.$field.extra_counts()
         }
 
         fn inspector(&self) -> Option<Box<dyn $crate::inspect::Inspector + '_>> {

@@ -7,7 +7,7 @@
 //! timer late, or a message whose delay is bounded.
 
 use crate::schedule::choice::MessageId;
-use crate::schedule::fault_model::ClockContract;
+use crate::schedule::contract::ClockContract;
 use crate::schedule::vocabulary::TIMERS_MAX;
 use crate::state::enabled::Enabled;
 use crate::support::bit_set::bits;

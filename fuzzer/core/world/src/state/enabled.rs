@@ -3,11 +3,14 @@
 use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::outcome::DiskOutcome;
 use crate::schedule::choice::{Choice, NO_CLIENT};
-use crate::schedule::fault_model::Contract;
+use crate::schedule::contract::Contract;
 use crate::schedule::vocabulary::{Argument, Keyed, Vocabulary};
+use crate::state::capabilities::Capabilities;
 use crate::state::last_step::LastStep;
 use crate::state::links::Links;
-use crate::state::timing::{Cluster, Timing};
+use crate::state::servers::Cluster;
+use crate::state::servers::roles::NodeFault;
+use crate::state::timing::Timing;
 use crate::support::bit_set::nth_bit;
 use misrule_models::NodeId;
 
@@ -169,25 +172,32 @@ impl Enabled {
     /// What the last step did.
     #[inline]
     pub fn last(&self) -> &LastStep {
-        &self.links.last
+        &self.links.extras.last
     }
 
     /// Whether the system says that [its calls are long](crate::System::has_long_calls).
     #[doc(hidden)]
     pub fn has_long_calls(&self) -> bool {
-        self.links.has_long_calls
+        self.links.extras.has_long_calls
+    }
+
+    /// How the target runs its nodes. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    #[inline]
+    pub fn capabilities(&self) -> &Capabilities {
+        &self.links.extras.capabilities
     }
 
     /// Whether the target declares that [its nodes are processes](crate::Target::processes()).
     #[doc(hidden)]
     pub fn has_processes(&self) -> bool {
-        self.links.has_processes
+        self.capabilities().starts_programs
     }
 
     /// The last [reported](crate::Context::tell_timing) state of the system's own clock, if it has one.
     #[doc(hidden)]
     pub fn timing(&self) -> Option<&Timing> {
-        self.links.timing.as_ref()
+        self.links.extras.timing.as_ref()
     }
 
     /// Whether the system has a clock of its own, and a replay repeats the execution so far.
@@ -223,11 +233,25 @@ impl Enabled {
         self.cluster()?.exclusion_of(choice)
     }
 
+    /// Bit set of the nodes whose roles allow the fault. For misrule's other crates; it may change in any
+    /// release.
+    #[doc(hidden)]
+    pub fn exposed_to(&self, fault: NodeFault) -> u64 {
+        self.all_nodes() & !self.cluster().map_or(0, |cluster| cluster.exclusions.of_fault(fault))
+    }
+
+    /// Bit set of the nodes whose roles take the operation now. For misrule's other crates; it may change in
+    /// any release.
+    #[doc(hidden)]
+    pub fn takers_of(&self, operation: u8) -> u64 {
+        self.all_nodes() & !self.cluster().map_or(0, |cluster| cluster.exclusions.of_operation(operation))
+    }
+
     /// The argument of the last request, if it had this type. For misrule's other crates; it may change in
     /// any release.
     #[doc(hidden)]
     pub fn last_argument(&self, kind: Argument) -> Option<u32> {
-        self.links.last_argument.filter(|(own, _)| *own == kind).map(|(_, argument)| argument)
+        self.links.extras.last_argument.filter(|(own, _)| *own == kind).map(|(_, argument)| argument)
     }
 
     /// Whether `node` runs.
@@ -235,12 +259,12 @@ impl Enabled {
         node < self.nodes && self.up & (1 << node) != 0
     }
 
-    /// Among servers, the disk operations other than reads that a node made in the last step. For misrule's
-    /// other crates; it may change in any release.
+    /// The disk operations other than reads that a node made in the last step. They are counted only if the
+    /// target [has waits](Capabilities::has_waits). For misrule's other crates; it may change in any release.
     #[doc(hidden)]
     pub fn writes_of(&self, node: NodeId) -> u16 {
         let has_written = self.last().writers >> node & 1 != 0;
-        if has_written { self.links.server_writes[usize::from(node)] } else { 0 }
+        if has_written { self.links.extras.servers.writes[usize::from(node)] } else { 0 }
     }
 
     /// Whether a node may crash now: it runs, and the contract lets one more be down.
@@ -273,8 +297,8 @@ impl Enabled {
             Choice::Crash { node, keep } if node < self.nodes => {
                 Choice::Crash { node, keep: keep.within(self.unsynced[usize::from(node)]) }
             }
-            // If the nodes are servers, a timer has the same effect at any node.
-            Choice::Timer { node, timer } if self.cluster().is_some() => {
+            // A wait has the same effect at any node.
+            Choice::Timer { node, timer } if self.capabilities().has_waits => {
                 Choice::Timer { node: nth_bit(self.up, 0).unwrap_or(node), timer }
             }
             Choice::Request { node, operation, argument, .. } if self.is_of_operator(operation) => {
@@ -346,9 +370,13 @@ impl Enabled {
 
     /// Takes note of the values that a request uses.
     pub(crate) fn note_argument(&mut self, operation: u8, argument: u32) {
-        self.links.last_argument = self.operations.get(usize::from(operation)).map(|it| (it.1, argument));
-        // The number that packs a server's fields is no value, and would use up the few that keys have.
-        if self.cluster().and(self.links.last_argument).is_some_and(|(kind, _)| kind.shape().is_some()) {
+        self.links.extras.last_argument =
+            self.operations.get(usize::from(operation)).map(|it| (it.1, argument));
+        // The number that packs configured fields is no value, and would use up the few that keys have.
+        let is_packed = |(kind, _): (Argument, u32)| kind.shape().is_some();
+        if self.capabilities().has_configured_requests
+            && self.links.extras.last_argument.is_some_and(is_packed)
+        {
             return;
         }
         let mut value = argument;

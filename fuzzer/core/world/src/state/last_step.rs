@@ -27,7 +27,7 @@ pub struct LastStep {
     pub writes: u32,
     /// A hash of the kinds of these operations, in order. Repeats of a kind count once.
     pub disk: u32,
-    /// Bit set of the nodes that made them, among as many nodes as a cluster of servers can have.
+    /// Bit set of the nodes that made them, if the target has waits.
     pub(crate) writers: u64,
     /// What happened to disks inside the step.
     #[doc(hidden)]

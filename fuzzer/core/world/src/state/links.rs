@@ -1,11 +1,7 @@
 //! The queues of messages between nodes.
 
 use crate::schedule::choice::MessageId;
-use crate::schedule::choice::failpoint::KnownFunctions;
-use crate::schedule::vocabulary::Argument;
-use crate::state::last_step::{LastCall, LastStep};
-use crate::state::roles::Exclusions;
-use crate::state::timing::Timing;
+use crate::state::extras::Extras;
 use crate::support::slab::Slab;
 use misrule_models::NodeId;
 use std::collections::VecDeque;
@@ -84,47 +80,9 @@ pub struct Links {
     changed: Vec<u64>,
     /// Bit set of receivers whose entry in `changed` is not 0. Most steps have at most one to clear.
     receivers: u64,
-    /// For `Enabled::last`. It is here because all fields of `Enabled` are public, so it cannot gain one.
-    pub(crate) last: LastStep,
-    /// For `Enabled::has_long_calls`, likewise.
-    pub(crate) has_long_calls: bool,
-    /// For `Enabled::has_processes`, likewise.
-    pub(crate) has_processes: bool,
-    /// For `Enabled::timing`, likewise.
-    pub(crate) timing: Option<Timing>,
-    /// For `Enabled::functions`, likewise.
-    pub(crate) functions: KnownFunctions,
-    /// For `Enabled::writes_of`, likewise. Only the entries of the last step's writers are current.
-    pub(crate) server_writes: [u16; Exclusions::NODES_MAX],
-    /// For `Enabled::paused`, likewise.
-    pub(crate) paused: u64,
-    /// Bit set of the servers whose disk was wiped or damaged.
-    pub(crate) lost_data: u64,
-    /// For `Enabled::last_argument`, likewise.
-    pub(crate) last_argument: Option<(Argument, u32)>,
-    /// For `Seen::members`, likewise: bit set of the nodes that are outside their cluster.
-    pub(crate) absent: u64,
-    /// For `Transition`, likewise.
-    pub(crate) last_call: LastCall,
+    pub(crate) extras: Extras,
 }
-crate::clone_in_place!(Links {
-    nodes,
-    all,
-    step,
-    changed,
-    receivers,
-    last,
-    has_long_calls,
-    has_processes,
-    timing,
-    functions,
-    server_writes,
-    paused,
-    lost_data,
-    last_argument,
-    absent,
-    last_call
-});
+crate::clone_in_place!(Links { nodes, all, step, changed, receivers, extras });
 
 impl Links {
     pub(crate) fn new(nodes: NodeId, kinds: usize) -> Self {
@@ -136,29 +94,13 @@ impl Links {
             step: 0,
             changed: vec![0; usize::from(nodes)],
             receivers: 0,
-            last: LastStep::default(),
-            has_long_calls: false,
-            has_processes: false,
-            timing: None,
-            server_writes: [0; _],
-            functions: KnownFunctions::default(),
-            paused: 0,
-            lost_data: 0,
-            last_argument: None,
-            absent: 0,
-            last_call: LastCall::default(),
+            extras: Extras::new(),
         }
     }
 
     pub(crate) fn clear(&mut self) {
         self.step = 0;
-        self.last = LastStep::default();
-        self.timing = None;
-        self.server_writes.fill(0);
-        self.paused = 0;
-        self.lost_data = 0;
-        self.last_argument = None;
-        self.absent = 0;
+        self.extras.clear();
         for link in &mut self.all {
             link.waiting.clear();
             link.counts.fill([0; 2]);

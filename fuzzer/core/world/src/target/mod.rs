@@ -1,7 +1,6 @@
 //! A target is a system with its checker, settings, contract and lenses, under a name.
 
 pub(crate) mod batches;
-mod capabilities;
 pub mod goals;
 mod model;
 mod observer;
@@ -12,10 +11,10 @@ use crate::adapter::settings::{Setting, Settings};
 use crate::adapter::setup::{Setup, SetupError};
 use crate::adapter::system::System;
 use crate::checker::Checker;
-use crate::schedule::fault_model::Contract;
+use crate::schedule::contract::Contract;
 use crate::simulation::run::Run;
 use crate::simulation::world::CloneNode;
-pub use capabilities::Capabilities;
+use crate::state::capabilities::Capabilities;
 use misrule_history::specifications::Named;
 use misrule_interpose::snapshots;
 use misrule_models::has_model_lens;
@@ -425,10 +424,10 @@ impl Target {
         self
     }
 
-    /// The released name of [`Capabilities::has_cluster_timers`].
+    /// Whether the nodes are unmodified servers.
     #[doc(hidden)]
     pub fn is_of_servers(&self) -> bool {
-        self.capabilities().has_cluster_timers
+        self.capabilities().is_of_servers
     }
 
     /// How the target runs its nodes.

@@ -33,7 +33,7 @@ pub(super) fn world<S: System, C: Checker<S>>(
     let (observing, built) = unsafe { prepare(setup, model, &target.observed, &mut build) }?;
     let Some(((system, checker), follower)) = parts else { unreachable!("`build` has succeeded") };
     let mut world = World::new(system, checker, setup.contract);
-    world.attach(follower, clone_node, observing, built, target.capabilities().starts_programs);
+    world.attach(follower, clone_node, observing, built, *target.capabilities());
     Ok(Box::new(world))
 }
 

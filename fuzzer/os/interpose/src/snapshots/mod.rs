@@ -2,7 +2,7 @@
 //! images of its memory.
 //!
 //! [`Process::start`] forks. The child keeps one thread, and answers requests. Each request runs in an
-//! [`Image`], and may leave a new one. An image has all that the server can have written:
+//! [`Image`], and may leave a new one. An image has all that the handler can have written:
 //!
 //! - the blocks that it got from `malloc`, which come from a heap of their own;
 //! - the older pages that it wrote to, such as statics and the counts of an `Arc`;
@@ -13,10 +13,10 @@
 //! The parent only copies the top of a new thread's stack, forks, and exchanges bytes with the child. Its
 //! allocator stays as it was, and the child reaches none of its memory but shared mappings. So tests on other
 //! threads notice nothing. All else that is `unsafe` runs in the child. An image is put back between two
-//! requests, when no frame of the server is alive but those of suspended fibers. It is a state that the
-//! server was once in, whole and at the same addresses.
+//! requests, when no frame of the handler is alive but those of suspended fibers. It is a state that the
+//! handler was once in, whole and at the same addresses.
 //!
-//! An image lacks other threads, descriptors, and memory that the server maps itself. A lock that another
+//! An image lacks other threads, descriptors, and memory that the handler maps itself. A lock that another
 //! thread held at the fork stays held. So the child may crash, stall, or answer wrongly. The first two are a
 //! [`ProcessError`]. Against the third, a caller must check each answer that matters without snapshots.
 
@@ -40,7 +40,7 @@ use std::fmt;
 pub const NAME: &CStr = c"snapshots";
 
 /// Answers a request. It runs in the child.
-pub type Server<'a> = Box<dyn FnMut(&[u8]) -> Vec<u8> + 'a>;
+pub type Handler<'a> = Box<dyn FnMut(&[u8]) -> Vec<u8> + 'a>;
 
 /// Names an image. The caller picks the numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -69,7 +69,7 @@ pub enum ProcessError {
     Platform,
     /// The program's allocator does not get its memory from libc's `malloc`.
     Allocator,
-    /// The server started a thread.
+    /// The handler started a thread.
     Thread,
     /// The system refused something that the child needs.
     System(String),

@@ -1,6 +1,6 @@
 //! The same items for platforms that have no snapshots.
 
-use super::{Call, Image, ProcessError, Server};
+use super::{Call, Handler, Image, ProcessError};
 use std::time::Duration;
 
 /// A child that holds images. None can start here.
@@ -9,7 +9,7 @@ pub enum Process {}
 impl Process {
     /// # Errors
     /// Always.
-    pub fn start<'a>(_: &(dyn Fn() -> Server<'a> + Sync)) -> Result<Self, ProcessError> {
+    pub fn start<'a>(_: &(dyn Fn() -> Handler<'a> + Sync)) -> Result<Self, ProcessError> {
         Err(ProcessError::Platform)
     }
 

@@ -125,8 +125,8 @@ fn what_ends_the_child_is_a_trouble() {
         let frame = std::hint::black_box([depth; 512]);
         if depth == u64::MAX { Vec::new() } else { [overflow(depth + 1), vec![frame[7] as u8]].concat() }
     }
-    type Server = fn(&[u8]) -> Vec<u8>;
-    let servers: [(Server, ProcessError); 6] = [
+    type Handler = fn(&[u8]) -> Vec<u8>;
+    let servers: [(Handler, ProcessError); 6] = [
         (|_| std::hint::black_box(Vec::with_capacity(1 << 31)), ProcessError::Memory),
         (|_| std::process::abort(), ProcessError::Crashed),
         (|_| std::panic::resume_unwind(Box::new(())), ProcessError::Crashed),

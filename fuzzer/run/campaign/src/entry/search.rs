@@ -173,7 +173,7 @@ impl Search<'_, '_> {
                 None => candidate.followed,
             };
             best = best.max(part);
-            let is_whole = part == all && candidate.has_ended && !execution.disk_full;
+            let is_whole = part == all && candidate.has_ended && !execution.ended_early;
             if is_whole && found.as_ref().is_none_or(|(most, _)| candidate.followed > *most) {
                 found = Some((candidate.followed, execution.choices.clone()));
             }

@@ -40,7 +40,8 @@ pub(crate) struct Unreached {
     pub(crate) expected: Vec<&'static str>,
     /// Whether some are left out because only the model could have seen them, and it never ran.
     pub(crate) lacks_model: bool,
-    pub(crate) is_of_servers: bool,
+    /// A campaign of fewer steps is too short to say that a goal was never reached.
+    pub(crate) steps_min: u64,
 }
 
 impl Unreached {
@@ -51,8 +52,8 @@ impl Unreached {
         let (names, unseen): (Vec<_>, Vec<_>) =
             unreached.map(|(name, _)| name).partition(|name| !is_model_off || in_code.contains(name));
         let expected = names.iter().copied().filter(|name| !in_code.contains(name)).collect();
-        let is_of_servers = target.capabilities().has_cluster_timers;
-        Self { names, expected, lacks_model: !unseen.is_empty(), is_of_servers }
+        let steps_min = misrule_engine::tactics_in(target.capabilities()).numbers().steps_to_reach_goals;
+        Self { names, expected, lacks_model: !unseen.is_empty(), steps_min }
     }
 }
 

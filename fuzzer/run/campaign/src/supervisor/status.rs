@@ -12,7 +12,6 @@ use misrule_files::status::{Process, Status, WorkerStatus};
 use misrule_host::exit::Error;
 use misrule_report::Exercised;
 use misrule_search::{Campaign, Outcome, Progress, Summary, Work};
-use misrule_world::ServerCounts;
 use std::collections::BTreeMap;
 
 /// The supervisor's state that only the status uses.
@@ -38,9 +37,8 @@ impl Activity {
         let summary = &summary;
         let unreached = Unreached::of(campaign.target, &campaign.setup.settings, &summary.tally);
         self.problems = problems::missed(summary, campaign.options.faults, &unreached);
-        let is_of_servers = campaign.target.capabilities().has_cluster_timers;
-        let servers = is_of_servers.then(|| ServerCounts::take(&mut summary.tally.clone()));
-        self.problems.extend(inconclusive::warning(summary, servers.as_ref()));
+        let servers = campaign.target.is_of_servers().then_some(&summary.extra.servers);
+        self.problems.extend(inconclusive::warning(summary, servers));
         self.problems.extend(problems::full_lenses(&campaign.setup.lenses, summary));
         self.guiding = crate::lenses::guiding(summary);
         self.exercised = problems::exercised(summary, campaign);

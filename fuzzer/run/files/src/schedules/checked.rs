@@ -5,7 +5,7 @@ use crate::spec;
 use crate::upgrade::former_settings;
 use misrule_engine::{RecoveryEnd, Replay, Step, replay_recorded};
 use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
-use misrule_world::{Expectation, ServerCounts, text};
+use misrule_world::{Expectation, text};
 
 /// The result of a replay, compared with the schedule's header.
 pub struct Checked {
@@ -122,15 +122,15 @@ impl Loaded<'_> {
     fn why_inconclusive(&self, replay: &Replay) -> Option<String> {
         if let Some(why) = replay.inconclusive() {
             // The counts include earlier replays, which may have had other reasons.
-            let mut doubts = ServerCounts::take(&mut self.run.about().tally).doubts;
-            let only = doubts.pop_first().filter(|_| doubts.is_empty() && !replay.disk_full);
+            let mut doubts = self.run.extra_counts().servers.doubts;
+            let only = doubts.pop_first().filter(|_| doubts.is_empty() && !replay.ended_early);
             return Some(only.map_or(why, |(doubt, _)| format!("inconclusive: {doubt}")));
         }
         if self.run.about().tally.undecided.iter().any(|(name, count)| *name == "node-settles" && *count > 0)
         {
             return Some("a program was too busy or printed too much; `--log` says which".to_owned());
         }
-        let is_of_servers = self.target.capabilities().has_cluster_timers;
+        let is_of_servers = self.target.is_of_servers();
         if is_of_servers
             && self.spec.is_none()
             && self.setup.settings.iter().any(|it| it == ("checker", "spec"))

@@ -134,7 +134,7 @@ impl Design {
         let enough =
             if target.capabilities().starts_programs { BUDGET_ENOUGH_FOR_PROGRAMS } else { BUDGET_ENOUGH };
         let (campaigns, budget) = divide(self.time.unwrap_or(TIME), guiding.len() as u32 + 1, enough)?;
-        if target.capabilities().has_cluster_timers && budget < BUDGET_FOR_SERVERS {
+        if target.is_of_servers() && budget < BUDGET_FOR_SERVERS {
             let seconds = BUDGET_FOR_SERVERS.as_secs() * u64::from(campaigns) * (guiding.len() as u64 + 1);
             session.warn(&format!(
                 "each campaign gets only {:.1} s, and an execution of servers takes about a second; \

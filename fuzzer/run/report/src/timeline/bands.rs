@@ -1,7 +1,7 @@
 //! Finds out from when to when each fault lasts.
 
 use super::Moment;
-use crate::choice::{Choice, Link, ServerFault};
+use crate::choice::{Choice, Link, ServerFault, Span};
 use crate::events::{Event, EventKind};
 use crate::values::Step;
 use crate::words::sentence;
@@ -58,7 +58,7 @@ impl Bands {
             Choice::Heal(link) => self.close(now, |kind| kind == Kind::Cut(link)),
             Choice::Clog(link) => _ = self.open(Kind::Clog(link), text, now),
             Choice::Unclog(link) => self.close(now, |kind| kind == Kind::Clog(link)),
-            Choice::Server { node, fault } => self.server_fault(node, fault, text, now),
+            Choice::Server { node, ref fault } => self.server_fault(node, fault, text, now),
             // This is the earlier spelling of a disorder.
             Choice::Draw { node, .. } => {
                 self.open(Kind::Disorder(node), format!("The threads of n{} race", node + 1), now);
@@ -85,22 +85,20 @@ impl Bands {
         }
     }
 
-    fn server_fault(&mut self, node: u8, fault: ServerFault, text: String, now: Moment) {
-        use ServerFault::{ClockJump, Damage, Disorder, Failpoint, Kill, Pause, Resume, Stall, Stop, Wipe};
-        if matches!(fault, Resume | Kill | Stop | Wipe | Damage) {
+    fn server_fault(&mut self, node: u8, fault: &ServerFault, text: String, now: Moment) {
+        if fault.restarts || fault.span == Span::EndOfPause {
             self.close(now, |kind| kind == Kind::Paused(node));
         }
-        let kind = match fault {
-            // A failpoint gets its band when it strikes.
-            Resume | Failpoint { .. } => return,
-            Pause => Kind::Paused(node),
-            Stall { .. } => Kind::Stalled(node),
-            Disorder => Kind::Disorder(node),
-            Stop => Kind::Stopping(node),
-            Kill | Wipe | Damage | ClockJump { .. } => Kind::Instant,
+        let kind = match fault.span {
+            Span::EndOfPause | Span::Later => return,
+            Span::Pause => Kind::Paused(node),
+            Span::Milliseconds(_) => Kind::Stalled(node),
+            Span::NextWait => Kind::Disorder(node),
+            Span::UntilStart => Kind::Stopping(node),
+            Span::Instant => Kind::Instant,
         };
         let band = self.open(kind, text, now);
-        if let Stall { milliseconds } = fault {
+        if let Span::Milliseconds(milliseconds) = fault.span {
             band.to = Some(Moment { time: now.time + u64::from(milliseconds), ..now });
         }
     }

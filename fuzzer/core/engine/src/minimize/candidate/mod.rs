@@ -86,7 +86,7 @@ pub(super) struct ItemRun {
     pub(super) executed: Vec<Item>,
     /// The trace of the last execution, if tracing is on.
     pub(super) trace_recorder: TraceRecorder,
-    /// Set if executions may begin from snapshots of servers.
+    /// Set if executions may begin from copies of processes.
     pub(super) prefixes: Option<Prefixes>,
 }
 
@@ -177,7 +177,7 @@ impl ItemRun {
 
     /// Whether a time limit or a full disk has ended the last execution.
     pub(super) fn was_cut_short(&self) -> bool {
-        self.report.effect == Effect::DISK_FULL
+        self.report.effect.ends_execution()
     }
 
     /// The next repair after this one that may change the last execution.
@@ -207,7 +207,7 @@ impl ItemRun {
         let time = milliseconds(run.enabled());
         run.step(choice, &mut self.report);
         if self.report.effect != Effect::Applied {
-            self.is_cut = self.report.effect == Effect::DISK_FULL;
+            self.is_cut = self.report.effect.ends_execution();
             return false;
         }
         let step = self.executed.len() as u32 + 1;
@@ -345,7 +345,7 @@ impl ItemRun {
         self.recovering = execution.recovery.map_or(0, |recovered| recovered.steps);
         let step = self.executed.len() as u32 + 1;
         self.executed.push(Item { step, time, ..Item::new(Choice::Recover { core }) });
-        execution.violation.take().filter(|_| self.report.effect != Effect::DISK_FULL)
+        execution.violation.take().filter(|_| !self.report.effect.ends_execution())
     }
 
     /// The choice to execute for an item, and whether to try the item again afterward. Another try is needed

@@ -16,7 +16,7 @@ mod survived;
 use super::item::{Item, choices_of, faults};
 use super::nodes::{busiest, renumbered};
 use super::simpler::smaller_numbers;
-use super::{Budget, Executor, Minimized, Search, ShouldContinue, Wanted};
+use super::{Budget, Executor, Minimized, Minimizer, ShouldContinue, Wanted};
 use crate::classify::{Class, classify};
 use crate::replay::{Replay, Step, replay};
 use crate::target::settings_with;
@@ -85,7 +85,7 @@ pub(crate) fn minimize_with_settings(
     budget: Budget,
     should_continue: &mut ShouldContinue<'_>,
 ) -> Option<(Minimized, Option<ShrunkSetup>)> {
-    let mut search = Search::new(run, Executor::InProcess(wanted), choices, budget, should_continue);
+    let mut search = Minimizer::new(run, Executor::InProcess(wanted), choices, budget, should_continue);
     // The constants of a specification may repeat any setting.
     if target.has_observer() || (target.settings.is_empty() && drawn.is_none()) {
         return Some((search.minimize()?, None));
@@ -114,7 +114,7 @@ pub(crate) fn minimize_with_settings(
 
 struct Shrinker<'s, 'a> {
     /// The search under the original settings. Its budget also covers the shrinking.
-    search: &'s mut Search<'a>,
+    search: &'s mut Minimizer<'a>,
     target: &'s Target,
     setup: &'s Setup,
     wanted: Wanted,
@@ -128,7 +128,12 @@ struct Shrinker<'s, 'a> {
 }
 
 impl<'s, 'a> Shrinker<'s, 'a> {
-    fn new(search: &'s mut Search<'a>, target: &'s Target, setup: &'s Setup, wanted: Wanted) -> Option<Self> {
+    fn new(
+        search: &'s mut Minimizer<'a>,
+        target: &'s Target,
+        setup: &'s Setup,
+        wanted: Wanted,
+    ) -> Option<Self> {
         let mut now = open(target, setup.contract, &setup.settings, &[])?;
         let items = search.best.clone();
         let replayed = replay_variant(search, &mut now, wanted, &items);
@@ -451,7 +456,12 @@ fn open(target: &Target, contract: Contract, settings: &Settings, changes: &[Cha
 }
 
 /// Replays items on a variant, at the cost of the search's budget.
-fn replay_variant(search: &mut Search<'_>, variant: &mut Variant, wanted: Wanted, items: &[Item]) -> Replay {
+fn replay_variant(
+    search: &mut Minimizer<'_>,
+    variant: &mut Variant,
+    wanted: Wanted,
+    items: &[Item],
+) -> Replay {
     let schedule = Schedule { choices: choices_of(items), tail: None };
     let replayed = replay(&mut *variant.run, wanted.seed, &schedule, wanted.watch, true, &mut |_, _| {});
     search.spend(replayed.trace.steps.len() as u64);

@@ -1,8 +1,7 @@
 //! Simpler forms of choices, and what simpler means.
 
 use super::item::Item;
-use misrule_world::failpoint::{Failpoint, Then};
-use misrule_world::{Argument, Choice, InjectedFault, Keep, KeepShape, Keyed, MessageId, NO_CLIENT};
+use misrule_world::{Argument, Choice, Decoded, Keep, KeepShape, Keyed, MessageId, NO_CLIENT};
 use std::collections::BTreeSet;
 
 /// Whether `candidate` is simpler than `best`: shorter, or with fewer failpoints, or cheaper at the first
@@ -22,20 +21,20 @@ pub(super) fn is_simpler(candidate: &[Item], best: &[Item]) -> bool {
 /// How hard a choice is to read: first a rank for its kind, then its numbers, the most important first.
 /// Different kinds may share a rank, because no simpler form replaces one of them by another.
 fn cost(choice: Choice) -> (u8, [u32; 3]) {
-    match choice {
-        Choice::Deliver(id) => (0, [id.count(), 0, 0]),
-        Choice::Drop(id) | Choice::Duplicate(id) => (1, [id.count(), 0, 0]),
+    match choice.decode() {
+        Decoded::Deliver(id) => (0, [id.count(), 0, 0]),
+        Decoded::Drop(id) | Decoded::Duplicate(id) => (1, [id.count(), 0, 0]),
         // A keyed argument has the key in its high bits, so the key counts before the values.
-        Choice::Request { argument, client, .. } => (0, [u32::from(client), argument, 0]),
-        Choice::Retry { client, .. } | Choice::Abandon { client } => (0, [u32::from(client), 0, 0]),
-        Choice::Crash { keep, .. } => (0, keep_cost(keep, 0)),
-        Choice::CrashAt { keep, at, .. } => (1, keep_cost(keep, at)),
-        Choice::Disk { at, .. } => (0, [u32::from(at), 0, 0]),
-        _ if let Some(fault) = choice.server_fault() => (0, [fault.value, 0, 0]),
-        Choice::Draw { value, .. } => (0, [value, 0, 0]),
-        Choice::Jump { ticks, .. } => (0, [ticks.unsigned_abs(), 0, 0]),
+        Decoded::Request { argument, client, .. } => (0, [u32::from(client), argument, 0]),
+        Decoded::Retry { client, .. } | Decoded::Abandon { client } => (0, [u32::from(client), 0, 0]),
+        Decoded::Crash { keep, .. } => (0, keep_cost(keep, 0)),
+        Decoded::CrashAt { keep, at, .. } => (1, keep_cost(keep, at)),
+        Decoded::Disk { at, .. } => (0, [u32::from(at), 0, 0]),
+        Decoded::Server(fault) => (0, [fault.value, 0, 0]),
+        Decoded::Draw { value, .. } => (0, [value, 0, 0]),
+        Decoded::Jump { ticks, .. } => (0, [ticks.unsigned_abs(), 0, 0]),
         // A stall is more informative if more nodes took part in the recovery.
-        Choice::Recover { core } => (0, [core.count_zeros(), 0, 0]),
+        Decoded::Recover { core } => (0, [core.count_zeros(), 0, 0]),
         _ => (0, [0; 3]),
     }
 }
@@ -59,33 +58,33 @@ pub(super) type Operations = [(u16, Argument)];
 /// Simpler forms of the choice at `at`, simplest first; none when it is simple already.
 pub(super) fn simpler(items: &[Item], at: usize, operations: &Operations) -> Vec<Choice> {
     let choice = items[at].choice;
-    match choice {
-        Choice::Request { node, operation, argument, client } => {
+    match choice.decode() {
+        Decoded::Request { node, operation, argument, client } => {
             let with = |argument, client| Choice::Request { node, operation, argument, client };
             let arguments = simpler_arguments(items, operation, argument, operations);
             // If the first client waits, the repair puts the first free one in its place.
             let first = (client != NO_CLIENT && client > 0).then(|| with(argument, 0));
             arguments.into_iter().map(|argument| with(argument, client)).chain(first).collect()
         }
-        Choice::Crash { node, keep } => {
+        Decoded::Crash { node, keep } => {
             simpler_keeps(keep).into_iter().map(|keep| Choice::Crash { node, keep }).collect()
         }
-        Choice::CrashAt { node, at, keep } => {
+        Decoded::CrashAt { node, at, keep } => {
             // A crash between two calls is easier to follow than one inside a call.
             let now = [Keep::NONE, keep].map(|keep| Choice::Crash { node, keep });
             let keeps = simpler_keeps(keep).into_iter().map(|keep| Choice::CrashAt { node, at, keep });
             let earlier = [0, at / 2, at.saturating_sub(1)].into_iter().filter(|earlier| *earlier < at);
             now.into_iter().chain(keeps).chain(earlier.map(|at| Choice::CrashAt { node, at, keep })).collect()
         }
-        Choice::Disk { node, outcome, at } if at > 1 => vec![Choice::Disk { node, outcome, at: 1 }],
-        _ if let Some(fault) = choice.server_fault() => simpler_faults(fault),
-        Choice::Draw { node, name, value } if value > 0 => vec![Choice::Draw { node, name, value: 0 }],
-        Choice::Jump { node, ticks } => smaller_numbers(ticks.unsigned_abs().into())
+        Decoded::Disk { node, outcome, at } if at > 1 => vec![Choice::Disk { node, outcome, at: 1 }],
+        Decoded::Server(fault) => fault.simpler(),
+        Decoded::Draw { node, name, value } if value > 0 => vec![Choice::Draw { node, name, value: 0 }],
+        Decoded::Jump { node, ticks } => smaller_numbers(ticks.unsigned_abs().into())
             .skip(1)
             .map(|by| Choice::Jump { node, ticks: (by as u32).cast_signed() * ticks.signum() })
             .collect(),
-        Choice::Drop(id) | Choice::Duplicate(id) => vec![Choice::Deliver(id)],
-        Choice::Deliver(id) if overtakes(&items[..at], id) => {
+        Decoded::Drop(id) | Decoded::Duplicate(id) => vec![Choice::Deliver(id)],
+        Decoded::Deliver(id) if overtakes(&items[..at], id) => {
             vec![Choice::Deliver(MessageId::new(id.from, id.to, id.kind, FIRST))]
         }
         _ => Vec::new(),
@@ -254,15 +253,6 @@ fn simpler_keeps(keep: Keep) -> Vec<Keep> {
     let halves = [low, bits & !low].into_iter().filter(|_| count > 2);
     let without = numbers().map(|at| bits & !(1 << at));
     [Keep::NONE, Keep::ALL].into_iter().chain(halves.chain(without).map(listed)).collect()
-}
-
-fn simpler_faults(fault: InjectedFault) -> Vec<Choice> {
-    let values = fault.failpoint().map_or(vec![0], |it| {
-        let ends = Then::ALL.map(|then| Failpoint { then, ..it });
-        let holds = Failpoint::HOLDS.map(|hold| Failpoint { hold, ..it });
-        ends.into_iter().chain(holds).chain([Failpoint { call: 1, ..it }]).map(Failpoint::value).collect()
-    });
-    values.into_iter().filter(|value| *value < fault.value).map(|it| fault.kind.at(fault.node, it)).collect()
 }
 
 #[cfg(test)]

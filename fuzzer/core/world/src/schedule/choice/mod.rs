@@ -1,6 +1,7 @@
 //! Choices: the atomic decisions of an execution.
 
 pub(crate) mod core;
+pub(crate) mod decoded;
 pub(crate) mod draw_value;
 pub mod failpoint;
 pub(crate) mod keep;

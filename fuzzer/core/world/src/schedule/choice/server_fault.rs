@@ -2,19 +2,22 @@
 //!
 //! [`Choice`] and [`ChoiceKind`] are released, and a new variant would break each `match` on them. So these
 //! faults travel in a corner of [`Choice::Draw`]: the last names, with the largest values. A failpoint
-//! needs more bits, and takes them from the names before those.
+//! needs more bits, and takes them from the names before those. [`Choice::decode`] unpacks them.
+//!
+//! [`ROWS`] has all that the world, the engine and the search know about a fault.
 
 use crate::schedule::choice::draw_value::{FAILPOINT_MARK, is_marked};
 use crate::schedule::choice::failpoint::{FUNCTION_BITS, Failpoint, Then};
 use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::{Choice, ChoiceKind, Role};
 use misrule_models::NodeId;
+use serde::{Deserialize, Serialize};
 
 /// This many high bits of the draw's value are set. The others hold the fault's value, with its sign.
 const MARK_BITS: u32 = 6;
 
 /// A kind of fault of a server, or the end of one. For misrule's other crates; it may change in any release.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum ServerFault {
     /// The server stops running, as after `SIGSTOP`. Its kernel still takes packets and requests.
     Pause,
@@ -38,20 +41,185 @@ pub enum ServerFault {
     Failpoint,
 }
 
+/// What follows the node in a fault's line of a schedule.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Value {
+    None,
+    /// A number from 0 to `max`. An error calls it `what`.
+    Number {
+        max: u32,
+        what: &'static str,
+    },
+    /// A distance in either direction, stored as an `i32`.
+    Seconds {
+        max: u32,
+    },
+    Failpoint,
+}
+
+impl Value {
+    const SEED: Self = Self::Number { max: u16::MAX as u32, what: "a value" };
+}
+
+/// How much of a server a fault changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Impact {
+    /// It only changes when things happen, so a specification does not see it.
+    Timing,
+    /// The server keeps running, and can observe the change.
+    State,
+    /// The server ends, and starts again. It counts as a node that is down.
+    Restart,
+    /// The server restarts without data that it had synced. The contract must allow that expressly.
+    DataLoss,
+}
+
+/// The facts about a kind of fault.
+pub(crate) struct FaultRow {
+    kind: ServerFault,
+    /// Its word in schedules, profiles and summaries.
+    word: &'static str,
+    pub(crate) value: Value,
+    pub(crate) impact: Impact,
+    /// The kind of choice whose weight scales this fault's, unless a profile names the fault itself.
+    pub(crate) scaled_by: ChoiceKind,
+    /// Its name in a report's list of what a failure needs.
+    phrase: &'static str,
+    /// The first format of schedules that has it.
+    pub(crate) format: u64,
+    /// Its word in the contract, with the help text. `None` for the end of a fault.
+    pub(crate) in_contract: Option<(&'static str, &'static str)>,
+}
+
+/// A row for each variant, in the same order. Stored fault profiles list their weights in this order, so a
+/// new fault goes at the end.
+const ROWS: &[FaultRow] = &[
+    FaultRow {
+        kind: ServerFault::Pause,
+        word: "pause",
+        value: Value::None,
+        impact: Impact::Timing,
+        scaled_by: ChoiceKind::Clog,
+        phrase: "a pause",
+        format: 6,
+        in_contract: Some(("no-pause", "servers are never paused")),
+    },
+    FaultRow {
+        kind: ServerFault::Resume,
+        word: "resume",
+        value: Value::None,
+        impact: Impact::Timing,
+        scaled_by: ChoiceKind::Unclog,
+        phrase: "a pause",
+        format: 6,
+        in_contract: None,
+    },
+    FaultRow {
+        kind: ServerFault::Stall,
+        word: "stall",
+        value: Value::Number { max: 60_000, what: "milliseconds" },
+        impact: Impact::Timing,
+        scaled_by: ChoiceKind::Crash,
+        phrase: "a slow sync",
+        format: 6,
+        in_contract: Some(("no-stall", "the syncs of servers never hang")),
+    },
+    FaultRow {
+        kind: ServerFault::Disorder,
+        word: "disorder",
+        value: Value::SEED,
+        impact: Impact::Timing,
+        scaled_by: ChoiceKind::Drop,
+        phrase: "threads that race",
+        format: 6,
+        in_contract: Some(("no-disorder", "servers get no races of threads, split reads or lost datagrams")),
+    },
+    FaultRow {
+        kind: ServerFault::Kill,
+        word: "kill",
+        value: Value::None,
+        impact: Impact::Restart,
+        scaled_by: ChoiceKind::Crash,
+        phrase: "a kill",
+        format: 6,
+        in_contract: Some(("no-kill", "servers never get SIGKILL")),
+    },
+    FaultRow {
+        kind: ServerFault::Stop,
+        word: "stop",
+        value: Value::None,
+        impact: Impact::Restart,
+        scaled_by: ChoiceKind::Crash,
+        phrase: "a graceful stop",
+        format: 6,
+        in_contract: Some(("no-stop", "servers never get SIGTERM")),
+    },
+    FaultRow {
+        kind: ServerFault::ClockJump,
+        word: "clock-jump",
+        value: Value::Seconds { max: 365 * 24 * 60 * 60 },
+        impact: Impact::State,
+        scaled_by: ChoiceKind::Jump,
+        phrase: "a clock that jumps",
+        format: 6,
+        in_contract: Some((
+            "no-clock-jump",
+            "the clocks of servers never jump, whatever the setting `jumps` says",
+        )),
+    },
+    FaultRow {
+        kind: ServerFault::Wipe,
+        word: "wipe",
+        value: Value::None,
+        impact: Impact::DataLoss,
+        scaled_by: ChoiceKind::Disk,
+        phrase: "a wiped disk",
+        format: 6,
+        in_contract: Some((
+            "wipe=0..16",
+            "a server may lose its whole disk, while at most N nodes have lost data",
+        )),
+    },
+    FaultRow {
+        kind: ServerFault::Damage,
+        word: "damage",
+        value: Value::SEED,
+        impact: Impact::DataLoss,
+        scaled_by: ChoiceKind::Disk,
+        phrase: "a damaged file",
+        format: 6,
+        in_contract: Some((
+            "damage=0..16",
+            "a bit may flip in a server's file, while at most N nodes have lost data",
+        )),
+    },
+    FaultRow {
+        kind: ServerFault::Failpoint,
+        word: "failpoint",
+        value: Value::Failpoint,
+        impact: Impact::Timing,
+        scaled_by: ChoiceKind::Crash,
+        phrase: "a failpoint",
+        format: 6,
+        in_contract: Some((
+            "no-failpoint",
+            "servers get no faults inside their code, and their functions are not recorded",
+        )),
+    },
+];
+
 impl ServerFault {
     /// All kinds, in order.
-    pub const ALL: [Self; 10] = [
-        Self::Pause,
-        Self::Resume,
-        Self::Stall,
-        Self::Disorder,
-        Self::Kill,
-        Self::Stop,
-        Self::ClockJump,
-        Self::Wipe,
-        Self::Damage,
-        Self::Failpoint,
-    ];
+    pub const ALL: [Self; ROWS.len()] = {
+        let mut all = [Self::Pause; _];
+        let mut at = 0;
+        while at < all.len() {
+            assert!(ROWS[at].kind as usize == at, "the rows have the order of the variants");
+            all[at] = ROWS[at].kind;
+            at += 1;
+        }
+        all
+    };
 
     /// The weight of each kind in the default profile.
     pub const WEIGHT: u16 = 20;
@@ -64,56 +232,40 @@ impl ServerFault {
 
     /// The kinds that begin a fault. Each has a weight, and a word in the fault model.
     pub fn faults() -> impl Iterator<Item = Self> + Clone {
-        Self::ALL.into_iter().filter(|kind| *kind != Self::Resume)
+        Self::ALL.into_iter().filter(|kind| kind.row().in_contract.is_some())
+    }
+
+    pub(crate) fn row(self) -> &'static FaultRow {
+        &ROWS[self as usize]
     }
 
     /// Its word in schedules, fault models, profiles and summaries.
     pub fn word(self) -> &'static str {
-        match self {
-            Self::Pause => "pause",
-            Self::Resume => "resume",
-            Self::Stall => "stall",
-            Self::Disorder => "disorder",
-            Self::Kill => "kill",
-            Self::Stop => "stop",
-            Self::ClockJump => "clock-jump",
-            Self::Wipe => "wipe",
-            Self::Damage => "damage",
-            Self::Failpoint => "failpoint",
-        }
+        self.row().word
     }
 
-    /// The kind of choice whose weight scales this fault's, unless a profile names the fault itself.
-    pub(crate) fn scaled_by(self) -> ChoiceKind {
-        match self {
-            Self::Pause => ChoiceKind::Clog,
-            Self::Resume => ChoiceKind::Unclog,
-            Self::Disorder => ChoiceKind::Drop,
-            Self::ClockJump => ChoiceKind::Jump,
-            Self::Stall | Self::Kill | Self::Stop | Self::Failpoint => ChoiceKind::Crash,
-            Self::Wipe | Self::Damage => ChoiceKind::Disk,
-        }
+    /// Its name in a report's list of what a failure needs, such as "a slow sync".
+    pub fn phrase(self) -> &'static str {
+        self.row().phrase
     }
 
-    /// The largest value, or 0 if the fault takes none. For a clock jump, it is the largest distance.
+    /// The largest value, or 0 if the fault takes none. For a signed value, it is the largest distance.
     pub fn value_max(self) -> u32 {
-        match self {
-            Self::Stall => 60_000,
-            Self::Failpoint => (u32::from(Failpoint::VARIANTS) << FUNCTION_BITS) - 1,
-            Self::Disorder | Self::Damage => u16::MAX.into(),
-            Self::ClockJump => 365 * 24 * 60 * 60,
-            Self::Pause | Self::Resume | Self::Kill | Self::Stop | Self::Wipe => 0,
+        match self.row().value {
+            Value::None => 0,
+            Value::Number { max, .. } | Value::Seconds { max } => max,
+            Value::Failpoint => (u32::from(Failpoint::VARIANTS) << FUNCTION_BITS) - 1,
         }
     }
 
     /// Whether the server ends, and starts again.
     pub fn restarts(self) -> bool {
-        matches!(self, Self::Kill | Self::Stop | Self::Wipe | Self::Damage)
+        matches!(self.row().impact, Impact::Restart | Impact::DataLoss)
     }
 
     /// Whether the node loses data that it had synced.
     pub fn destroys_data(self) -> bool {
-        matches!(self, Self::Wipe | Self::Damage)
+        self.row().impact == Impact::DataLoss
     }
 
     /// The choice that injects the fault.
@@ -148,6 +300,22 @@ pub struct InjectedFault {
 }
 
 impl InjectedFault {
+    /// The choice that injects it.
+    pub fn choice(self) -> Choice {
+        self.kind.at(self.node, self.value)
+    }
+
+    /// The same fault with each simpler value, for the minimizer.
+    pub fn simpler(self) -> Vec<Choice> {
+        let values = self.failpoint().map_or(vec![0], |it| {
+            let ends = Then::ALL.map(|then| Failpoint { then, ..it });
+            let holds = Failpoint::HOLDS.map(|hold| Failpoint { hold, ..it });
+            ends.into_iter().chain(holds).chain([Failpoint { call: 1, ..it }]).map(Failpoint::value).collect()
+        });
+        let lower = values.into_iter().filter(|value| *value < self.value);
+        lower.map(|value| Self { value, ..self }.choice()).collect()
+    }
+
     /// The failpoint, if it is one.
     pub fn failpoint(self) -> Option<Failpoint> {
         (self.kind == ServerFault::Failpoint).then(|| Failpoint::of(self.value))
@@ -172,6 +340,9 @@ impl InjectedFault {
 /// For misrule's other crates; these may change in any release.
 #[doc(hidden)]
 impl Choice {
+    /// How many values [`kind_number`](Self::kind_number) has.
+    pub const KIND_NUMBERS: u8 = (ChoiceKind::COUNT + ServerFault::ALL.len()) as u8;
+
     /// The fault of a server that the choice injects.
     #[inline]
     pub fn server_fault(&self) -> Option<InjectedFault> {
@@ -195,12 +366,13 @@ impl Choice {
     /// Why it happens.
     #[inline]
     pub fn role(&self) -> Role {
-        self.server_fault().map_or(self.kind(), |fault| fault.kind.scaled_by()).row().role
+        self.server_fault().map_or(self.kind(), |fault| fault.kind.row().scaled_by).row().role
     }
 
-    /// A number below 32 that only choices with the same [word](Self::word) share.
+    /// A number below [`KIND_NUMBERS`](Self::KIND_NUMBERS) that only choices with the same
+    /// [word](Self::word) share.
     pub fn kind_number(&self) -> u8 {
-        const _: () = assert!(ChoiceKind::COUNT + ServerFault::ALL.len() <= u32::BITS as usize);
+        const _: () = assert!(Choice::KIND_NUMBERS as u32 <= u32::BITS, "sets of kinds are a `u32`");
         self.server_fault().map_or(self.kind() as u8, |fault| ChoiceKind::COUNT as u8 + fault.kind as u8)
     }
 }

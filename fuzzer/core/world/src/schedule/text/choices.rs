@@ -5,6 +5,7 @@ use super::format_1::{Dialect, Position};
 use super::scan::{Word, Words, is_digits};
 use super::server_faults::print_value;
 use crate::schedule::choice::core::Core;
+use crate::schedule::choice::decoded::Decoded;
 use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::outcome::DiskOutcome;
 use crate::schedule::choice::{Choice, ChoiceKind, MessageId, NO_CLIENT};
@@ -19,11 +20,11 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
     let word = choice.word();
     let numbering = vocabulary.numbering();
     let number = |node| numbering.number(node);
-    match choice {
-        _ if let Some(fault) = choice.server_fault() => {
+    match choice.decode() {
+        Decoded::Server(fault) => {
             format!("{word} {}{}", number(fault.node), print_value(fault))
         }
-        Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) => {
+        Decoded::Deliver(id) | Decoded::Drop(id) | Decoded::Duplicate(id) => {
             let count = match id.count().checked_sub(MessageId::COPY) {
                 Some(copy) => format!("copy-{copy}"),
                 None => id.count().to_string(),
@@ -32,11 +33,13 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
             let kind = vocabulary.kind_name(id.kind).map_or_else(unknown, str::to_owned);
             format!("{word} {} {kind} {count}", numbering.link(id.from, id.to))
         }
-        Choice::Timer { node, timer } => {
+        Decoded::Timer { node, timer } => {
             format!("{word} {} {}", number(node), name(&vocabulary.timers, timer))
         }
-        Choice::Local { node, step } => format!("{word} {} {}", number(node), name(&vocabulary.locals, step)),
-        Choice::Request { node, operation, argument, client } => {
+        Decoded::Local { node, step } => {
+            format!("{word} {} {}", number(node), name(&vocabulary.locals, step))
+        }
+        Decoded::Request { node, operation, argument, client } => {
             let asks = if client == NO_CLIENT { String::new() } else { client_argument(client) };
             let Some(known) = vocabulary.operations.get(usize::from(operation)) else {
                 return format!("{word} {} ?{operation} {argument}{asks}", number(node));
@@ -50,24 +53,24 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
             };
             format!("{word} {} {}{argument}{asks}", number(node), known.name)
         }
-        Choice::Retry { node, client } => format!("{word} {}{}", number(node), client_argument(client)),
-        Choice::Abandon { client } => format!("{word}{}", client_argument(client)),
-        Choice::Crash { node, keep } => format!("{word} {}{}", number(node), keep_argument(keep)),
-        Choice::CrashAt { node, at, keep } => {
+        Decoded::Retry { node, client } => format!("{word} {}{}", number(node), client_argument(client)),
+        Decoded::Abandon { client } => format!("{word}{}", client_argument(client)),
+        Decoded::Crash { node, keep } => format!("{word} {}{}", number(node), keep_argument(keep)),
+        Decoded::CrashAt { node, at, keep } => {
             format!("{word} {}{} at={at}", number(node), keep_argument(keep))
         }
-        Choice::Disk { node, outcome, at } => {
+        Decoded::Disk { node, outcome, at } => {
             let at = if at == 1 { String::new() } else { format!(" at={at}") };
             format!("{word} {} {}{at}", number(node), outcome.word())
         }
-        Choice::Restart { node } => format!("{word} {}", number(node)),
-        Choice::Jump { node, ticks } => format!("{word} {} {ticks:+}", number(node)),
-        Choice::Recover { core } => format!("{word} {}", numbering.set(core)),
-        Choice::Cut { from, to }
-        | Choice::Heal { from, to }
-        | Choice::Clog { from, to }
-        | Choice::Unclog { from, to } => format!("{word} {}", numbering.link(from, to)),
-        Choice::Draw { node, name: draw, value } => {
+        Decoded::Restart { node } => format!("{word} {}", number(node)),
+        Decoded::Jump { node, ticks } => format!("{word} {} {ticks:+}", number(node)),
+        Decoded::Recover { core } => format!("{word} {}", numbering.set(core)),
+        Decoded::Cut { from, to }
+        | Decoded::Heal { from, to }
+        | Decoded::Clog { from, to }
+        | Decoded::Unclog { from, to } => format!("{word} {}", numbering.link(from, to)),
+        Decoded::Draw { node, name: draw, value } => {
             let unknown = format!("?{draw}");
             let draw = vocabulary.draws.get(usize::from(draw)).map_or(unknown.as_str(), |draw| draw.name);
             format!("{word} {} {draw} {value}", number(node))

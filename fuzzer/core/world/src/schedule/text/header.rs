@@ -3,8 +3,8 @@
 use super::error::{ParseError, ParseErrorKind};
 use super::format_1::Dialect;
 use super::scan::{Content, Line, Lines, Word, Words, is_digits};
-use super::{FORMAT, FORMAT_WITH_SENT, FORMAT_WITH_SERVER_FAULTS, FORMAT_WITH_SPEC, LIMITS, Limits};
-use crate::schedule::fault_model::{Contract, ContractError};
+use super::{FORMAT, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, LIMITS, Limits, newest_format};
+use crate::schedule::contract::{Contract, ContractError};
 use crate::schedule::file::{Comment, CommentPlace, Expectation, Header};
 use crate::support::spelling::plain;
 
@@ -136,13 +136,11 @@ fn format_line(words: &mut Words<'_>) -> Result<u64, ParseError> {
     }
     // A number beyond 64 bits counts as a newer format too.
     let number = format.text.parse().unwrap_or(u64::MAX);
-    if number > FORMAT_WITH_SERVER_FAULTS {
-        return Err(format.error_of(
-            ParseErrorKind::NewerFormat { number },
-            format!("format {FORMAT_WITH_SERVER_FAULTS}"),
-        ));
+    let newest = newest_format();
+    if number > newest {
+        return Err(format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {newest}")));
     }
-    format.number(1, FORMAT_WITH_SERVER_FAULTS, "a format")
+    format.number(1, newest, "a format")
 }
 
 /// Reads the rest of `spec`, then `spec-config` and `checkers`, and returns the number of the first line too.

@@ -22,6 +22,7 @@ mod server_faults;
 #[cfg(test)]
 mod tests;
 
+use crate::schedule::choice::server_fault::ServerFault;
 use crate::schedule::file::STEPS_MAX;
 
 pub use choices::choice_line;
@@ -50,6 +51,11 @@ pub const FORMAT_WITH_FIELDS: u64 = 5;
 /// The format of a schedule that names a fault of servers, such as `kill` or `no-pause`. It may have all that
 /// the earlier formats have, and is the newest that this build reads.
 pub const FORMAT_WITH_SERVER_FAULTS: u64 = 6;
+
+/// The newest format that this build reads. Each fault of servers names the format that has brought it.
+fn newest_format() -> u64 {
+    ServerFault::ALL.map(|kind| kind.row().format).into_iter().fold(FORMAT_WITH_SERVER_FAULTS, u64::max)
+}
 
 /// The longest text that is read, in bytes: 64 MiB.
 pub const TEXT_BYTES_MAX: usize = 64 << 20;

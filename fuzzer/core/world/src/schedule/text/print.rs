@@ -1,12 +1,10 @@
 //! Writes schedules.
 
 use super::choices::choice_line;
-use super::{
-    FORMAT, FORMAT_WITH_FIELDS, FORMAT_WITH_SENT, FORMAT_WITH_SERVER_FAULTS, FORMAT_WITH_SPEC, SpecLines,
-};
+use super::{FORMAT, FORMAT_WITH_FIELDS, FORMAT_WITH_SENT, FORMAT_WITH_SPEC, SpecLines};
 use crate::schedule::choice::Choice;
 use crate::schedule::choice::keep::Keep;
-use crate::schedule::fault_model::servers::ServerContract;
+use crate::schedule::contract::servers::read_word;
 use crate::schedule::file::{Comment, CommentPlace, Expectation, Header, ScheduleFile, Tail};
 use crate::schedule::vocabulary::Vocabulary;
 use std::fmt::Write as _;
@@ -66,10 +64,10 @@ fn oldest_format(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary: &Voc
     let keeps_sent = |choice: &Choice| {
         matches!(choice, Choice::Crash { keep: Keep::SENT, .. } | Choice::CrashAt { keep: Keep::SENT, .. })
     };
-    let has_server_faults = file.schedule.choices.iter().any(|choice| choice.server_fault().is_some())
-        || file.header.contract.split(',').any(|word| ServerContract::default().put(word).is_some());
+    let injected = file.schedule.choices.iter().filter_map(|choice| Some(choice.server_fault()?.kind));
+    let named = file.header.contract.split(',').filter_map(|word| Some(read_word(word)?.0));
     match spec {
-        _ if has_server_faults => FORMAT_WITH_SERVER_FAULTS,
+        _ if let Some(format) = injected.chain(named).map(|kind| kind.row().format).max() => format,
         _ if vocabulary.operations.iter().any(|it| it.argument.shape().is_some()) => FORMAT_WITH_FIELDS,
         _ if file.schedule.choices.iter().any(keeps_sent) => FORMAT_WITH_SENT,
         Some(_) => FORMAT_WITH_SPEC,

@@ -4,7 +4,7 @@ use super::TEXT_BYTES_MAX;
 use super::error::ParseError;
 use super::scan::{Content, Line, Lines, Word, is_digits};
 use crate::schedule::choice::server_fault::ServerFault;
-use crate::schedule::fault_model::profile::{FaultKind, FaultProfile, FaultWeights};
+use crate::schedule::profile::{FaultKind, FaultProfile, FaultWeights};
 
 /// How many profiles a file may hold.
 const PROFILES_MAX: usize = 1_000;
@@ -125,7 +125,7 @@ fn is_name(text: &str) -> bool {
 mod tests {
     use super::{parse_faults, parse_profiles};
     use crate::schedule::choice::ChoiceKind;
-    use crate::schedule::fault_model::profile::{FaultKind, FaultProfile, FaultWeights};
+    use crate::schedule::profile::{FaultKind, FaultProfile, FaultWeights};
 
     #[test]
     fn a_file_holds_one_profile_or_some_with_names() {

@@ -3,34 +3,32 @@
 use super::error::ParseError;
 use super::scan::{Word, Words};
 use crate::schedule::choice::failpoint::{Failpoint, FunctionId, Then};
-use crate::schedule::choice::server_fault::{InjectedFault, ServerFault};
+use crate::schedule::choice::server_fault::{InjectedFault, ServerFault, Value};
 
 /// The value with a space before it, or nothing if the fault takes none.
 pub(super) fn print_value(InjectedFault { kind, value, .. }: InjectedFault) -> String {
-    match kind {
-        ServerFault::ClockJump => format!(" {:+}", value.cast_signed()),
-        ServerFault::Failpoint => {
+    match kind.row().value {
+        Value::None => String::new(),
+        Value::Number { .. } => format!(" {value}"),
+        Value::Seconds { .. } => format!(" {:+}", value.cast_signed()),
+        Value::Failpoint => {
             let it = Failpoint::of(value);
             format!(" call={} hold={}ms then={} {}", it.call, it.hold, it.then.word(), it.name())
         }
-        _ if kind.value_max() == 0 => String::new(),
-        _ => format!(" {value}"),
     }
 }
 
 pub(super) fn parse_value(kind: ServerFault, words: &mut Words<'_>) -> Result<u32, ParseError> {
+    match kind.row().value {
+        Value::None => Ok(0),
+        Value::Number { max, what } => Ok(words.need(what)?.number(0, max.into(), what)? as u32),
+        Value::Seconds { max } => parse_seconds(max.into(), words),
+        Value::Failpoint => parse_failpoint(words).map(Failpoint::value),
+    }
+}
+
+fn parse_seconds(max: u64, words: &mut Words<'_>) -> Result<u32, ParseError> {
     const SIGNED: &str = "seconds like `+30` or `-30`";
-    let max = u64::from(kind.value_max());
-    if max == 0 {
-        return Ok(0);
-    }
-    if kind == ServerFault::Failpoint {
-        return parse_failpoint(words).map(Failpoint::value);
-    }
-    if kind != ServerFault::ClockJump {
-        let what = if kind == ServerFault::Stall { "milliseconds" } else { "a value" };
-        return Ok(words.need(what)?.number(0, max, what)? as u32);
-    }
     let word = words.need(SIGNED)?;
     match (word.strip_prefix("+"), word.strip_prefix("-")) {
         (Some(ahead), _) => Ok(ahead.number(0, max, "seconds")? as u32),

@@ -151,8 +151,9 @@ impl Environment {
             self.current_step.disk_events.insert(DiskEvents::WRITE);
             self.enabled.totals.writes += u64::from(changes);
             self.enabled.changes[at] = u16::try_from(changes).unwrap_or(u16::MAX);
-            // One step of servers has many calls into each node.
-            if let Some(sum) = self.enabled.links.server_writes.get_mut(at) {
+            // A wait has many calls into each node.
+            if self.enabled.capabilities().has_waits {
+                let sum = &mut self.enabled.links.extras.servers.writes[at];
                 let before = if self.current_step.writers >> node & 1 != 0 { *sum } else { 0 };
                 *sum = before.saturating_add(self.enabled.changes[at]);
                 self.current_step.writers |= 1 << node;
@@ -173,9 +174,9 @@ impl Environment {
         for line in disk.lines() {
             self.recorder.effect(format!("disk {line}"));
         }
-        // A schedule cannot name a single call into a server, so there a fault stays pending until it is
+        // A schedule cannot name a single call inside a wait, so there a fault stays pending until it is
         // injected.
-        let injected = disk.faults().end(self.enabled.cluster().is_some())?;
+        let injected = disk.faults().end(self.enabled.capabilities().has_waits)?;
         self.faults[ChoiceKind::Disk as usize].applied += u64::from(injected.outcomes);
         self.enabled.media_faults += injected.media;
         self.current_step.disk_events.insert(injected.events);
@@ -217,7 +218,7 @@ impl Environment {
     ) {
         self.faults[ChoiceKind::Crash as usize].applied += 1;
         self.died = true;
-        if self.watch.trace && self.enabled.cluster().is_some() {
+        if self.watch.trace && self.enabled.capabilities().has_waits {
             self.trace_effect(format!("{} passes its crash point", self.vocabulary.numbering().name(node)));
         }
         // A node that is dropped in the middle of a call may panic. A dead process would not.

@@ -4,7 +4,7 @@ use super::{Contents, Environment};
 use crate::adapter::context::Context;
 use crate::report::{Effect, Report, Violation};
 use crate::schedule::choice::{ChoiceKind, MessageId};
-use crate::schedule::fault_model::LinkOrder;
+use crate::schedule::contract::LinkOrder;
 use misrule_models::NodeId;
 
 /// In a recovery, a link holds at least this many messages.

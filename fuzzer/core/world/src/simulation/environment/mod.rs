@@ -37,7 +37,7 @@ use crate::adapter::system::Input;
 use crate::report::tally::Tally;
 use crate::report::{Report, Watch, log, step_goals};
 use crate::schedule::choice::ChoiceKind;
-use crate::schedule::fault_model::Contract;
+use crate::schedule::contract::Contract;
 use crate::schedule::vocabulary::Vocabulary;
 use crate::simulation::run::{About, FaultCount};
 use crate::simulation::trace::Recorder;
@@ -186,7 +186,7 @@ impl Environment {
         assert!((1..=64).contains(&vocabulary.nodes), "a world has 1 to 64 nodes");
         assert!(vocabulary.clients <= CLIENTS_MAX, "a world has at most 64 clients");
         let mut enabled = Enabled::new(vocabulary, contract);
-        enabled.links.has_long_calls = has_long_calls;
+        enabled.links.extras.has_long_calls = has_long_calls;
         Self {
             vocabulary: vocabulary.clone(),
             enabled,

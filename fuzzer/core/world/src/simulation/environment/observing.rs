@@ -8,7 +8,7 @@ use crate::adapter::observe::{
 use crate::adapter::system::Input;
 use crate::report::{Report, Watch};
 use crate::schedule::choice::Choice;
-use crate::schedule::choice::server_fault::ServerFault;
+use crate::schedule::choice::server_fault::{Impact, ServerFault};
 use crate::schedule::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
 use crate::state::clients::{Answer, Call, ClientEvent};
 use crate::support::panics::guard;
@@ -190,7 +190,7 @@ impl Environment {
         report: &mut Report,
     ) {
         let is_wait = matches!(data.input(), Some(Input::Timer(_)));
-        let is_shown = is_wait && report.violation.is_none() && self.enabled.cluster().is_some();
+        let is_shown = is_wait && report.violation.is_none();
         let Some(mut observing) = self.observing.take_if(|it| it.follows && is_shown) else { return };
         events::take(&mut observing.events);
         // A crash point takes effect inside the wait, but ends no step.
@@ -211,9 +211,10 @@ impl Environment {
         self.enabled.last().number + u32::from(self.is_inner)
     }
 
-    /// The fault of a server that came as a request for this operation.
+    /// The fault that came as a request for this operation. A real request names one of the vocabulary.
     fn server_fault(&self, operation: u8) -> Option<ServerFault> {
-        self.enabled.cluster().and(ServerFault::numbered(operation))
+        ServerFault::numbered(operation)
+            .filter(|_| usize::from(operation) >= self.vocabulary.operations.len())
     }
 
     fn show(
@@ -256,7 +257,7 @@ impl Environment {
             false
         };
         // Like a fault of a link, one that only changes a server's timing is no step of the specification.
-        let is_silent = fault.is_some_and(|it| !it.kind.restarts() && it.kind != ServerFault::ClockJump);
+        let is_silent = fault.is_some_and(|it| it.kind.row().impact == Impact::Timing);
         if let Some(node) = node.filter(|_| !is_silent) {
             follow(node, 0..data.sent(), events);
         }

@@ -176,7 +176,8 @@ impl Environment {
             }
         }
         let timers = if timers.is_empty() { "none".to_owned() } else { self.abridged(timers).join(", ") };
-        if self.enabled.cluster().is_none() {
+        // Waits are always possible, and deliver the messages themselves.
+        if !self.enabled.capabilities().has_waits {
             parts.push(self.waiting_text());
             parts.push(format!("timers set: {timers}"));
         }

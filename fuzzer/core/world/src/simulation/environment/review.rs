@@ -49,7 +49,7 @@ impl Environment {
         self.recorder.step.node = ran;
         self.trace_time();
         for node in 0..self.nodes() {
-            let may_have_changed = is_first || self.enabled.cluster().is_some() || ran == Some(node);
+            let may_have_changed = is_first || self.enabled.capabilities().has_waits || ran == Some(node);
             if may_have_changed && self.enabled.is_up(node) {
                 self.recorder.view(node, |visit| data.view_fields(node, visit));
             }

@@ -4,7 +4,7 @@ use super::{Environment, Next};
 use crate::adapter::system::Input;
 use crate::schedule::choice::Choice;
 use crate::schedule::choice::failpoint::{Failpoint, Functions};
-use crate::schedule::choice::server_fault::{InjectedFault, ServerFault};
+use crate::schedule::choice::server_fault::{Impact, InjectedFault, ServerFault};
 use crate::schedule::vocabulary::Argument;
 use crate::state::enabled::Enabled;
 
@@ -13,7 +13,7 @@ use crate::state::enabled::Enabled;
 impl Enabled {
     /// Bit set of the nodes whose server is paused.
     pub fn paused(&self) -> u64 {
-        self.links.paused
+        self.links.extras.servers.paused
     }
 
     /// The most seconds by which a server's clock may jump.
@@ -27,7 +27,7 @@ impl Enabled {
 
     /// The functions of servers.
     pub fn functions(&self) -> Option<&dyn Functions> {
-        self.links.functions.0.as_deref()
+        self.links.extras.servers.functions.0.as_deref()
     }
 
     fn refusal_of_failpoint(&self, fault: InjectedFault) -> Option<&'static str> {
@@ -58,16 +58,16 @@ impl Enabled {
         if !self.contract.allows_server_fault(kind) {
             return Some("the contract excludes the fault");
         }
-        let is_paused = self.links.paused >> node & 1 != 0;
-        let lost_data = (self.links.lost_data | 1 << node).count_ones();
+        let is_paused = self.links.extras.servers.paused >> node & 1 != 0;
+        let lost_data = (self.links.extras.servers.lost_data | 1 << node).count_ones();
         match kind {
-            _ if let Some(why) = self.exclusion_of(kind.at(node, value)) => Some(why),
+            _ if let Some(why) = self.exclusion_of(fault.choice()) => Some(why),
             ServerFault::Failpoint => self.refusal_of_failpoint(fault),
             ServerFault::Pause if is_paused => Some("the server is paused already"),
             ServerFault::Resume if !is_paused => Some("the server is not paused"),
             ServerFault::ClockJump => (value.cast_signed().unsigned_abs() > self.clock_jump_max())
                 .then_some("the setting `jumps` does not let a clock jump that far"),
-            ServerFault::Kill | ServerFault::Stop if !self.has_crashes() => {
+            _ if kind.row().impact == Impact::Restart && !self.has_crashes() => {
                 Some("the contract does not let more nodes be down")
             }
             _ if lost_data > self.contract.servers().nodes_max(kind).into() => {
@@ -80,13 +80,13 @@ impl Enabled {
 
 impl Environment {
     pub(super) fn inject(&mut self, InjectedFault { kind, node, value }: InjectedFault) -> Next {
-        let links = &mut self.enabled.links;
+        let servers = &mut self.enabled.links.extras.servers;
         if kind == ServerFault::Pause {
-            links.paused |= 1 << node;
+            servers.paused |= 1 << node;
         } else if kind == ServerFault::Resume || kind.restarts() {
-            links.paused &= !(1 << node);
+            servers.paused &= !(1 << node);
         }
-        links.lost_data |= u64::from(kind.destroys_data()) << node;
+        servers.lost_data |= u64::from(kind.destroys_data()) << node;
         let input = Input::Request { operation: kind.number(), argument: value, call: None, retry: false };
         Next::Handle(node, input)
     }

@@ -15,8 +15,9 @@ use crate::adapter::system::{Input, System};
 use crate::checker::{Checker, Seen};
 use crate::report::Report;
 use crate::schedule::choice::Choice;
-use crate::schedule::fault_model::Contract;
+use crate::schedule::contract::Contract;
 use crate::simulation::environment::{self, Environment, Next, Observing, Outgoing, Threads};
+use crate::state::capabilities::Capabilities;
 use crate::state::links::Messages;
 use crate::support::panics::{Unwound, guard};
 use crate::support::slab::Slab;
@@ -83,11 +84,11 @@ impl<S: System, J: Checker<S>> World<S, J> {
         clone_node: Option<CloneNode<S>>,
         observing: Option<Box<Observing>>,
         built: Threads,
-        has_processes: bool,
+        capabilities: Capabilities,
     ) {
         self.model = model;
         self.clone_node = clone_node;
-        self.env.enabled.links.has_processes = has_processes;
+        self.env.enabled.links.extras.capabilities = capabilities;
         self.env.attach(observing, built);
     }
 

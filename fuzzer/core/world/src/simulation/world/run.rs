@@ -5,6 +5,7 @@ use super::erased::RecoveryQuery;
 use crate::adapter::system::System;
 use crate::checker::Checker;
 use crate::liveness::{Direction, Duty, Recovering, Recovery, Standing};
+use crate::processes::counts::ExtraCounts;
 use crate::processes::inspect::Inspector;
 use crate::report::{Effect, Report, Violation, Watch};
 use crate::schedule::choice::Choice;
@@ -199,6 +200,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
             tally = model.follower.tally().joined(tally);
         }
         self.env.about(tally)
+    }
+
+    fn extra_counts(&self) -> ExtraCounts {
+        self.checker.extra_counts()
     }
 
     fn inspector(&self) -> Option<Box<dyn Inspector + '_>> {

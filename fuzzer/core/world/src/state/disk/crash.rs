@@ -4,7 +4,7 @@ use super::Disk;
 use super::op::OpKind;
 use super::units::{Group, Unit, UnitPart, survivors};
 use crate::schedule::choice::keep::Keep;
-use crate::schedule::fault_model::storage::{Completion, Survive};
+use crate::schedule::contract::storage::{Completion, Survive};
 
 impl Disk {
     /// Decides what a crash keeps: the units that `keep` names, as far as the contract permits. Returns the

@@ -28,7 +28,7 @@ mod units;
 mod tests;
 
 use crate::schedule::choice::outcome::DiskOutcome;
-use crate::schedule::fault_model::storage::{Completion, StorageContract, SyncFail};
+use crate::schedule::contract::storage::{Completion, StorageContract, SyncFail};
 use crate::support::budget::Budget;
 use crate::support::panics;
 use class::Class;

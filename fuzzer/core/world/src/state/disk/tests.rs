@@ -2,7 +2,7 @@
 
 use super::{Disk, DiskError, DiskHandle, DiskOutcome, swap};
 use crate::schedule::choice::keep::Keep;
-use crate::schedule::fault_model::Contract;
+use crate::schedule::contract::Contract;
 
 const DISK: DiskHandle = DiskHandle::CURRENT;
 

@@ -6,7 +6,7 @@ use super::error::DiskError;
 use super::files::Metadata;
 use super::op::{Op, OpKind};
 use super::{CURRENT, DiskFile, DiskHandle, DiskOperation, operate};
-use crate::schedule::fault_model::storage::Namespace;
+use crate::schedule::contract::storage::Namespace;
 use std::collections::BTreeSet;
 
 #[doc(hidden)]

@@ -3,7 +3,7 @@
 use super::log::Log;
 use super::op::{Op, OpKind};
 use crate::schedule::choice::keep::Keep;
-use crate::schedule::fault_model::storage::{
+use crate::schedule::contract::storage::{
     Collateral, Completion, Grid, Namespace, StorageContract, Survive, Tear, TearMode, WriteOrder,
 };
 

@@ -6,7 +6,7 @@ use super::images::Images;
 use super::pages::PAGE;
 use super::wire::{Counters, Envelope, ExitReason, Frames};
 use super::written::{self, Written};
-use crate::snapshots::{NAME, Server};
+use crate::snapshots::{Handler, NAME};
 use libc::{c_int, c_void};
 use std::convert::Infallible;
 use std::ffi::CStr;
@@ -30,7 +30,7 @@ pub fn is_inside() -> bool {
     !COUNTERS.load(Relaxed).is_null()
 }
 
-/// In a child, shows that the server makes progress. It must call this at least every two seconds.
+/// In a child, shows that the handler makes progress. It must call this at least every two seconds.
 #[inline]
 pub fn heartbeat() {
     // SAFETY: a child never unmaps its counters.
@@ -104,7 +104,7 @@ impl Layout {
 pub(super) fn fork<'a>(
     socket: &UnixStream,
     counters: &Counters,
-    make: &dyn Fn() -> Server<'a>,
+    make: &dyn Fn() -> Handler<'a>,
 ) -> io::Result<libc::pid_t> {
     let layout = Layout::find()?;
     let template =
@@ -190,11 +190,11 @@ fn serve<'a>(
     layout: &Layout,
     heaps: Installed,
     written: &'static Written,
-    make: &dyn Fn() -> Server<'a>,
+    make: &dyn Fn() -> Handler<'a>,
 ) -> Option<Infallible> {
     let mut frames = Frames::new(socket.try_clone().ok()?);
     // A raw pointer, since restoring an image changes the memory that it points to.
-    let server = Box::into_raw(Heap::Server.serve(heaps, make));
+    let handler = Box::into_raw(Heap::Handler.serve(heaps, make));
     let mut images = Images::new(heaps, written, layout.locals.clone());
     loop {
         frames.receive().ok()?;
@@ -202,10 +202,10 @@ fn serve<'a>(
         for image in forgotten {
             images.forget(image);
         }
-        // SAFETY: the server has returned, and this loop uses no static and no thread-local.
+        // SAFETY: the handler has returned, and this loop uses no static and no thread-local.
         unsafe { images.restore(call) }?;
-        // SAFETY: every image has the server at this address, and nothing else refers to it.
-        let answer = Heap::Server.serve(heaps, || unsafe { (*black_box(server))(request) });
+        // SAFETY: every image has the handler at this address, and nothing else refers to it.
+        let answer = Heap::Handler.serve(heaps, || unsafe { (*black_box(handler))(request) });
         counters.cpu_time.store(cpu_time().as_nanos() as u64, Relaxed);
         frames.send(&answer).ok()?;
         drop(answer);

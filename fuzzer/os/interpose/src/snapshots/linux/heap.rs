@@ -1,4 +1,4 @@
-//! The child's `malloc`. It has two heaps, at fixed addresses: the server's, which images hold, and one for
+//! The child's `malloc`. It has two heaps, at fixed addresses: the handler's, which images hold, and one for
 //! the images themselves.
 //!
 //! A heap is a list of free blocks for each size. Its state lies at its start, so a copy of its bytes is a
@@ -60,7 +60,7 @@ pub(super) struct Installed(());
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Heap {
-    Server,
+    Handler,
     Images,
 }
 
@@ -78,7 +78,7 @@ fn list_of(size: usize) -> (usize, usize) {
 impl Heap {
     /// The heap that a block is from. `None` if it is older than the child.
     pub(super) fn of(block: usize) -> Option<Self> {
-        [Self::Server, Self::Images].into_iter().find(|heap| block.wrapping_sub(heap.start()) < REGION)
+        [Self::Handler, Self::Images].into_iter().find(|heap| block.wrapping_sub(heap.start()) < REGION)
     }
 
     fn start(self) -> usize {
@@ -122,7 +122,7 @@ impl Heap {
         Some(())
     }
 
-    /// A block with an alignment that is a power of two. Without room, the child ends: the server must not
+    /// A block with an alignment that is a power of two. Without room, the child ends: the handler must not
     /// see a failure that only the images have caused.
     fn allocate(self, installed: Installed, size: usize, alignment: usize) -> *mut c_void {
         if size.max(alignment) >= REGION / 4 {
@@ -179,7 +179,7 @@ pub(super) unsafe fn install(tables: &[Range<usize>]) -> Option<Installed> {
             mapped: [0; 2],
             libc_usable_size: libc::malloc_usable_size,
         });
-        for heap in [Heap::Server, Heap::Images] {
+        for heap in [Heap::Handler, Heap::Images] {
             let top = (heap.start() + size_of::<State>()).next_multiple_of(ALIGNMENT) + size_of::<Header>();
             heap.map_up_to(Installed(()), top)?;
             (*heap.state()).top = top;

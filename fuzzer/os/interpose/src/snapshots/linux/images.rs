@@ -12,7 +12,7 @@ use std::ops::Range;
 use std::ptr;
 use std::rc::Rc;
 
-/// A byte of the server's memory. It may be padding, free, or a part of a pointer, so it is no valid `u8`.
+/// A byte of the handler's memory. It may be padding, free, or a part of a pointer, so it is no valid `u8`.
 type Byte = MaybeUninit<u8>;
 type Page = [Byte; PAGE];
 
@@ -41,7 +41,7 @@ pub(super) struct Images {
     held: BTreeMap<Image, Memory>,
     /// The blocks of this thread's thread-locals.
     locals: Vec<Range<usize>>,
-    /// The image that memory equals, if the server has not run since.
+    /// The image that memory equals, if the handler has not run since.
     current: Option<Image>,
     /// The number of distinct pages in all images.
     pages: usize,
@@ -89,19 +89,19 @@ impl Images {
         self.pages * PAGE
     }
 
-    /// Takes an image. Memory was like `base` before the server ran.
+    /// Takes an image. Memory was like `base` before the handler ran.
     pub(super) fn take(&mut self, name: Image, base: Image) {
         let none = Memory::default();
         let base = self.held.get(&base).unwrap_or(&none);
         let mut copy = |(at, address): (usize, usize), known: &[Rc<Page>]| {
-            // SAFETY: it is a page of the server, which does not run.
+            // SAFETY: it is a page of the handler, which does not run.
             let page = unsafe { bytes(&(address..address + PAGE)) };
             known.get(at).filter(|known| are_identical(&known[..], page)).cloned().unwrap_or_else(|| {
                 self.pages += 1;
                 Rc::<[Byte]>::from(page).try_into().expect("a page has this size")
             })
         };
-        let heap = Heap::Server
+        let heap = Heap::Handler
             .used(self.heaps)
             .step_by(PAGE)
             .enumerate()
@@ -135,7 +135,7 @@ impl Images {
     /// Prepares memory for a call. `None` if there is no such image.
     ///
     /// # Safety
-    /// The server must have returned, and no reference to a static or a thread-local may be in use.
+    /// The handler must have returned, and no reference to a static or a thread-local may be in use.
     pub(super) unsafe fn restore(&mut self, call: Call) -> Option<()> {
         let memory = self.held.get(&call.from)?;
         let locals = if call.is_new_thread { &self.held.get(&Image::FIRST)?.locals } else { &memory.locals };
@@ -143,7 +143,8 @@ impl Images {
         // that nobody uses them.
         unsafe {
             if self.current.take() != Some(call.from) {
-                for (address, page) in (Heap::Server.used(self.heaps).start..).step_by(PAGE).zip(&memory.heap)
+                for (address, page) in
+                    (Heap::Handler.used(self.heaps).start..).step_by(PAGE).zip(&memory.heap)
                 {
                     put(address, &page[..]);
                 }

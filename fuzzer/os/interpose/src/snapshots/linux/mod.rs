@@ -11,7 +11,7 @@ mod written;
 pub(crate) use child::refuse_thread;
 pub use child::{heartbeat, is_inside};
 
-use super::{Call, Image, ProcessError, Server};
+use super::{Call, Handler, Image, ProcessError};
 use std::io::{self, ErrorKind};
 use std::os::unix::net::UnixStream;
 use std::ptr::{self, NonNull};
@@ -50,7 +50,7 @@ impl Process {
     ///
     /// # Errors
     /// The system has no thread, process or descriptor left.
-    pub fn start<'a>(make: &(dyn Fn() -> Server<'a> + Sync)) -> Result<Self, ProcessError> {
+    pub fn start<'a>(make: &(dyn Fn() -> Handler<'a> + Sync)) -> Result<Self, ProcessError> {
         let start = || {
             let (ours, theirs) = UnixStream::pair()?;
             ours.set_read_timeout(Some(CHECK_INTERVAL))?;
@@ -67,7 +67,7 @@ impl Process {
         start().map_err(|error: io::Error| ProcessError::System(error.to_string()))
     }
 
-    /// Sends a request to the server, and returns its answer. During a long wait, this calls `is_canceled`
+    /// Sends a request to the handler, and returns its answer. During a long wait, this calls `is_canceled`
     /// periodically, and stops if that returns true.
     ///
     /// # Errors
@@ -157,7 +157,7 @@ impl Child {
     fn fork<'a>(
         socket: &UnixStream,
         counters: &Counters,
-        make: &(dyn Fn() -> Server<'a> + Sync),
+        make: &(dyn Fn() -> Handler<'a> + Sync),
     ) -> io::Result<Self> {
         type Forks<'f> = &'f (dyn Fn() -> io::Result<libc::pid_t> + Sync);
         let fork: Forks<'_> = &|| child::fork(socket, counters, make);

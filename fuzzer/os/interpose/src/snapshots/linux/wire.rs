@@ -20,7 +20,7 @@ pub(super) struct Counters {
     pub(super) bytes: AtomicU64,
 }
 
-/// Why a child exits. The codes are unlikely to be those of a server that exits by itself.
+/// Why a child exits. The codes are unlikely to be those of a handler that exits by itself.
 #[derive(Clone, Copy)]
 pub(super) enum ExitReason {
     Crashed = 201,

@@ -87,7 +87,7 @@ unsafe extern "C" fn on_fault(_: c_int, info: *mut libc::siginfo_t, _: *mut c_vo
     }
 }
 
-/// Lets the child write to a page, if we have protected it. Any other fault is the server's own.
+/// Lets the child write to a page, if we have protected it. Any other fault is the handler's own.
 fn unprotect(written: &Written, page: usize) -> Option<()> {
     let is_ours = written.protected.iter().any(|range| range.contains(&page));
     let at = written.count.load(SeqCst);

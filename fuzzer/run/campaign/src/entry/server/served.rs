@@ -2,7 +2,7 @@
 
 use misrule_engine::Watcher;
 use misrule_files::schedules::noted;
-use misrule_world::{Choice, ChoiceKind, Comment, CommentPlace, Report, Run, ScheduleFile, Traffic};
+use misrule_world::{Choice, ChoiceKind, Comment, CommentPlace, Decoded, Report, Run, ScheduleFile, Traffic};
 use std::collections::BTreeMap;
 
 const SERVED: &str = "served";
@@ -108,13 +108,11 @@ impl<'a> Counter<'a> {
     }
 
     fn count(&mut self, run: &dyn Run) {
-        let mut about = run.about();
+        let about = run.about();
         let Served(counts) = &mut self.service.served;
-        for now in Traffic::take(&mut about.tally).requests {
-            let before = self.before.requests.iter().find(|before| before.name == now.name);
-            if now.asked > before.map_or(0, |it| it.asked) {
-                counts.insert(now.name.to_owned(), now.succeeded - before.map_or(0, |it| it.succeeded));
-            }
+        let requests = run.extra_counts().traffic.since(&self.before).requests;
+        for now in requests.into_iter().filter(|now| now.asked > 0) {
+            counts.insert(now.name.to_owned(), now.succeeded);
         }
         let have_ended = self.is_write_open && run.enabled().clients_waiting == 0;
         self.is_write_open &= !have_ended;
@@ -128,8 +126,8 @@ impl Watcher for Counter<'_> {
         (self.alive)();
         let enabled = run.enabled();
         if step == 0 {
-            let mut about = run.about();
-            self.before = Traffic::take(&mut about.tally);
+            let about = run.about();
+            self.before = run.extra_counts().traffic;
             self.failed_before = about.calls.failed;
             let read = enabled.cluster().and_then(|cluster| cluster.read);
             self.service.read = read.map(|read| about.vocabulary.operations[usize::from(read)].name);
@@ -139,14 +137,18 @@ impl Watcher for Counter<'_> {
             let read = enabled.cluster().and_then(|cluster| cluster.read);
             self.is_write_open |= Some(operation) != read && !enabled.is_of_operator(operation);
         }
-        match report.choice {
-            Choice::CrashAt { .. } | Choice::Disk { .. } => self.has_armed_fault = true,
-            Choice::Request { operation, .. } if enabled.is_of_operator(operation) => {
+        match report.choice.decode() {
+            Decoded::CrashAt { .. } | Decoded::Disk { .. } => self.has_armed_fault = true,
+            Decoded::Request { operation, .. } if enabled.is_of_operator(operation) => {
                 self.has_had_fault = true;
             }
             // An earlier fault cannot cut this request short.
-            Choice::Request { .. } if enabled.clients_waiting.count_ones() <= 1 => self.has_had_fault = false,
-            other => self.has_had_fault |= other.kind().is_fault() || other.kind() == ChoiceKind::Draw,
+            Decoded::Request { .. } if enabled.clients_waiting.count_ones() <= 1 => {
+                self.has_had_fault = false
+            }
+            // Schedules before format 6 spell two faults as draws.
+            Decoded::Draw { .. } => self.has_had_fault = true,
+            _ => self.has_had_fault |= report.choice.role().is_of_fault(),
         }
         self.count(run);
     }

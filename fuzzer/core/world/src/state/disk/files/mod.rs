@@ -11,7 +11,7 @@ use super::content::Content;
 use super::error::DiskError;
 use super::op::{Op, OpKind, writes_outside};
 use super::units::{Unit, UnitPart};
-use crate::schedule::fault_model::storage::{Completion, Namespace, StorageContract, TearMode};
+use crate::schedule::contract::storage::{Completion, Namespace, StorageContract, TearMode};
 use crate::support::rng::mix;
 use names::{Names, exchange, link, unlink};
 use std::ops::Range;

@@ -1,7 +1,7 @@
 //! The names of files, and the operations on them.
 
 use super::{FileId, Files};
-use crate::schedule::fault_model::storage::StorageContract;
+use crate::schedule::contract::storage::StorageContract;
 use crate::state::disk::error::DiskError;
 use crate::state::disk::op::{Move, OpKind};
 

@@ -1,0 +1,122 @@
+//! How the engine and the search treat servers.
+
+mod copier;
+mod draw;
+mod episodes;
+mod faults;
+mod passes;
+mod requests;
+#[cfg(test)]
+mod tests;
+
+use copier::ServerCopier;
+use episodes::Episodes;
+use misrule_engine::sampler::{Sampler, Tuning};
+use misrule_engine::{Copier, Minimizer, Numbers, Participants, Tactics, draw_value};
+use misrule_world::failpoint::{self, FunctionId};
+use misrule_world::{
+    Choice, Cluster, Decoded, Enabled, FaultWeights, NodeFault, NodeId, Rng, ServerFault, bits,
+};
+
+pub(crate) static TACTICS: &dyn Tactics = &ServerTactics;
+
+/// A step of servers takes thousands of times as long as one of a library.
+const NUMBERS: Numbers = Numbers {
+    // An episode with one fault has about 25 steps.
+    branch_lengths: Some(&[10, 16, 24, 40]),
+    rewind_bits: 3,
+    action_gap_bits: 3,
+    // Servers differ a hundredfold in the cost of a branch. With this, any turn has five or six branches.
+    branch_charge: Some(180),
+    // Beside servers, lenses cost nothing, and a whole campaign may have only a few generations.
+    is_guided_at_once: true,
+    task_executions_max: 40,
+    task_steps_max: 3_000,
+    // This many system calls take about 20 seconds.
+    task_work_max: 400_000,
+    adds_shards_slowly: true,
+    steps_to_reach_goals: 1_000,
+    check_executions: 5,
+    check_steps: 60,
+};
+
+struct ServerTactics;
+
+impl Tactics for ServerTactics {
+    fn numbers(&self) -> &'static Numbers {
+        &NUMBERS
+    }
+
+    fn sampler(&self, tuning: &Tuning, enabled: &Enabled, rng: &mut Rng) -> Option<Box<dyn Sampler>> {
+        Some(Box::new(Episodes::new(tuning, enabled, rng)))
+    }
+
+    /// The vocabulary's draws are only the earlier spellings of two faults.
+    fn draw(&self, weights: &FaultWeights, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if enabled.cluster()?.spells_faults_as_draws {
+            return Some(draw_value(enabled, rng));
+        }
+        draw::any(weights, enabled, rng)
+    }
+
+    fn participants(&self, enabled: &Enabled) -> Participants {
+        let step = enabled.last();
+        let (Some(cluster), Some(digest)) = (enabled.cluster(), enabled.timing().and_then(|it| it.digest))
+        else {
+            return Participants::of(step);
+        };
+        // A wait runs all servers, whichever it names. Half of the time, the busiest stands for them.
+        let node = if let Some(Choice::Timer { .. }) = step.choice {
+            let any = (digest % (2 * u64::from(enabled.nodes))) as NodeId;
+            Some(if any < enabled.nodes { any } else { cluster.busiest })
+        } else {
+            step.node
+        };
+        let exposed = enabled.exposed_to(NodeFault::Crash) | enabled.exposed_to(NodeFault::Disk);
+        let writers: u64 = bits(exposed).filter(|it| enabled.writes_of(*it) > 0).map(|it| 1 << it).sum();
+        let writer =
+            node.filter(|node| writers >> node & 1 != 0).or_else(|| Rng::new(digest).bit_of(writers));
+        Participants { node, writer, writes: writer.map_or(0, |writer| enabled.writes_of(writer)) }
+    }
+
+    fn lens_of_places(&self) -> Option<&'static str> {
+        Some(failpoint::LENS)
+    }
+
+    fn fault_at(&self, code: u64, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let (function, node) = FunctionId::in_code(code);
+        draw::draw_failpoint(function, node, enabled, rng)
+    }
+
+    fn copier(&self) -> Option<&'static dyn Copier> {
+        Some(&ServerCopier)
+    }
+
+    fn delete_large_parts(&self, minimizer: &mut Minimizer<'_>) {
+        passes::delete_episodes(minimizer);
+    }
+
+    fn simplify(&self, minimizer: &mut Minimizer<'_>) {
+        passes::replace_inner_faults(minimizer);
+        passes::drop_holds(minimizer);
+    }
+
+    fn unrolled(&self, minimizer: &Minimizer<'_>) -> Option<Vec<Choice>> {
+        passes::without_loads(minimizer)
+    }
+
+    /// Only schedules before format 6 have such draws and requests.
+    fn hidden_fault(&self, choice: Choice, enabled: &Enabled) -> Option<(&'static str, NodeId)> {
+        let kind = match choice.decode() {
+            Decoded::Draw { name: Cluster::STALL, .. } => ServerFault::Stall,
+            Decoded::Draw { name: Cluster::DISORDER, .. } => ServerFault::Disorder,
+            Decoded::Request { operation, .. } => match operation.checked_sub(enabled.cluster()?.kill)? {
+                0 => ServerFault::Kill,
+                1 | 2 => ServerFault::ClockJump,
+                _ => return None,
+            },
+            _ => return None,
+        };
+        Some((kind.phrase(), choice.node()?))
+    }
+}

@@ -1,0 +1,102 @@
+//! The passes of the minimizer that only servers have.
+
+use misrule_engine::{Item, Minimizer};
+use misrule_world::{Choice, ClientEvent, Cluster, InjectedFault, Keep};
+
+/// The wait that ends at the clients' replies, if the item is another wait of servers.
+fn shorter_wait(item: &Item) -> Option<Item> {
+    let Choice::Timer { node, timer } = item.choice else { return None };
+    (timer != Cluster::REPLIES).then(|| Item::new(Choice::Timer { node, timer: Cluster::REPLIES }))
+}
+
+/// The steps with a shorter wait just before `place`. A failpoint strikes inside a wait, and a server may
+/// sync its data in the rest of it.
+fn with_shorter_wait(items: &[Item], place: usize) -> Option<Vec<Item>> {
+    let at = place.checked_sub(1)?;
+    let mut shorter = items.to_vec();
+    shorter[at] = shorter_wait(&items[at])?;
+    Some(shorter)
+}
+
+/// Deletes halves and quarters of the schedule, and then the requests of each operation. A candidate of
+/// servers runs for most of a second, so saving time comes before saving steps.
+pub(super) fn delete_episodes(minimizer: &mut Minimizer<'_>) {
+    for parts in [2, 4] {
+        minimizer.sweep(
+            &|choice| !matches!(choice, Choice::Recover { .. }),
+            minimizer.items().len().div_ceil(parts).max(1),
+        );
+    }
+    for operation in 0..minimizer.enabled().operations.len() as u8 {
+        let is_meant = |choice| matches!(choice, Choice::Request { operation: own, .. } if own == operation);
+        minimizer.delete(is_meant, minimizer.selected(&is_meant) / 3);
+    }
+}
+
+/// Replaces each failpoint or crash point that ends a server by a plain kill or crash, if the failure
+/// does not depend on the place. Such a schedule is easier to follow, and replays on other builds.
+pub(super) fn replace_inner_faults(minimizer: &mut Minimizer<'_>) {
+    for at in (0..minimizer.items().len()).rev() {
+        let ending = match minimizer.items().get(at).map(|item| item.choice) {
+            Some(Choice::CrashAt { node, .. }) => Some(Choice::Crash { node, keep: Keep::NONE }),
+            choice => choice.as_ref().and_then(Choice::server_fault).and_then(InjectedFault::ending),
+        };
+        let Some(ending) = ending else { continue };
+        let mut others = minimizer.items().to_vec();
+        others.remove(at);
+        let is_back = |item: &Item| match item.choice {
+            Choice::Restart { .. } => item.choice.node() == ending.node(),
+            choice => matches!(choice, Choice::Recover { .. }),
+        };
+        // The place was reached before the node started again, and most often just before.
+        let last = others[at..].iter().position(is_back).map_or(others.len(), |steps| at + steps);
+        for place in (at..=last).rev() {
+            let mut candidate = others.clone();
+            candidate.insert(place, Item::new(ending));
+            let sooner = with_shorter_wait(&candidate, place);
+            let mut both = [candidate].into_iter().chain(sooner);
+            if both.any(|candidate| minimizer.exhausted() || minimizer.propose(&candidate)) {
+                break;
+            }
+        }
+    }
+}
+
+/// Deletes the failpoints that only hold a thread, and shortens all waits. A hold may do no more than
+/// delay a request until late in a wait, and then neither can go alone.
+pub(super) fn drop_holds(minimizer: &mut Minimizer<'_>) {
+    let only_holds = |item: &Item| {
+        item.choice
+            .server_fault()
+            .is_some_and(|fault| fault.failpoint().is_some() && fault.ending().is_none())
+    };
+    if !minimizer.exhausted() && minimizer.items().iter().any(only_holds) {
+        let others = minimizer.items().iter().filter(|item| !only_holds(item));
+        let candidate: Vec<Item> = others.map(|item| shorter_wait(item).unwrap_or(*item)).collect();
+        minimizer.propose(&candidate);
+    }
+}
+
+/// The current schedule, in which each request of a load has a step of its own and waits for its reply.
+/// `None` if it has no load.
+pub(super) fn without_loads(minimizer: &Minimizer<'_>) -> Option<Vec<Choice>> {
+    let load = minimizer.enabled().cluster()?.load?;
+    let is_load = |choice| matches!(choice, Choice::Request { operation, .. } if operation == load);
+    if !minimizer.items().iter().any(|item| is_load(item.choice)) {
+        return None;
+    }
+    let steps = minimizer.trace()?.steps.iter().filter(|step| !step.recovery);
+    let mut choices = Vec::new();
+    for step in steps {
+        let Some(choice) = step.choice.filter(|choice| !is_load(*choice)) else { continue };
+        // A request of the schedule is a step, so those inside a wait belong to a load.
+        for event in step.details.clients.iter().filter(|_| matches!(choice, Choice::Timer { .. })) {
+            if let ClientEvent::Asked { call, node, operation, argument } = *event {
+                choices.push(Choice::Request { node, operation, argument, client: call.client() });
+                choices.push(Choice::Timer { node, timer: Cluster::REPLIES });
+            }
+        }
+        choices.push(choice);
+    }
+    Some(choices)
+}

@@ -1,0 +1,90 @@
+//! Tests the tactics on a stand-in for servers, in which one wait runs several nodes.
+
+use super::TACTICS;
+use misrule_world::{
+    BootError, Capabilities, Choice, Cluster, Context, Enabled, Fields, Input, Messages, NodeFault, NodeId,
+    Report, System, Timing, Vocabulary, Watch, target,
+};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::fmt::Display;
+
+const WAIT: Choice = Choice::Timer { node: 0, timer: 0 };
+const ONLY_CRASHES: NodeId = 2;
+const ONLY_DISK_FAILS: NodeId = 3;
+/// Like a client on a machine that never fails.
+const SPARED: NodeId = 4;
+
+/// In a wait, those three nodes write, each as often as its number says. The nodes 0 and 1 do not write.
+struct Writers {
+    vocabulary: Vocabulary,
+    due: RefCell<Vec<NodeId>>,
+}
+
+#[derive(Clone, Default)]
+struct NoView;
+
+impl Fields for NoView {
+    fn fields(&self, _: &mut dyn FnMut(&str, &dyn Display)) {}
+}
+
+impl System for Writers {
+    type Node = ();
+    type Message = ();
+    type View = NoView;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.vocabulary
+    }
+
+    fn boot(&self, cx: &mut Context<()>) -> Result<(), BootError> {
+        cx.set_timer(0);
+        let mut cluster = Cluster::default();
+        for (fault, node) in [(NodeFault::Crash, ONLY_DISK_FAILS), (NodeFault::Disk, ONLY_CRASHES)] {
+            cluster.exclusions.exclude_fault(fault, node);
+            cluster.exclusions.exclude_fault(fault, SPARED);
+        }
+        cx.tell_timing(Timing { digest: Some(cx.seed()), cluster: Some(cluster), ..Timing::default() });
+        Ok(())
+    }
+
+    fn handle(&self, (): &mut (), _: Input<()>, cx: &mut Context<()>) {
+        cx.set_timer(0);
+        if cx.me() == 0 {
+            self.due.replace(vec![2, 3, 4, 2, 3, 4, 3, 4, 4]);
+        } else {
+            cx.disk().append(b"x").unwrap();
+        }
+    }
+
+    fn inner_choice(&self, _: &Enabled, _: &Messages<'_, ()>) -> Option<Choice> {
+        self.due.borrow_mut().pop().map(|node| Choice::Timer { node, timer: 0 })
+    }
+
+    fn view(&self, (): &(), _: &mut NoView) {}
+
+    fn kind(&self, (): &()) -> u8 {
+        0
+    }
+}
+
+#[test]
+fn the_writer_of_a_wait_has_written_in_it_and_may_get_a_fault() {
+    let vocabulary =
+        Vocabulary { nodes: 5, kinds: vec!["none"], timers: vec!["wait"], ..Vocabulary::default() };
+    let target = target("writers", move |_| {
+        Ok((Writers { vocabulary: vocabulary.clone(), due: RefCell::default() }, ()))
+    })
+    .with_capabilities(Capabilities { has_waits: true, ..Capabilities::IN_PROCESS });
+    let mut run = target.open(&target.setup(&[], "", &[]).unwrap()).unwrap();
+    let mut report = Report::default();
+    let writers = (0..100).map(|seed| {
+        run.reset(seed, Watch::default(), &mut report);
+        // The writes of an earlier wait must not count.
+        run.step(WAIT, &mut report);
+        run.step(WAIT, &mut report);
+        let participants = TACTICS.participants(run.enabled());
+        (participants.writer.unwrap(), participants.writes)
+    });
+    assert_eq!(writers.collect::<BTreeSet<_>>(), [(ONLY_CRASHES, 2), (ONLY_DISK_FAILS, 3)].into());
+}

@@ -1,0 +1,99 @@
+//! The counts of misrule's own checkers. For misrule's other crates; they may change in any release.
+
+mod servers;
+mod sums;
+mod traffic;
+
+pub use servers::ServerCounts;
+pub use traffic::{Requests, Traffic};
+
+use serde::{Deserialize, Serialize};
+
+/// A checker's counts over all executions, beside those of the released [`Tally`](crate::Tally), which cannot
+/// gain a field. For misrule's other crates; it may change in any release.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExtraCounts {
+    /// The requests and messages of processes.
+    pub traffic: Traffic,
+    /// What the executions of servers have exercised.
+    pub servers: ServerCounts,
+    /// Whether a service has written to a file.
+    pub has_file_write: bool,
+}
+
+impl ExtraCounts {
+    /// Adds the counts from other executions of the same target.
+    pub fn add(&mut self, other: &Self) {
+        self.traffic.add(&other.traffic);
+        self.servers.add(&other.servers);
+        self.has_file_write |= other.has_file_write;
+    }
+
+    /// The increase of each count since `earlier`, which must come from the same checker. The lists keep only
+    /// the entries that grew.
+    #[must_use]
+    pub fn since(self, earlier: &Self) -> Self {
+        Self {
+            traffic: self.traffic.since(&earlier.traffic),
+            servers: self.servers.since(&earlier.servers),
+            has_file_write: self.has_file_write,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ExtraCounts, Requests, ServerCounts, Traffic};
+    use crate::{NodeFault, ServerFault};
+
+    /// Each count has its own factor, so that a sum into the wrong field shows.
+    fn counts(times: u64) -> ExtraCounts {
+        let traffic = Traffic {
+            requests: vec![Requests { name: "send", asked: 3 * times, succeeded: times }],
+            messages: 9 * times,
+            between_nodes: 5 * times,
+            real_time: true,
+            simulated: (7 * times, 4 * times),
+            after_fault: 6 * times,
+            inexact: vec![("a thread spun", 8 * times)],
+            stable_after: vec![(0, times), (120, 2 * times)],
+        };
+        let servers = ServerCounts {
+            faults: [(ServerFault::Kill, 10 * times)].into(),
+            allowed: [(NodeFault::Crash, 11 * times)].into(),
+            packets: 12 * times,
+            overlapping: 13 * times,
+            patterns: [("view.role".to_owned(), 14 * times)].into(),
+            matched: [("view.role".to_owned(), 15 * times)].into(),
+            stayed_out: [(2, 16 * times)].into(),
+            doubts: [("busy".to_owned(), 17 * times)].into(),
+            to_check: 18 * times,
+            checked: 19 * times,
+        };
+        ExtraCounts { traffic, servers, has_file_write: true }
+    }
+
+    #[test]
+    fn each_count_adds_up_and_has_its_increase() {
+        let mut sum = ExtraCounts::default();
+        sum.add(&counts(1));
+        sum.add(&counts(2));
+        assert_eq!(sum, counts(3));
+        assert_eq!(sum.since(&counts(1)), counts(2));
+    }
+
+    #[test]
+    fn an_increase_leaves_out_the_entries_that_did_not_grow() {
+        let ExtraCounts { traffic, servers, .. } = counts(2).since(&counts(2));
+        assert_eq!(traffic, Traffic { real_time: true, ..Traffic::default() });
+        assert_eq!(servers, ServerCounts::default());
+    }
+
+    #[test]
+    fn a_reply_counts_in_a_branch_that_began_after_its_request() {
+        let mut later = counts(1);
+        later.traffic.requests[0].succeeded += 1;
+        let requests = later.since(&counts(1)).traffic.requests;
+        assert_eq!(requests, [Requests { name: "send", asked: 0, succeeded: 1 }]);
+    }
+}

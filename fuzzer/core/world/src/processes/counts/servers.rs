@@ -1,0 +1,73 @@
+//! The counts that only servers have.
+
+use super::sums;
+use crate::schedule::choice::server_fault::ServerFault;
+use crate::state::servers::roles::NodeFault;
+use misrule_models::NodeId;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// What the executions of servers have exercised. For misrule's other crates; it may change in any release.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServerCounts {
+    /// How often each fault was injected.
+    pub faults: BTreeMap<ServerFault, u64>,
+    /// For each kind of fault, the executions in which the roles allowed it.
+    pub allowed: BTreeMap<NodeFault, u64>,
+    /// Packets that a node has sent to another one.
+    pub packets: u64,
+    /// Requests that were open at the same time as another one.
+    pub overlapping: u64,
+    /// For each pattern, such as `view.role`, the executions that had it.
+    pub patterns: BTreeMap<String, u64>,
+    /// For each pattern, the executions in which it had a line to work on.
+    pub matched: BTreeMap<String, u64>,
+    /// For each node, the liveness phases in which others served and it did not, without a known reason.
+    pub stayed_out: BTreeMap<NodeId, u64>,
+    /// For each reason, the liveness phases that it left without a verdict.
+    pub doubts: BTreeMap<String, u64>,
+    /// The executions that rely on the user's own checker, assertions or commands.
+    pub to_check: u64,
+    /// Those of them in which these have checked something.
+    pub checked: u64,
+}
+
+impl ServerCounts {
+    pub(super) fn add(&mut self, other: &Self) {
+        sums::add(&mut self.faults, &other.faults);
+        sums::add(&mut self.allowed, &other.allowed);
+        sums::add(&mut self.patterns, &other.patterns);
+        sums::add(&mut self.matched, &other.matched);
+        sums::add(&mut self.stayed_out, &other.stayed_out);
+        sums::add(&mut self.doubts, &other.doubts);
+        self.packets += other.packets;
+        self.overlapping += other.overlapping;
+        self.to_check += other.to_check;
+        self.checked += other.checked;
+    }
+
+    pub(super) fn since(self, earlier: &Self) -> Self {
+        Self {
+            faults: sums::since(self.faults, &earlier.faults),
+            allowed: sums::since(self.allowed, &earlier.allowed),
+            patterns: sums::since(self.patterns, &earlier.patterns),
+            matched: sums::since(self.matched, &earlier.matched),
+            stayed_out: sums::since(self.stayed_out, &earlier.stayed_out),
+            doubts: sums::since(self.doubts, &earlier.doubts),
+            packets: self.packets.saturating_sub(earlier.packets),
+            overlapping: self.overlapping.saturating_sub(earlier.overlapping),
+            to_check: self.to_check.saturating_sub(earlier.to_check),
+            checked: self.checked.saturating_sub(earlier.checked),
+        }
+    }
+
+    /// Whether the roles allowed the fault in some execution.
+    pub fn roles_allow(&self, kind: NodeFault) -> bool {
+        self.allowed.contains_key(&kind)
+    }
+
+    /// How often the fault was injected.
+    pub fn of(&self, kind: ServerFault) -> u64 {
+        self.faults.get(&kind).copied().unwrap_or(0)
+    }
+}

@@ -1,0 +1,95 @@
+//! What the world knows of servers: their state, the faults that they suffer from, and their roles. For
+//! misrule's other crates; it may change in any release.
+
+pub(crate) mod roles;
+
+use crate::schedule::choice::Choice;
+use crate::schedule::choice::decoded::Decoded;
+use crate::schedule::choice::failpoint::KnownFunctions;
+use crate::schedule::choice::server_fault::ServerFault;
+use misrule_models::NodeId;
+use roles::{Exclusions, NodeFault};
+
+/// The part of the servers' state that the world keeps itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ServerState {
+    pub(crate) functions: KnownFunctions,
+    /// The disk operations of each node in the last step. Only the entries of that step's writers are current.
+    pub(crate) writes: [u16; Exclusions::NODES_MAX],
+    /// Bit set of the servers that are paused.
+    pub(crate) paused: u64,
+    /// Bit set of the servers that have lost data which they had synced.
+    pub(crate) lost_data: u64,
+}
+
+impl ServerState {
+    /// Begins an execution.
+    pub(super) fn clear(&mut self) {
+        self.writes.fill(0);
+        self.paused = 0;
+        self.lost_data = 0;
+    }
+}
+
+/// The state of a cluster of servers. Any timer advances time for all of them, and their packets are
+/// delivered meanwhile.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Cluster {
+    /// The node with the most outgoing traffic of late. That is usually the leader.
+    pub busiest: NodeId,
+    /// The operation that kills a node's processes.
+    pub kill: u8,
+    /// The operation that only reads.
+    pub read: Option<u8>,
+    /// Whether the tail of a schedule spells faults as the draws [`STALL`](Self::STALL) and
+    /// [`DISORDER`](Self::DISORDER), as it did before format 6.
+    pub spells_faults_as_draws: bool,
+    /// Whether servers in Go have two processors in this execution.
+    pub is_parallel: bool,
+    /// The operation that starts a steady load.
+    pub load: Option<u8>,
+    /// Bit set of the operations that run a command of a test template. They need no client.
+    pub commands: u64,
+    /// What the nodes do not take now.
+    pub exclusions: Exclusions,
+}
+
+impl Cluster {
+    /// The timers, with the milliseconds that they let pass. The first ends early, once no client waits.
+    pub const WAITS: [(&str, u64); 6] =
+        [("replies", 1_000), ("1ms", 1), ("10ms", 10), ("100ms", 100), ("1s", 1_000), ("3s", 3_000)];
+    /// The timer `replies`.
+    pub const REPLIES: u8 = 0;
+    /// The timer `1s`.
+    pub const SECOND: u8 = 4;
+    /// The draw that stalls a node's syncs. Its value is the duration in milliseconds.
+    pub const STALL: u8 = 0;
+    /// The draw that reorders a node's threads, splits its reads and loses its datagrams, until a timer's
+    /// step ends.
+    pub const DISORDER: u8 = 1;
+
+    /// Why the choice is ruled out at its node, if it is.
+    pub(crate) fn exclusion_of(&self, choice: Choice) -> Option<&'static str> {
+        // A schedule may name any node.
+        let bit = |node: NodeId| 1_u64.unbounded_shl(node.into());
+        let of_server = |kind, node| (NodeFault::Server(kind), bit(node));
+        let (fault, nodes) = match choice.decode() {
+            Decoded::Server(fault) => of_server(fault.kind, fault.node),
+            Decoded::Request { node, operation, .. } => {
+                let is_excluded = self.exclusions.of_operation(operation) & bit(node) != 0;
+                return is_excluded.then_some("the node does not take this operation now");
+            }
+            // These three are the spellings of formats before 6.
+            Decoded::Draw { node, name: Self::STALL, .. } => of_server(ServerFault::Stall, node),
+            Decoded::Draw { node, name: Self::DISORDER, .. } => of_server(ServerFault::Disorder, node),
+            Decoded::Clog { from, to } if from == to => of_server(ServerFault::Pause, from),
+            Decoded::Cut { from, to } | Decoded::Clog { from, to } => {
+                (NodeFault::Partition, bit(from) | bit(to))
+            }
+            Decoded::Crash { node, .. } | Decoded::CrashAt { node, .. } => (NodeFault::Crash, bit(node)),
+            Decoded::Disk { node, .. } => (NodeFault::Disk, bit(node)),
+            _ => return None,
+        };
+        (self.exclusions.of_fault(fault) & nodes != 0).then_some("the node's role excludes the fault")
+    }
+}
