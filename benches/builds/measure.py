@@ -3,15 +3,18 @@
 
 usage: measure.py clone COMMIT NAME COMMAND  run a shell command in a fresh clone of a commit
        measure.py speed OLD NEW              compare the digests and the speed of two binaries, on each target
+       measure.py programs OLD NEW           the same, on the examples of servers and of Maelstrom programs
 
 Times are those of the command and all its children. Crates are downloaded before the clock starts.
 `speed` wants release builds with `--features misrule-adapters/openraft,misrule-adapters/tokio`. It runs both at once on one
 core, so that a noisy machine slows both alike. It ends with the median ratios, and fails if a digest differs.
+`programs` needs the servers that adapters/servers/README.md names, and the virtual environment of its `nats`.
 """
 
 import json
 import os
 import resource
+import shlex
 import statistics
 import subprocess
 import sys
@@ -36,6 +39,16 @@ CAMPAIGNS = {
     "two-phase-commit": "--steps 1.5e6",
 }
 SEEDS = range(1, 6)
+# The directory below adapters/, and the campaign. Each is long enough for branches to begin.
+PROGRAMS = {
+    "etcd": ("servers/etcd", "--executions 20"),
+    "etcd-api": ("servers/etcd-api", "--executions 12"),
+    "postgres": ("servers/postgres", "--executions 14"),
+    "nats": ("servers/nats", "--executions 14"),
+    "sentinel": ("servers/sentinel", "--executions 20"),
+    "broadcast": ("process", "--executions 30 --steps-max 200 --set 'node=python3 broadcast.py'"),
+}
+PROGRAM_SEEDS = range(1, 3)
 
 
 @dataclass(frozen=True)
@@ -71,28 +84,31 @@ def clone(commit: str, name: str, command: str, scratch: Path) -> None:
     print(f"{commit},{name},{ran.cpu:.0f},{ran.wall:.0f},{ran.code}")
 
 
-def side_by_side(binaries: list[Path], arguments: list[str], scratch: Path) -> list[tuple[float, str]]:
+def side_by_side(binaries: list[Path], arguments: list[str], directory: Path, scratch: Path) -> list[tuple[float, str]]:
     """The CPU time and the digest of each binary's campaign."""
-    children = [subprocess.Popen([binary, *arguments], cwd=scratch, stdout=subprocess.PIPE) for binary in binaries]
+    children = []
+    for binary in binaries:
+        out = Path(tempfile.mkdtemp(dir=scratch)) / "run"
+        children.append(subprocess.Popen([binary, *arguments, "--out", out], cwd=directory, stdout=subprocess.PIPE))
     results = []
     for child in children:
         cpu = cpu_of_children()
         output, _ = child.communicate()
-        if child.returncode not in (0, 1):
+        if child.returncode not in (0, 1, 2):
             sys.exit(f"{child.args!r}: exit {child.returncode}")
         results.append((cpu_of_children() - cpu, json.loads(output)["corpus_digest"]))
     return results
 
 
-def speed(binaries: list[Path], scratch: Path) -> None:
+def speed(binaries: list[Path], campaigns: dict[str, tuple[Path, str]], seeds: range, scratch: Path) -> None:
     os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
     print("target,seed,old_cpu_seconds,new_cpu_seconds,old_digest,new_digest")
     differing = []
-    for target, flags in CAMPAIGNS.items():
+    for target, (directory, flags) in campaigns.items():
         ratios = []
-        for seed in SEEDS:
+        for seed in seeds:
             fuzz = f"fuzz {target} {flags} --seed {seed} --workers 1 --stop-after 0 --no-minimize --quiet --json"
-            (old_cpu, old_digest), (new_cpu, new_digest) = side_by_side(binaries, fuzz.split(), scratch)
+            (old_cpu, old_digest), (new_cpu, new_digest) = side_by_side(binaries, shlex.split(fuzz), directory, scratch)
             print(f"{target},{seed},{old_cpu:.3f},{new_cpu:.3f},{old_digest},{new_digest}", flush=True)
             ratios.append(old_cpu / new_cpu)
             if old_digest != new_digest:
@@ -109,7 +125,11 @@ def main() -> None:
             case ["clone", commit, name, command]:
                 clone(commit, name, command, scratch / "misrule")
             case ["speed", old, new]:
-                speed([Path(old).resolve(), Path(new).resolve()], scratch)
+                campaigns = {target: (scratch, flags) for target, flags in CAMPAIGNS.items()}
+                speed([Path(old).resolve(), Path(new).resolve()], campaigns, SEEDS, scratch)
+            case ["programs", old, new]:
+                campaigns = {name: (ROOT / "adapters" / place, flags) for name, (place, flags) in PROGRAMS.items()}
+                speed([Path(old).resolve(), Path(new).resolve()], campaigns, PROGRAM_SEEDS, scratch)
             case _:
                 sys.exit(__doc__)
 
