@@ -19,6 +19,8 @@ pub(crate) struct Faults {
     point: Option<(u16, Keep)>,
     /// Whether the running call has any faults.
     armed: bool,
+    /// Whether misrule itself uses the disk, in which case the faults wait.
+    pub(super) is_suspended: bool,
     /// Whether the call has passed its crash point.
     crashed: bool,
     /// The call's operations so far, not counting reads.
@@ -36,6 +38,7 @@ crate::clone_in_place!(Faults {
     outcomes,
     point,
     armed,
+    is_suspended,
     crashed,
     done,
     refused,
@@ -186,7 +189,7 @@ impl Faults {
     #[inline]
     pub(super) fn after_operation(&mut self, class: Class) {
         // A crash after a read leaves the same disk as one before it.
-        if self.armed && !class.is_read() {
+        if self.armed && !self.is_suspended && !class.is_read() {
             self.done += 1;
             self.reach();
         }

@@ -303,13 +303,13 @@ impl Disk {
             self.has_sent = false;
             self.has_sent_early |= self.keeps_all() || (class == Class::Sync && self.pending() > 0);
         }
-        if self.count > OPERATIONS_MAX {
+        if self.count > OPERATIONS_MAX && !self.faults.is_suspended {
             panics::exceed(Budget::DiskOperations);
         }
         if self.files.bytes() > self.quota && !self.files.is_sparse {
             panics::exceed(Budget::DiskBytes);
         }
-        if self.faults.is_armed() { self.inject(class) } else { Ok(None) }
+        if self.faults.is_armed() && !self.faults.is_suspended { self.inject(class) } else { Ok(None) }
     }
 
     #[cold]

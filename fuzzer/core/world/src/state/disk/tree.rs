@@ -9,8 +9,37 @@ use super::{CURRENT, DiskFile, DiskHandle, DiskOperation, operate};
 use crate::schedule::contract::storage::Namespace;
 use std::collections::BTreeSet;
 
+/// The [suspension](DiskHandle::suspend_faults) of a disk's faults, which ends when this is dropped.
+struct Suspension {
+    /// How many operations the call had made before.
+    count: u32,
+}
+
+impl Drop for Suspension {
+    fn drop(&mut self) {
+        CURRENT.with_borrow_mut(|disk| {
+            let Some(disk) = disk else { return };
+            disk.faults.is_suspended = false;
+            // The count must still show that there were operations.
+            disk.count = disk.count.min(self.count + 1);
+        });
+    }
+}
+
 #[doc(hidden)]
 impl DiskHandle {
+    /// Lets misrule itself use the disk, until the result is dropped. Those operations get no fault, and do
+    /// not count toward a fault, the crash point or the budget of the call.
+    #[must_use]
+    pub fn suspend_faults(self) -> impl Sized {
+        CURRENT.with_borrow_mut(|disk| {
+            let disk = disk.as_mut().expect("a node runs");
+            let was_suspended = std::mem::replace(&mut disk.faults.is_suspended, true);
+            assert!(!was_suspended, "one suspension ends before the next begins");
+            Suspension { count: disk.count }
+        })
+    }
+
     /// The same disk, without the rules for names.
     #[must_use]
     pub fn with_any_name(self) -> Self {
