@@ -2,6 +2,8 @@
 
 use crate::report::Violation;
 #[doc(hidden)]
+pub use crate::support::panics::own_code;
+#[doc(hidden)]
 pub use misrule_interpose::NoThread;
 
 const CHECKER: &str = "machine";

@@ -93,7 +93,30 @@ fn leave() {
 fn unwound(payload: Box<dyn Any + Send>) -> Box<Unwound> {
     // `exceed` records a place too, but only for targets that catch the unwinding.
     let last = LAST.take().filter(|_| !payload.is::<Budget>());
+    if let Some(OwnPanic(cause)) = payload.downcast_ref() {
+        panic!("{cause}");
+    }
     Box::new(last.map_or(Unwound::Thrown(payload), Unwound::Panicked))
+}
+
+/// The payload that takes a panic of [misrule's own code](own_code) past [`guard`].
+struct OwnPanic(String);
+
+/// Runs a part of a call that has none of the target's code, as when the nodes are other processes. A panic
+/// in it is no failure of the target: it leaves the world, and ends the command as an internal error.
+#[doc(hidden)]
+pub fn own_code<R>(run: impl FnOnce() -> R) -> R {
+    catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|payload| {
+        let text = payload.downcast_ref::<String>().map(String::as_str);
+        // Errors of the host, budgets and crash points unwind with other payloads.
+        let Some(text) = text.or(payload.downcast_ref().copied()) else { resume_unwind(payload) };
+        // The hook has not seen a panic that another thread has passed on.
+        let cause = match LAST.take().filter(|last| text.contains(&last.message)) {
+            Some(last) => format!("{text} (at {})", last.place),
+            None => text.to_owned(),
+        };
+        resume_unwind(Box::new(OwnPanic(cause)))
+    })
 }
 
 /// Whether this thread runs code of a node or a checker.
@@ -154,7 +177,7 @@ pub(crate) fn install() {
 
 #[cfg(test)]
 mod tests {
-    use super::{Unwound, begin_execution, caught_panic, guard, install};
+    use super::{Unwound, begin_execution, caught_panic, guard, install, own_code};
     use std::panic::{catch_unwind, set_hook, take_hook};
     use std::sync::Mutex;
     use std::sync::atomic::{AtomicU32, Ordering};
@@ -200,6 +223,16 @@ mod tests {
         assert!(place.place.starts_with("world/src/support/panics.rs:"), "{}", place.place);
         assert_eq!(place.message, "value 7");
         assert!(matches!(guard(0, || 3), Ok(3)));
+    }
+
+    #[test]
+    fn a_panic_of_misrules_own_code_is_not_caught_but_an_error_of_the_host_is() {
+        let _hook = HOOK.lock();
+        let payload = catch_unwind(|| guard(0, || own_code(|| panic!("value {}", 9))).is_ok()).unwrap_err();
+        let cause = payload.downcast_ref::<String>().expect("it has a message");
+        assert!(cause.starts_with("value 9 (at world/src/panics.rs:"), "{cause}");
+        let unwound = *guard(0, || own_code(|| crate::machine::fails("no memory"))).unwrap_err();
+        assert!(matches!(unwound, Unwound::Thrown(payload) if payload.is::<crate::machine::HostError>()));
     }
 
     #[test]

@@ -39,6 +39,9 @@ pub(super) fn panic_violation(place: CaughtPanic) -> Violation {
 pub(super) fn checker_violation(unwound: Unwound) -> Violation {
     match unwound {
         Unwound::Panicked(place) => Violation { checker: "checker", ..panic_violation(place) },
+        Unwound::Thrown(ref payload) if let Some(error) = payload.downcast_ref::<HostError>() => {
+            error.violation()
+        }
         Unwound::Thrown(_) => Violation::new("checker", "no-panic", "the checker unwound without a panic"),
     }
 }
