@@ -57,7 +57,8 @@ impl Nodes {
         }
         if cx.me() == 0 && !cx.restarts() {
             let is_wanted = self.settings.word("time") == "simulated";
-            let is_simulated = if is_wanted { misrule_tracer::is_available() } else { Ok(false) };
+            let is_simulated =
+                if is_wanted { machine::own_code(misrule_tracer::is_available) } else { Ok(false) };
             let clock = is_simulated.and_then(|is_simulated| Clock::new(is_simulated, cx.seed()));
             let clock =
                 clock.unwrap_or_else(|error| machine::fails(format_args!("no clock for the nodes: {error}")));
@@ -72,10 +73,9 @@ impl Nodes {
         let setup_requests = self.setup_requests(cx);
         let init = self.line_of(&setup_requests[0], cx);
         // None of the node's code has run yet, so an error here is not its fault.
-        let process = self
-            .launcher
-            .start(cx.me(), cx.restarts(), &clock, cx.seed(), &init)
-            .unwrap_or_else(|error| machine::fails(error));
+        let process =
+            machine::own_code(|| self.launcher.start(cx.me(), cx.restarts(), &clock, cx.seed(), &init))
+                .unwrap_or_else(|error| machine::fails(error));
         let process = Rc::new(RefCell::new(process));
         self.running.borrow_mut().insert(cx.me(), Rc::downgrade(&process));
         let mut node = Node {

@@ -14,6 +14,7 @@ use crate::clock::Clock;
 use crate::platform;
 use misrule_launch::excerpt;
 use misrule_tracer::{Cause, End, Identity, Image, Inexact};
+use misrule_world::machine::own_code;
 use misrule_world::observe::is_followed;
 use real_time::RealTime;
 use rustix::process::Pid;
@@ -92,7 +93,7 @@ impl Process {
     /// An image for later starts, if the process has had only one input and can be copied.
     pub(crate) fn image(&mut self) -> Option<Image> {
         let Runner::Traced(traced) = &mut self.runner else { return None };
-        traced.program.as_mut()?.image()
+        own_code(|| traced.program.as_mut()?.image())
     }
 
     /// Whether the process has had an effect that an image cannot capture, such as changing a file.

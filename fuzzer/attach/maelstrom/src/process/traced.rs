@@ -3,7 +3,7 @@
 use super::error::{NodeError, busy_max};
 use super::step::{Race, TimeSlice, Written};
 use misrule_tracer::{Cause, End, Inexact, POLL_INTERVAL, Step, Stepped};
-use misrule_world::{cancel, outside};
+use misrule_world::{cancel, machine, outside};
 use std::time::Duration;
 
 /// The longest time slice. It is long because pausing a thread makes the replay inexact.
@@ -47,7 +47,8 @@ impl Traced {
             busy_max,
         };
         let program = self.program.as_mut().ok_or(NodeError::Unwatched)?;
-        self.last = program.step(step, &cancel::requested).map_err(|error| NodeError::unwatched(&error))?;
+        let stepped = machine::own_code(|| program.step(step, &cancel::requested));
+        self.last = stepped.map_err(|error| NodeError::unwatched(&error))?;
         written.output.append(&mut self.last.output);
         written.log.append(&mut self.last.log);
         written.calls.append(&mut self.last.calls);
