@@ -57,6 +57,54 @@ fn data_is_lost_only_where_the_fault_model_allows_it() {
     }
 }
 
+/// A store whose disk may be wiped, damaged and faulty. Its operator `run` runs this program.
+fn losing_data(program: &str) -> Store {
+    let mut store = Store::moody("").running(program);
+    "tcp,ordered,wipe=1,damage=1,media=write-error".clone_into(&mut store.contract);
+    store
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_pending_disk_fault_waits_for_the_server_and_spares_a_wipe_or_damage() {
+    let store = losing_data("import os\nprint(os.path.exists('0') and open('0').read())");
+    // The restarted server meets the fault, and the one after it has a sound disk.
+    let log = |pending: &str, fault: &str| {
+        let steps = format!("{WRITTEN}; {pending}; {fault}; timer 1 3s; request 1 run; timer 1 1s");
+        text(&store.on_steps("replay --log", &steps).stdout)
+    };
+    for pending in ["timer 1 10ms", "disk 1 write-error"] {
+        let wiped = log(pending, "wipe 1");
+        assert!(wiped.contains("command: False"), "{pending}: {wiped}");
+        let damaged = log(pending, "damage 1 0");
+        assert!(damaged.contains("byte 0 of /node/0 turns from 0x37 to 0x36"), "{pending}: {damaged}");
+        assert!(damaged.contains("command: 6"), "{pending}: {damaged}");
+    }
+    for at in [0, 1, 3] {
+        let steps =
+            format!("{WRITTEN}; crash 1 at={at}; wipe 1; timer 1 3s; restart 1; request 1 run; timer 1 1s");
+        assert_eq!(store.printed(&steps), ["False"], "{at}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_wipe_removes_whatever_a_program_has_made() {
+    let program = "import os, shutil
+print(os.path.islink('/node'), os.listdir('/tmp'), os.listdir('/var/tmp'))
+os.makedirs('/tmp/d/e')
+os.mkfifo('/var/tmp/fifo')
+shutil.copy('run.py', '/tmp/d/e')
+os.link('/tmp/d/e/run.py', '/tmp/d/link')
+os.chmod('/tmp/d', 0)
+os.rename('/node', '/tmp/moved')
+os.symlink('/tmp/moved', '/node')
+print('made')";
+    let run = "request 1 run; timer 1 1s";
+    let printed = losing_data(program).printed(&format!("{run}; wipe 1; {run}"));
+    assert_eq!(printed, ["False [] []", "made", "False [] []", "made"]);
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_disk_error_excuses_only_the_exit_that_follows_it() {

@@ -4,6 +4,7 @@ use super::{ROOT, Store};
 use crate::common::{Folder, json, text, until};
 use serde_json::{Value, json};
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
 
 const NOTE: &str = "request 1 note color=green client=1; timer 1 replies";
 
@@ -295,4 +296,15 @@ fn the_manuals_operations_work_and_an_argument_hides_a_placeholder() {
     let output = folder.run("regress --workers 1 --neighbors 0 a.schedule");
     let said = text(&output.stdout);
     assert!(said.contains("Tested on [s] of") && !said.contains("has changed"), "{output:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_checker_that_the_machine_cannot_start_is_no_failure() {
+    let store = with_client(CLIENT).with("checker", &"./check");
+    // Linux knows no such format.
+    let checker = store.folder.path().join("check");
+    fs::write(&checker, "\x7fELF").unwrap();
+    fs::set_permissions(&checker, fs::Permissions::from_mode(0o755)).unwrap();
+    store.expect(&format!("{NOTE}; recover 1"), 74, &["check` cannot run"]);
 }

@@ -75,9 +75,8 @@ impl NodeStep<'_> {
                 self.launch(Role::Client, program);
             }
             request["msg_id"] = id.into();
-            self.program(Role::Client)
-                .iter_mut()
-                .for_each(|client| client.input.extend(format!("{request}\n").bytes()));
+            let client = self.program(Role::Client).as_mut().expect("a launch succeeds or unwinds");
+            client.input.extend(format!("{request}\n").bytes());
         } else {
             // The protocol has only `add`, with a negative delta.
             if let Some(delta) = request["delta"].as_i64().filter(|_| is_of_workload) {
@@ -85,7 +84,8 @@ impl NodeStep<'_> {
             }
             open.unsent = Some(request);
         }
-        self.execution.open.insert(id, open);
+        let replaced = self.execution.open.insert(id, open);
+        debug_assert!(replaced.is_none(), "each request has its own ID");
         if self.config.has_v3_rules || matches!(purpose, Purpose::Status) {
             self.transmit_request(id);
         } else {

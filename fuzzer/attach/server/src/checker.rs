@@ -12,7 +12,7 @@ use misrule_workloads::ExecutionCounter;
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
     Checker, Choice, ClientEvent, Direction, DiskOutcome, Enabled, ExtraCounts, Recovering, Recovers,
-    Recovery, Report, Role, Seen, ServerFault, Setup, Tally, Violation, bits, cancel,
+    Recovery, Report, Role, Seen, ServerFault, Setup, Tally, Violation, bits, cancel, machine,
 };
 use serde_json::json;
 use std::any::Any;
@@ -90,7 +90,8 @@ impl ServerChecker {
         execution.counts.passed(execution.now, execution.has_had_fault, execution.inexact);
         // An execution that the end of a campaign cuts short does not count.
         self.undecided.note(execution.workload.is_undecided() && !cancel::requested());
-        self.unwatched.note(execution.is_unwatched && execution.violation.is_none() && !cancel::requested());
+        let is_unwatched = execution.unwatched.is_some();
+        self.unwatched.note(is_unwatched && execution.violation.is_none() && !cancel::requested());
         let views: Vec<_> = bits(seen.up).map(|node| &seen.views[usize::from(node)].values[..]).collect();
         for (at, lens) in self.lenses.iter().filter(|_| seen.watch.keys) {
             lens.add_keys(*at, &views, execution, &mut report.keys);
@@ -196,7 +197,7 @@ impl Recovers<Servers> for ServerChecker {
 
     fn direct(&self, _now: &Recovering<'_, Servers>, enabled: &Enabled) -> Option<Direction> {
         let execution = &mut *self.execution.borrow_mut();
-        let direction = self.driver.borrow_mut().next(&self.config, execution, enabled);
+        let direction = machine::own_code(|| self.driver.borrow_mut().next(&self.config, execution, enabled));
         if let (Direction::Inconclusive, Some(doubt)) = (&direction, execution.doubt) {
             *execution.server_counts.doubts.entry(doubt.text().to_owned()).or_default() += 1;
         }

@@ -1,9 +1,9 @@
 //! Wipes a node's disk, or damages one of its files, while its server is down.
 //!
-//! A pending disk fault or crash point may cut either short. That is only another kind of damage, so errors
-//! are ignored.
+//! The caller suspends the disk's faults, so a pending fault or crash point waits for the server's own calls.
 
 use crate::node::NodeStep;
+use misrule_kernel::State;
 use misrule_kernel::files::{FileType, Listed, Mode, Place, list_disk};
 use misrule_syscalls::DATA;
 use misrule_world::Rng;
@@ -21,28 +21,33 @@ fn used_bytes(file: &Listed) -> impl Iterator<Item = (usize, u8)> {
     pages.flat_map(|(offset, page)| (offset..).zip(page.iter().copied())).filter(|(_, byte)| *byte != 0)
 }
 
+/// The directories that each node has, and that cannot be removed.
+const GIVEN: [&str; 3] = ["/tmp", "/var", "/var/tmp"];
+
+/// Whether a wipe leaves this entry. A client may still work in the data directory, but a program may also
+/// have put a file or a link in its place.
+fn survives_wipe(file: &Listed) -> bool {
+    file.file_type == FileType::Directory && GIVEN.iter().chain(&[DATA]).any(|it| file.path == Path::new(it))
+}
+
 impl NodeStep<'_> {
     /// The node's files, once nothing is left to write.
     fn files_at_rest(&mut self) -> Vec<Listed> {
-        self.node.machine.with(|state| {
-            state.write_back();
-            _ = state.sync_all();
-        });
+        self.node.machine.with(State::write_back);
+        self.sync_disk();
         list_disk(&self.cx.disk().stored_files())
     }
 
     pub(crate) fn wipe_disk(&mut self) {
-        let files = self.files_at_rest();
-        self.node.machine.with(|state| {
-            // The client still works in the data directory.
-            for file in files.iter().rev().filter(|file| file.path != Path::new(DATA)) {
-                _ = match file.file_type {
+        for file in self.files_at_rest().iter().rev().filter(|file| !survives_wipe(file)) {
+            self.on_sound_disk(format_args!("remove {}", file.path.display()), |state| {
+                match file.file_type {
                     FileType::Directory => state.remove_directory(place(&file.path)),
                     _ => state.remove_file(place(&file.path)),
-                };
-            }
-        });
-        _ = self.install_files();
+                }
+            });
+        }
+        self.install_files().expect("they have fitted on an empty disk before");
         self.start_preparing();
     }
 
@@ -62,14 +67,15 @@ impl NodeStep<'_> {
         let at = rng.below(u32::try_from(used_bytes(file).count()).unwrap_or(u32::MAX));
         let (offset, byte) = used_bytes(file).nth(at as usize).expect("the file has that many bytes");
         let wrong = byte ^ (1 << rng.below(8));
-        self.node.machine.with(|state| {
-            if let Ok(open) = state.open(place(&file.path), Mode { writes: true, ..Mode::default() }) {
-                _ = state.write(open, &[wrong], Some(offset as u64));
-                state.close_file(open);
-                _ = state.sync_all();
-            }
-        });
         let path = file.path.display();
+        let written = self.on_sound_disk(format_args!("damage {path}"), |state| {
+            let open = state.open(place(&file.path), Mode { writes: true, ..Mode::default() })?;
+            let written = state.write(open, &[wrong], Some(offset as u64));
+            state.close_file(open);
+            written
+        });
+        assert_eq!(written, 1, "only a fault cuts a write short");
+        self.sync_disk();
         self.execution
             .log(me, format_args!("byte {offset} of {path} turns from {byte:#04x} to {wrong:#04x}"));
     }

@@ -3,6 +3,7 @@
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Doubt {
     Unwatched,
+    Lost,
     NoClient,
     NoWrite,
     NoValue,
@@ -20,6 +21,7 @@ impl Doubt {
     pub(crate) const fn text(self) -> &'static str {
         match self {
             Self::Unwatched => "a program was too busy or printed too much",
+            Self::Lost => "misrule lost track of a program (the log says why)",
             Self::NoClient => "no node with a client took part",
             Self::NoWrite => "no write worked, but none had before, or a disk may be the cause",
             Self::NoValue => "data seemed lost, but no read had ever found a value",

@@ -84,8 +84,8 @@ impl Ending {
         execution: &mut Execution,
         enabled: &Enabled,
     ) -> Direction {
-        if execution.is_unwatched {
-            return execution.give_up(Doubt::Unwatched);
+        if let Some(doubt) = execution.unwatched {
+            return execution.give_up(doubt);
         }
         let now = execution.now;
         let passed = now.saturating_sub(self.begun);

@@ -190,8 +190,8 @@ pub(crate) struct Execution {
     pub(crate) violation: Option<Violation>,
     pub(crate) blame: Blame,
     pub(crate) traced_log: TracedLog,
-    /// Whether misrule has stopped watching a program, which makes the execution inconclusive.
-    pub(crate) is_unwatched: bool,
+    /// Why misrule has stopped watching a program, which makes the execution inconclusive.
+    pub(crate) unwatched: Option<Doubt>,
     /// The first reason why the liveness phase cannot pass.
     pub(crate) doubt: Option<Doubt>,
     /// Whether a disk has outgrown the simulator. The world takes no choice after that.
@@ -264,7 +264,7 @@ impl Execution {
             violation: None,
             blame: Blame::new(config.may_lack.clone()),
             traced_log: TracedLog::default(),
-            is_unwatched: false,
+            unwatched: None,
             doubt: None,
             is_full: false,
             // The probes of these have read a value.
@@ -419,7 +419,7 @@ impl Execution {
     }
 
     pub(crate) fn is_over(&self) -> bool {
-        self.is_unwatched || self.is_full || self.violation.is_some()
+        self.unwatched.is_some() || self.is_full || self.violation.is_some()
     }
 
     /// Ends misrule's command with an error that is not a failure of the server, such as a wrong setting.

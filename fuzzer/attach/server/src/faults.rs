@@ -13,6 +13,8 @@ impl NodeStep<'_> {
         if fault != ServerFault::Failpoint {
             self.execution.add_fault(fault.word(), Some(me));
         }
+        let loses_data = matches!(fault, ServerFault::Wipe | ServerFault::Damage);
+        let _suspension = loses_data.then(|| self.cx.disk().suspend_faults());
         if fault.restarts() {
             self.begin_restart();
         }
@@ -31,7 +33,7 @@ impl NodeStep<'_> {
             ServerFault::ClockJump => {
                 let by = i64::from(value.cast_signed()) * 1_000_000_000;
                 self.execution.record(me).jumped += by;
-                _ = self.node.clock.shift_date(by);
+                self.node.shift_date(by);
             }
             ServerFault::Wipe | ServerFault::Damage => {
                 self.restart_server();

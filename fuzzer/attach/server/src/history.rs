@@ -9,6 +9,8 @@ use std::time::Duration;
 
 /// The action of a specification that takes each entry.
 const ACTION: &str = "History";
+/// `serde_json` reads 127 levels, and an entry takes two of them.
+const DEPTH_MAX: usize = 125;
 
 /// The first four are Jepsen's.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize)]
@@ -40,6 +42,15 @@ pub(crate) struct Entry {
     value: Map<String, Value>,
 }
 
+/// How many levels of lists and objects a value has.
+fn depth(value: &Value) -> usize {
+    match value {
+        Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
+        Value::Object(fields) => 1 + fields.values().map(depth).max().unwrap_or(0),
+        _ => 0,
+    }
+}
+
 impl Entry {
     pub(crate) fn new(kind: EntryType, name: &str, node: Option<NodeId>, body: &Value) -> Self {
         let mut value = body.as_object().cloned().unwrap_or_default();
@@ -51,6 +62,10 @@ impl Entry {
 
     /// What keeps a checker from seeing the entry as the client wrote it.
     pub(crate) fn inexactness(&self) -> Option<String> {
+        if let Some((field, _)) = self.value.iter().find(|(_, value)| depth(value) > DEPTH_MAX) {
+            let f = &self.f;
+            return Some(format!("in `{f:.100}`, the client's field `{field:.100}` is nested too deeply"));
+        }
         let (field, _) = self.value.iter().find(|(_, value)| is_rounded(value))?;
         Some(format!(
             "in `{:.100}`, the client's field `{field:.100}` has a number beyond 64 bits, which the history \
@@ -109,8 +124,25 @@ impl History {
     /// Gives a specification the entries that it has not seen, as events.
     pub(crate) fn show(&mut self) {
         for line in self.text[self.shown..].lines() {
-            observe::event(ACTION, || vec![datum(serde_json::from_str(line).unwrap_or_default())]);
+            observe::event(ACTION, || vec![datum(serde_json::from_str(line).expect("`push` wrote it"))]);
         }
         self.shown = self.text.len();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{DEPTH_MAX, Entry, EntryType};
+    use serde_json::{Value, json};
+
+    #[test]
+    fn an_entry_is_refused_unless_it_can_be_read_back() {
+        for levels in [DEPTH_MAX, DEPTH_MAX + 1] {
+            let nested = (0..levels).fold(json!(1), |inner, _| json!([inner]));
+            let entry = Entry::new(EntryType::Ok, "read", None, &json!({ "value": nested }));
+            let read = serde_json::from_str::<Value>(&serde_json::to_string(&entry).expect("it is JSON"));
+            assert_eq!(read.is_ok(), levels == DEPTH_MAX);
+            assert_eq!(entry.inexactness().is_none(), read.is_ok());
+        }
     }
 }

@@ -55,6 +55,7 @@ use system::Servers;
 pub fn server() -> Target {
     let mut target = target("server", |setup| {
         let config = Config::read(setup)?;
+        // If a shortage keeps this from finding out, the start of the first program reports it.
         if !outside(misrule_tracer::is_available).unwrap_or(true) {
             return Err(SetupError(
                 "servers need `ptrace`, which this machine or a debugger forbids".to_owned(),

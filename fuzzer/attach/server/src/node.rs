@@ -3,9 +3,10 @@
 use crate::antithesis::COMMANDS_MAX;
 use crate::client::Connections;
 use crate::config::{Config, OwnChecker};
+use crate::doubt::Doubt;
 use crate::execution::{Execution, Stage, TICK, WRITE_TIME};
 use crate::patterns::{shape, words};
-use crate::running::{Running, command_of};
+use crate::running::{Running, Written, command_of};
 use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
 use misrule_launch::{Program, describe_exit, excerpt};
@@ -283,7 +284,15 @@ impl NodeStep<'_> {
             Err(error) if misrule_tracer::is_shortage(&error) => {
                 machine::fails(format_args!("a node cannot be watched: {error}"))
             }
-            written => written.ok(),
+            // A program can cause this, as by unmapping the tracer's pages, so it is no internal error.
+            Err(error) if !self.cx.disk().has_crashed() => {
+                self.execution.log(me, format_args!("misrule has lost track of a program: {error}"));
+                self.execution.unwatched.get_or_insert(Doubt::Lost);
+                Written::default()
+            }
+            // Past its crash point, the node has no programs anyway.
+            Err(_) => Written::default(),
+            Ok(written) => written,
         };
         if let Some(text) = self.node.machine.with(|state| state.refused().map(str::to_owned)) {
             self.execution.abort(format!("on n{}, {text}{}", me + 1, running.last_lines()));
@@ -292,11 +301,12 @@ impl NodeStep<'_> {
             self.execution.abort(format!("the client on n{} {what}{}", me + 1, running.last_lines()));
         }
         let has_crashed = self.cx.disk().has_crashed();
-        self.execution.is_unwatched |= !has_crashed && (written.is_none() || running.has_hit_limit());
+        if !has_crashed && running.has_hit_limit() {
+            self.execution.unwatched.get_or_insert(Doubt::Unwatched);
+        }
         self.execution.inexact = self.execution.inexact.max(running.last.inexact);
         self.execution.work += std::mem::take(&mut running.syscalls().calls);
         let end = running.status();
-        let written = written.unwrap_or_default();
         self.node.may_exit |= role == Role::Server && end.is_some() && running.was_told_to_end();
         if role == Role::Server || !self.config.has_v3_rules {
             self.execution.blame.note(me, role.kind(), &written, self.execution.stage == Stage::Ready);

@@ -77,6 +77,7 @@ impl ProcessGroup {
 
 impl Drop for ProcessGroup {
     fn drop(&mut self) {
+        // These fail only if the group has ended already.
         _ = kill_process_group(self.id(), Signal::KILL);
         _ = self.leader.wait();
     }
@@ -101,6 +102,7 @@ fn run(program: &Program, history: &str, limit: Duration) -> io::Result<Result<V
     let end = wait(&mut child, [&output, &log], limit);
     // A checker that has exited may have left children, and one that hangs may have left the group.
     drop(group);
+    // This fails only for a checker that runs as another user, which must then end by itself.
     _ = child.kill();
     child.wait()?;
     let why = match end? {

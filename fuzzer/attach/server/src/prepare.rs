@@ -7,6 +7,7 @@ use crate::checker::ServerChecker;
 use crate::config::Config;
 use crate::system::{Prepared, Servers};
 use misrule_world::{DiskImage, Report, Run, Setup, Watch, World, cancel, machine, observe};
+use std::panic::resume_unwind;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -36,20 +37,19 @@ pub(crate) fn disks(setup: &Setup) -> Prepared {
 fn run_apart(setup: Setup) -> Prepared {
     let is_canceled = Arc::new(AtomicBool::new(false));
     let flag = Arc::clone(&is_canceled);
-    let (sender, result) = channel();
+    let (sender, ended) = channel::<()>();
     let started = Builder::new().spawn(move || {
         let check: cancel::Check = Rc::new(move || flag.load(Ordering::Relaxed));
-        _ = sender.send(cancel::during(&check, || run(&setup)));
+        // Its end closes the channel, even after a panic.
+        let _sender = sender;
+        cancel::during(&check, || run(&setup))
     });
-    if let Err(error) = started {
-        machine::fails(format_args!("`prepare` gets no thread: {error}"));
+    let thread =
+        started.unwrap_or_else(|error| machine::fails(format_args!("`prepare` gets no thread: {error}")));
+    while ended.recv_timeout(CHECK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+        is_canceled.fetch_or(cancel::requested(), Ordering::Relaxed);
     }
-    loop {
-        match result.recv_timeout(CHECK_INTERVAL) {
-            Err(RecvTimeoutError::Timeout) => is_canceled.fetch_or(cancel::requested(), Ordering::Relaxed),
-            result => return result.expect("a world catches panics"),
-        };
-    }
+    thread.join().unwrap_or_else(|payload| resume_unwind(payload))
 }
 
 fn run(setup: &Setup) -> Prepared {

@@ -95,8 +95,8 @@ impl RecoveryDriver {
     }
 
     fn next_of_rounds(&mut self, config: &Config, execution: &mut Execution, enabled: &Enabled) -> Direction {
-        if execution.is_unwatched {
-            return execution.give_up(Doubt::Unwatched);
+        if let Some(doubt) = execution.unwatched {
+            return execution.give_up(doubt);
         }
         let first = self.core.trailing_zeros() as NodeId;
         let wait = |timer| Direction::Step(Choice::Timer { node: first, timer });

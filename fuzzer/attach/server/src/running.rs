@@ -54,6 +54,7 @@ const FRAMES_QUOTED: usize = 8;
 /// Each pause of a spinning thread costs as much CPU time as it simulates, so one endless loop would take
 /// minutes.
 const SPINS_MAX: u32 = 500;
+const TRACED: &str = "a program is traced until it is dropped";
 
 pub(crate) struct Running {
     traced: Option<Traced>,
@@ -98,6 +99,23 @@ pub(crate) struct Written {
     pub(crate) newly_lacked: Vec<String>,
     /// A resource that the real machine has denied it.
     pub(crate) shortage: Option<&'static str>,
+}
+
+/// Lends the step's thread-locals, such as the node's disk, to the tracer's thread. They come back even if the
+/// tracer panics.
+struct Loan<'a>(&'a Machine);
+
+impl<'a> Loan<'a> {
+    fn of(machine: &'a Machine) -> Self {
+        machine.swap_locals();
+        Self(machine)
+    }
+}
+
+impl Drop for Loan<'_> {
+    fn drop(&mut self) {
+        self.0.swap_locals();
+    }
 }
 
 fn is_shell(process: &Member) -> bool {
@@ -167,7 +185,7 @@ impl Running {
         let namespace = syscalls.namespace();
         let syscalls = Arc::new(Mutex::new(syscalls));
         let node = Node { handler: syscalls.clone(), namespace: namespace.clone(), crashes: None };
-        let traced = self.traced.as_ref().ok_or(io::ErrorKind::NotFound)?.copy(clock, node, shared)?;
+        let traced = self.traced.as_ref().expect(TRACED).copy(clock, node, shared)?;
         // The node has its boot ID already, so the seed is not used.
         SimulatedSyscalls::join(&syscalls, self.id, clock, 0);
         Ok(Self {
@@ -208,14 +226,11 @@ impl Running {
         let cause = if self.input.is_empty() { Cause::Time } else { Cause::Input(take(&mut self.input)) };
         // Once it has spun, replay is not exact anyway.
         let slice = Duration::from_millis(if self.last.inexact >= Some(Inexact::Spin) { 10 } else { 1_000 });
-        let traced = self.traced.as_mut().ok_or(io::ErrorKind::NotFound)?;
-        // Lend the node's disk to the tracer's thread for the step.
-        self.machine.swap_locals();
-        let stepped = traced.step(
-            Step { order, slice, probes: take(&mut self.probes), ..Step::of(cause) },
-            &cancel::requested,
-        );
-        self.machine.swap_locals();
+        let traced = self.traced.as_mut().expect(TRACED);
+        let step = Step { order, slice, probes: take(&mut self.probes), ..Step::of(cause) };
+        let loan = Loan::of(&self.machine);
+        let stepped = traced.step(step, &cancel::requested);
+        drop(loan);
         self.last = stepped?;
         self.spins += u32::from(self.last.has_spun);
         self.seen = Some(self.surroundings());
@@ -297,7 +312,7 @@ impl Running {
 
     /// A core file of each process. Taking them does not change the execution.
     pub(crate) fn cores(&self) -> io::Result<Vec<Core>> {
-        outside(|| self.traced.as_ref().ok_or(io::ErrorKind::NotFound)?.cores())
+        outside(|| self.traced.as_ref().expect(TRACED).cores())
     }
 
     /// The exit status, once all processes have ended, one has crashed, or the first has failed. A successful
@@ -347,5 +362,47 @@ impl Drop for Running {
     fn drop(&mut self) {
         outside(|| self.traced = None);
         self.namespace.remove(self.id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::checker::ServerChecker;
+    use crate::config::Config;
+    use crate::system::Servers;
+    use misrule_world::{Choice, Cluster, Report, Run, Watch, World};
+    use std::panic::{AssertUnwindSafe, catch_unwind};
+    use std::rc::Rc;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_panic_on_the_tracers_thread_is_no_verdict_on_the_server() {
+        let settings = [
+            ("nodes", "1"),
+            ("node", "sh -c 'while sleep 0.1; do echo >>file; done'"),
+            ("client", "cat"),
+            ("workload", "none"),
+            ("operations", r#"{"note": {}}"#),
+            ("checker", "true"),
+        ];
+        let setup = crate::server().setup(&settings, "", &[]).expect("the settings are known");
+        let servers = Servers::new(Config::read(&setup).expect("they are valid"), None);
+        let execution = Rc::clone(&servers.execution);
+        let checker = ServerChecker::new(&servers, &setup);
+        let mut world = World::new(servers, checker, setup.contract);
+        let mut report = Report::default();
+        let wait = Choice::Timer { node: 0, timer: Cluster::SECOND };
+        world.reset(0, Watch::default(), &mut report);
+        world.step(wait, &mut report);
+        assert_eq!(report.violation, None);
+
+        // The kernel asks its calendar when the server writes, which it does on the tracer's thread.
+        let machine = execution.borrow().records[0].machine.upgrade().expect("the node runs");
+        machine.with(|state| state.set_calendar(|| panic!("no date")));
+        let stepped = catch_unwind(AssertUnwindSafe(|| world.step(wait, &mut report)));
+        let payload = stepped.expect_err("the panic leaves the world");
+        let cause = payload.downcast_ref::<String>().expect("it has a message");
+        assert!(cause.starts_with("`sh` called write("), "{cause}");
+        assert!(cause.contains("no date (at ") && cause.contains("running.rs:"), "{cause}");
     }
 }

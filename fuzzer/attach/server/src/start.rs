@@ -15,6 +15,8 @@ use misrule_tracer::Clock;
 use misrule_workloads::Reply;
 use misrule_world::{Context, NodeId, bits, machine, mix};
 use serde_json::Value;
+use std::fmt::Display;
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -34,10 +36,18 @@ impl Hooks for NoRuntime {
     }
 }
 
+fn ensure_directory(state: &mut State, place: Place<'_>) -> Result<(), Errno> {
+    match state.make_directory(place) {
+        Err(error) if io::Error::from(error).kind() == io::ErrorKind::AlreadyExists => Ok(()),
+        made => made,
+    }
+}
+
 fn install(state: &mut State, path: &str, content: &str) -> Result<(), Errno> {
     let place = |end: usize| Place { at: None, path: &path.as_bytes()[..end] };
-    for (end, _) in path.match_indices('/') {
-        _ = state.make_directory(place(end));
+    // The first slash is the root.
+    for (end, _) in path.match_indices('/').skip(1) {
+        ensure_directory(state, place(end))?;
     }
     let file = state.open(place(path.len()), Mode { writes: true, creates: true, ..Mode::default() })?;
     state.write(file, content.as_bytes(), None)?;
@@ -90,20 +100,53 @@ impl Node {
             disorder: None,
         }
     }
+
+    /// Moves the node's time of day by this many nanoseconds.
+    pub(crate) fn shift_date(&self, by: i64) {
+        if let Err(error) = self.clock.shift_date(by) {
+            machine::fails(format_args!("a node's clock cannot be set: {error}"));
+        }
+    }
 }
 
 impl NodeStep<'_> {
+    /// Does misrule's own work on the node's files, at a time when no fault can hit them. Only the real machine
+    /// can then make it fail. `what` completes "misrule cannot".
+    #[track_caller]
+    pub(crate) fn on_sound_disk<R>(
+        &self,
+        what: impl Display,
+        act: impl FnOnce(&mut State) -> Result<R, Errno>,
+    ) -> R {
+        let result = self.node.machine.with(act);
+        if let Some(trouble) = self.node.machine.with(State::take_shortage) {
+            machine::fails(trouble);
+        }
+        match result {
+            Ok(done) => done,
+            Err(error) => {
+                panic!("misrule cannot {what} on n{}: {}", self.node.me + 1, io::Error::from(error))
+            }
+        }
+    }
+
+    /// Makes all files durable. As for [`on_sound_disk`](Self::on_sound_disk), no fault may be pending.
+    #[track_caller]
+    pub(crate) fn sync_disk(&self) {
+        self.on_sound_disk("sync the disk", State::sync_all);
+    }
+
     /// Fills the empty disk of a node.
     pub(crate) fn install_files(&mut self) -> Result<(), String> {
-        self.node.machine.with(|state| {
-            _ = state.make_directory(Place { at: None, path: DATA.as_bytes() });
-            for (path, content) in &self.config.node(self.node.me).files {
-                install(state, &format!("{DATA}/{path}"), content)
-                    .map_err(|error| format!("setting `files.{path}`: {}", std::io::Error::from(error)))?;
-            }
-            _ = state.sync_all();
-            Ok(())
-        })
+        let data = Place { at: None, path: DATA.as_bytes() };
+        self.on_sound_disk(format_args!("make {DATA}"), |state| ensure_directory(state, data));
+        for (path, content) in &self.config.node(self.node.me).files {
+            let installed =
+                self.node.machine.with(|state| install(state, &format!("{DATA}/{path}"), content));
+            installed.map_err(|error| format!("setting `files.{path}`: {}", io::Error::from(error)))?;
+        }
+        self.sync_disk();
+        Ok(())
     }
 
     /// Runs `prepare`, if the node has that setting. Its server starts only afterward.
@@ -136,7 +179,10 @@ impl NodeStep<'_> {
             (Stage::Ready, ..) => return,
             (Stage::Syncing(nodes), ..) => {
                 self.execution.startup().report();
-                _ = self.node.machine.with(State::sync_all);
+                // Only a start that misrule has given up can still be here when faults come.
+                if !self.execution.is_over() {
+                    self.sync_disk();
+                }
                 // A load would back off after a failed probe of the start.
                 self.execution.record(me).error = None;
                 Arc::make_mut(&mut self.execution.reach).begin_workload();
@@ -206,6 +252,7 @@ impl NodeStep<'_> {
 
     pub(crate) fn probed(&mut self, reply: Reply, value: &Value, text: &str) {
         let me = self.node.me;
+        debug_assert!(matches!(self.execution.stage, Stage::Probing(..)), "one probe is open at a time");
         let probe = &self.execution.probes[0];
         let mismatch = probe.mismatch(reply, value, text);
         if mismatch.is_none() {

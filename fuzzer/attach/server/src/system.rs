@@ -1,6 +1,7 @@
 //! Implements [`System`] for servers.
 
 use crate::config::{Action, Config};
+use crate::doubt::Doubt;
 use crate::execution::{Execution, Stage, TICK};
 use crate::inspector::ClusterInspector;
 use crate::load::Load;
@@ -16,7 +17,8 @@ use misrule_world::inspect::{Event, EventKind, Inspector};
 use misrule_world::observe::{self, Datum};
 use misrule_world::{
     BootError, Call, Choice, Cluster, Context, DiskImage, Enabled, Fields, Input, Keep, Messages, NodeId,
-    ServerCounts, ServerFault, System, Timing, Violation, Vocabulary, bits, cancel, log, mix, outside,
+    ServerCounts, ServerFault, System, Timing, Violation, Vocabulary, bits, cancel, log, machine, mix,
+    outside,
 };
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -261,6 +263,12 @@ impl NodeStep<'_> {
     }
 }
 
+/// Runs a call into a node. Only misrule's code runs in this process, so it gets the real clock, and its panic
+/// is no failure of the server.
+fn own_call<R>(run: impl FnOnce() -> R) -> R {
+    machine::own_code(|| outside(run))
+}
+
 /// The packet that arrives next or the node that runs next, and when.
 fn next_event(
     execution: &Execution,
@@ -298,7 +306,9 @@ fn inner_choice(
     enabled: &Enabled,
     links: &Messages<'_, Message>,
 ) -> Option<Choice> {
-    execution.is_unwatched |= cancel::requested();
+    if cancel::requested() {
+        execution.unwatched.get_or_insert(Doubt::Unwatched);
+    }
     if execution.stage != Stage::Ready {
         execution.startup().report();
     }
@@ -384,9 +394,9 @@ impl System for Servers {
                 report_operator(config.name_of(operation), false);
             }
         }
-        Ok(outside(|| {
+        Ok(own_call(|| {
             let mut node = Node::new(config, execution.now, cx);
-            _ = node.clock.shift_date(execution.record(me).jumped);
+            node.shift_date(execution.record(me).jumped);
             execution.record(me).stops_by = None;
             execution.record(me).stalled_until = Duration::ZERO;
             execution.record(me).machine = Arc::downgrade(&node.machine);
@@ -411,7 +421,7 @@ impl System for Servers {
     fn handle(&self, node: &mut Node, input: Input<Message>, cx: &mut Context<Message>) {
         let mut step =
             NodeStep { node, config: &self.config, execution: &mut self.execution.borrow_mut(), cx };
-        outside(|| {
+        own_call(|| {
             // If the call unwinds, that ends the series.
             let series = self.series.take();
             step.take_draws();
@@ -459,6 +469,7 @@ impl System for Servers {
 
     fn load_whole(&self, saved: &dyn Any) -> Option<Vec<Option<Node>>> {
         let saved: &ClusterCopy = saved.downcast_ref()?;
+        // Without a copy, the caller executes the steps again.
         let copy = ClusterCopy::of(&saved.execution, &saved.nodes).ok()?;
         self.execution.replace(copy.execution);
         Some(copy.nodes)

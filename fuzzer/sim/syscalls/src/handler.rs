@@ -3,15 +3,27 @@
 use crate::call::{Call, Error};
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::c_int;
-use misrule_tracer::{Memory, Outcome, StoppedThread, SyscallHandler};
+use misrule_tracer::{Memory, Outcome, StoppedThread, Syscall, SyscallHandler};
 use misrule_world::DiskHandle;
 use std::any::Any;
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::{fs, io};
 use syscalls::Sysno as S;
 
 /// The signals of a program's own faults.
 const FAULTS: [c_int; 5] = [libc::SIGSEGV, libc::SIGBUS, libc::SIGABRT, libc::SIGILL, libc::SIGFPE];
+
+/// The message of a panic. `None` if something else has unwound.
+fn message_of(payload: &(dyn Any + Send)) -> Option<&str> {
+    payload.downcast_ref::<String>().map(String::as_str).or(payload.downcast_ref().copied())
+}
+
+/// Says who has made which call, for an error.
+fn described(name: S, syscall: &Syscall) -> String {
+    // The error is still of use without the name.
+    let program = fs::read_to_string(syscall.memory.entry("comm")).unwrap_or_default();
+    format!("`{}` called {name}({})", program.trim(), crate::arguments::shown(name, syscall))
+}
 
 impl SyscallHandler for SimulatedSyscalls {
     fn swap_locals(&mut self) {
@@ -24,30 +36,25 @@ impl SyscallHandler for SimulatedSyscalls {
         let Some(name) = S::new(syscall.number as usize) else {
             return Ok(Outcome::Return((-libc::ENOSYS).into()));
         };
-        // A disk unwinds at the end of a step's budget.
         let answer = catch_unwind(AssertUnwindSafe(|| self.answer(&mut Call { name, syscall, tracee })));
-        let unwound = |payload: Box<dyn Any + Send>| {
-            let is_panic = payload.is::<String>() || payload.is::<&str>();
-            Err(Error::Unsupported(if is_panic {
-                "it with these arguments: it has panicked, so please report that"
-            } else {
-                "over 100,000 file calls without a pause"
-            }))
-        };
-        Ok(match answer.unwrap_or_else(unwound) {
+        let is_dead = !self.outlives_disk && DiskHandle::default().has_crashed();
+        let answer = answer.unwrap_or_else(|payload| match message_of(&*payload) {
+            // Nothing that happens after a crash point has an effect.
+            Some(message) if !is_dead => {
+                resume_unwind(Box::new(format!("{}: {message}", described(name, &syscall))))
+            }
+            // A disk unwinds at the end of a step's budget.
+            _ => Err(Error::Unsupported("over 100,000 file calls without a pause")),
+        });
+        Ok(match answer {
             Err(Error::Lost(error)) => return Err(error),
-            _ if !self.outlives_disk && DiskHandle::default().has_crashed() => Outcome::Halt,
+            _ if is_dead => Outcome::Halt,
             Ok(outcome) => outcome,
             Err(Error::Code(libc::EAGAIN)) => Outcome::NoProgress((-libc::EAGAIN).into()),
             Err(Error::Code(code)) => Outcome::Return((-code).into()),
             Err(Error::Unsupported(what)) => {
-                let program = fs::read_to_string(syscall.memory.entry("comm")).unwrap_or_default();
-                let arguments = crate::arguments::shown(name, &syscall);
-                self.machine.refuse(format!(
-                    "`{}` called {name}({arguments}), \
-                     and misrule does not simulate {what}",
-                    program.trim()
-                ));
+                let call = described(name, &syscall);
+                self.machine.refuse(format!("{call}, and misrule does not simulate {what}"));
                 Outcome::Halt
             }
         })

@@ -60,7 +60,7 @@ pub(crate) struct Connections {
 
 fn connect(state: &mut State, ip: IpAddr, port: u16) -> Result<SocketId, Errno> {
     let socket = state.new_socket(net::Protocol::Tcp, Family::V4);
-    // Inside a node the outcome is known at once.
+    // Inside a node the outcome is known at once, and the second call returns it.
     _ = state.connect(socket, (ip, port).into());
     state.connect(socket, (ip, port).into()).map(|()| socket).inspect_err(|_| state.close_socket(socket))
 }
@@ -72,6 +72,7 @@ fn address_of(state: &State, node: usize) -> IpAddr {
 /// Connects without waiting. [`Exchange::poll`] learns the outcome.
 fn begin_connection(state: &mut State, peer: SocketAddr) -> SocketId {
     let socket = state.new_socket(net::Protocol::Tcp, Family::of(peer.ip()));
+    // The socket keeps the error, if there is one.
     _ = state.connect(socket, peer);
     socket
 }

@@ -169,7 +169,8 @@ impl Traced {
     /// step can follow.
     ///
     /// # Panics
-    /// If this is the first step of a [copy](Image::start), and differs from the original's first step.
+    /// If this is the first step of a [copy](Image::start), and differs from the original's first step. Like
+    /// all methods, it also passes on a panic of the tracer or of its handler.
     pub fn step(&mut self, step: Step, is_canceled: &dyn Fn() -> bool) -> io::Result<Stepped> {
         let before = self.clock.reading();
         let input = match &step {
@@ -205,6 +206,7 @@ impl Traced {
     /// cannot be recreated.
     pub fn image(&mut self) -> Option<Image> {
         let Progress::AfterFirstStep(first) = &self.progress else { return None };
+        // Without an image, the caller only starts the program anew.
         let is_frozen =
             first.stepped.end.is_none() && self.tracer_thread.order(&self.handle, Order::Freeze).is_ok();
         is_frozen.then(|| Image {
@@ -217,6 +219,7 @@ impl Traced {
 
 impl Drop for Traced {
     fn drop(&mut self) {
+        // This order fails only if the tracer panics while the caller already unwinds.
         _ = self.tracer_thread.order(&self.handle, Order::Kill);
     }
 }

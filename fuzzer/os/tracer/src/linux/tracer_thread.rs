@@ -4,7 +4,7 @@
 use super::clock::Clock;
 use super::copy::{Destination, Survey};
 use super::debug::Core;
-use super::handler::SyscallHandler;
+use super::handler::lock;
 use super::image::Frozen;
 use super::processor::trap_cpuid;
 use super::server_state::Node;
@@ -16,14 +16,11 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::marker::PhantomData;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use std::thread::{self, Builder, JoinHandle, Thread};
-use std::time::Duration;
-
-/// A tracer thread that has panicked unparks nobody, so the caller checks this often.
-const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A program of the tracer thread.
 #[derive(Clone, Debug)]
@@ -137,15 +134,19 @@ impl Programs {
         match order {
             Order::Step(step) => {
                 *survey = None;
-                tracer.with_handler(SyscallHandler::swap_locals);
-                let result = tracer.step(step);
-                tracer.with_handler(SyscallHandler::swap_locals);
-                return result;
+                // The caller needs its thread-locals back even after a panic, in which the tracer may lose
+                // its handler.
+                let handler = tracer.server.as_ref().and_then(|server| server.handler.clone());
+                let swap_locals = || handler.iter().for_each(|handler| lock(handler).swap_locals());
+                swap_locals();
+                let result = catch_unwind(AssertUnwindSafe(|| tracer.step(step)));
+                swap_locals();
+                return result.unwrap_or_else(|payload| resume_unwind(payload));
             }
             Order::Freeze => self.frozen = Some(Frozen::of(tracer)?),
             Order::Dump(cores) => {
                 for process in tracer.tasks.processes.keys() {
-                    _ = cores.send(Core::of(&tracer.tasks, *process, None)?);
+                    cores.send(Core::of(&tracer.tasks, *process, None)?).expect("the caller waits");
                 }
             }
             Order::Kill => {
@@ -217,7 +218,8 @@ impl Drop for Series {
 #[derive(Debug)]
 pub(super) struct TracerThread {
     requests: Option<Sender<(Request, Caller)>>,
-    answers: Receiver<Answer>,
+    /// An error holds a panic of the tracer.
+    answers: Receiver<thread::Result<Answer>>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -229,7 +231,9 @@ impl TracerThread {
             let mut programs = Programs::default();
             while let Some((request, Caller { thread, processor })) = receive(&incoming, thread::park) {
                 programs.follow(processor);
-                _ = answer.send(programs.handle(request));
+                // After a panic, the thread must still be there to kill its programs.
+                let handled = catch_unwind(AssertUnwindSafe(|| programs.handle(request)));
+                answer.send(handled).expect("the caller joins this thread before it drops the receiver");
                 thread.unpark();
             }
         })?;
@@ -238,24 +242,31 @@ impl TracerThread {
 
     /// Sends a request, and stays on this processor while it waits. Between requests, Linux may move the
     /// caller to an idle processor.
+    ///
+    /// A panic of the tracer goes on in the caller. As an error, it could be taken for one of the program.
     fn ask(&self, request: Request, wait: impl FnMut()) -> Answer {
         let _pin = (!IS_IN_SERIES.get()).then(Pin::new);
         let processor = processor();
-        if let Some((requests, tracer)) = self.requests.as_ref().zip(self.thread.as_ref()) {
-            _ = requests.send((request, Caller { thread: thread::current(), processor }));
-            tracer.thread().unpark();
+        let (requests, tracer) = self.requests.as_ref().zip(self.thread.as_ref()).expect("it is not dropped");
+        let caller = Caller { thread: thread::current(), processor };
+        requests.send((request, caller)).expect("the tracer's thread outlives its sender");
+        tracer.thread().unpark();
+        match receive(&self.answers, wait).expect("the tracer's thread answers each request") {
+            Ok(answer) => answer,
+            // A second panic would abort the process, and hide the first.
+            Err(_) if thread::panicking() => Err(ErrorKind::BrokenPipe.into()),
+            Err(payload) => resume_unwind(payload),
         }
-        receive(&self.answers, wait).unwrap_or(Err(ErrorKind::BrokenPipe.into()))
     }
 
     pub(super) fn begin(&self, origin: Origin) -> io::Result<Handle> {
-        let (handle, _) = self.ask(Request::Begin(origin), || thread::park_timeout(CHECK_INTERVAL))?;
+        let (handle, _) = self.ask(Request::Begin(origin), thread::park)?;
         Ok(handle.expect("a program has begun"))
     }
 
     /// Gives an order that runs none of the program's code.
     pub(super) fn order(&self, program: &Handle, order: Order) -> io::Result<()> {
-        self.ask(Request::Order(program.key, order), || thread::park_timeout(CHECK_INTERVAL)).map(drop)
+        self.ask(Request::Order(program.key, order), thread::park).map(drop)
     }
 
     /// Runs a step, and meanwhile watches for threads that never stop.
@@ -284,6 +295,7 @@ impl Drop for TracerThread {
         self.requests = None;
         if let Some(tracer) = self.thread.take() {
             tracer.thread().unpark();
+            // Its panics have gone to the callers already.
             _ = tracer.join();
         }
     }
