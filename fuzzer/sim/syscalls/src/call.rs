@@ -68,6 +68,12 @@ impl Call<'_> {
         usize::try_from(result).map_err(|_| Error::Code(-result as c_int))
     }
 
+    /// Like [`real`](Self::real), for a call that may fail without harm. Returns whether it has succeeded, and
+    /// an error only if the thread is lost.
+    pub(crate) fn try_real(&mut self, name: Sysno, arguments: &[u64]) -> Result<bool> {
+        Ok(self.tracee.make(name.id().into(), arguments).map_err(Error::Lost)? >= 0)
+    }
+
     /// Fails unless the caller has this descriptor.
     pub(crate) fn check_open(&mut self, number: c_int) -> Result<()> {
         self.real(Sysno::fcntl, &[number as u64, libc::F_GETFD as u64]).map(drop)

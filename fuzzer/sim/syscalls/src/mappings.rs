@@ -167,6 +167,7 @@ impl SimulatedSyscalls {
     }
 
     fn report_mappings(&self, call: &Call<'_>) -> Result<()> {
+        // Without it, the kernel compares all pages, which only takes longer.
         let page_table = File::open(call.memory.entry("pagemap")).ok().map(Into::into);
         let mapper = Mapper { page_table, regions: regions(call, true)?, looks: 0 };
         self.on_files(|state| state.set_mapper(call.process, mapper))
@@ -204,10 +205,10 @@ impl SimulatedSyscalls {
             self.watch(call, |call| {
                 for Region { addresses, .. } in regions(call, true)?.into_iter().filter(is_large) {
                     // It fails for locked pages, which then stay in the table.
-                    _ = call.real(
+                    call.try_real(
                         S::madvise,
                         &[addresses.start, addresses.end - addresses.start, libc::MADV_DONTNEED as u64],
-                    );
+                    )?;
                 }
                 Ok(0)
             })?;

@@ -82,7 +82,7 @@ impl SimulatedSyscalls {
         if self.polled_at.insert(call.thread, call.changes) == Some(call.changes) && call.since.is_some() {
             return Ok(false);
         }
-        if mask != 0 && call.real(S::ppoll, &[0, 0, call.put(&[0; 16])?, mask, 8]).is_err() {
+        if mask != 0 && !call.try_real(S::ppoll, &[0, 0, call.put(&[0; 16])?, mask, 8])? {
             return fail(libc::EINTR);
         }
         Ok(true)
@@ -221,7 +221,7 @@ impl SimulatedSyscalls {
         for chunk in real.chunks_mut(CHUNK) {
             let address = call.put(&chunk.iter().flat_map(|file| bytes_of(**file)).collect::<Vec<_>>())?;
             // A pending signal makes it fail only if nothing is ready.
-            _ = call.real(S::poll, &[address, chunk.len() as u64, 0]);
+            call.try_real(S::poll, &[address, chunk.len() as u64, 0])?;
             for (bytes, file) in call.bytes(address, chunk.len() * POLLED)?.chunks(POLLED).zip(chunk) {
                 file.found |= polled(bytes).found;
             }
@@ -322,6 +322,7 @@ impl SimulatedSyscalls {
             }
             call.write(address, &bits)?;
         }
+        // Linux too keeps the result if it cannot write the time that is left.
         _ = timeout.update(call);
         // The sets are overwritten, so the call cannot be retried, as `Outcome::NoProgress` would require.
         Ok(count(files.len()))

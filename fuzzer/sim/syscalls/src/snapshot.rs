@@ -29,6 +29,7 @@ impl NodeState {
     /// Call it on a copy, once all programs are copied too.
     pub fn finish_copy(&self, machine: &Machine) {
         let namespace = self.shared().boot.namespace.clone();
+        // Without a page table, the kernel compares all pages, which only takes longer.
         let open = |process| File::open(namespace.member(process)?.memory.entry("pagemap")).ok();
         machine.with(|state| state.reopen_page_tables(open));
     }

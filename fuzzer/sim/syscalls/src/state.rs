@@ -211,6 +211,7 @@ impl SimulatedSyscalls {
                 call.real(Sysno::eventfd2, &[0, closes])
             }
         };
+        // The caller gets the first error.
         let number = made.inspect_err(|_| _ = self.on(fd, OnDescriptor::Close))?;
         let blocks = flags & libc::O_NONBLOCK == 0;
         self.open.insert(fd, Open { kind, copies: 0, blocks, listing: Listing::default(), quiet_at: None });
@@ -243,6 +244,7 @@ impl SimulatedSyscalls {
         open.copies -= 1;
         if open.copies == 0 {
             self.open.remove(&fd);
+            // As on Linux, the descriptor is gone whatever the result, and only a sync reports a lost write.
             _ = self.on(fd, OnDescriptor::Close);
         }
         if let Some(file) = file {

@@ -136,7 +136,7 @@ impl SimulatedSyscalls {
 
     fn node_name(&self) -> String {
         let mut name = String::new();
-        _ = self.kernel(abi::Call::HostName(&mut name));
+        self.kernel(abi::Call::HostName(&mut name)).expect("each node has a name");
         name
     }
 

@@ -89,7 +89,11 @@ impl Tracer {
     fn move_program(&mut self, id: Id, place: u64, vector: &mut [[u64; 2]]) -> io::Result<()> {
         let tid = self.thread(id).tid;
         let entry = vector.iter().find(|[key, _]| *key == libc::AT_ENTRY).map_or(0, |[_, value]| *value);
-        let head = head_of_program(tid).unwrap_or_default();
+        let head = match head_of_program(tid) {
+            // An unreadable program stays in its place in each execution, which a shortage would not repeat.
+            Err(error) if !crate::is_shortage(&error) => return Ok(()),
+            head => head?,
+        };
         let Some((old, alignment)) = extent(head.as_slice(), entry) else { return Ok(()) };
         let maps = fs::read_to_string(format!("/proc/{}/maps", tid.0))?;
         let all = || maps.lines().filter_map(range_of);

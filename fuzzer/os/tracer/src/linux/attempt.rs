@@ -64,6 +64,7 @@ impl Tracer {
         // needs real time.
         if matches!(number(call), libc::SYS_flock | libc::SYS_fcntl) {
             if earlier.and_then(|wait| wait.poll).is_some_and(|poll| poll <= self.clock.now()) {
+                // A signal only shortens this sleep.
                 _ = rustix::event::poll(&mut [], POLL_INTERVAL.try_into().ok().as_ref());
             }
             self.retry_later(id);

@@ -26,19 +26,27 @@ fn opened(tid: Tid, call: &Registers) -> Option<(PathBuf, bool)> {
 impl Tracer {
     /// The thread has blocked in this call, and will retry it. If it opens a named pipe whose other end is
     /// awaited too, the tracer opens both ends, so that both retries succeed.
-    pub(super) fn wait_for_fifo(&mut self, id: Id, call: &Registers) {
-        let Some((path, writes)) = opened(self.thread(id).tid, call) else { return };
-        let Some(file) = fs::metadata(&path).ok().filter(|file| file.file_type().is_fifo()) else { return };
+    pub(super) fn wait_for_fifo(&mut self, id: Id, call: &Registers) -> io::Result<()> {
+        let Some((path, writes)) = opened(self.thread(id).tid, call) else { return Ok(()) };
+        let Some(file) = fs::metadata(&path).ok().filter(|file| file.file_type().is_fifo()) else {
+            return Ok(());
+        };
         let name = (file.dev(), file.ino());
         self.thread(id).fifo = Some(Fifo { name, writes, both_ends: None });
         let all = self.tasks.threads.values_mut().filter_map(|thread| thread.fifo.as_mut());
         let same: Vec<_> = all.filter(|fifo| fifo.name == name).collect();
         if same.iter().any(|fifo| fifo.writes != writes) {
-            let both_ends = File::options().read(true).write(true).open(path).ok().map(Rc::new);
+            let both_ends = match File::options().read(true).write(true).open(path) {
+                // The threads would stay blocked, which looks like a hang of the program.
+                Err(error) if crate::is_shortage(&error) => return Err(error),
+                // The program may have taken away one of the two permissions.
+                opened => opened.ok().map(Rc::new),
+            };
             for fifo in same {
                 fifo.both_ends.clone_from(&both_ends);
             }
         }
+        Ok(())
     }
 
     /// Handles an `open` of a named pipe whose ends the tracer holds open. Returns false for any other file.

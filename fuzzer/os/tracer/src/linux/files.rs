@@ -106,7 +106,10 @@ impl Tracer {
             }
             File::Random => {
                 let filled = parts(tid, &call).and_then(|parts| {
-                    parts.into_iter().map(|(address, length)| self.fill_randomly(tid, address, length)).sum()
+                    parts
+                        .into_iter()
+                        .map(|(address, length)| self.fill_randomly(tid, address, length).ok())
+                        .sum()
                 });
                 self.answer(id, filled.unwrap_or(-i64::from(libc::EFAULT)));
             }

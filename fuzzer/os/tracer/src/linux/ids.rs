@@ -127,6 +127,7 @@ impl Tracer {
             && let Some(child) =
                 tid.read(place).ok().and_then(|real| self.tasks.id_of(c_int::from_le_bytes(real)))
         {
+            // It fails only if Linux could not write there either.
             _ = tid.write(place, &child.to_le_bytes());
         }
         Ok(())

@@ -37,7 +37,8 @@ impl Tracer {
         for pair in &mut vector {
             match *pair {
                 [libc::AT_SYSINFO_EHDR, start] => redirect(tid, start)?,
-                [libc::AT_RANDOM, address] => _ = self.fill_randomly(tid, address, 16),
+                // Otherwise the program would start with real entropy.
+                [libc::AT_RANDOM, address] => _ = self.fill_randomly(tid, address, 16)?,
                 [libc::AT_UID..=libc::AT_EGID, _] if self.server.is_some() => pair[1] = NOBODY.into(),
                 _ => {}
             }

@@ -99,6 +99,7 @@ impl Tracer {
             _ => (0, 0, 0),
         };
         let mut bytes = vec![0; (to - from) as usize];
+        // The journal must not change the execution, so what cannot be read counts as zeros.
         _ = tid.read_into(argument(&mut { *call }, at).wrapping_add(from), &mut bytes);
         let mut hasher = DefaultHasher::new();
         bytes.hash(&mut hasher);

@@ -26,6 +26,7 @@ impl Tracer {
             self.take_stops(|_, other, _| other == tid)?;
         }
         let child = self.tasks.register(tid);
+        // Linux too ignores a bad address for either ID.
         if flags & libc::CLONE_PARENT_SETTID != 0 && flags & libc::CLONE_PIDFD == 0 {
             _ = self.thread(id).tid.write(call.rdx, &child.to_le_bytes());
         }

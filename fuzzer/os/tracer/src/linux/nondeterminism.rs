@@ -25,11 +25,10 @@ const RDTSCP_END: [u8; 1] = [0xf9];
 const CPUID: [u8; 2] = [0x0f, 0xa2];
 
 impl Tracer {
-    pub(super) fn fill_randomly(&mut self, tid: Tid, address: u64, length: u64) -> Option<i64> {
+    pub(super) fn fill_randomly(&mut self, tid: Tid, address: u64, length: u64) -> io::Result<i64> {
         let mut bytes = vec![0; length.min(RANDOM_MAX) as usize];
         self.random.fill_bytes(&mut bytes);
-        tid.write(address, &bytes).ok()?;
-        bytes.len().try_into().ok()
+        tid.write(address, &bytes).map(|()| (bytes.len() as u64).cast_signed())
     }
 
     /// Answers a call whose real result would vary between runs. Returns false for any other call.
@@ -40,7 +39,7 @@ impl Tracer {
         let put =
             |address: u64, bytes: &[u8]| (address == 0 || tid.write(address, bytes).is_ok()).then_some(0);
         let result = match number(&thread.call) {
-            libc::SYS_getrandom => self.fill_randomly(tid, rdi, rsi),
+            libc::SYS_getrandom => self.fill_randomly(tid, rdi, rsi).ok(),
             libc::SYS_clock_gettime => put(rsi, &Unit::Nanoseconds.bytes(self.clock.read(rdi as i32))),
             // The second argument is the time zone, which is obsolete.
             libc::SYS_gettimeofday => {

@@ -28,6 +28,7 @@ pub(super) fn end(tid: Tid, status: c_int) -> io::Result<()> {
     }
     let mut signal = 0;
     loop {
+        // After `SIGKILL` it runs already.
         _ = tid.resume(signal);
         signal = match tid.next_stop()? {
             Stop::Ended(_) => return Ok(()),

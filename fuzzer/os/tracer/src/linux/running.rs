@@ -120,7 +120,7 @@ impl Tracer {
         let registers = tid.registers()?;
         if registers.orig_rax.cast_signed() >= 0 && is_interruption(registers.rax.cast_signed()) {
             tid.set_registers(&again(&registers))?;
-            self.wait_for_fifo(id, &registers);
+            self.wait_for_fifo(id, &registers)?;
         } else if self.watch.lock().end != Some(End::Canceled) {
             self.pacing.spins += 1;
             self.findings.note(Inexact::Spin);

@@ -53,6 +53,7 @@ fn drain(mut pipe: &PipeReader, into: &mut Vec<u8>) -> bool {
             Ok(0) => return true,
             Ok(length) => into.extend_from_slice(&buffer[..length]),
             Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            // The only other error of a pipe is that it is empty.
             Err(_) => return false,
         }
     }

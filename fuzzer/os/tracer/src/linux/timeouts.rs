@@ -103,6 +103,7 @@ impl Timeout {
     /// Writes the remaining time to the program's memory, if the call reports it.
     pub(super) fn write_remaining(&self, tid: Tid, now: Duration) {
         if self.left != 0 {
+            // A bad address does not change the result of a wait that is over.
             _ = tid.write(self.left, &self.unit.bytes(self.deadline.saturating_sub(now)));
         }
     }
@@ -118,6 +119,7 @@ impl Timeout {
             Expiry::NoSets => {
                 let empty = vec![0; 8 * (call.rdi as u32).min(1 << 20).div_ceil(64) as usize];
                 for set in [call.rsi, call.rdx, call.r10].into_iter().filter(|set| *set != 0) {
+                    // The sets were valid when the wait began.
                     _ = tid.write(set, &empty);
                 }
                 0

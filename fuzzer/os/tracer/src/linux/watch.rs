@@ -62,6 +62,7 @@ impl<'a> Watchdog<'a> {
         let mut watched = self.watch.lock();
         watched.end = watched.end.or(is_canceled.then_some(End::Canceled));
         let Some(tid) = watched.running else { return };
+        // The thread may have just ended.
         let (used, is_asleep) = usage(tid).unwrap_or_default();
         let excused = std::mem::take(&mut watched.excused);
         match self.seen.replace((watched.turns, used)) {

@@ -39,6 +39,7 @@ fn fork_apart(process: &Injector) -> io::Result<Injector> {
     let between = process.spawn(libc::CLONE_VM | libc::CLONE_FILES)?;
     let fork = between.spawn(libc::SIGCHLD);
     let adopting = ADOPTING.lock().unwrap_or_else(PoisonError::into_inner);
+    // If these calls are refused, the copy works all the same, and may only leave a zombie.
     let before = child_subreaper().unwrap_or(None);
     // Otherwise `init` gets the fork, and in a container it may never reap it.
     _ = set_child_subreaper(Some(getpid()));

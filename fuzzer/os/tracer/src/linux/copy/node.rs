@@ -75,6 +75,7 @@ impl NodeCopy {
     pub fn begin() -> Self {
         // Each copy takes a few descriptors, and many systems allow only 1,024 unless a program asks.
         let limit = getrlimit(Resource::Nofile);
+        // If this is refused, a copy that runs out of descriptors reports it.
         _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
         Self(Arc::default())
     }
