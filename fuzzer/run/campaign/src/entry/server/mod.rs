@@ -127,6 +127,10 @@ impl Testing<'_, '_> {
             Some(text),
             undecided,
             of_neighbors(near.inconclusive, "had no verdict"),
+            near.error
+                .as_ref()
+                .and_then(|why| why.lines().next())
+                .map(|why| format!("one ended with: {why:.300}")),
             of_neighbors(near.known, "showed a failure that another schedule records"),
         ];
         Ok((outcome, notes.into_iter().flatten().collect::<Vec<_>>().join("; ")))

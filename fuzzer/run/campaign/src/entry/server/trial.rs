@@ -53,6 +53,8 @@ impl Trial {
 pub(super) struct Neighborhood {
     pub(super) ran: u32,
     pub(super) inconclusive: u32,
+    /// The first error that has kept one of those from its verdict.
+    pub(super) error: Option<String>,
     /// How many showed a failure that another schedule records.
     pub(super) known: u32,
     /// A neighbor with the recorded failure, or else the first with a new one.
@@ -79,12 +81,13 @@ impl Neighborhood {
             found.ran += 1;
             let trial = match Trial::run(loaded, neighbor.seed, &end, Some(&mut neighbor), alive) {
                 Ok(trial) => trial,
-                Err(error @ Error::Write(_)) => return Err(error),
                 // A neighbor may reach a call that is not simulated. That is no fault of the schedule.
-                Err(_) => {
+                Err(Error::Input(why)) => {
                     found.inconclusive += 1;
+                    found.error.get_or_insert(why);
                     continue;
                 }
+                Err(error @ (Error::Usage(_) | Error::Write(_) | Error::Internal(_))) => return Err(error),
             };
             let has_passed = trial.execution.recovery.is_some_and(|it| it.end == RecoveryEnd::Progressed);
             match trial.execution.fingerprint().map(|fingerprint| fingerprint.to_string()) {
