@@ -86,7 +86,7 @@ impl NodeStep<'_> {
         }
         let replaced = self.execution.open.insert(id, open);
         debug_assert!(replaced.is_none(), "each request has its own ID");
-        if self.config.has_v3_rules || matches!(purpose, Purpose::Status) {
+        if !self.config.rules.clients_have_latency || matches!(purpose, Purpose::Status) {
             self.transmit_request(id);
         } else {
             self.node.client_acts_at.get_or_insert(self.execution.now + LATENCY);
@@ -115,7 +115,7 @@ impl NodeStep<'_> {
         if self.is_held(Role::Client) {
             return false;
         }
-        if self.config.has_v3_rules {
+        if !self.config.rules.clients_have_latency {
             return self.run(Role::Client);
         }
         if self.node.client_acts_at.take_if(|time| *time <= now).is_none() {
@@ -160,7 +160,7 @@ impl NodeStep<'_> {
             server,
             hosts: &own.site.hosts,
             me: self.node.me,
-            follows_redirects: !self.config.has_v3_rules,
+            follows_redirects: self.config.rules.clients_follow_redirects,
             ends_of: &|node| {
                 let record = &self.execution.records[usize::from(node)];
                 record.stops_by.is_none().then_some(record.ends)

@@ -34,9 +34,6 @@ use std::time::Duration;
 
 /// Timers fire and packets arrive at whole multiples of this, so that a node runs once for all of them.
 pub(crate) const TICK: Duration = Duration::from_millis(1);
-/// How long a write to a file or a sync takes. Servers rely on two commits never getting the same time stamp
-/// in microseconds. A longer time would put the clock of a busy node ahead of its peers' clocks.
-pub(crate) const WRITE_TIME: Duration = Duration::from_micros(1);
 
 /// Carries core files from the threads of tracers.
 type CoreChannel = (Sender<io::Result<Core>>, Rc<Receiver<io::Result<Core>>>);

@@ -34,7 +34,7 @@ pub(crate) enum Source {
 impl Source {
     /// `asked` and `serving` are bit sets of nodes.
     pub(crate) fn of(config: &Config, execution: &Execution, asked: u64, serving: u64) -> Self {
-        if config.has_v3_rules {
+        if !config.rules.waits_for_lagging_nodes {
             Self::None
         } else if bits(asked).any(|node| execution.workload.missing_at(node).is_none()) {
             Self::Known

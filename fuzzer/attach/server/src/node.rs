@@ -4,9 +4,10 @@ use crate::antithesis::COMMANDS_MAX;
 use crate::client::Connections;
 use crate::config::{Config, OwnChecker};
 use crate::doubt::Doubt;
-use crate::execution::{Execution, Stage, TICK, WRITE_TIME};
+use crate::execution::{Execution, Stage, TICK};
 use crate::patterns::{shape, words};
 use crate::running::{Running, Written, command_of};
+use crate::seed;
 use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
 use misrule_launch::{Program, describe_exit, excerpt};
@@ -128,12 +129,13 @@ impl NodeStep<'_> {
         *starts += 1;
         // A program's random bytes must not change when the minimizer removes the starts of other programs.
         let number = (*starts * 3 + role.kind() as u32) * 16 + u32::from(me);
+        let rules = self.config.rules;
         let lists_calls = self.config.settings.word("calls") == "log";
         let identity = Identity {
             seed: mix(self.cx.seed() ^ mix(seed.unwrap_or(number.into()))),
             number,
             lists_calls,
-            yields_in_spins: role == Role::Server && !self.config.has_v3_rules,
+            yields_in_spins: role == Role::Server && rules.yields_in_spins,
             ..Identity::default()
         };
         // Servers seed their timeouts with the time. Two that started at once would tie in every election.
@@ -147,14 +149,14 @@ impl NodeStep<'_> {
         let crashes = self.execution.crashes.get(usize::from(me)).filter(|_| role == Role::Server);
         let crashes = crashes.map(|(sender, _)| sender.clone());
         let Node { machine, locks, clock, .. } = &*self.node;
-        let has_two_processors = identity.yields_in_spins && crate::seed::has_two_processors(self.cx.seed());
+        let has_two_processors =
+            role == Role::Server && rules.may_have_two_processors && seed::has_two_processors(self.cx.seed());
         let command = command_of(program, self.config.node(me), has_two_processors);
         match Running::start(command, self.config.node(me), machine, locks, clock, identity, crashes) {
             Ok(running) => {
-                let write_time = if self.config.has_v3_rules { Duration::ZERO } else { WRITE_TIME };
                 let mut syscalls = self.program(role).insert(running).syscalls();
                 syscalls.outlives_disk = role == Role::Client;
-                syscalls.write_time = write_time;
+                syscalls.write_time = rules.write_time;
             }
             Err(error) => machine::fails(format_args!("`{program}` cannot be started: {error}")),
         }
@@ -297,7 +299,8 @@ impl NodeStep<'_> {
         if let Some(text) = self.node.machine.with(|state| state.refused().map(str::to_owned)) {
             self.execution.abort(format!("on n{}, {text}{}", me + 1, running.last_lines()));
         }
-        if let Some(what) = running.excess().filter(|_| role == Role::Client && !self.config.has_v3_rules) {
+        let must_rest = role == Role::Client && self.config.rules.restless_client_is_error;
+        if let Some(what) = running.excess().filter(|_| must_rest) {
             self.execution.abort(format!("the client on n{} {what}{}", me + 1, running.last_lines()));
         }
         let has_crashed = self.cx.disk().has_crashed();
@@ -308,7 +311,7 @@ impl NodeStep<'_> {
         self.execution.work += std::mem::take(&mut running.syscalls().calls);
         let end = running.status();
         self.node.may_exit |= role == Role::Server && end.is_some() && running.was_told_to_end();
-        if role == Role::Server || !self.config.has_v3_rules {
+        if role == Role::Server || self.config.rules.suspects_all_programs {
             self.execution.blame.note(me, role.kind(), &written, self.execution.stage == Stage::Ready);
         }
         for call in written.calls {

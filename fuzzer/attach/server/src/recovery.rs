@@ -85,7 +85,9 @@ impl RecoveryDriver {
                 let ending = Ending::new(execution.now, self.core);
                 self.ending.insert(ending).next(config, execution, enabled)
             }
-            Direction::Stalled(_) if !config.has_v3_rules && replace_silent_clients(execution) => {
+            Direction::Stalled(_)
+                if config.rules.replaces_silent_clients && replace_silent_clients(execution) =>
+            {
                 self.begun = (execution.now + config.patience / 2).saturating_sub(config.outage_max());
                 self.next(config, execution, enabled)
             }
@@ -229,7 +231,7 @@ impl RecoveryDriver {
         let now = execution.now;
         let serving = self.asked(config) & !execution.failing;
         let are_enough = config.are_enough(serving, self.asked(config));
-        if std::mem::replace(&mut self.has_served, are_enough) && !config.has_v3_rules {
+        if std::mem::replace(&mut self.has_served, are_enough) && config.rules.service_ends_outage {
             self.served_until = now;
         }
         let lacks = bits(serving)
@@ -260,7 +262,7 @@ impl RecoveryDriver {
         // A server may refuse to serve from a disk that has failed.
         Some(if self.lacking.is_some() || execution.has_failed_disk() {
             execution.give_up(Doubt::NoneServes)
-        } else if may_be_meant && !config.has_v3_rules {
+        } else if may_be_meant && config.rules.excuses_total_outage {
             execution.give_up(Doubt::Operated)
         } else {
             stall(config)

@@ -9,7 +9,7 @@ use crate::patterns::report_operator;
 use crate::probes::Probe;
 use crate::running::Running;
 use misrule_kernel::files::{Mode, Place, Shared};
-use misrule_kernel::{Errno, Hooks, Machine, Rules, Setup, State};
+use misrule_kernel::{Errno, Hooks, Machine, Setup, State};
 use misrule_syscalls::{DATA, Locks};
 use misrule_tracer::Clock;
 use misrule_workloads::Reply;
@@ -66,13 +66,12 @@ impl Node {
         let me = cx.me();
         let seed = mix(cx.seed() ^ now.as_nanos() as u64 ^ u64::from(me)) as u32;
         let shared = Arc::new(Shared::none());
-        let setup = Setup { me, nodes: cx.nodes(), rules: Rules::V3, disk: cx.disk(), shared, seed, now };
+        let rules = config.rules.kernel;
+        let setup = Setup { me, nodes: cx.nodes(), rules, disk: cx.disk(), shared, seed, now };
         let machine = Machine::new(setup, Box::new(NoRuntime));
         machine.with(State::serve_processes);
-        // Go seeds its scheduler from the processor's counter, so old schedules need that to run on.
-        let keeps_counter = config.has_v3_rules;
         let clock = if cx.restarts() {
-            Clock::rebooted(cx.seed(), now, keeps_counter)
+            Clock::rebooted(cx.seed(), now, config.rules.reboot_keeps_counter)
         } else {
             Clock::new(cx.seed())
         };
@@ -162,7 +161,9 @@ impl NodeStep<'_> {
         match self.execution.stage {
             Stage::Ready => None,
             Stage::Probing(node, time)
-                if node == self.node.me && time < Duration::MAX && !self.config.has_v3_rules =>
+                if node == self.node.me
+                    && time < Duration::MAX
+                    && self.config.rules.retries_probes_on_time =>
             {
                 Some(time)
             }
@@ -265,11 +266,11 @@ impl NodeStep<'_> {
         } else if self.execution.probes.len() > 1 {
             self.execution.probes.remove(0);
             Stage::Probing(me, self.execution.now)
-        } else if self.config.has_v3_rules {
-            self.after_probes()
-        } else {
+        } else if self.config.rules.surveys_at_start {
             self.execution.served_at_start = 1 << me;
             Stage::Surveying(self.execution.now + SURVEY_MAX)
+        } else {
+            self.after_probes()
         };
     }
 

@@ -7,6 +7,7 @@ use crate::inspector::ClusterInspector;
 use crate::load::Load;
 use crate::node::{Message, Node, NodeStep, PACKETS, Role};
 use crate::patterns::{Unmatched, datum, report_operator, shape};
+use crate::seed;
 use crate::snapshot::ClusterCopy;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
@@ -96,7 +97,7 @@ impl NodeStep<'_> {
         let now = self.execution.now;
         for other in 0..self.cx.nodes() {
             let learn = |state: &mut State| {
-                if self.config.has_v3_rules {
+                if self.config.rules.reboot_resets_at_once {
                     return (state.resets_from(me), None);
                 }
                 (state.peer_restarted(me, now), state.deadline())
@@ -176,7 +177,7 @@ impl NodeStep<'_> {
     /// Each link has its latency for the whole execution, so packets keep their order.
     fn latency(&self, to: NodeId) -> Duration {
         let seed = self.cx.seed();
-        let is_wide = !self.config.has_v3_rules && crate::seed::has_slow_links(seed);
+        let is_wide = self.config.rules.may_have_slow_links && seed::has_slow_links(seed);
         let ticks = 1 + mix(seed ^ u64::from(self.node.me) << 8 ^ u64::from(to)) % 2;
         TICK * ticks as u32 * if is_wide { 10 } else { 1 }
     }
@@ -198,8 +199,8 @@ impl NodeStep<'_> {
         let busiest = (0..).zip(records).max_by_key(|(_, record)| record.sent).map_or(0, |(node, _)| node);
         let cluster = Some(Cluster {
             busiest,
-            spells_faults_as_draws: self.config.has_v3_rules,
-            is_parallel: crate::seed::has_two_processors(self.cx.seed()),
+            spells_faults_as_draws: self.config.rules.tails_fix_draws,
+            is_parallel: seed::has_two_processors(self.cx.seed()),
             read: self.config.read_operation(),
             kill: self.config.entry.operations.len() as u8,
             load: bits(self.config.operations_with(|action| matches!(action, Action::Load))).next(),

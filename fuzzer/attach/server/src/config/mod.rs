@@ -6,11 +6,13 @@ mod own;
 mod reader;
 mod requests;
 mod roles;
+mod rules;
 mod settings;
 
 pub(crate) use node::{Client, NodeConfig};
 pub(crate) use operations::Action;
 pub(crate) use requests::{STATUS, is_write, sample};
+pub(crate) use rules::Rules;
 pub(crate) use settings::{settings, workloads};
 
 use crate::antithesis::Prefix;
@@ -36,7 +38,6 @@ pub(crate) enum OwnChecker {
     Spec,
 }
 
-#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Config {
     pub(crate) settings: Settings,
     pub(crate) vocabulary: Vocabulary,
@@ -56,8 +57,7 @@ pub(crate) struct Config {
     pub(crate) logs_packets: bool,
     /// The workload's first operation that writes.
     pub(crate) write_operation: Option<u8>,
-    /// Whether clients act at once and follow no redirects, and step 0 asks only one node.
-    pub(crate) has_v3_rules: bool,
+    pub(crate) rules: Rules,
     /// Whether the tracer records functions and sets failpoints.
     pub(crate) has_breakpoints: bool,
     /// Whether step 0 runs `prepare`, and no server.
@@ -147,6 +147,7 @@ impl Config {
         };
         let [goals, never, view, events] =
             ["goals", "never", "view", "events"].map(|name| reader.patterns(name));
+        let rules = Rules::numbered(settings.integer("rules"));
         let config = Self {
             settings: settings.clone(),
             vocabulary: vocabulary.open_with(Numbering::FromOne),
@@ -162,8 +163,8 @@ impl Config {
             patterns: Patterns { goals: goals?, never: never?, view: view?, events: events? },
             logs_packets: settings.word("packets") == "log",
             write_operation: requests::write_operation(entry, settings),
-            has_v3_rules: settings.integer("rules") == 3,
-            has_breakpoints: settings.integer("rules") > 3
+            rules,
+            has_breakpoints: rules.may_have_failpoints
                 && contract.allows_server_fault(ServerFault::Failpoint),
             only_prepares: false,
             timeout: Duration::from_millis(settings.integer("timeout")),
