@@ -1,6 +1,6 @@
 //! Why a liveness phase is neither a pass nor a failure.
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Doubt {
     Unwatched,
     Lost,

@@ -405,16 +405,6 @@ impl Execution {
         self.records.iter().any(NodeRecord::may_refuse)
     }
 
-    /// Whether a node may be out of service on purpose.
-    pub(crate) fn may_have_withdrawn_node(&self) -> bool {
-        self.has_been_operated || self.has_had_allowed_exit
-    }
-
-    /// Whether a node may have a reason to be out of service, or to take no writes.
-    pub(crate) fn may_be_degraded(&self) -> bool {
-        self.may_have_withdrawn_node() || self.has_failed_disk()
-    }
-
     pub(crate) fn is_over(&self) -> bool {
         self.unwatched.is_some() || self.is_full || self.violation.is_some()
     }

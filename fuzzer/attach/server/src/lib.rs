@@ -43,6 +43,7 @@ mod start;
 mod system;
 mod tactics;
 mod template;
+mod verdict;
 
 use checker::ServerChecker;
 use config::Config;

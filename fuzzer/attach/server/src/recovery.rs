@@ -2,13 +2,14 @@
 //!
 //! First all nodes must serve again, or as many as `serving` says. If the workload keeps a set or a sum, each
 //! node that serves must also show all of it. Then some node must take a write. Writes come last, because
-//! they could hide a loss.
+//! they could hide a loss. The rules that judge each round are in [`verdict`](crate::verdict).
 
 use crate::config::Config;
 use crate::doubt::Doubt;
 use crate::ending::{Ending, check_history};
 use crate::execution::{ClientHealth, Execution, NodeRecord};
-use crate::lag::{Lack, Source};
+use crate::lag::{Lack, source_of};
+use crate::verdict::{Facts, Round, Source, Verdict, judge};
 use misrule_engine::MAY_LAG;
 use misrule_world::{
     Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
@@ -138,7 +139,7 @@ impl RecoveryDriver {
         if self.rounds == 0 {
             execution.workload.begin_recovery();
             self.earlier_writes = execution.writes;
-        } else if let Some(end) = self.verdict(config, execution) {
+        } else if let Some(end) = self.conclude_round(config, execution) {
             return final_check(execution, end);
         }
         self.plan_round(config, execution);
@@ -203,130 +204,94 @@ impl RecoveryDriver {
     }
 
     /// The end of the phase, if the last round has decided it.
-    fn verdict(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
-        let passed = execution.now.saturating_sub(self.begun);
-        match &self.stage {
-            Stage::Reading => self.after_reads(config, execution),
-            Stage::Writing if self.has_written(execution) => Some(Direction::Progressed),
-            // If no write has ever worked, its request may be wrong.
-            Stage::Writing if execution.may_be_degraded() || execution.writes == 0 => {
-                let may_be_meant = execution.may_have_withdrawn_node() && execution.writes > 0;
-                let doubt = if may_be_meant { Doubt::Operated } else { Doubt::NoWrite };
-                (passed >= config.patience).then(|| execution.give_up(doubt))
+    fn conclude_round(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
+        let round = match self.stage {
+            Stage::Reading => self.take_reads(config, execution),
+            Stage::Writing => Round::Writes,
+            Stage::TestingPointer(_) => Round::TestsPointer,
+        };
+        let facts = self.facts(config, execution);
+        let now = execution.now;
+        match judge(round, &facts) {
+            Verdict::Again => {}
+            Verdict::AgainAfter(pause) => self.pauses_until = now + pause,
+            Verdict::Write => self.enter(Stage::Writing, now),
+            Verdict::TestPointer => self.enter(Stage::TestingPointer(self.loss(facts.passed)), now),
+            Verdict::Pass => return Some(Direction::Progressed),
+            Verdict::Stall => {
+                return Some(Direction::Stalled(format!("{} s", config.outage_max().as_secs())));
             }
-            Stage::Writing => (passed >= config.outage_max()).then(|| stall(config)),
-            Stage::TestingPointer(loss) if execution.has_found_value => Some(Direction::Failed(loss.clone())),
-            Stage::TestingPointer(_) if passed < config.patience => None,
-            Stage::TestingPointer(_) if self.has_written(execution) => {
-                Some(Direction::Failed(unsupported(format!(
+            Verdict::Loss => return Some(Direction::Failed(self.loss(facts.passed))),
+            Verdict::WrongPointer => {
+                return Some(Direction::Failed(unsupported(format!(
                     "setting `requests.read.value`: it finds nothing even after a write, in {:.200}",
                     execution.last_read
-                ))))
+                ))));
             }
-            Stage::TestingPointer(_) => Some(execution.give_up(Doubt::NoValue)),
-        }
-    }
-
-    fn after_reads(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
-        let now = execution.now;
-        let serving = self.asked(config) & !execution.failing;
-        let are_enough = config.are_enough(serving, self.asked(config));
-        if std::mem::replace(&mut self.has_served, are_enough) && config.rules.service_ends_outage {
-            self.served_until = now;
-        }
-        let lacks = bits(serving)
-            .find_map(|node| Some(format!("n{} lacks {}", node + 1, execution.workload.missing_at(node)?)));
-        if let Some(text) = lacks {
-            return self.with_lack(text, config, execution);
-        }
-        if are_enough {
-            // The only node that takes writes may be outside the core.
-            if self.has_written(execution)
-                || !execution.are_all(self.core)
-                || config.write_operation.is_none()
-            {
-                return Some(Direction::Progressed);
+            Verdict::Inconclusive(doubt) => {
+                for node in bits(self.core & execution.failing).filter(|_| doubt == Doubt::TooFew) {
+                    *execution.server_counts.stayed_out.entry(node).or_default() += 1;
+                }
+                return Some(execution.give_up(doubt));
             }
-            self.enter(Stage::Writing, now);
-            return None;
         }
-        if serving != 0 {
-            return self.with_too_few(config, execution);
-        }
-        if self.outage(now) < config.outage_max() {
-            return None;
-        }
-        // An operator may take all nodes out of service, but an allowed exit concerns only its own node.
-        let has_unasked_node = !execution.are_all(self.asked(config));
-        let may_be_meant = execution.has_been_operated || execution.has_had_allowed_exit && has_unasked_node;
-        // A server may refuse to serve from a disk that has failed.
-        Some(if self.lacking.is_some() || execution.has_failed_disk() {
-            execution.give_up(Doubt::NoneServes)
-        } else if may_be_meant && config.rules.excuses_total_outage {
-            execution.give_up(Doubt::Operated)
-        } else {
-            stall(config)
-        })
-    }
-
-    /// For how long too few nodes have served.
-    fn outage(&self, now: Duration) -> Duration {
-        now.saturating_sub(self.begun.max(self.served_until))
-    }
-
-    /// The verdict while a node serves without some data.
-    fn with_lack(&mut self, text: String, config: &Config, execution: &mut Execution) -> Option<Direction> {
-        let now = execution.now;
-        let passed = now.saturating_sub(self.begun);
-        let asked = self.asked(config);
-        let source = Source::of(config, execution, asked, asked & !execution.failing);
-        let lack = Lack::after(self.lacking.take(), text, execution);
-        let lack = self.lacking.insert(lack);
-        if let Some(pause) = lack.pause(source, config, execution) {
-            self.pauses_until = now + pause;
-            return None;
-        }
-        match lack.unchanged_for(now) {
-            // A node that still gets data has not shown that it has lost any.
-            Duration::ZERO => {
-                return (passed >= config.outage_max()).then(|| execution.give_up(Doubt::CatchesUp));
-            }
-            time if time < config.patience => return None,
-            _ => {}
-        }
-        let text = format!("{}, after {} s without faults", lack.text, passed.as_secs());
-        let mut loss = Violation::new("workload", WRITES_SURVIVE.0, text);
-        if source == Source::Known {
-            MAY_LAG.clone_into(&mut loss.detail);
-        }
-        if execution.has_found_value || !config.reads_by_pointer() {
-            return Some(Direction::Failed(loss));
-        }
-        self.enter(Stage::TestingPointer(loss), now);
         None
     }
 
-    /// The verdict while some nodes serve, but too few.
-    fn with_too_few(&self, config: &Config, execution: &mut Execution) -> Option<Direction> {
-        let passed = self.outage(execution.now);
-        let absent = self.core & execution.failing;
-        let is_excused = execution.may_be_degraded() || !execution.are_all(self.core);
-        // Without this evidence, it may be normal that only a leader serves.
-        if !is_excused && execution.served_at_start.count_ones() >= config.serving() {
-            return (passed >= config.outage_max()).then(|| stall(config));
+    /// Notes which nodes have served in a round of reads, and what they lack.
+    fn take_reads(&mut self, config: &Config, execution: &Execution) -> Round {
+        let asked = self.asked(config);
+        let serving = asked & !execution.failing;
+        let are_enough = config.are_enough(serving, asked);
+        if std::mem::replace(&mut self.has_served, are_enough) && config.rules.service_ends_outage {
+            self.served_until = execution.now;
         }
-        if passed < config.patience {
-            return None;
+        let lacks = bits(serving)
+            .find_map(|node| Some(format!("n{} lacks {}", node + 1, execution.workload.missing_at(node)?)));
+        match lacks {
+            Some(text) => {
+                let source = source_of(config, execution, asked, serving);
+                let lack = Lack::after(self.lacking.take(), text, source, execution);
+                Round::Lacks(self.lacking.insert(lack).lag(execution))
+            }
+            None if are_enough => Round::EnoughServe,
+            None if serving != 0 => Round::TooFewServe,
+            None => Round::NoneServes,
         }
-        for node in bits(absent).filter(|_| !is_excused) {
-            *execution.server_counts.stayed_out.entry(node).or_default() += 1;
+    }
+
+    fn facts(&self, config: &Config, execution: &Execution) -> Facts {
+        Facts {
+            patience: config.patience,
+            passed: execution.now.saturating_sub(self.begun),
+            outage: execution.now.saturating_sub(self.begun.max(self.served_until)),
+            has_bad_disk: execution.has_failed_disk(),
+            has_been_operated: execution.has_been_operated,
+            has_had_allowed_exit: execution.has_had_allowed_exit,
+            excuses_total_outage: config.rules.excuses_total_outage,
+            is_whole: execution.are_all(self.core),
+            asks_all: execution.are_all(self.asked(config)),
+            served_at_start: execution.served_at_start.count_ones() >= config.serving(),
+            has_lacked: self.lacking.is_some(),
+            can_write: config.write_operation.is_some(),
+            has_written: self.has_written(execution),
+            has_ever_written: execution.writes > 0,
+            is_pointer_unproven: config.reads_by_pointer() && !execution.has_found_value,
         }
-        let doubt = match is_excused {
-            true if execution.may_have_withdrawn_node() => Doubt::Operated,
-            true => Doubt::TooFewExcused,
-            false => Doubt::TooFew,
-        };
-        Some(execution.give_up(doubt))
+    }
+
+    /// The failure for the data that a node lacks, this long after faults have stopped.
+    fn loss(&self, passed: Duration) -> Violation {
+        if let Stage::TestingPointer(loss) = &self.stage {
+            return loss.clone();
+        }
+        let lack = self.lacking.as_ref().expect("only a lack leads to a loss");
+        let text = format!("{}, after {} s without faults", lack.text, passed.as_secs());
+        let mut loss = Violation::new("workload", WRITES_SURVIVE.0, text);
+        if lack.source == Source::Known {
+            MAY_LAG.clone_into(&mut loss.detail);
+        }
+        loss
     }
 }
 
@@ -352,8 +317,4 @@ fn replace_silent_clients(execution: &mut Execution) -> bool {
         has_any = true;
     }
     has_any
-}
-
-fn stall(config: &Config) -> Direction {
-    Direction::Stalled(format!("{} s", config.outage_max().as_secs()))
 }

@@ -18,6 +18,7 @@ pub(crate) use settings::{settings, workloads};
 use crate::antithesis::Prefix;
 use crate::client::Template;
 use crate::patterns::Patterns;
+use crate::verdict::OUTAGE_PATIENCE;
 use misrule_kernel::Disorder;
 use misrule_launch::Program;
 use misrule_workloads::Entry;
@@ -288,6 +289,6 @@ impl Config {
 
     /// How long nodes may take to serve, at the start and after faults.
     pub(crate) fn outage_max(&self) -> Duration {
-        5 * self.patience
+        OUTAGE_PATIENCE * self.patience
     }
 }
