@@ -44,14 +44,14 @@ impl NodeStep<'_> {
         self.execution
             .add_entry(|| Entry::new(EntryType::Invoke, name, Some(invocation.node), &request).of_call(call));
         self.send(Purpose::Workload(call, invocation), name, request);
-        self.execution.last_requests.insert(client, self.execution.last_id);
-        self.count_overlaps();
+        self.execution.requests.last_of_client.insert(client, self.execution.requests.last_id);
+        self.execution.server_counts.overlapping += self.execution.requests.count_overlaps();
     }
 
     /// Hands a request to the node's client.
     pub(crate) fn send(&mut self, purpose: Purpose, operation: &'static str, mut request: Value) {
-        self.execution.last_id += 1;
-        let id = self.execution.last_id;
+        self.execution.requests.last_id += 1;
+        let id = self.execution.requests.last_id;
         let is_of_workload = self.config.entry.operations.iter().any(|it| it.name == operation);
         let is_write = is_of_workload && is_write(&request);
         let is_counted = !(is_write && self.execution.commands.have_faults_stopped);
@@ -84,7 +84,7 @@ impl NodeStep<'_> {
             }
             open.unsent = Some(request);
         }
-        let replaced = self.execution.open.insert(id, open);
+        let replaced = self.execution.requests.open.insert(id, open);
         debug_assert!(replaced.is_none(), "each request has its own ID");
         if !self.config.rules.clients_have_latency || matches!(purpose, Purpose::Status) {
             self.transmit_request(id);
@@ -124,7 +124,7 @@ impl NodeStep<'_> {
             }
             return false;
         }
-        let own = self.execution.open.iter().filter(|(_, open)| open.node == self.node.me);
+        let own = self.execution.requests.open.iter().filter(|(_, open)| open.node == self.node.me);
         for id in own.map(|(id, _)| *id).collect::<Vec<_>>() {
             self.transmit_request(id);
         }
@@ -135,8 +135,12 @@ impl NodeStep<'_> {
     /// Lets a built-in client send a request, unless it has done so.
     fn transmit_request(&mut self, id: u64) {
         let templates = &self.config.templates;
-        let unsent =
-            self.execution.open.get_mut(&id).and_then(|open| Some((open.operation, open.unsent.take()?)));
+        let unsent = self
+            .execution
+            .requests
+            .open
+            .get_mut(&id)
+            .and_then(|open| Some((open.operation, open.unsent.take()?)));
         let Some((operation, request)) = unsent else { return };
         let sent = self.with_connections(|connections, state, around| {
             connections.send(state, around, id, templates.get(operation).ok_or("no such request")?, request)
@@ -169,25 +173,18 @@ impl NodeStep<'_> {
         Some(self.node.machine.with(|state| act(&mut self.node.connections, state, &around)))
     }
 
-    fn count_overlaps(&mut self) {
-        let is_of_workload = |open: &Open| matches!(open.purpose, Purpose::Workload(..));
-        if self.execution.open.values().filter(|open| is_of_workload(open)).count() < 2 {
-            return;
-        }
-        for open in self.execution.open.values_mut().filter(|open| is_of_workload(open)) {
-            self.execution.server_counts.overlapping += u64::from(!open.has_overlapped);
-            open.has_overlapped = true;
-        }
-    }
-
     /// Handles replies, times out late requests, and polls the server's status.
     pub(crate) fn poll_requests(&mut self) {
         let now = self.execution.now;
         for (id, reply) in self.with_connections(Connections::replies).unwrap_or_default() {
             self.handle_reply(id, reply);
         }
-        let late =
-            self.execution.open.iter().filter(|(_, open)| open.node == self.node.me && open.until <= now);
+        let late = self
+            .execution
+            .requests
+            .open
+            .iter()
+            .filter(|(_, open)| open.node == self.node.me && open.until <= now);
         for id in late.map(|(id, _)| *id).collect::<Vec<_>>() {
             self.handle_reply(id, error(false, "no reply in time"));
             let has_program = self.program(Role::Client).is_some();
@@ -197,9 +194,9 @@ impl NodeStep<'_> {
                 *health = ClientHealth::Silent;
             }
         }
-        self.node
-            .machine
-            .with(|state| self.node.connections.retain(state, |id| self.execution.open.contains_key(&id)));
+        self.node.machine.with(|state| {
+            self.node.connections.retain(state, |id| self.execution.requests.open.contains_key(&id))
+        });
         if self.node.status_at.is_some_and(|time| time <= now) {
             self.node.status_at = Some(now + STATUS_EVERY);
             self.send(Purpose::Status, STATUS, json!({ "type": STATUS }));
@@ -225,7 +222,8 @@ impl NodeStep<'_> {
     }
 
     fn handle_reply(&mut self, id: u64, reply: Value) {
-        let Some(Open { purpose, node, kind, is_write, is_counted, .. }) = self.execution.open.remove(&id)
+        let Some(Open { purpose, node, kind, is_write, is_counted, .. }) =
+            self.execution.requests.open.remove(&id)
         else {
             return;
         };
@@ -234,10 +232,11 @@ impl NodeStep<'_> {
         let is_served = is_served(class);
         // A sound server refuses a lock that is held.
         let may_refuse = is_write && self.config.entry.subject == Subject::Lock;
-        self.execution.writes += u32::from(is_write && class == Reply::Ok || may_refuse && is_served);
+        self.execution.requests.writes +=
+            u32::from(is_write && class == Reply::Ok || may_refuse && is_served);
         if class == Reply::Ok && kind == "read" {
-            self.execution.has_found_value |= !reply["value"].is_null();
-            self.execution.last_read.clone_from(&text);
+            self.execution.requests.has_found_value |= !reply["value"].is_null();
+            self.execution.requests.last_read.clone_from(&text);
         }
         let (call, invocation) = match purpose {
             Purpose::Survey => return self.surveyed(class, &reply["value"]),
@@ -248,7 +247,7 @@ impl NodeStep<'_> {
         self.execution.log(node, format_args!("{call} got {text:.400}"));
         self.execution.note((id, reply["value"].to_string()));
         self.execution.record(node).error = (!is_served).then_some(text);
-        self.execution.failing |= u64::from(!is_served) << node;
+        self.execution.requests.failing |= u64::from(!is_served) << node;
         if is_served && is_counted {
             self.execution.counts.succeeded(invocation.operation, self.execution.has_had_fault);
         }
@@ -318,8 +317,8 @@ impl NodeStep<'_> {
             Reply::Malformed => Err(wrong_type(invocation, kind, &reply)),
         };
         let is_read = class == Reply::Ok && matches!(kind, "read" | "dequeue");
-        self.execution.has_read |= is_read && matches!(checked, Ok(Answer::Number(1..)));
-        let is_server_at_fault = is_read && self.execution.has_read;
+        self.execution.requests.has_read |= is_read && matches!(checked, Ok(Answer::Number(1..)));
+        let is_server_at_fault = is_read && self.execution.requests.has_read;
         match checked {
             Ok(answer) => self.cx.answer_in_time(call, answer),
             Err(violation) if violation.property == WELL_FORMED.0 && !is_server_at_fault => {

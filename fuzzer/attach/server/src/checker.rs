@@ -87,17 +87,17 @@ impl ServerChecker {
     fn check_step(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
         let execution = &mut *self.execution.borrow_mut();
         report.violation.clone_from(&execution.violation);
-        execution.counts.passed(execution.now, execution.has_had_fault, execution.inexact);
+        execution.counts.passed(execution.now, execution.has_had_fault, execution.diagnostics.inexact);
         // An execution that the end of a campaign cuts short does not count.
         self.undecided.note(execution.workload.is_undecided() && !cancel::requested());
-        let is_unwatched = execution.unwatched.is_some();
+        let is_unwatched = execution.excuses.unwatched.is_some();
         self.unwatched.note(is_unwatched && execution.violation.is_none() && !cancel::requested());
         let views: Vec<_> = bits(seen.up).map(|node| &seen.views[usize::from(node)].values[..]).collect();
         for (at, lens) in self.lenses.iter().filter(|_| seen.watch.keys) {
             lens.add_keys(*at, &views, execution, &mut report.keys);
         }
-        execution.shapes.clear();
-        execution.new_functions.clear();
+        execution.coverage.shapes.clear();
+        execution.coverage.new_functions.clear();
     }
 }
 
@@ -126,7 +126,7 @@ impl Checker<Servers> for ServerChecker {
     }
 
     fn excuse_violation(&self, violation: Violation) -> Violation {
-        self.execution.borrow().blame.judge(violation)
+        self.execution.borrow().excuses.blame.judge(violation)
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<Servers>> {
@@ -182,7 +182,7 @@ impl Recovers<Servers> for ServerChecker {
     }
 
     fn progressed(&self, _now: &Recovering<'_, Servers>) -> bool {
-        self.execution.borrow().failing == 0
+        self.execution.borrow().requests.failing == 0
     }
 
     fn waits_for(&self, _now: &Recovering<'_, Servers>, node: NodeId) -> String {
@@ -198,9 +198,9 @@ impl Recovers<Servers> for ServerChecker {
     fn direct(&self, _now: &Recovering<'_, Servers>, enabled: &Enabled) -> Option<Direction> {
         let execution = &mut *self.execution.borrow_mut();
         let direction = machine::own_code(|| self.driver.borrow_mut().next(&self.config, execution, enabled));
-        if let (Direction::Inconclusive, Some(doubt)) = (&direction, execution.doubt) {
+        if let (Direction::Inconclusive, Some(doubt)) = (&direction, execution.excuses.doubt) {
             *execution.server_counts.doubts.entry(doubt.text().to_owned()).or_default() += 1;
         }
-        Some(execution.blame.judge_recovery(direction))
+        Some(execution.excuses.blame.judge_recovery(direction))
     }
 }

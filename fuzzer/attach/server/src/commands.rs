@@ -1,7 +1,6 @@
 //! Runs the commands of a test template on a node, and takes the assertions of all its programs.
 
 use crate::antithesis::{Assertion, COMMANDS_MAX, Message, Prefix, Started};
-use crate::execution::Stage;
 use crate::node::{NodeStep, Role};
 use crate::patterns::report_operator;
 use misrule_models::{Key, stable_hash};
@@ -75,9 +74,7 @@ impl NodeStep<'_> {
             if prefix.is_drawn() && self.config.checker.is_none() {
                 execution.count_as_checked();
             }
-        } else if execution.stage != Stage::Ready
-            || status.code().is_some_and(|it| CANNOT_START.contains(&it))
-        {
+        } else if !execution.is_ready() || status.code().is_some_and(|it| CANNOT_START.contains(&it)) {
             execution.abort(text);
         } else if execution.has_failed_disk() || self.cx.disk().has_met_fault() {
             execution.log(me, format_args!("{name} fails, perhaps because a disk has failed"));
@@ -107,9 +104,9 @@ impl NodeStep<'_> {
     fn handle_message(&mut self, role: Role, message: Message) {
         match message {
             Message::Assertion(assertion) => self.asserted(&assertion),
-            Message::Guidance(code) => _ = self.execution.shapes.insert((Key::QUANTITY, code)),
+            Message::Guidance(code) => _ = self.execution.coverage.shapes.insert((Key::QUANTITY, code)),
             Message::SetupComplete => {
-                self.execution.awaits_setup_complete = false;
+                self.execution.startup.awaits_setup_complete = false;
                 self.logged(role, "antithesis: setup complete");
             }
             Message::Event(event) => self.logged(role, &format!("antithesis: {event}")),
@@ -119,7 +116,7 @@ impl NodeStep<'_> {
 
     fn asserted(&mut self, assertion: &Assertion) {
         assertion.tell_goal(self.node.me);
-        if assertion.has_checked() && self.config.checker.is_none() && self.execution.stage == Stage::Ready {
+        if assertion.has_checked() && self.config.checker.is_none() && self.execution.is_ready() {
             self.execution.count_as_checked();
         }
         if self.execution.violation.is_none() {

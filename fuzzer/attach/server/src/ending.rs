@@ -84,7 +84,7 @@ impl Ending {
         execution: &mut Execution,
         enabled: &Enabled,
     ) -> Direction {
-        if let Some(doubt) = execution.unwatched {
+        if let Some(doubt) = execution.excuses.unwatched {
             return execution.give_up(doubt);
         }
         let now = execution.now;
@@ -123,7 +123,7 @@ impl Ending {
                 let requests = |node| bits(config.final_operations()).map(move |operation| (node, operation));
                 self.left.extend(bits(self.core & config.clients()).flat_map(requests));
                 self.stage = Stage::Requesting;
-                execution.failing = 0;
+                execution.requests.failing = 0;
             }
             Stage::Requesting if enabled.clients_waiting != 0 => return self.wait(Cluster::REPLIES),
             Stage::Requesting => {
@@ -155,14 +155,14 @@ impl Ending {
     fn verdict(&self, config: &Config, execution: &mut Execution) -> Option<Direction> {
         let passed = execution.now.saturating_sub(self.begun);
         let asked = self.core & config.clients();
-        let has_replies = config.are_enough(asked & !execution.failing, asked);
-        if execution.doubt.is_none() && !has_replies && passed < config.patience {
+        let has_replies = config.are_enough(asked & !execution.requests.failing, asked);
+        if execution.excuses.doubt.is_none() && !has_replies && passed < config.patience {
             return None;
         }
         let is_whole = execution.are_all(self.core);
         match check_history(config, execution, has_replies) {
             Err(end) => Some(end),
-            Ok(_) if execution.doubt.is_some() => Some(Direction::Inconclusive),
+            Ok(_) if execution.excuses.doubt.is_some() => Some(Direction::Inconclusive),
             Ok(_) if !has_replies => Some(execution.give_up(Doubt::FinalRequests)),
             Ok(Verdict::Pass) => Some(Direction::Progressed),
             Ok(Verdict::Pending(_)) if passed < config.outage_max() => None,

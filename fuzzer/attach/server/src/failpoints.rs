@@ -1,6 +1,6 @@
 //! Passes failpoints to the tracer of a server, and acts when one strikes.
 
-use crate::execution::{Pending, Stage};
+use crate::execution::Pending;
 use crate::node::{NodeStep, Role};
 use misrule_tracer::{FailpointEvent, Phase, Probe, Probed, name_hash};
 use misrule_world::ServerFault;
@@ -27,7 +27,7 @@ impl NodeStep<'_> {
         let me = self.node.me;
         let server = self.node.programs[Role::Server.slot()].as_mut();
         let Some(server) = server.filter(|_| self.config.has_breakpoints) else { return };
-        let reach = &self.execution.reach;
+        let reach = &self.execution.coverage.reach;
         let is_new = server.records_workload.is_none();
         if server.records_workload.replace(reach.has_workload_begun) != server.records_workload {
             server.probes.push(Probe::Record(reach.recording(me)));
@@ -50,13 +50,14 @@ impl NodeStep<'_> {
         let me = self.node.me;
         let started = self.program(Role::Server).as_ref().map(|server| server.started);
         let execution = &mut *self.execution;
-        if execution.reach.lacks_any(me, probed) {
+        if execution.coverage.reach.lacks_any(me, probed) {
             let is_restarting = execution.record(me).starts[Role::Server.slot()] > 1
                 && started.is_some_and(|started| execution.now < started + STARTING);
-            let new = Arc::make_mut(&mut execution.reach).add(me, probed, is_restarting);
+            let is_ready = execution.is_ready();
+            let new = Arc::make_mut(&mut execution.coverage.reach).add(me, probed, is_restarting);
             // The search cannot return to a point before step 1.
-            if execution.stage == Stage::Ready {
-                execution.new_functions.extend(new.iter().map(|function| function.code_at(me)));
+            if is_ready {
+                execution.coverage.new_functions.extend(new.iter().map(|function| function.code_at(me)));
             }
         }
         for event in &probed.events {

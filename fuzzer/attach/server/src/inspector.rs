@@ -26,7 +26,7 @@ impl Inspector for ClusterInspector<'_> {
     fn take_events(&self) -> Events {
         let execution = &mut *self.execution.borrow_mut();
         let checker_input = execution.history.as_mut().map(History::take_new).unwrap_or_default();
-        Events { checker_input, ..execution.events.take(execution.now) }
+        Events { checker_input, ..execution.diagnostics.events.take(execution.now) }
     }
 
     fn last_snapshot(&self) -> Result<u64, String> {
@@ -34,16 +34,22 @@ impl Inspector for ClusterInspector<'_> {
     }
 
     fn collect_functions(&self, collector: &mut FunctionCollector) {
-        self.execution.borrow().reach.collect(collector);
+        self.execution.borrow().coverage.reach.collect(collector);
     }
 
     fn start_capture(&self) -> Vec<u8> {
-        self.execution.borrow_mut().capture = Some(Capture::default());
+        self.execution.borrow_mut().diagnostics.capture = Some(Capture::default());
         capture::file_header(self.nodes.len())
     }
 
     fn take_packets(&self, step: u32) -> Vec<u8> {
-        self.execution.borrow_mut().capture.as_mut().map(|capture| capture.take(step)).unwrap_or_default()
+        self.execution
+            .borrow_mut()
+            .diagnostics
+            .capture
+            .as_mut()
+            .map(|capture| capture.take(step))
+            .unwrap_or_default()
     }
 
     fn tree_of(&self, files: &[StoredFile]) -> Vec<DiskEntry> {
@@ -70,7 +76,7 @@ impl Inspector for ClusterInspector<'_> {
     }
 
     fn keep_crashes(&self) {
-        self.execution.borrow_mut().crashes = self
+        self.execution.borrow_mut().diagnostics.crashes = self
             .nodes
             .iter()
             .map(|_| channel())
@@ -80,7 +86,9 @@ impl Inspector for ClusterInspector<'_> {
 
     fn take_crashes(&self, node: NodeId) -> Vec<io::Result<CoreFile>> {
         let execution = self.execution.borrow();
-        let Some((_, cores)) = execution.crashes.get(usize::from(node)) else { return Vec::new() };
+        let Some((_, cores)) = execution.diagnostics.crashes.get(usize::from(node)) else {
+            return Vec::new();
+        };
         cores.try_iter().map(|core| core.map(core_file)).collect()
     }
 }
@@ -93,7 +101,11 @@ impl NodeStep<'_> {
     /// Records an event, if the execution is traced.
     pub(crate) fn record_event(&mut self, kind: impl FnOnce() -> EventKind) {
         if log::wanted() {
-            self.execution.events.push(Event { time: self.execution.now, node: self.node.me, kind: kind() });
+            self.execution.diagnostics.events.push(Event {
+                time: self.execution.now,
+                node: self.node.me,
+                kind: kind(),
+            });
         }
     }
 
@@ -102,7 +114,7 @@ impl NodeStep<'_> {
         for line in self.cx.disk().take_inner_lines() {
             self.record_event(|| EventKind::Disk(line));
         }
-        if let Some(capture) = &mut self.execution.capture {
+        if let Some(capture) = &mut self.execution.diagnostics.capture {
             for arrival in self.node.machine.with(State::take_arrivals) {
                 capture.arrived(self.execution.now, self.node.me, arrival);
             }
@@ -112,7 +124,7 @@ impl NodeStep<'_> {
     /// Records a packet for another node.
     pub(crate) fn record_sent(&mut self, packet: &Packet) {
         // The world discards what a node sends in the call in which it loses power.
-        if let Some(capture) = &mut self.execution.capture
+        if let Some(capture) = &mut self.execution.diagnostics.capture
             && !self.cx.disk().has_crashed()
         {
             capture.sent(self.execution.now, self.node.me, packet);

@@ -65,10 +65,10 @@ impl Lens {
         let key = |facet, code| Key { lens, facet, code };
         match self {
             Self::Activity => {
-                keys.extend(execution.shapes.iter().map(|(facet, code)| key(*facet, *code)));
+                keys.extend(execution.coverage.shapes.iter().map(|(facet, code)| key(*facet, *code)));
                 keys.push(key(0, Numbers::Rank.code(views)));
             }
-            Self::Functions => keys.extend(execution.new_functions.iter().map(|code| key(0, *code))),
+            Self::Functions => keys.extend(execution.coverage.new_functions.iter().map(|code| key(0, *code))),
             Self::Views(numbers) => keys.push(key(0, numbers.code(views))),
         }
     }

@@ -146,7 +146,8 @@ impl NodeStep<'_> {
             self.execution.record(me).has_disk_failed = false;
             self.record_event(|| EventKind::Started);
         }
-        let crashes = self.execution.crashes.get(usize::from(me)).filter(|_| role == Role::Server);
+        let crashes =
+            self.execution.diagnostics.crashes.get(usize::from(me)).filter(|_| role == Role::Server);
         let crashes = crashes.map(|(sender, _)| sender.clone());
         let Node { machine, locks, clock, .. } = &*self.node;
         let has_two_processors =
@@ -247,8 +248,8 @@ impl NodeStep<'_> {
         let record = self.execution.record(self.node.me);
         record.has_disk_failed |= has_met_fault;
         record.has_bad_data |= has_met_fault && record.has_corrupting_fault;
-        self.execution.is_full |= self.cx.disk().is_full();
-        if self.execution.is_full && self.execution.stage != Stage::Ready {
+        self.execution.excuses.is_full |= self.cx.disk().is_full();
+        if self.execution.excuses.is_full && !self.execution.is_ready() {
             let why = "a node's files have grown beyond the 4 GiB that misrule simulates";
             self.execution.abort(format!("before the cluster was ready, {why}"));
         }
@@ -289,7 +290,7 @@ impl NodeStep<'_> {
             // A program can cause this, as by unmapping the tracer's pages, so it is no internal error.
             Err(error) if !self.cx.disk().has_crashed() => {
                 self.execution.log(me, format_args!("misrule has lost track of a program: {error}"));
-                self.execution.unwatched.get_or_insert(Doubt::Lost);
+                self.execution.excuses.unwatched.get_or_insert(Doubt::Lost);
                 Written::default()
             }
             // Past its crash point, the node has no programs anyway.
@@ -305,14 +306,14 @@ impl NodeStep<'_> {
         }
         let has_crashed = self.cx.disk().has_crashed();
         if !has_crashed && running.has_hit_limit() {
-            self.execution.unwatched.get_or_insert(Doubt::Unwatched);
+            self.execution.excuses.unwatched.get_or_insert(Doubt::Unwatched);
         }
-        self.execution.inexact = self.execution.inexact.max(running.last.inexact);
+        self.execution.diagnostics.inexact = self.execution.diagnostics.inexact.max(running.last.inexact);
         self.execution.work += std::mem::take(&mut running.syscalls().calls);
         let end = running.status();
         self.node.may_exit |= role == Role::Server && end.is_some() && running.was_told_to_end();
         if role == Role::Server || self.config.rules.suspects_all_programs {
-            self.execution.blame.note(me, role.kind(), &written, self.execution.stage == Stage::Ready);
+            self.execution.excuses.blame.note(me, role.kind(), &written, self.execution.is_ready());
         }
         for call in written.calls {
             log::line(format_args!("{}{call}", Timing::CALL));
@@ -341,10 +342,10 @@ impl NodeStep<'_> {
 
     pub(crate) fn logged(&mut self, role: Role, line: &str) {
         let from = ["client: ", "", "command: "][role.kind()];
-        if let Some(line) = self.execution.traced_log.admit(line) {
+        if let Some(line) = self.execution.diagnostics.traced_log.admit(line) {
             self.execution.log(self.node.me, format_args!("{from}{line}"));
         }
-        self.execution.shapes.insert((LINES, shape(line)));
+        self.execution.coverage.shapes.insert((LINES, shape(line)));
         self.node.may_exit |= role == Role::Server
             && self.config.may_exit.as_ref().is_some_and(|pattern| pattern.is_match(line));
         self.read(role, line);
@@ -352,12 +353,16 @@ impl NodeStep<'_> {
 
     /// Matches a line of a log or of a status against the patterns.
     pub(crate) fn read(&mut self, role: Role, line: &str) {
-        self.execution.unmatched.read(line, role == Role::Server, &mut self.execution.server_counts);
+        self.execution.diagnostics.unmatched.read(
+            line,
+            role == Role::Server,
+            &mut self.execution.server_counts,
+        );
         self.config.patterns.read(line, self.node.me, &mut self.node.fields);
         if self.execution.violation.is_none() {
             self.execution.violation = self.config.patterns.violation(line, self.node.me);
         }
-        if let Stage::Logging(nodes) = &mut self.execution.stage
+        if let Stage::Logging(nodes) = &mut self.execution.startup.stage
             && self.config.node(self.node.me).ready.as_ref().is_some_and(|ready| ready.is_match(line))
         {
             *nodes &= !(1 << self.node.me);
@@ -387,13 +392,13 @@ impl NodeStep<'_> {
             }
             Role::Server if is_allowed => {
                 self.execution.log(me, format_args!("the server {}", describe_exit(status)));
-                self.execution.has_had_allowed_exit |= may_exit;
+                self.execution.excuses.has_had_allowed_exit |= may_exit;
                 let time = self.execution.now + RESTART_AFTER;
                 let record = self.execution.record(me);
                 record.refusals += u32::from(record.has_bad_data && !may_exit);
                 self.node.starts_at = (record.refusals < REFUSALS_MAX).then_some(time);
             }
-            Role::Server if self.execution.stage != Stage::Ready => {
+            Role::Server if !self.execution.is_ready() => {
                 self.execution
                     .abort(format!("before the cluster was ready, the server on n{} {how}", me + 1));
             }
@@ -418,7 +423,8 @@ impl NodeStep<'_> {
         let programs = programs.map(|it| if it.can_run(now) { Some(now) } else { it.last.due });
         let stops_by = self.execution.records[usize::from(*me)].stops_by;
         let kernel = machine.with(|state| if state.has_late() { Some(now) } else { state.deadline() });
-        let requests = self.execution.open.values().filter(|open| open.node == *me).map(|open| open.until);
+        let requests =
+            self.execution.requests.open.values().filter(|open| open.node == *me).map(|open| open.until);
         let due = programs
             .chain([kernel, *starts_at, *status_at, client_acts_at, stops_by, self.next_preparation()])
             .flatten()

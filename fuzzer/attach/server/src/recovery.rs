@@ -98,7 +98,7 @@ impl RecoveryDriver {
     }
 
     fn next_of_rounds(&mut self, config: &Config, execution: &mut Execution, enabled: &Enabled) -> Direction {
-        if let Some(doubt) = execution.unwatched {
+        if let Some(doubt) = execution.excuses.unwatched {
             return execution.give_up(doubt);
         }
         let first = self.core.trailing_zeros() as NodeId;
@@ -138,7 +138,7 @@ impl RecoveryDriver {
         }
         if self.rounds == 0 {
             execution.workload.begin_recovery();
-            self.earlier_writes = execution.writes;
+            self.earlier_writes = execution.requests.writes;
         } else if let Some(end) = self.conclude_round(config, execution) {
             return final_check(execution, end);
         }
@@ -155,7 +155,7 @@ impl RecoveryDriver {
     }
 
     fn has_written(&self, execution: &Execution) -> bool {
-        execution.writes > self.earlier_writes
+        execution.requests.writes > self.earlier_writes
     }
 
     fn plan_round(&mut self, config: &Config, execution: &mut Execution) {
@@ -173,7 +173,7 @@ impl RecoveryDriver {
             self.left.extend(bits(self.asked(config)).flat_map(reads));
         }
         self.rounds += 1;
-        execution.failing = 0;
+        execution.requests.failing = 0;
     }
 
     /// The round's next request, if a client may make it now.
@@ -225,11 +225,11 @@ impl RecoveryDriver {
             Verdict::WrongPointer => {
                 return Some(Direction::Failed(unsupported(format!(
                     "setting `requests.read.value`: it finds nothing even after a write, in {:.200}",
-                    execution.last_read
+                    execution.requests.last_read
                 ))));
             }
             Verdict::Inconclusive(doubt) => {
-                for node in bits(self.core & execution.failing).filter(|_| doubt == Doubt::TooFew) {
+                for node in bits(self.core & execution.requests.failing).filter(|_| doubt == Doubt::TooFew) {
                     *execution.server_counts.stayed_out.entry(node).or_default() += 1;
                 }
                 return Some(execution.give_up(doubt));
@@ -241,7 +241,7 @@ impl RecoveryDriver {
     /// Notes which nodes have served in a round of reads, and what they lack.
     fn take_reads(&mut self, config: &Config, execution: &Execution) -> Round {
         let asked = self.asked(config);
-        let serving = asked & !execution.failing;
+        let serving = asked & !execution.requests.failing;
         let are_enough = config.are_enough(serving, asked);
         if std::mem::replace(&mut self.has_served, are_enough) && config.rules.service_ends_outage {
             self.served_until = execution.now;
@@ -266,17 +266,17 @@ impl RecoveryDriver {
             passed: execution.now.saturating_sub(self.begun),
             outage: execution.now.saturating_sub(self.begun.max(self.served_until)),
             has_bad_disk: execution.has_failed_disk(),
-            has_been_operated: execution.has_been_operated,
-            has_had_allowed_exit: execution.has_had_allowed_exit,
+            has_been_operated: execution.excuses.has_been_operated,
+            has_had_allowed_exit: execution.excuses.has_had_allowed_exit,
             excuses_total_outage: config.rules.excuses_total_outage,
             is_whole: execution.are_all(self.core),
             asks_all: execution.are_all(self.asked(config)),
-            served_at_start: execution.served_at_start.count_ones() >= config.serving(),
+            served_at_start: execution.startup.served.count_ones() >= config.serving(),
             has_lacked: self.lacking.is_some(),
             can_write: config.write_operation.is_some(),
             has_written: self.has_written(execution),
-            has_ever_written: execution.writes > 0,
-            is_pointer_unproven: config.reads_by_pointer() && !execution.has_found_value,
+            has_ever_written: execution.requests.writes > 0,
+            is_pointer_unproven: config.reads_by_pointer() && !execution.requests.has_found_value,
         }
     }
 

@@ -158,7 +158,7 @@ impl NodeStep<'_> {
     }
 
     pub(crate) fn next_preparation(&self) -> Option<Duration> {
-        match self.execution.stage {
+        match self.execution.startup.stage {
             Stage::Ready => None,
             Stage::Probing(node, time)
                 if node == self.node.me
@@ -176,17 +176,17 @@ impl NodeStep<'_> {
         let now = self.execution.now;
         let me = self.node.me;
         let config = self.config;
-        self.execution.stage = match (self.execution.stage, &config.node(me).setup) {
+        self.execution.startup.stage = match (self.execution.startup.stage, &config.node(me).setup) {
             (Stage::Ready, ..) => return,
             (Stage::Syncing(nodes), ..) => {
-                self.execution.startup().report();
+                self.execution.report_startup();
                 // Only a start that misrule has given up can still be here when faults come.
                 if !self.execution.is_over() {
                     self.sync_disk();
                 }
                 // A load would back off after a failed probe of the start.
                 self.execution.record(me).error = None;
-                Arc::make_mut(&mut self.execution.reach).begin_workload();
+                Arc::make_mut(&mut self.execution.coverage.reach).begin_workload();
                 self.execution.record(me).prepared =
                     config.only_prepares.then(|| self.cx.disk().image()).flatten();
                 if nodes == 1 << me { Stage::Ready } else { Stage::Syncing(nodes & !(1 << me)) }
@@ -194,7 +194,7 @@ impl NodeStep<'_> {
             (Stage::Preparing(0), ..) => self.syncing(),
             (Stage::Surveying(until), ..) => return self.survey(until),
             (stage, ..) if now > config.outage_max() => return self.abort_start(stage),
-            (Stage::Logging(0), _) if !self.execution.awaits_setup_complete => self.setup_from(0),
+            (Stage::Logging(0), _) if !self.execution.startup.awaits_setup_complete => self.setup_from(0),
             (Stage::Setup(node, time), Some(setup)) if node == me && time <= now => {
                 self.launch(Role::Command, setup);
                 Stage::Setup(me, Duration::MAX)
@@ -205,8 +205,8 @@ impl NodeStep<'_> {
             }
             (Stage::RunningFirst(_), _) if self.execution.commands.is_idle() => self.syncing(),
             (Stage::Probing(node, time), _) if node == me && time <= now => {
-                self.execution.stage = Stage::Probing(me, Duration::MAX);
-                let Probe { operation, request, .. } = self.execution.probes[0].clone();
+                self.execution.startup.stage = Stage::Probing(me, Duration::MAX);
+                let Probe { operation, request, .. } = self.execution.startup.probes[0].clone();
                 return self.send(Purpose::Probe, operation, request);
             }
             (stage, ..) => stage,
@@ -218,7 +218,7 @@ impl NodeStep<'_> {
         let now = self.execution.now;
         match bits(self.config.nodes_with(|node| node.setup.is_some())).find(|node| *node >= first) {
             Some(node) => Stage::Setup(node, now),
-            None if self.execution.probes.is_empty() => self.after_probes(),
+            None if self.execution.startup.probes.is_empty() => self.after_probes(),
             None => Stage::Probing(self.client_from(0), now),
         }
     }
@@ -237,13 +237,13 @@ impl NodeStep<'_> {
     pub(crate) fn command_ended(&mut self, is_success: bool, how: &str) {
         let now = self.execution.now;
         let me = self.node.me;
-        if let Stage::Preparing(nodes) = &mut self.execution.stage {
+        if let Stage::Preparing(nodes) = &mut self.execution.startup.stage {
             *nodes &= !(1 << me);
             if !is_success {
                 self.execution.abort(format!("on n{}, `prepare` {how}", me + 1));
             }
-        } else if let Stage::Setup(node, _) = self.execution.stage {
-            self.execution.stage =
+        } else if let Stage::Setup(node, _) = self.execution.startup.stage {
+            self.execution.startup.stage =
                 if is_success { self.setup_from(node + 1) } else { Stage::Setup(node, now + RETRY.1) };
             self.execution.record(node).error = Some(how.to_owned());
         } else if is_success && !self.node.operator.is_empty() {
@@ -253,21 +253,24 @@ impl NodeStep<'_> {
 
     pub(crate) fn probed(&mut self, reply: Reply, value: &Value, text: &str) {
         let me = self.node.me;
-        debug_assert!(matches!(self.execution.stage, Stage::Probing(..)), "one probe is open at a time");
-        let probe = &self.execution.probes[0];
+        debug_assert!(
+            matches!(self.execution.startup.stage, Stage::Probing(..)),
+            "one probe is open at a time"
+        );
+        let probe = &self.execution.startup.probes[0];
         let mismatch = probe.mismatch(reply, value, text);
         if mismatch.is_none() {
-            Arc::make_mut(&mut self.execution.reach).begin_workload();
+            Arc::make_mut(&mut self.execution.coverage.reach).begin_workload();
         }
-        self.execution.stage = if let Some(mismatch) = mismatch {
-            self.execution.probes.splice(..0, probe.before_retry());
+        self.execution.startup.stage = if let Some(mismatch) = mismatch {
+            self.execution.startup.probes.splice(..0, probe.before_retry());
             self.execution.record(me).error = Some(mismatch);
             Stage::Probing(self.client_from(me + 1), self.execution.now + RETRY.0)
-        } else if self.execution.probes.len() > 1 {
-            self.execution.probes.remove(0);
+        } else if self.execution.startup.probes.len() > 1 {
+            self.execution.startup.probes.remove(0);
             Stage::Probing(me, self.execution.now)
         } else if self.config.rules.surveys_at_start {
-            self.execution.served_at_start = 1 << me;
+            self.execution.startup.served = 1 << me;
             Stage::Surveying(self.execution.now + SURVEY_MAX)
         } else {
             self.after_probes()
@@ -281,10 +284,10 @@ impl NodeStep<'_> {
     /// Finds out how many nodes serve when all is well, which is what the liveness phase may ask for.
     fn survey(&mut self, until: Duration) {
         let now = self.execution.now;
-        let served = self.execution.served_at_start;
+        let served = self.execution.startup.served;
         if served.count_ones() >= self.config.serving() || now >= until {
-            self.execution.open.retain(|_, open| !matches!(open.purpose, Purpose::Survey));
-            self.execution.stage = self.after_probes();
+            self.execution.requests.open.retain(|_, open| !matches!(open.purpose, Purpose::Survey));
+            self.execution.startup.stage = self.after_probes();
         } else if (self.config.clients() & !served) >> self.node.me & 1 != 0
             && self.node.surveys_at <= now
             && let Some(Probe { operation, request, .. }) = Probe::read(self.config)
@@ -296,7 +299,7 @@ impl NodeStep<'_> {
 
     pub(crate) fn surveyed(&mut self, reply: Reply, value: &Value) {
         let is_served = Probe::read(self.config).is_some_and(|it| it.mismatch(reply, value, "").is_none());
-        self.execution.served_at_start |= u64::from(is_served) << self.node.me;
+        self.execution.startup.served |= u64::from(is_served) << self.node.me;
         self.node.surveys_at = self.execution.now + RETRY.0;
     }
 
@@ -312,7 +315,7 @@ impl NodeStep<'_> {
         let log = self.program(role).as_ref().map(Running::last_lines).unwrap_or_default();
         let why = match stage {
             Stage::Preparing(nodes) if nodes >> me & 1 != 0 => format!("`prepare` has not ended{log}"),
-            Stage::Logging(_) if self.execution.awaits_setup_complete => {
+            Stage::Logging(_) if self.execution.startup.awaits_setup_complete => {
                 format!("no program has called `setup_complete`; if none does, set `ready`{log}")
             }
             Stage::StartingFirst(node, _) | Stage::RunningFirst(node) if node == me => {

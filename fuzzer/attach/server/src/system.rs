@@ -2,7 +2,7 @@
 
 use crate::config::{Action, Config};
 use crate::doubt::Doubt;
-use crate::execution::{Execution, Stage, TICK};
+use crate::execution::{Execution, TICK};
 use crate::inspector::ClusterInspector;
 use crate::load::Load;
 use crate::node::{Message, Node, NodeStep, PACKETS, Role};
@@ -140,7 +140,8 @@ impl NodeStep<'_> {
                     self.launch(Role::Command, &self.config.node(me).operators[name]);
                     self.execution.add_fault(name, Some(me));
                     self.node.operator = name;
-                    self.execution.has_been_operated |= !self.config.harmless.iter().any(|it| it == name);
+                    self.execution.excuses.has_been_operated |=
+                        !self.config.harmless.iter().any(|it| it == name);
                 }
             }
         }
@@ -151,8 +152,8 @@ impl NodeStep<'_> {
         let me = self.node.me;
         let execution = &mut *self.execution;
         match &packet.body {
-            Body::Connect => execution.labels.forget(packet.from, packet.to),
-            Body::Data(bytes) => packet.label = execution.labels.see(packet.from, packet.to, bytes),
+            Body::Connect => execution.coverage.labels.forget(packet.from, packet.to),
+            Body::Data(bytes) => packet.label = execution.coverage.labels.see(packet.from, packet.to, bytes),
             _ => {}
         }
         let bytes = if let Body::Data(bytes) | Body::Datagram { bytes, .. } = &packet.body {
@@ -163,7 +164,7 @@ impl NodeStep<'_> {
         execution.note((me, to, packet.kind(), bytes));
         let port = packet.from.port().min(packet.to.port());
         let kind = (packet.kind(), port, packet.label.as_deref().map(shape), bytes.len().checked_ilog(4));
-        execution.shapes.insert((PACKETS, stable_hash(&kind)));
+        execution.coverage.shapes.insert((PACKETS, stable_hash(&kind)));
         execution.record(me).sent += u32::from(!bytes.is_empty());
         execution.counts.sent(true);
         execution.server_counts.packets += u64::from(to != me);
@@ -195,7 +196,7 @@ impl NodeStep<'_> {
         }
         self.execution.record(self.node.me).due = self.due();
         (0..Cluster::WAITS.len() as u8).for_each(|timer| self.cx.set_timer(timer));
-        let Execution { now, digest, inexact, ref records, .. } = *self.execution;
+        let Execution { now, digest, ref records, .. } = *self.execution;
         let busiest = (0..).zip(records).max_by_key(|(_, record)| record.sent).map_or(0, |(node, _)| node);
         let cluster = Some(Cluster {
             busiest,
@@ -207,8 +208,8 @@ impl NodeStep<'_> {
             commands: self.config.operations_with(|action| matches!(action, Action::Command(_))),
             exclusions: self.execution.exclusions(self.config),
         });
-        self.cx.tell_functions(self.execution.reach.clone());
-        let inexact = inexact.map(Inexact::text);
+        self.cx.tell_functions(self.execution.coverage.reach.clone());
+        let inexact = self.execution.diagnostics.inexact.map(Inexact::text);
         self.cx.tell_timing(Timing {
             now: now.as_micros() as u64,
             inexact,
@@ -308,10 +309,10 @@ fn inner_choice(
     links: &Messages<'_, Message>,
 ) -> Option<Choice> {
     if cancel::requested() {
-        execution.unwatched.get_or_insert(Doubt::Unwatched);
+        execution.excuses.unwatched.get_or_insert(Doubt::Unwatched);
     }
-    if execution.stage != Stage::Ready {
-        execution.startup().report();
+    if !execution.is_ready() {
+        execution.report_startup();
     }
     if execution.is_over() {
         return None;
@@ -324,18 +325,17 @@ fn inner_choice(
     if let Some(node) = execution.loses_power.take() {
         execution.log(node, "failpoint: the node loses power");
         if log::wanted() {
-            execution.events.push(Event { time: execution.now, node, kind: EventKind::Crashed });
+            execution.diagnostics.events.push(Event { time: execution.now, node, kind: EventKind::Crashed });
         }
         return Some(Choice::Crash { node, keep: Keep::NONE });
     }
     execution.note_power_losses(enabled.up);
-    let is_lost =
-        |client: &u8| execution.last_requests.get(client).is_none_or(|id| !execution.open.contains_key(id));
+    let is_lost = |client: &u8| !execution.requests.is_open_for(*client);
     if let Some(client) = bits(enabled.clients_waiting).find(is_lost) {
         return Some(Choice::Abandon { client });
     }
     let until = match execution.wait {
-        _ if execution.stage != Stage::Ready => Duration::MAX,
+        _ if !execution.is_ready() => Duration::MAX,
         Some((_, true)) if enabled.clients_waiting == 0 => execution.now,
         wait => wait?.0,
     };
@@ -377,13 +377,14 @@ impl System for Servers {
         let execution = &mut *self.execution.borrow_mut();
         let me = cx.me();
         if me == 0 && !cx.restarts() {
-            let capture = execution.capture.take();
-            let crashes = take(&mut execution.crashes);
+            let capture = execution.diagnostics.capture.take();
+            let crashes = take(&mut execution.diagnostics.crashes);
             *execution =
                 Execution::new(config, take(&mut execution.counts), take(&mut execution.server_counts));
-            execution.capture = capture;
-            execution.crashes = crashes;
-            execution.unmatched = Unmatched::begin(&config.patterns, &mut execution.server_counts);
+            execution.diagnostics.capture = capture;
+            execution.diagnostics.crashes = crashes;
+            execution.diagnostics.unmatched =
+                Unmatched::begin(&config.patterns, &mut execution.server_counts);
             config.patterns.declare();
             execution.server_counts.to_check += u64::from(config.relies_on_own_checks());
             for fault in config.faults_of_roles() {
@@ -401,7 +402,7 @@ impl System for Servers {
             execution.record(me).stops_by = None;
             execution.record(me).stalled_until = Duration::ZERO;
             execution.record(me).machine = Arc::downgrade(&node.machine);
-            if execution.capture.is_some() {
+            if execution.diagnostics.capture.is_some() {
                 node.machine.with(State::start_tap);
             }
             let mut step = NodeStep { node: &mut node, config, execution, cx };
