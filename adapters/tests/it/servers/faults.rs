@@ -81,8 +81,7 @@ fn a_pending_disk_fault_waits_for_the_server_and_spares_a_wipe_or_damage() {
         assert!(damaged.contains("command: 6"), "{pending}: {damaged}");
     }
     for at in [0, 1, 3] {
-        let steps =
-            format!("{WRITTEN}; crash 1 at={at}; wipe 1; timer 1 3s; restart 1; request 1 run; timer 1 1s");
+        let steps = format!("{WRITTEN}; crash 1 at={at}; wipe 1; restart 1; request 1 run; timer 1 1s");
         assert_eq!(store.printed(&steps), ["False"], "{at}");
     }
 }
