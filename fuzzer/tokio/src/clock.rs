@@ -7,7 +7,7 @@ use crate::host::{self, Host};
 use crate::park::{BUSY_POLLS, Run};
 use misrule_interpose::runtime::{self, Runtime};
 use misrule_interpose::{IS_ACTIVE, on_scratch_thread};
-use misrule_kernel::{Rules, State};
+use misrule_kernel::State;
 use misrule_world::{mix, outside};
 use std::future::poll_fn;
 use std::io::Write;
@@ -50,13 +50,13 @@ pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
     }
     #[cfg(tokio_unstable)]
     builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
-    let is_v2 = host.machine.with(|state| state.rules()) >= Rules::V2;
-    if is_v2 && runtime::is_controlled() {
+    let shuffles_tasks = host.machine.with(|state| state.rules().shuffles_tasks);
+    if shuffles_tasks && runtime::is_controlled() {
         // This makes tokio call `on_poll` between any two tasks.
         builder.event_interval(1);
         host.process().turns.are_skipped = true;
     }
-    Runtime::new(builder, (is_v2 || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
+    Runtime::new(builder, (shuffles_tasks || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
 }
 
 /// Sets the kernel's and the standard library's clocks to the node's time.

@@ -152,7 +152,7 @@ impl Cluster {
         }
         let waits =
             if waits.is_empty() { "clients, timers or its own tasks".to_owned() } else { waits.join(", ") };
-        match host.process().client_error.as_ref().filter(|_| self.rules >= Rules::V2) {
+        match host.process().client_error.as_ref().filter(|_| self.rules.reports_client_errors) {
             Some(error) => format!("{waits}; its last client got: {error}"),
             None => waits,
         }
@@ -222,7 +222,7 @@ impl Cluster {
 
     /// Names the request or reply in a packet, while a trace is recorded.
     fn labelled(&self, mut packet: Packet) -> Packet {
-        if log::wanted() && self.rules >= Rules::V2 {
+        if log::wanted() && self.rules.labels_packets {
             let mut labels = self.labels.borrow_mut();
             match &packet.body {
                 Body::Connect => labels.forget(packet.from, packet.to),
@@ -283,7 +283,7 @@ impl System for Cluster {
         let host = Host::new(setup, clock::on_poll);
         self.running.borrow_mut()[usize::from(number)] = Arc::downgrade(&host);
         // Tokio reads the clock when it makes a runtime.
-        if self.rules >= Rules::V2 {
+        if self.rules.sets_clock_at_boot {
             misrule_world::set_time(now);
         }
         let runtime = host.enter(|| clock::runtime(&host, seed));
@@ -313,8 +313,8 @@ impl System for Cluster {
             }
             Input::Timer(_) => {
                 cx.set_timer(CLOCK);
-                if self.rules >= Rules::V2 {
-                    let is_cut_off = |node| self.rules >= Rules::V3 && cx.is_cut_off(node);
+                if self.rules.crashes_break_connections {
+                    let is_cut_off = |node| self.rules.partitions_break_connections && cx.is_cut_off(node);
                     let is_silent = |node| self.is_gone(node) || is_cut_off(node);
                     server.host.machine.with(|state| state.set_silent_peers(is_silent));
                 }
@@ -332,7 +332,7 @@ impl System for Cluster {
                 let has_run = server.host.process().park.has_run;
                 // An `interval` fires once for each tick that it has missed, so an idle clock jumps about a
                 // minute at most.
-                let most = if self.rules == Rules::V1 { 16 } else { 6 };
+                let most = if self.rules.has_short_idle_jumps { 6 } else { 16 };
                 server.idle = if has_run { 0 } else { (server.idle + 1).min(most) };
             }
             Input::Local(SYNC) => {

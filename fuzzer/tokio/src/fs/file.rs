@@ -2,8 +2,8 @@
 
 use super::{Metadata, call, place};
 use crate::host;
+use misrule_kernel::Errno;
 use misrule_kernel::files::{FileId, Mode};
-use misrule_kernel::{Errno, Rules};
 use std::future::poll_fn;
 use std::io::{self, ErrorKind, SeekFrom};
 use std::path::Path;
@@ -73,7 +73,7 @@ impl OpenOptions {
             // The standard library refuses these combinations.
             let is_invalid = !mode.writes && (!mode.reads || mode.creates || mode.truncates)
                 || mode.appends && mode.truncates && !mode.is_exclusive;
-            if state.rules() == Rules::V1 {
+            if !state.rules().checks_open_mode {
                 // Every file can be read and written.
                 mode.reads = true;
                 mode.writes = !state.status(place(path)).is_ok_and(misrule_kernel::files::is_directory);
@@ -173,7 +173,7 @@ impl AsyncRead for File {
 impl AsyncWrite for File {
     fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         self.failed_write.take().map_or(Ok(()), Err)?;
-        let is_deferred = host::call(|state| Ok(state.rules()))? >= Rules::V2;
+        let is_deferred = host::call(|state| Ok(state.rules().defers_write_errors))?;
         let mut rest = bytes;
         while !rest.is_empty() {
             match host::call(|state| state.write(self.id, rest, None)) {

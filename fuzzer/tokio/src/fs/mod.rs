@@ -10,7 +10,7 @@ use crate::host;
 pub use file::{File, OpenOptions};
 use misrule_abi::Status;
 use misrule_kernel::files::{Place, is_directory};
-use misrule_kernel::{Errno, Rules, State};
+use misrule_kernel::{Errno, State};
 use std::collections::VecDeque;
 use std::ffi::OsStr;
 use std::io::{self, ErrorKind};
@@ -24,7 +24,7 @@ fn place(path: &Path) -> Place<'_> {
 
 /// Makes a call. The schedule may let other tasks run first, as they do while tokio's blocking pool works.
 async fn call<R>(act: impl FnOnce(&mut State) -> Result<R, Errno>) -> io::Result<R> {
-    if host::kernel(|state| state.rules() >= Rules::V2 && state.disorder.below(2) == 1) == Some(true) {
+    if host::kernel(|state| state.rules().file_calls_yield && state.disorder.below(2) == 1) == Some(true) {
         tokio::task::yield_now().await;
     }
     host::call(act)
@@ -141,7 +141,7 @@ pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
 /// There is no such directory.
 pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
     let path = path.as_ref();
-    if host::call(|state| Ok(state.rules()))? == Rules::V1 {
+    if !host::call(|state| Ok(state.rules().has_directories))? {
         // Every directory exists.
         create_dir_all(path).await?;
     }

@@ -2,7 +2,7 @@
 
 use crate::host;
 use misrule_kernel::net::{Family, Protocol, SocketId};
-use misrule_kernel::{Errno, Rules, State};
+use misrule_kernel::{Errno, State};
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::task::{Context, Poll};
@@ -24,8 +24,7 @@ impl Socket {
     }
 
     pub(super) fn bound(protocol: Protocol, mut address: SocketAddr) -> io::Result<Self> {
-        // Under `Rules::V1` other nodes reach a socket at any address.
-        if host::call(|state| Ok(state.rules()))? == Rules::V1 {
+        if !host::call(|state| Ok(state.rules().has_loopback))? {
             address.set_ip(Ipv4Addr::UNSPECIFIED.into());
         }
         let socket = Self::new(protocol, address)?;
@@ -65,7 +64,7 @@ impl Socket {
     pub(super) fn local_addr(&self) -> io::Result<SocketAddr> {
         self.call(|state, id| {
             let mut address = state.local_address(id)?;
-            if state.rules() == Rules::V1 {
+            if !state.rules().has_loopback {
                 address.set_ip(state.own_address(Family::V4));
             }
             Ok(address)

@@ -3,7 +3,7 @@
 use super::address::ToSocketAddrs;
 use super::socket::Socket;
 use misrule_kernel::net::{CONNECTS_WITHIN, Protocol, Readiness};
-use misrule_kernel::{Errno, Rules, State};
+use misrule_kernel::{Errno, State};
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
 use std::net::{Shutdown, SocketAddr};
@@ -47,9 +47,10 @@ impl TcpStream {
             if result == Err(Errno(libc::EALREADY)) { Err(Errno::WOULD_BLOCK) } else { result }
         };
         let connected = poll_fn(|cx| socket.poll(cx, connect));
-        match socket.call(|state, _| Ok(state.rules()))? {
-            Rules::V1 => timeout(CONNECTS_WITHIN, connected).await??,
-            Rules::V2 | Rules::V3 => connected.await?,
+        if socket.call(|state, _| Ok(state.rules().times_out_connects))? {
+            connected.await?;
+        } else {
+            timeout(CONNECTS_WITHIN, connected).await??;
         }
         Ok(Self(socket))
     }

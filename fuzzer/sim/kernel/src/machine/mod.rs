@@ -8,7 +8,7 @@ mod calls;
 
 use crate::state::files::CopyFile;
 use crate::state::threads::{Until, Waiting};
-use crate::state::{Rules, Setup, State};
+use crate::state::{Setup, State};
 use misrule_abi::{Call, Error, OnThread};
 use misrule_interpose::kernel::{self, Kernel, Thread};
 use misrule_interpose::without_advancing_time;
@@ -157,7 +157,7 @@ impl Machine {
     /// Whether this thread holds a mutex of C code. Another thread would block on it inside libc, and the
     /// holder would never run again. That thread may even belong to another node, since nodes share statics.
     fn must_keep_turn(&self) -> bool {
-        kernel::holds_c_mutex() && self.with(|state| state.rules >= Rules::V3)
+        kernel::holds_c_mutex() && self.with(|state| state.rules.keeps_turn_in_c_mutex)
     }
 
     /// Blocks the current thread.
@@ -311,7 +311,7 @@ impl Kernel for Machine {
     }
 
     fn has_legacy_libc(&self) -> bool {
-        self.with(|state| state.rules < Rules::V3)
+        self.with(|state| !state.rules.diverts_rare_libc_calls)
     }
 
     fn unwound(&self) {

@@ -5,6 +5,7 @@
 pub(crate) mod descriptors;
 pub mod files;
 pub mod net;
+mod rules;
 pub(crate) mod threads;
 
 use crate::disorder::Disorder;
@@ -18,6 +19,8 @@ use std::sync::Arc;
 use std::task::Waker;
 use std::time::Duration;
 use threads::Threads;
+
+pub use rules::Rules;
 
 /// An error number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,21 +42,6 @@ pub(crate) type Result<T> = std::result::Result<T, Errno>;
 /// Fails with this error number.
 pub(crate) fn fail<T>(number: i32) -> Result<T> {
     Err(Errno(number))
-}
-
-/// Which rules a node follows: the setting `tokio-rules`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Rules {
-    /// Schedules that were stored under these rules must give the same trace. So a directory is only a part
-    /// of its files' names, a connection takes any number of bytes, and tokio's queue keeps its own order of
-    /// tasks.
-    V1,
-    /// As `V3`, but a partition never breaks a connection, `fdatasync` makes no name durable, all nodes have
-    /// one device number, threads switch while they hold a mutex of C code, and libc's rarer functions are
-    /// real.
-    V2,
-    /// The behavior of Linux.
-    V3,
 }
 
 /// What a node starts with.

@@ -4,7 +4,7 @@ use super::Answer;
 use crate::machine::Machine;
 use crate::state::descriptors::Object;
 use crate::state::files::{Mode, Place};
-use crate::state::{Errno, Rules, State};
+use crate::state::{Errno, State};
 use misrule_abi::{self as abi, Error, FIRST_FD, OnPath};
 use std::ffi::{CString, OsStr};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
@@ -30,7 +30,7 @@ impl Machine {
             _ => self.preempt(),
         }
         self.with(|state| match on_own_path(state, given, call) {
-            Err(Error::Code(libc::ENOENT)) if only_reads && state.rules == Rules::V1 => {
+            Err(Error::Code(libc::ENOENT)) if only_reads && !state.rules.hides_real_files => {
                 Err(Error::Real(None))
             }
             Err(Error::Code(libc::ENOENT)) if only_reads && given.at.is_none() => {

@@ -2,7 +2,7 @@
 
 use super::lookup::{Last, Location};
 use super::tree::{Device, FileType, Inode, new_attributes};
-use crate::state::{Errno, Result, Rules, State, fail};
+use crate::state::{Errno, Result, State, fail};
 use libc::{EBUSY, EEXIST, EINVAL, EISDIR, ENOENT, ENOTDIR, ENOTEMPTY, EXDEV, W_OK};
 use misrule_interpose::kernel::memory_file;
 use misrule_world::DiskHandle;
@@ -36,7 +36,7 @@ impl State {
         let parent = &tree.items[found.parent];
         let device = parent.device;
         let inherited = if is_directory { parent.attributes.mode & SET_GROUP_ID } else { 0 };
-        let is_stored = device == Device::Disk && !(is_directory && self.rules == Rules::V1);
+        let is_stored = device == Device::Disk && (!is_directory || self.rules.has_directories);
         let file = is_stored.then(|| self.on_disk(|disk| disk.create(&whole))).transpose()?;
         let inode = self.tree()?.add_unnamed(file, id);
         self.initialize(inode, device, file_type, permissions | inherited, target)?;
@@ -212,7 +212,7 @@ impl State {
         }
         match names {
             Some((before, after)) => self.change(|disk| disk.rename(&before, &after))?,
-            None if self.rules == Rules::V1 => return fail(libc::EOPNOTSUPP),
+            None if !self.rules.has_directories => return fail(libc::EOPNOTSUPP),
             None => {}
         }
         self.tree()?.link(to.parent, new, inode);

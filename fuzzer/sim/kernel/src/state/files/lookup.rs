@@ -1,7 +1,7 @@
 //! Follows paths through the tree, by the rules of `path_resolution(7)`.
 
 use super::tree::{FileType, Inode, ROOT, TEMPORARY, Tree};
-use crate::state::{Errno, Result, Rules, State, fail};
+use crate::state::{Errno, Result, State, fail};
 use libc::{EACCES, ELOOP, ENAMETOOLONG, ENOENT};
 
 /// Linux follows this many symbolic links in one path.
@@ -160,7 +160,7 @@ impl Tree {
             b".." => (Last::DotDot, Some(directory.parent)),
             _ if self.items[parent].links == 0 => return fail(ENOENT),
             // A tokio node's `/tmp` has no name that could be removed, just like `..`.
-            b"tmp" if is_absolute && parent == ROOT && self.rules >= Rules::V2 && entry.is_none() => {
+            b"tmp" if is_absolute && parent == ROOT && self.rules.has_tmp && entry.is_none() => {
                 (Last::DotDot, Some(TEMPORARY))
             }
             _ => (Last::Name(name.to_vec()), entry),

@@ -85,7 +85,7 @@ impl Files {
         static DEVICES: AtomicU32 = AtomicU32::new(1);
         Self {
             disk: disk.with_any_name(),
-            device: if rules >= Rules::V3 { DEVICES.fetch_add(1, Ordering::Relaxed) } else { 0 },
+            device: if rules.has_own_device { DEVICES.fetch_add(1, Ordering::Relaxed) } else { 0 },
             shared,
             tree: None,
             open: BTreeMap::new(),

@@ -3,7 +3,7 @@
 use super::lookup::{Follow, Location, Lookup};
 use super::open::{FileId, Mode};
 use super::tree::{FileType, ROOT};
-use crate::state::{Result, Rules, State, fail};
+use crate::state::{Result, State, fail};
 use misrule_abi::Status;
 
 /// The permissions of what misrule puts on a server's disk. Some servers insist that only the owner has any.
@@ -23,7 +23,7 @@ pub struct Place<'a> {
 impl State {
     /// Follows a path up to its last name. With `is_new` that name is about to be made.
     fn walk(&mut self, place: Place<'_>, follow: Follow, is_new: bool) -> Result<Location> {
-        if is_new && self.rules == Rules::V1 {
+        if is_new && !self.rules.has_directories {
             let names: Vec<_> = place.path.split(|byte| *byte == b'/').collect();
             self.tree()?.make_flat(ROOT, names[..names.len() - 1].iter().copied());
         }

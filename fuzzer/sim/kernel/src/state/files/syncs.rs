@@ -5,7 +5,7 @@ use super::Files;
 use super::names::{Entry, escape};
 use super::open::FileId;
 use super::tree::{Device, Inode, ROOT, TEMPORARY, VAR_TMP};
-use crate::state::{Result, Rules, State};
+use crate::state::{Result, State};
 use misrule_world::DiskError;
 use std::collections::{BTreeMap, VecDeque};
 use std::task::{Poll, Waker};
@@ -102,9 +102,9 @@ impl State {
         self.change(|disk| {
             let synced = match (id, file) {
                 (None, Some(file)) if with_metadata => file.sync_all(),
-                (None, Some(file)) if rules >= Rules::V3 => file.sync_data_and_creation(),
+                (None, Some(file)) if rules.data_sync_stores_name => file.sync_data_and_creation(),
                 (None, Some(file)) => file.sync_data(),
-                (Some(id), _) if rules >= Rules::V2 => disk.sync_names(&shown, file, |name| {
+                (Some(id), _) if rules.has_directories => disk.sync_names(&shown, file, |name| {
                     let parent = Entry::parse(name).parent;
                     parent == id || inode == TEMPORARY && parent == VAR_TMP
                 }),

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::sync::Arc;
 
-/// Under `Rules::V1` a file's name on the disk is its whole path, with this for `/`.
+/// Without `Rules::has_directories`, a file's name on the disk is its whole path, with this for `/`.
 const FLAT: char = '\\';
 
 /// The number of a file or directory, until the node stops.
@@ -133,7 +133,7 @@ impl Tree {
     /// Adds the files of a disk, and returns the names of those that another one hides. A crash can leave a
     /// file and a directory with one name, or a directory under two.
     pub(super) fn read<'a>(&mut self, files: &'a [StoredFile]) -> Vec<&'a str> {
-        if self.rules == Rules::V1 {
+        if !self.rules.has_directories {
             for stored in files {
                 let (path, name) = stored.name.rsplit_once(FLAT).unwrap_or(("", &stored.name));
                 let parent = self.make_flat(ROOT, path.split(FLAT).map(str::as_bytes));
@@ -248,7 +248,7 @@ impl Tree {
 
     /// An id for a new directory.
     pub(super) fn new_id(&mut self, parent: Inode, name: &[u8]) -> String {
-        if self.rules == Rules::V1 {
+        if !self.rules.has_directories {
             return self.on_disk(parent, name, None);
         }
         let name = escape(name);
@@ -256,7 +256,7 @@ impl Tree {
         if self.ids.insert(id.clone()) { id } else { self.new_id(parent, format!("{id}~").as_bytes()) }
     }
 
-    /// Under `Rules::V1`, makes the directories of a path that do not exist.
+    /// Without `Rules::has_directories`, makes the directories of a path that do not exist.
     pub(super) fn make_flat<'a>(&mut self, from: Inode, names: impl Iterator<Item = &'a [u8]>) -> Inode {
         names.filter(|name| !matches!(*name, b"" | b".")).fold(from, |parent, name| {
             let above =
@@ -271,10 +271,12 @@ impl Tree {
     /// The name on the disk of a file, or of the directory with that id.
     pub(super) fn on_disk(&self, parent: Inode, name: &[u8], id: Option<&str>) -> String {
         let parent = self.directory(parent).map_or("", |directory| &directory.id);
-        match self.rules {
-            Rules::V1 if parent.is_empty() => String::from_utf8_lossy(name).into_owned(),
-            Rules::V1 => format!("{parent}{FLAT}{}", String::from_utf8_lossy(name)),
-            Rules::V2 | Rules::V3 => Entry { parent, name: &escape(name), id }.print(),
+        if self.rules.has_directories {
+            Entry { parent, name: &escape(name), id }.print()
+        } else if parent.is_empty() {
+            String::from_utf8_lossy(name).into_owned()
+        } else {
+            format!("{parent}{FLAT}{}", String::from_utf8_lossy(name))
         }
     }
 

@@ -3,7 +3,7 @@
 use super::socket::{Role, Socket};
 use super::stream::{Phase, Stream};
 use super::{Body, Ends, Packet, SocketId};
-use crate::state::{Rules, State};
+use crate::state::State;
 use libc::{ECONNREFUSED, ECONNRESET, EPIPE};
 use misrule_world::{NodeId, mix};
 
@@ -13,7 +13,7 @@ impl State {
         self.tap(node, &packet);
         let ends = (packet.to, packet.from);
         match (&packet.body, self.net.connections.get(&ends).copied()) {
-            (Body::Datagram { .. }, _) if node == self.me && self.rules >= Rules::V2 => {
+            (Body::Datagram { .. }, _) if node == self.me && self.rules.has_reliable_own_datagrams => {
                 self.take_datagram(packet);
             }
             (Body::Datagram { .. }, _) => self.arrive_datagram(packet),
@@ -75,7 +75,10 @@ impl State {
         let Role::Stream(stream) = &mut socket.role else { return };
         stream.heard_at = self.now;
         // Any packet restarts the keepalive timer. Only an acknowledgment ends retransmissions.
-        if stream.phase == Phase::Open && stream.unacknowledged == 0 && self.rules >= Rules::V3 {
+        if stream.phase == Phase::Open
+            && stream.unacknowledged == 0
+            && self.rules.partitions_break_connections
+        {
             self.net.deadlines.remove(&id);
         }
         if !matches!(body, Body::Window(_)) {
@@ -89,7 +92,9 @@ impl State {
             }
             (Phase::Connecting, Body::Reset) => self.abort(id, ECONNREFUSED),
             (Phase::Closed, Body::Accept) => self.transmit(ends, Body::Reset),
-            (Phase::Closed, Body::Data(_)) if self.rules >= Rules::V3 => self.transmit(ends, Body::Reset),
+            (Phase::Closed, Body::Data(_)) if self.rules.resets_after_close => {
+                self.transmit(ends, Body::Reset)
+            }
             (Phase::Open, Body::Reset) if stream.has_ended => self.abort(id, EPIPE),
             (Phase::Open, Body::Reset) => self.abort(id, ECONNRESET),
             (Phase::Open, Body::Data(_)) if socket.is_read_shut && socket.is_write_shut => {
@@ -138,7 +143,7 @@ impl State {
         let Some(stream) = self.stream_at(ends) else { return };
         stream.unacknowledged = stream.unacknowledged.saturating_sub(1);
         // The peer has responded, so the connection's timeout starts over.
-        if stream.phase == Phase::Open && self.rules >= Rules::V3 {
+        if stream.phase == Phase::Open && self.rules.partitions_break_connections {
             self.net.deadlines.remove(&self.net.connections[&ends]);
         }
     }

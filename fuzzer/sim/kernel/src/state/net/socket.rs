@@ -5,7 +5,7 @@ use super::datagrams::Datagrams;
 use super::packet::IpHeader;
 use super::stream::{Phase, Stream};
 use super::{Body, SocketId};
-use crate::state::{Errno, Result, Rules, State, fail};
+use crate::state::{Errno, Result, State, fail};
 use libc::{EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, ENETUNREACH, ENOTCONN};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, Shutdown, SocketAddr};
@@ -258,7 +258,7 @@ impl State {
         if family == Family::V4 && socket.options.is_only_v6 {
             return fail(ENETUNREACH);
         }
-        if self.rules == Rules::V1 && self.node_at(to.ip()) == Some(self.me) {
+        if !self.rules.has_loopback && self.node_at(to.ip()) == Some(self.me) {
             to.set_ip(self.own_address(family));
         } else if to.ip().is_unspecified() {
             to.set_ip(family.loopback());

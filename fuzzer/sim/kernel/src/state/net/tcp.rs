@@ -3,7 +3,7 @@
 use super::socket::{Role, Socket};
 use super::stream::{Phase, Stream};
 use super::{Body, Ends, Packet, SocketId};
-use crate::state::{Errno, Result, Rules, State, fail};
+use crate::state::{Errno, Result, State, fail};
 use libc::{
     EAGAIN, EALREADY, ECONNABORTED, EHOSTUNREACH, EINPROGRESS, EINVAL, EISCONN, ENOTCONN, EOPNOTSUPP, EPIPE,
 };
@@ -12,7 +12,7 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// How long Linux tries to connect. Under `Rules::V1`, the caller enforces this timeout.
+/// How long Linux tries to connect. Without `Rules::times_out_connects`, the caller enforces this.
 pub const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
 
 /// What a sender's buffer holds unless `SO_SNDBUF` says otherwise. Linux grows it from 16 KiB to 4 MiB.
@@ -105,7 +105,7 @@ impl State {
         socket.is_read_shut = false;
         socket.is_write_shut = false;
         self.net.connections.insert(ends, id);
-        if self.rules >= Rules::V2 {
+        if self.rules.times_out_connects {
             self.net.deadlines.insert(id, self.now + CONNECTS_WITHIN);
         }
         self.transmit(ends, Body::Connect);
@@ -128,10 +128,10 @@ impl State {
             if let Some(timeout) = timeout.filter(|_| self.node_at(peer.ip()).is_some_and(&is_silent)) {
                 let deadline = self.net.deadlines.entry(*id).or_insert(self.now + timeout);
                 // A write times out long before a keepalive would.
-                if self.rules >= Rules::V3 {
+                if self.rules.partitions_break_connections {
                     *deadline = (self.now + timeout).min(*deadline);
                 }
-            } else if self.rules >= Rules::V3 {
+            } else if self.rules.partitions_break_connections {
                 self.net.deadlines.remove(id);
             }
         }
@@ -142,7 +142,7 @@ impl State {
         let expired: Vec<_> = self.net.deadlines.extract_if(.., |_, deadline| *deadline <= now).collect();
         for (id, _) in expired {
             self.abort(id, libc::ETIMEDOUT);
-            if self.rules >= Rules::V3 {
+            if self.rules.partitions_break_connections {
                 let ends = self.net.sockets.get(&id).and_then(|socket| socket.local.zip(socket.peer));
                 self.net.timed_out.extend(ends);
             }
@@ -157,16 +157,16 @@ impl State {
         timed_out.into_iter().filter_map(reset).filter(|(peer, _)| *peer != self.me).collect()
     }
 
-    /// Ends a connection with an error. What has arrived can still be read, except under `Rules::V1`.
+    /// Ends a connection with an error.
     pub(super) fn abort(&mut self, id: SocketId, error: i32) {
-        let is_v1 = self.rules == Rules::V1;
-        let error = if is_v1 && error == EPIPE { libc::ECONNRESET } else { error };
+        let loses_data = !self.rules.keeps_data_after_reset;
+        let error = if loses_data && error == EPIPE { libc::ECONNRESET } else { error };
         self.net.deadlines.remove(&id);
         if let Ok(socket) = self.net.get(id)
             && let Role::Stream(stream) = &mut socket.role
         {
             stream.phase = Phase::Closed;
-            if is_v1 {
+            if loses_data {
                 stream.received = VecDeque::new();
                 stream.has_ended = false;
             }
@@ -193,11 +193,10 @@ impl State {
 
     /// How many bytes a connection takes now.
     pub(super) fn room(&self, socket: &Socket, stream: &Stream) -> usize {
-        match self.rules {
-            Rules::V1 => usize::MAX,
-            Rules::V2 | Rules::V3 => (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW)
-                .saturating_sub(stream.in_flight),
+        if !self.rules.has_flow_control {
+            return usize::MAX;
         }
+        (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW).saturating_sub(stream.in_flight)
     }
 
     pub(super) fn send_bytes(&mut self, id: SocketId, bytes: &[u8]) -> Result<usize> {
@@ -246,7 +245,7 @@ impl State {
         let updates_window =
             stream.unreported >= RECEIVE_WINDOW / 2 && stream.phase == Phase::Open && !stream.has_ended;
         if let Some(ends) =
-            socket.local.zip(socket.peer).filter(|_| updates_window && self.rules >= Rules::V2)
+            socket.local.zip(socket.peer).filter(|_| updates_window && self.rules.has_flow_control)
         {
             let read = std::mem::take(&mut stream.unreported);
             self.transmit(ends, Body::Window(read));

@@ -3,7 +3,7 @@
 use super::address::is_broadcast;
 use super::socket::{Role, Socket};
 use super::{Body, Ends, IpHeader, Packet, SocketId};
-use crate::state::{Errno, Result, Rules, State, fail};
+use crate::state::{Errno, Result, State, fail};
 use libc::{EACCES, EAGAIN, EBADF, ECONNREFUSED, EDESTADDRREQ, EINVAL, EMSGSIZE, EPIPE};
 use std::net::SocketAddr;
 
@@ -40,7 +40,7 @@ impl State {
         let is_connected = socket.peer == Some(to);
         let broadcasts = socket.options.broadcasts;
         let header = socket.options.header_to(to);
-        let is_connected = is_connected && self.rules >= Rules::V2;
+        let is_connected = is_connected && self.rules.reports_unreachable_ports;
         let body = Body::Datagram { bytes: bytes.to_vec(), is_connected, header };
         if !is_broadcast(to.ip()) {
             self.transmit((from, to), body);
