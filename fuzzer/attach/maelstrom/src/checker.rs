@@ -4,9 +4,10 @@ use crate::execution::{AVAILABLE, Execution};
 use crate::node::{Nodes, View};
 use crate::process::NodeError;
 use crate::recovery::RecoveryDriver;
+use crate::rules::Rules;
 use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
-use misrule_workloads::{Entry, ExecutionCounter, has_v1_rules};
+use misrule_workloads::{Entry, ExecutionCounter};
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
     Checker, Choice, Direction, Enabled, ExtraCounts, Recovering, Recovers, Recovery, Report, Seen, Settings,
@@ -58,7 +59,7 @@ impl WorkloadChecker {
         lens: Option<u8>,
     ) -> Self {
         Self {
-            limits_backlog: entry.converges.is_some() && !has_v1_rules(settings),
+            limits_backlog: entry.converges.is_some() && Rules::of(settings).limits_backlog,
             execution,
             entry,
             listener: Listener::new(history),
@@ -75,10 +76,11 @@ impl WorkloadChecker {
             report.violation = self.violation(seen);
         }
         let mut execution = self.execution.borrow_mut();
-        let paused = bits(seen.up).filter(|node| execution.has_v3_rules && !seen.links.is_open(*node, *node));
+        let paused =
+            bits(seen.up).filter(|node| execution.rules.pauses_nodes && !seen.links.is_open(*node, *node));
         execution.paused = paused.map(|node| 1 << node).sum();
         if execution.recovery.is_none() {
-            execution.oldest = oldest_in_flight(seen, execution.has_v3_rules);
+            execution.oldest = oldest_in_flight(seen, execution.rules.time_passes_in_partitions);
             execution.due = seen.views.iter().filter_map(|view| view.due).min();
             execution.is_congested = self.limits_backlog
                 && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();

@@ -4,8 +4,8 @@ use crate::clock::Clock;
 use crate::pace::{CLIENT_TIMEOUT, Pace};
 use crate::protocol::{Caller, summarize};
 use crate::repeats::RepeatChecker;
+use crate::rules::Rules;
 use crate::services::Services;
-use crate::settings::has_v3_rules;
 use misrule_tracer::Inexact;
 use misrule_workloads::{Counts, Entry, Invocation, Reply, Workload, wrong_type};
 use misrule_world::{Answer, NodeId, Settings, Violation};
@@ -27,7 +27,7 @@ pub(crate) struct Execution {
     pub(crate) is_total: bool,
     /// Whether a node may get a request before it has answered the last.
     may_overlap: bool,
-    pub(crate) has_v3_rules: bool,
+    pub(crate) rules: Rules,
     /// The longest timeout that a node has shown.
     pub(crate) timeout: Duration,
     /// Why a replay may differ.
@@ -103,7 +103,7 @@ impl Execution {
             last: BTreeMap::new(),
             sent: BTreeMap::new(),
             calls: BTreeMap::new(),
-            has_v3_rules: has_v3_rules(settings),
+            rules: Rules::of(settings),
             timeout: Duration::ZERO,
             inexact: None,
             refusing: 0,
@@ -170,7 +170,7 @@ impl Execution {
         let caller = self.caller(invocation);
         let sent = self.sent.entry(caller).or_default();
         *sent += 1;
-        let id = if self.has_v3_rules { *sent } else { invocation.call };
+        let id = if self.rules.clients_number_requests { *sent } else { invocation.call };
         request["msg_id"] = id.into();
         let text = request.to_string();
         self.counts.requested(invocation.operation);
@@ -200,7 +200,8 @@ impl Execution {
     }
 
     pub(crate) fn caller(&self, invocation: Invocation) -> Caller {
-        Caller { client: invocation.client, node: self.has_v3_rules.then_some(invocation.node) }
+        let node = self.rules.clients_number_requests.then_some(invocation.node);
+        Caller { client: invocation.client, node }
     }
 
     /// The client's last request, if it has no reply.

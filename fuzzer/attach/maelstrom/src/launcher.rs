@@ -5,7 +5,8 @@
 use crate::clock::Clock;
 use crate::guard::{Guard, unwritable};
 use crate::process::{Process, Race, TimeSlice};
-use crate::settings::{NODES_MAX, has_v3_rules};
+use crate::rules::Rules;
+use crate::settings::NODES_MAX;
 use misrule_launch::Program;
 use misrule_tracer::{Identity, Image};
 use misrule_world::{NodeId, Settings, mix};
@@ -40,7 +41,8 @@ impl Launcher {
                 lists_calls,
                 // With total availability each request has a deadline, and a node may measure time by
                 // counting its sleeps.
-                polls_steadily: !has_v3_rules(settings) || settings.word("availability") == "total",
+                polls_steadily: !Rules::of(settings).slows_polling
+                    || settings.word("availability") == "total",
                 ..Identity::default()
             },
             images: RefCell::new((settings.word("start") == "copy").then(BTreeMap::new)),

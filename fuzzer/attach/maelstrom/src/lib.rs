@@ -27,6 +27,7 @@ mod process;
 mod protocol;
 mod recovery;
 mod repeats;
+mod rules;
 mod services;
 mod settings;
 mod tactics;

@@ -1,7 +1,7 @@
 //! The settings that all workloads have.
 
 use misrule_launch::Program;
-use misrule_world::{Setting, Settings, SetupError};
+use misrule_world::{Setting, SetupError};
 
 pub(crate) const NODES_MAX: u32 = 32;
 
@@ -65,11 +65,6 @@ pub(crate) fn program(command: &str) -> Result<Program, SetupError> {
         return Err(SetupError(text.to_owned()));
     }
     Program::parse(command, &|_| false).map_err(|why| SetupError(format!("node={command}: {why}")))
-}
-
-/// Whether each client numbers its own requests, threads can race, and time passes in a partition.
-pub(crate) fn has_v3_rules(settings: &Settings) -> bool {
-    settings.integer("rules") >= 3
 }
 
 #[cfg(test)]

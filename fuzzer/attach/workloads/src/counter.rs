@@ -1,6 +1,6 @@
 //! `g-counter` and `pn-counter`: nodes add, and agree on the sum in the end.
 
-use crate::settings::has_v1_rules;
+use crate::rules::Rules;
 use crate::{Entry, Invocation, Subject, WELL_FORMED, Workload, field, violated};
 use misrule_world::{Answer, Argument, NodeId, Operation, Violation};
 use serde_json::{Value, json};
@@ -25,7 +25,10 @@ pub(crate) const ENTRY: Entry = Entry {
         ("sum-is-possible", "No node shows a sum that cannot come from what clients have asked for."),
         WELL_FORMED,
     ],
-    make: |settings| Box::new(Counter { is_v1: has_v1_rules(settings), ..Counter::default() }),
+    make: |settings| {
+        let subtracts_at_least_one = Rules::of(settings).subtracts_at_least_one;
+        Box::new(Counter { subtracts_at_least_one, ..Counter::default() })
+    },
     settings: Vec::new,
     subject: Subject::Other,
     converges: Some(READ),
@@ -80,7 +83,7 @@ impl Sums {
 
 #[derive(Clone, Default)]
 struct Counter {
-    is_v1: bool,
+    subtracts_at_least_one: bool,
     /// The range of sums that a node may show at any time, since it may know only some of the deltas.
     least: i64,
     greatest: i64,
@@ -96,7 +99,11 @@ impl Counter {
     /// From -5 to 4, as in Maelstrom.
     fn delta(&self, invocation: Invocation) -> i64 {
         let argument = i64::from(invocation.argument);
-        if invocation.operation == ADD { argument } else { -argument - i64::from(!self.is_v1) }
+        if invocation.operation == ADD {
+            argument
+        } else {
+            -argument - i64::from(self.subtracts_at_least_one)
+        }
     }
 
     /// How many requests like this one are open.

@@ -1,7 +1,7 @@
 //! The keys of logs and transactions. Each of a few slots holds a key, which is replaced after a number of
 //! writes. The values written to a key are increasing integers.
 
-use crate::settings::has_v1_rules;
+use crate::rules::Rules;
 use misrule_models::stable_hash;
 use misrule_world::{Setting, Settings};
 
@@ -30,16 +30,15 @@ pub(crate) struct Keys {
     slots: Vec<Slot>,
     next: u32,
     writes_max: u64,
-    /// With `rules=1`, there are two fixed keys, and each value is written as requested.
-    is_v1: bool,
+    rules: Rules,
 }
 
 impl Keys {
     pub(crate) fn of(settings: &Settings) -> Self {
-        let is_v1 = has_v1_rules(settings);
-        let count = if is_v1 { 2 } else { settings.integer("key-count") as u32 };
+        let rules = Rules::of(settings);
+        let count = if rules.replaces_keys { settings.integer("key-count") as u32 } else { 2 };
         let slots = (0..count).map(|key| Slot { key, writes: 0, last_value: 0 }).collect();
-        Self { slots, next: count, writes_max: settings.integer("max-writes-per-key"), is_v1 }
+        Self { slots, next: count, writes_max: settings.integer("max-writes-per-key"), rules }
     }
 
     pub(crate) fn in_use(&self) -> impl Iterator<Item = u32> {
@@ -56,12 +55,12 @@ impl Keys {
     pub(crate) fn write(&mut self, slot: u32, wanted: u32) -> (u32, u32) {
         let count = self.slots.len();
         let slot = &mut self.slots[slot as usize % count];
-        if !self.is_v1 && (slot.writes == self.writes_max || slot.last_value == u32::MAX) {
+        if self.rules.replaces_keys && (slot.writes == self.writes_max || slot.last_value == u32::MAX) {
             *slot = Slot { key: self.next, writes: 0, last_value: 0 };
             self.next += 1;
         }
         let next = slot.last_value.saturating_add(1);
-        let value = if self.is_v1 && wanted > 0 { wanted } else { wanted.max(next) };
+        let value = if !self.rules.values_increase && wanted > 0 { wanted } else { wanted.max(next) };
         (slot.writes, slot.last_value) = (slot.writes + 1, slot.last_value.max(value));
         (slot.key, value)
     }

@@ -14,6 +14,7 @@ mod lin_kv;
 mod mutex;
 mod none;
 mod queue;
+mod rules;
 mod set;
 mod settings;
 mod topology;
@@ -22,7 +23,7 @@ mod unique_ids;
 
 pub use counts::{Counts, ExecutionCounter};
 pub use lin_kv::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED};
-pub use settings::{has_v1_rules, numbering};
+pub use settings::numbering;
 
 use misrule_world::{Answer, NodeId, Numbering, Operation, Setting, Settings, Violation};
 use serde_json::Value;

@@ -1,6 +1,6 @@
 //! `lin-kv`: a key-value store that behaves like one copy. Histories are checked by `misrule-history`.
 
-use crate::settings::has_v1_rules;
+use crate::rules::Rules;
 use crate::{Entry, Invocation, Subject, WELL_FORMED, Workload, malformed, violated};
 use misrule_world::{Answer, Argument, Keyed, KeyedValues, Operation, Violation};
 use serde_json::{Value, json};
@@ -29,7 +29,7 @@ pub(crate) const ENTRY: Entry = Entry {
         operation("cas", KeyedValues::FromTo),
     ],
     properties: &[COMPARES, WELL_FORMED],
-    make: |settings| Box::new(LinKv { is_v1: has_v1_rules(settings) }),
+    make: |settings| Box::new(LinKv { rules: Rules::of(settings) }),
     settings: Vec::new,
     subject: Subject::Registers,
     converges: None,
@@ -37,7 +37,7 @@ pub(crate) const ENTRY: Entry = Entry {
 
 #[derive(Clone)]
 struct LinKv {
-    is_v1: bool,
+    rules: Rules,
 }
 
 /// Whether the request is a `cas` from 0, which nobody writes. In the history 0 means an absent key, and the
@@ -51,7 +51,7 @@ impl Workload for LinKv {
         let Keyed { key, from, value } = Keyed::of(invocation.argument);
         match invocation.operation {
             GET => Some(json!({ "type": "read", "key": key })),
-            CAS if from == 0 && self.is_v1 => None,
+            CAS if from == 0 && !self.rules.sends_cas_from_zero => None,
             CAS => Some(json!({ "type": "cas", "key": key, "from": from, "to": value })),
             _ => Some(json!({ "type": "write", "key": key, "value": value })),
         }

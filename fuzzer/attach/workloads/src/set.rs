@@ -1,6 +1,6 @@
 //! `broadcast` and `g-set`: an element that is added at one node eventually reaches all nodes.
 
-use crate::settings::has_v1_rules;
+use crate::rules::Rules;
 use crate::topology::{self, Topology};
 use crate::{Entry, Invocation, Subject, WELL_FORMED, Workload, field, list, malformed, violated};
 use misrule_world::{Answer, Argument, NodeId, Operation, Settings, Violation};
@@ -77,7 +77,6 @@ pub(crate) const GROWING: Entry = Entry {
 struct Set {
     words: &'static Words,
     topology: Option<Topology>,
-    /// Maelstrom lets a node show an element twice; `rules=1` does not.
     allows_repeats: bool,
     requested: BTreeSet<u32>,
     /// The elements that all nodes must have in the end: those that were acknowledged, or that some node has
@@ -90,7 +89,8 @@ struct Set {
 impl Set {
     fn new(words: &'static Words, topology: Option<Topology>, settings: &Settings) -> Self {
         let (requested, known, shown) = Default::default();
-        Self { words, topology, allows_repeats: !has_v1_rules(settings), requested, known, shown }
+        let allows_repeats = Rules::of(settings).allows_repeats;
+        Self { words, topology, allows_repeats, requested, known, shown }
     }
 }
 

@@ -1,6 +1,7 @@
 //! The neighbors that `broadcast` suggests to each node, in Maelstrom's order.
 
-use crate::settings::{has_v1_rules, numbering};
+use crate::rules::Rules;
+use crate::settings::numbering;
 use misrule_world::{NodeId, Numbering, Setting, Settings};
 use serde_json::Value;
 
@@ -35,7 +36,11 @@ impl Topology {
             "tree4" => Shape::Tree(4),
             _ => Shape::Tree(2),
         };
-        Self { shape, names: numbering(settings), is_sorted: has_v1_rules(settings) }
+        Self {
+            shape,
+            names: numbering(settings),
+            is_sorted: !Rules::of(settings).orders_neighbors_as_maelstrom,
+        }
     }
 
     fn neighbors(self, node: i32, nodes: i32) -> Vec<i32> {

@@ -14,8 +14,8 @@ use crate::observation;
 use crate::process::{NodeError, Process};
 use crate::protocol::{Address, Directory};
 use crate::repeats::IoHash;
+use crate::rules::Rules;
 use crate::services::STATES;
-use crate::settings::has_v3_rules;
 use exchanges::Exchanges;
 use misrule_workloads::Entry;
 use misrule_world::observe::{self, Datum};
@@ -148,7 +148,7 @@ pub(crate) fn vocabulary(entry: &Entry, directory: Directory, settings: &Setting
         DrawName { name: "order", below: 1 << 12 },
         DrawName { name: "overtake", below: 8 },
     ];
-    draws.truncate(if has_v3_rules(settings) { draws.len() } else { 1 });
+    draws.truncate(if Rules::of(settings).threads_race { draws.len() } else { 1 });
     let vocabulary = Vocabulary {
         nodes: directory.nodes,
         timers: vec!["wait"],

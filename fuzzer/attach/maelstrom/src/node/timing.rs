@@ -2,7 +2,6 @@
 
 use super::{Message, Nodes};
 use crate::process::Race;
-use crate::settings::has_v3_rules;
 use misrule_tracer::Inexact;
 use misrule_world::observe::is_followed;
 use misrule_world::{Context, Timing};
@@ -48,7 +47,7 @@ impl Nodes {
         }
         let (first_fault_at, inexact) = (execution.first_fault_at, execution.inexact);
         execution.counts.passed(now, first_fault_at.is_some(), inexact);
-        if has_v3_rules(&self.settings) {
+        if execution.rules.tells_timing {
             let next = next.map(|(_, node)| node);
             let inexact = inexact.map(Inexact::text);
             cx.tell_timing(Timing { next, timeout: microseconds(execution.timeout), inexact, ..timing });

@@ -78,7 +78,7 @@ impl Node {
                 break;
             }
             // Otherwise each message of a timer would be late.
-            if execution.has_v3_rules && process.borrow().pending_since().is_some() {
+            if execution.rules.any_output_ends_wait && process.borrow().pending_since().is_some() {
                 break;
             }
         }

@@ -2,7 +2,8 @@
 //! key, the one with the later timestamp wins. Timestamps come from Lamport clocks, so that may be the
 //! earlier write.
 
-use super::{Request, V1_STATES};
+use super::{FEW_STATES, Request};
+use crate::rules::Rules;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,8 +29,8 @@ impl Replica {
 pub(super) struct Eventual(Vec<Replica>);
 
 impl Eventual {
-    pub(super) fn new(is_v1: bool) -> Self {
-        Self(vec![Replica::default(); if is_v1 { V1_STATES } else { 2 }])
+    pub(super) fn new(rules: Rules) -> Self {
+        Self(vec![Replica::default(); if rules.lww_draws_gossip { 2 } else { FEW_STATES }])
     }
 
     fn gossip(&mut self, from: usize) {
@@ -52,7 +53,7 @@ impl Eventual {
     /// timestamp.
     pub(super) fn answer(&mut self, request: &Request<'_>, draw: usize, requests: u64) -> Value {
         let count = self.0.len();
-        if request.is_v1 {
+        if !request.rules.lww_draws_gossip {
             self.gossip(requests as usize % count);
         } else if draw & 4 != 0 {
             self.gossip(draw / 2 % 2);
@@ -60,7 +61,7 @@ impl Eventual {
         let replica = &mut self.0[draw % count];
         let (reply, written) = request.apply(replica.values.get(&request.key).map(|(_, value)| value));
         if let Some(value) = written {
-            let time = if request.is_v1 { requests } else { replica.clock + 1 };
+            let time = if request.rules.lww_draws_gossip { replica.clock + 1 } else { requests };
             replica.put(request.key.clone(), (time, draw % count), value.clone());
         }
         reply

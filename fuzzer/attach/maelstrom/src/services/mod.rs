@@ -4,8 +4,8 @@
 mod eventual;
 mod sequential;
 
+use crate::rules::Rules;
 use eventual::Eventual;
-use misrule_workloads::has_v1_rules;
 use misrule_world::Settings;
 use sequential::Sequential;
 use serde_json::{Value, json};
@@ -18,11 +18,11 @@ pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"]
 /// do.
 pub(crate) const STATES: u32 = 32;
 /// With `rules=1`: how many states `seq-kv` remembers, and how many replicas `lww-kv` has.
-const V1_STATES: usize = 4;
+const FEW_STATES: usize = 4;
 
 /// All services of one execution.
 pub(crate) struct Services {
-    is_v1: bool,
+    rules: Rules,
     is_recovering: bool,
     linearizable: BTreeMap<String, Value>,
     sequential: Sequential,
@@ -33,13 +33,13 @@ pub(crate) struct Services {
 
 impl Services {
     pub(crate) fn new(settings: &Settings) -> Self {
-        let is_v1 = has_v1_rules(settings);
+        let rules = Rules::of(settings);
         Self {
-            is_v1,
+            rules,
             is_recovering: false,
             linearizable: BTreeMap::new(),
             sequential: Sequential::default(),
-            eventual: Eventual::new(is_v1),
+            eventual: Eventual::new(rules),
             requests: 0,
             timestamps: 0,
         }
@@ -47,7 +47,7 @@ impl Services {
 
     /// Faults have stopped: from now on every store answers from its newest state.
     pub(crate) fn begin_recovery(&mut self) {
-        if !self.is_v1 {
+        if self.rules.services_recover {
             self.is_recovering = true;
             self.eventual.converge();
         }
@@ -61,7 +61,7 @@ impl Services {
         // A key may be any JSON.
         let mut key = request["key"].clone();
         key.sort_all_objects();
-        let request = Request { body: request, key: key.to_string(), is_v1: self.is_v1 };
+        let request = Request { body: request, key: key.to_string(), rules: self.rules };
         match SERVICES[service] {
             "lin-kv" => {
                 let (reply, written) = request.apply(self.linearizable.get(&request.key));
@@ -83,7 +83,7 @@ impl Services {
 struct Request<'a> {
     body: &'a Value,
     key: String,
-    is_v1: bool,
+    rules: Rules,
 }
 
 impl<'a> Request<'a> {
@@ -99,7 +99,7 @@ impl<'a> Request<'a> {
             (Some("cas"), _) if current.map_or(creates, |current| current == from) => {
                 (json!({ "type": "cas_ok" }), Some(&body["to"]))
             }
-            (Some("cas"), Some(current)) if self.is_v1 => {
+            (Some("cas"), Some(current)) if !self.rules.has_maelstrom_error_texts => {
                 error(22, &format!("expected {from}, but had {current}"))
             }
             (Some("cas"), Some(current)) => error(22, &format!("current value {current} is not {from}")),

@@ -4,7 +4,7 @@ mod final_polls;
 mod log;
 
 use crate::keys::{self, Keys};
-use crate::settings::has_v1_rules;
+use crate::rules::Rules;
 use crate::{Entry, Invocation, Session, Subject, WELL_FORMED, Workload, field, list, malformed, violated};
 use final_polls::{FinalPolls, Unseen};
 use log::Log;
@@ -93,9 +93,7 @@ enum Open {
 
 #[derive(Clone)]
 struct Kafka {
-    /// With `rules=1`, keys are `k0` and `k1`, a poll's argument is its offset, and a client commits offsets
-    /// that it read at any node.
-    is_v1: bool,
+    rules: Rules,
     keys: Keys,
     logs: BTreeMap<u32, Log>,
     clients: BTreeMap<Session, Client>,
@@ -119,14 +117,14 @@ fn map(value: &Value) -> Option<&Value> {
 
 impl Kafka {
     fn new(settings: &Settings) -> Self {
-        let is_v1 = has_v1_rules(settings);
+        let rules = Rules::of(settings);
         let keys = Keys::of(settings);
         let (logs, clients, open, unseen) = Default::default();
-        Self { is_v1, keys, logs, clients, open, unseen, final_polls: None, violation: None }
+        Self { rules, keys, logs, clients, open, unseen, final_polls: None, violation: None }
     }
 
     fn name(&self, key: u32) -> String {
-        if self.is_v1 { format!("k{key}") } else { key.to_string() }
+        if self.rules.names_keys_by_number { key.to_string() } else { format!("k{key}") }
     }
 
     fn to_json(&self, offsets: &Offsets) -> Value {
@@ -144,7 +142,8 @@ impl Kafka {
 
     /// The client state that holds the offsets to commit.
     fn committer(&mut self, invocation: Invocation) -> &mut Client {
-        self.client(if self.is_v1 { Invocation { node: 0, ..invocation } } else { invocation })
+        let node = if self.rules.commits_last_poll { invocation.node } else { 0 };
+        self.client(Invocation { node, ..invocation })
     }
 
     /// Where a poll begins. It is never beyond what this node has shown or listed to this client.
@@ -154,7 +153,7 @@ impl Kafka {
         }
         let client = self.clients.entry(invocation.session()).or_default();
         let offset = |key| match invocation.argument {
-            offset if self.is_v1 => offset.into(),
+            offset if !self.rules.polls_from_known_offsets => offset.into(),
             FROM_START => 0,
             FROM_COMMITTED => client.listed.get(&key).copied().unwrap_or(0),
             _ => client.next.get(&key).copied().unwrap_or(0),
@@ -201,9 +200,9 @@ impl Kafka {
             processed.extend(offsets.last().map(|last| (key, *last)));
             self.client(invocation).next.insert(key, next);
         }
-        let is_v1 = self.is_v1;
+        let commits_last_poll = self.rules.commits_last_poll;
         let kept = &mut self.committer(invocation).processed;
-        if !is_v1 && !processed.is_empty() {
+        if commits_last_poll && !processed.is_empty() {
             kept.clear();
         }
         for (key, last) in processed {

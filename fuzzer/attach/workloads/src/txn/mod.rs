@@ -1,10 +1,10 @@
 //! `txn-rw-register` and `txn-list-append`: transactions on registers or lists. `misrule-history` checks
 //! their history by cycles in its dependency graph.
 
+mod order_search;
 mod requests;
-mod v1;
 
-use crate::settings::has_v1_rules;
+use crate::rules::Rules;
 use crate::{Entry, Invocation, Session, Subject, WELL_FORMED, Workload, keys, violated};
 use misrule_history::transactions::{Kind, Model, check};
 use misrule_history::{History, Limits, Outcome, Verdict};
@@ -65,8 +65,9 @@ pub(crate) const REGISTERS: Entry = Entry {
     make: |settings| {
         let isolation = Model::find(settings.word(ISOLATION)).unwrap_or(Model::STRICT_SERIALIZABLE);
         let transactions = Transactions::new(Kind::RwRegister, isolation, settings);
-        if has_v1_rules(settings) && transactions.models == [Model::STRICT_SERIALIZABLE] {
-            return Box::new(v1::OrderSearch::new(transactions.requests));
+        let is_strict = transactions.models == [Model::STRICT_SERIALIZABLE];
+        if is_strict && !Rules::of(settings).checks_registers_by_cycles {
+            return Box::new(order_search::OrderSearch::new(transactions.requests));
         }
         Box::new(transactions)
     },
@@ -112,7 +113,11 @@ impl Transactions {
             processes: BTreeMap::new(),
             open: BTreeMap::new(),
             checked: 0,
-            each_reply_max: if has_v1_rules(settings) { usize::MAX } else { EACH_REPLY_MAX },
+            each_reply_max: if Rules::of(settings).checks_long_histories_less_often {
+                EACH_REPLY_MAX
+            } else {
+                usize::MAX
+            },
             is_undecided: false,
         }
     }

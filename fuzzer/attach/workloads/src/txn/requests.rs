@@ -1,7 +1,7 @@
 //! Builds the transaction for an operation, and fills in its reads from the reply.
 
 use crate::keys::{self, Keys};
-use crate::settings::has_v1_rules;
+use crate::rules::Rules;
 use crate::{Invocation, field, list, malformed};
 use misrule_history as history;
 use misrule_history::Outcome;
@@ -16,7 +16,7 @@ const UPDATE: u8 = 2;
 const READ_ONE_WRITE_OTHER: u8 = 3;
 const WRITE_TWICE: u8 = 4;
 
-/// With `rules=1`, a write that its own transaction overwrites has a value of at least this.
+/// Unless values increase, a write that its own transaction overwrites has a value of at least this.
 const OVERWRITTEN: u32 = 1_000_000;
 
 const fn keyed(name: &'static str) -> Operation {
@@ -61,13 +61,13 @@ pub(super) struct Requests {
     pub(super) kind: Kind,
     keys: Keys,
     length_max: usize,
-    is_v1: bool,
+    rules: Rules,
 }
 
 impl Requests {
     pub(super) fn new(kind: Kind, settings: &Settings) -> Self {
         let length_max = settings.integer(super::LENGTH) as usize;
-        Self { kind, keys: Keys::of(settings), length_max, is_v1: has_v1_rules(settings) }
+        Self { kind, keys: Keys::of(settings), length_max, rules: Rules::of(settings) }
     }
 
     pub(super) fn parts(&mut self, invocation: Invocation) -> Vec<MicroOp> {
@@ -81,7 +81,7 @@ impl Requests {
             UPDATE => vec![(slot, None), (slot, Some(value))],
             READ_ONE_WRITE_OTHER => vec![(slot, None), (slot ^ 1, Some(value))],
             WRITE_TWICE => {
-                let first = if self.is_v1 { OVERWRITTEN + value } else { value };
+                let first = if self.rules.values_increase { value } else { OVERWRITTEN + value };
                 vec![(slot, Some(first)), (slot, Some(value)), (slot, None)]
             }
             _ => {
@@ -134,7 +134,9 @@ impl Requests {
         }
         for (at, (part, received)) in parts.iter_mut().zip(received).enumerate() {
             let unchanged = if matches!(part, MicroOp::Read(..)) { 2 } else { 3 };
-            if !self.is_v1 && (0..unchanged).any(|field| received[field] != sent[at][field]) {
+            if self.rules.checks_repeated_operations
+                && (0..unchanged).any(|field| received[field] != sent[at][field])
+            {
                 return Err(wrong());
             }
             if let MicroOp::Read(_, value) = part {
