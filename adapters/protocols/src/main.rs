@@ -1,10 +1,8 @@
 //! misrule with targets on published CRDT, gossip and membership crates.
 
 mod broadcast;
-mod broadcast_model;
 mod crdt_map;
 mod gossip;
-mod gossip_model;
 mod swim;
 mod yrs_text;
 

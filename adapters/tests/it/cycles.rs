@@ -165,7 +165,8 @@ fn no_crate_has_a_cycle_of_modules() {
     let members = manifest.split_once("members = [").unwrap().1.split_once(']').unwrap().0;
     let mut problems = Vec::new();
     let mut read = 0;
-    for member in members.split('"').skip(1).step_by(2) {
+    // The CRDT and gossip examples are a workspace of their own.
+    for member in members.split('"').skip(1).step_by(2).chain(["adapters/protocols"]) {
         let folder = root.join(member).join("src");
         for file in [folder.join("lib.rs"), folder.join("main.rs")].iter().filter(|file| file.exists()) {
             let mut modules = Crate::new();

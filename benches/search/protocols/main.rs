@@ -1,15 +1,11 @@
 //! The targets of `adapters/protocols`, each with a setting `undo` that picks a bug. undone.py builds it.
 
-#[path = "../../../adapters/protocols/src/broadcast.rs"]
+#[path = "../../../adapters/protocols/src/broadcast/mod.rs"]
 mod broadcast;
-#[path = "../../../adapters/protocols/src/broadcast_model.rs"]
-mod broadcast_model;
 #[path = "../../../adapters/protocols/src/crdt_map.rs"]
 mod crdt_map;
-#[path = "../../../adapters/protocols/src/gossip.rs"]
+#[path = "../../../adapters/protocols/src/gossip/mod.rs"]
 mod gossip;
-#[path = "../../../adapters/protocols/src/gossip_model.rs"]
-mod gossip_model;
 #[path = "../test/setting.rs"]
 mod setting;
 #[path = "../../../adapters/protocols/src/swim.rs"]

@@ -5,7 +5,7 @@
 //!
 //! It has no network and no tree, so it does not check whom a node pushes to or prunes.
 
-use crate::broadcast::{Node, Wire};
+use super::{Node, Wire};
 use misrule::{Actors, Model, Refusal, Step, Transition, fields};
 use plumtree::NodeOptions;
 use plumtree::message::{GraftMessage, ProtocolMessage};

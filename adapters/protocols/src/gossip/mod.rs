@@ -1,6 +1,7 @@
 //! One topic of iroh-gossip: `HyParView` picks each node's neighbors, and Plumtree broadcasts along them.
 
-use crate::gossip_model;
+mod model;
+
 use iroh_gossip::proto::Scope;
 use iroh_gossip::proto::topic::{self, Command, Config, Event, InEvent, OutEvent, State};
 use misrule::{Actor, Context, Hidden, NodeSet, Peer, Target, always, cluster, names};
@@ -94,7 +95,7 @@ pub fn target() -> Target {
         .cover_pairs("links", |a, b| (a.link(b), b.link(a)))
         .cover_cluster("graph", |nodes| nodes.iter().map(|node| node.neighbors).collect::<Vec<_>>())
         .maximize("hops", |node, _| node.hops)
-        .model(gossip_model::Tree, gossip_model::actions)
+        .model(model::Tree, model::actions)
         .target()
         .version("0.101.0")
 }

@@ -1,6 +1,7 @@
 //! plumtree on an overlay that begins as a ring. Two nodes are neighbors while they share a connection.
 
-use crate::broadcast_model::{Grafts, mapping};
+mod model;
+
 use misrule::{Actor, Context, Hidden, NodeSet, Peer, Target, always, cluster, names};
 use plumtree::Action;
 use plumtree::message::{Message, ProtocolMessage};
@@ -121,7 +122,7 @@ pub fn target() -> Target {
         .cover("degrees", |node| (node.neighbors.len(), node.eager.len(), node.waiting.min(3)))
         .cover_pairs("links", |a, b| (a.link(b), b.link(a), a.waiting.min(2)))
         .cover_cluster("tree", |nodes| nodes.iter().map(|node| node.eager).collect::<Vec<_>>())
-        .model(Grafts, mapping)
+        .model(model::Grafts, model::mapping)
         .target()
         .version("0.1.1")
 }

@@ -5,7 +5,7 @@
 //!
 //! It takes membership as given, has no network, and does not say when a node should prune.
 
-use crate::gossip::{Node, Request, Wire};
+use super::{Node, Request, Wire};
 use misrule::{Actors, Kinds, Model, NodeSet, Refusal, Step, Transition, fields};
 use std::collections::{BTreeMap, BTreeSet};
 
