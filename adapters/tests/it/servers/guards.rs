@@ -199,12 +199,12 @@ fn an_experiment_on_granularities_has_long_campaigns_and_measures_them() {
     let short = plan.replace("campaigns = 10", "campaigns = 2");
     project.write("e/experiment.toml", &short.replace("cpu-budget = \"60000ms\"", "executions = 2"));
     let result = json(&project.run("experiment ../e/experiment.toml --workers 1 --out ../e --json"));
-    assert_eq!(result["granularity"]["next"], "misrule fuzz s --guidance mixed", "{result}");
+    assert_eq!(result["granularity"]["next"], "misrule fuzz s --strategy mixed", "{result}");
     assert_eq!(json(&project.run("report ../e --json"))["granularity"], result["granularity"]);
     let renamed = project.read("e/experiment.toml").replace("campaign = \"s\"", "campaign = \"other\"");
     project.write("e/experiment.toml", &renamed);
     let resumed = json(&project.run("experiment ../e/experiment.toml --workers 1 --out ../e --json"));
-    assert_eq!(resumed["granularity"]["next"], "misrule fuzz other --guidance mixed", "{resumed}");
+    assert_eq!(resumed["granularity"]["next"], "misrule fuzz other --strategy mixed", "{resumed}");
     let rows = project.read("e/results.jsonl");
     assert_eq!(rows.lines().count(), 4, "{rows}");
     for row in rows.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()) {
@@ -215,7 +215,7 @@ fn an_experiment_on_granularities_has_long_campaigns_and_measures_them() {
                 bug = [{ name = 'other', target = 's', measure = ['words'] }]";
     project.write("plan.toml", plan);
     let result = json(&project.run("experiment ../plan.toml --workers 1 --json"));
-    assert_eq!(result["granularity"]["next"], "misrule fuzz s --guidance mixed", "{result}");
+    assert_eq!(result["granularity"]["next"], "misrule fuzz s --strategy mixed", "{result}");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Reads experiment files.
 
+use super::pattern::Pattern;
 use super::spec::Specification;
 use super::table::{Source, Table};
 use super::{Arm, Budget, Bug, Experiment, Options};
@@ -18,16 +19,19 @@ const CAMPAIGNS_MAX: u64 = 10_000;
 
 const TOP: [&str; 9] =
     ["question", "seed", "campaigns", "budget", "cpu-budget", "executions", "against", "bug", "arm"];
-const BUG: [&str; 22] = [
+const BUG: [&str; 25] = [
     "name",
     "target",
     "from-campaign",
+    "project",
     "version",
     "program",
     "contract",
     "set",
     "env",
+    "path",
     "until",
+    "message",
     "measure",
     "budget",
     "cpu-budget",
@@ -35,7 +39,7 @@ const BUG: [&str; 22] = [
     "tier",
     "faults",
     "conformance",
-    "recovery",
+    "liveness",
     "vary",
     "snapshots",
     "spec",
@@ -45,12 +49,12 @@ const BUG: [&str; 22] = [
 const ARM: [&str; 14] = [
     "name",
     "program",
-    "guidance",
+    "strategy",
     "lens",
     "contract",
     "faults",
     "conformance",
-    "recovery",
+    "liveness",
     "vary",
     "snapshots",
     "view",
@@ -188,19 +192,32 @@ fn bug(table: &Table<'_>, default: Option<Budget>) -> Result<Bug, Error> {
         name: table.text("name")?.or(planted).unwrap_or_else(|| target.clone()),
         target,
         from_campaign: table.text("from-campaign")?,
+        project: table.text("project")?,
         version: table.text("version")?,
         program: table.text("program")?,
         contract: table.text("contract")?,
         set: set.into_iter().collect(),
         env: environment(table)?,
+        path: table.texts("path")?.map(|(directories, _)| directories).unwrap_or_default(),
         until: table.texts("until")?.map(|(names, _)| names).unwrap_or_default(),
+        message: message(table)?,
         measure: table.texts("measure")?.map(|(names, _)| names).unwrap_or_default(),
         budget: budget(table)?.or(default).ok_or_else(missing)?,
         tier,
         options: options(table)?,
         scripts: Vec::new(),
+        programs: Vec::new(),
         at: table.at.clone(),
     })
+}
+
+fn message(table: &Table<'_>) -> Result<Option<Pattern>, Error> {
+    let Some((text, place)) = table.text("message")?.zip(table.get("message")) else { return Ok(None) };
+    if table.get("measure").is_some() {
+        return Err(table.wrong(place, "`message` and `measure` exclude each other"));
+    }
+    let wrong = |error| table.wrong(place, &format!("`message` is not a regular expression: {error}"));
+    Pattern::try_from(text).map(Some).map_err(wrong)
 }
 
 /// The variables of `env`. A shell must accept their names, because a row has the command that repeats it.
@@ -225,8 +242,8 @@ fn environment(table: &Table<'_>) -> Result<BTreeMap<String, String>, Error> {
 /// Expands an `[[arm]]` table into one arm for each combination of its lists' values, which become part of
 /// the arm's name.
 fn arm(table: &Table<'_>) -> Result<Vec<Arm>, Error> {
-    table.must_have("guidance", "an arm needs a search strategy")?;
-    let (guidances, several) = table.texts("guidance")?.unwrap_or_default();
+    table.must_have("strategy", "an arm needs a search strategy")?;
+    let (guidances, several) = table.texts("strategy")?.unwrap_or_default();
     let name = table.text("name")?;
     let program = table.text("program")?;
     let optional = |key: &str| -> Result<(Vec<Option<String>>, bool), Error> {
@@ -268,7 +285,7 @@ fn options(table: &Table<'_>) -> Result<Options, Error> {
     Ok(Options {
         faults: table.text("faults")?,
         conformance: table.text("conformance")?,
-        recovery: table.text("recovery")?,
+        recovery: table.text("liveness")?,
         vary: table.text("vary")?,
         snapshots: table.text("snapshots")?,
         spec: Specification::of(table)?,
@@ -370,7 +387,7 @@ mod tests {
                 "[]",
                 "x.toml:15:8: `lens` is an empty list: give at least one value",
             ),
-            ("guidance = \"random\"\n", "", "x.toml:10:1: `guidance` is missing"),
+            ("guidance = \"random\"\n", "", "x.toml:10:1: `strategy` is missing"),
             ("seed = 1", "seed = \"x\"", "x.toml:2:8: `seed`: `x` is not a seed"),
             (
                 "seed = 1",
@@ -381,6 +398,12 @@ mod tests {
                 "guidance = \"frontier\"\nlens = [\"pairs\", \"waiting\"]",
                 "guidance = \"random\"",
                 "x.toml:13:1: two arms are called `random`",
+            ),
+            ("set = ", "message = '('\nset = ", "x.toml:8:11: `message` is not a regular expression"),
+            (
+                "set = ",
+                "message = 'a'\nmeasure = 'b'\nset = ",
+                "x.toml:8:11: `message` and `measure` exclude",
             ),
             ("seed = 1", "seed = ", "x.toml:2:8: "),
         ] {
@@ -422,6 +445,8 @@ mod tests {
             ("campaigns = 20", "campaigns = 21"),
             ("stale", "other"),
             ("set = ", "env = { MUTANT = 7 }\nset = "),
+            ("set = ", "message = 'lost'\nset = "),
+            ("set = ", "path = 'old/bin'\nset = "),
             ("\"random\"", "\"corpus\""),
         ] {
             assert_ne!(hash(&GOOD.replace(from, to)), first, "{to}");

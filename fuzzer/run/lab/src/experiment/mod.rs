@@ -1,24 +1,30 @@
 //! Experiments: each search strategy runs N campaigns on each bug, and each campaign adds a row to one file.
 //!
 //! `file` reads the experiment file, `table` gives typed access to its TOML, and `spec` reads its TLA+
-//! specifications. `row` is the result of a campaign, and `reach` its goals and states. `directory` stores
+//! specifications. `named` resolves a bug's project, and `pattern` matches a failure's message.
+//! `row` is the result of a campaign, and `reach` its goals and states. `directory` stores
 //! rows and registrations, and `machine` records the environment.
 
 pub(crate) mod directory;
 pub(crate) mod file;
 pub(crate) mod machine;
 pub(crate) mod named;
+mod pattern;
 pub(crate) mod reach;
 pub(crate) mod row;
 pub(crate) mod spec;
 mod table;
 
 use misrule_models::stable_hash;
-use misrule_world::mix;
+use misrule_search::until::FailureNames;
+use misrule_world::{mix, renamed};
+use pattern::Pattern;
 use row::{AT_ONCE, End, Row};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use spec::Specification;
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -46,6 +52,9 @@ pub(crate) struct Bug {
     /// The campaign of `misrule.toml` that has supplied its settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) from_campaign: Option<String>,
+    /// The directory of the `misrule.toml` that has its campaign, relative to the experiment's file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) project: Option<String>,
     /// The version that the target must have.
     pub(crate) version: Option<String>,
     /// Another program that has the target, relative to the experiment's file.
@@ -55,8 +64,14 @@ pub(crate) struct Bug {
     /// Environment variables of its campaigns.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) env: BTreeMap<String, String>,
+    /// Directories that come first in the `PATH` of its campaigns, relative to the experiment's file.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) path: Vec<String>,
     /// Properties, checkers or fingerprints that show the bug. If empty, any failure does.
     pub(crate) until: Vec<String>,
+    /// What the message of such a failure must match.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) message: Option<Pattern>,
     /// Lenses that score the arms which they do not guide. With any, campaigns go on after a failure.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) measure: Vec<String>,
@@ -68,6 +83,9 @@ pub(crate) struct Bug {
     /// The directories in which its nodes look for scripts. Empty unless they are programs.
     #[serde(skip)]
     pub(crate) scripts: Vec<PathBuf>,
+    /// The directories of `path`, as other processes can find them.
+    #[serde(skip)]
+    pub(crate) programs: Vec<PathBuf>,
     /// Its position in the file.
     #[serde(skip)]
     pub(crate) at: Range<usize>,
@@ -77,6 +95,33 @@ impl Bug {
     /// The bug without what cannot change a result. A user may rename its campaign and still resume.
     fn compared(&self) -> Self {
         Self { from_campaign: None, ..self.clone() }
+    }
+
+    /// Whether `until` names this failure of a campaign's JSON summary.
+    pub(crate) fn stops_at(&self, failure: &Value) -> bool {
+        let [checker, property, fingerprint] =
+            ["checker", "property", "fingerprint"].map(|field| failure[field].as_str().unwrap_or_default());
+        let names = self.until.iter().flat_map(|name| [Some(name.as_str()), renamed::property(name)]);
+        let is_named = |name| FailureNames { checker, property, fingerprint }.has(name);
+        self.until.is_empty() || names.flatten().any(is_named)
+    }
+
+    /// Whether such a failure counts as a find.
+    pub(crate) fn shows_in(&self, failure: &Value) -> bool {
+        let message = failure["message"].as_str().unwrap_or_default();
+        self.stops_at(failure) && self.message.as_ref().is_none_or(|pattern| pattern.is_in(message))
+    }
+
+    /// The environment variables that its campaigns get.
+    pub(crate) fn variables(&self) -> BTreeMap<&str, OsString> {
+        let mut all: BTreeMap<&str, OsString> =
+            self.env.iter().map(|(name, value)| (name.as_str(), value.into())).collect();
+        if !self.programs.is_empty() {
+            let rest = all.remove("PATH").or_else(|| std::env::var_os("PATH"));
+            let parts: Vec<OsString> = self.programs.iter().map(OsString::from).chain(rest).collect();
+            all.insert("PATH", parts.join(":".as_ref()));
+        }
+        all
     }
 }
 
@@ -204,8 +249,9 @@ impl<'a> Cell<'a> {
     /// The part of that command line which says what to search and how.
     pub(crate) fn search_words(&self) -> Vec<String> {
         let Cell { bug, arm } = self;
-        let mut words =
-            vec!["fuzz".to_owned(), bug.target.clone(), "--guidance".to_owned(), arm.guidance.clone()];
+        // Another program may be an older release, which knows only the flag's former name.
+        let strategy = if self.program().is_some() { "--guidance" } else { "--strategy" };
+        let mut words = ["fuzz", &bug.target, strategy, &arm.guidance].map(str::to_owned).to_vec();
         let given = &arm.options;
         let own = &bug.options;
         for (option, value) in [

@@ -1,4 +1,4 @@
-//! Lets a bug name a campaign of `misrule.toml` as its target, and finds the scripts of its nodes.
+//! Lets a bug name a campaign of `misrule.toml` as its target, and finds its nodes' scripts and programs.
 
 use super::Experiment;
 use misrule_files::resolve;
@@ -10,9 +10,16 @@ use std::path::{Path, PathBuf};
 /// Completes the bugs of the experiment in `file`. They get copies of their campaigns' settings, so the
 /// registration changes if those do.
 pub(crate) fn resolve(session: &Session<'_>, experiment: &mut Experiment, file: &Path) -> Result<(), Error> {
+    let base = file.parent().unwrap_or(Path::new(""));
     for bug in &mut experiment.bugs {
-        let mut scripts = Vec::new();
-        if let Some(named) = project::named_target(session, file, &bug.target)? {
+        let own = bug.project.as_ref().map(|project| base.join(project));
+        if let Some(own) = own.as_ref().filter(|own| !session.at(&own.join(project::FILE)).is_file()) {
+            let text = format!("bug `{}`: `project`: {} has no {}", bug.name, own.display(), project::FILE);
+            return Err(Error::Input(format!("{}: {text}", file.display())));
+        }
+        bug.programs = bug.path.iter().map(|path| project::whole_path(session, &base.join(path))).collect();
+        let mut scripts = Vec::from_iter(own.clone());
+        if let Some(named) = project::named_target(session, own.as_deref().unwrap_or(file), &bug.target)? {
             bug.target = named.target;
             bug.from_campaign = Some(named.name);
             for (name, value) in named.set {

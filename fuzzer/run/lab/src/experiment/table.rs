@@ -16,9 +16,13 @@ pub(super) struct Table<'a> {
     values: &'a DeTable<'a>,
 }
 
-/// Whether a key of the file is a spelling of `known`.
+/// Keys of earlier releases, each with its name today.
+const FORMER: [(&str, &str); 2] = [("guidance", "strategy"), ("recovery", "liveness")];
+
+/// Whether a key of the file is a spelling or a former name of `known`.
 fn is_key(written: &str, known: &str) -> bool {
-    toml_file::key(written) == toml_file::key(known)
+    let written = toml_file::key(written);
+    written == toml_file::key(known) || FORMER.contains(&(&written, known))
 }
 
 impl<'a> Table<'a> {
@@ -37,6 +41,12 @@ impl<'a> Table<'a> {
                 .map_or_else(String::new, |near| format!(" (did you mean `{near}`?)"));
             let text = format!("unknown key `{name}`{near}; known: {}", known.join(", "));
             return Err(source.error(&key.span(), &text));
+        }
+        for (former, name) in FORMER {
+            if let Some(second) = table.keys().filter(|key| is_key(key.get_ref(), name)).nth(1) {
+                let text = format!("duplicate key: `{former}` is the former name of `{name}`");
+                return Err(source.error(&second.span(), &text));
+            }
         }
         Ok(Self { source, at, values: table })
     }
@@ -152,6 +162,7 @@ mod tests {
             ("1500000", "1.5e6"),
             ("1500000", "\"1.5M\""),
             ("1500000", "\"1,500,000\""),
+            ("guidance", "strategy"),
             ("5400s", "1h30m"),
             ("5400s", "1.5 H"),
         ] {
@@ -163,5 +174,15 @@ mod tests {
     fn a_key_in_two_spellings_is_refused() {
         let error = registration(CLEAN.replacen("[[bug]]", "[[Bug]]", 1)).unwrap_err();
         assert_eq!(error, "x.toml:8:3: duplicate key: `bug` is the same as `Bug`");
+    }
+
+    #[test]
+    fn a_key_may_have_its_former_name_but_not_both() {
+        let [former, today] =
+            ["recovery", "liveness"].map(|key| registration(format!("{CLEAN}{key} = 'never'")));
+        assert_eq!(former.as_ref().unwrap(), today.as_ref().unwrap());
+        assert_ne!(today, registration(CLEAN.to_owned()));
+        let error = registration(format!("{CLEAN}strategy = 'rounds'")).unwrap_err();
+        assert_eq!(error, "x.toml:12:1: duplicate key: `guidance` is the former name of `strategy`");
     }
 }

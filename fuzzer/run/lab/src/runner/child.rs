@@ -1,5 +1,6 @@
 //! One campaign as a child process.
 
+use super::attempts::{self, Spent};
 use super::measuring;
 use super::probe::{Resolved, is_crash, last_line, with_worker};
 use crate::experiment::row::{End, Row};
@@ -9,8 +10,6 @@ use misrule_files::progress::read_status;
 use misrule_host::clock::{self, Stopwatch};
 use misrule_host::files::quoted;
 use misrule_host::{exit, interrupt, project};
-use misrule_search::until::FailureNames;
-use misrule_world::renamed;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -34,6 +33,8 @@ pub(crate) struct Planned<'a> {
     pub(crate) cell: &'a Resolved<'a>,
     pub(crate) campaign: u32,
     pub(crate) seed: u64,
+    /// The bug's budget, less what earlier attempts have used.
+    pub(crate) budget: Budget,
 }
 
 /// A campaign that runs.
@@ -55,6 +56,8 @@ pub(crate) struct Running<'a> {
     crashed: Option<Row>,
     /// The row of the finished campaign, while the child measures it.
     searched: Option<Row>,
+    /// The cost of the attempts that ended at another bug.
+    before: Spent,
 }
 
 impl<'a> Running<'a> {
@@ -75,6 +78,7 @@ impl<'a> Running<'a> {
             next_sample: Duration::ZERO,
             crashed: None,
             searched: None,
+            before: Spent::default(),
         })
     }
 
@@ -85,14 +89,16 @@ impl<'a> Running<'a> {
             None if self.searched.is_some() => self.poll_measuring()?,
             None => self.poll_first(registration)?,
         };
-        if row.is_some() {
-            let _ = fs::remove_dir_all(&self.folder);
-        }
-        Ok(row)
+        let Some(last) = row else { return Ok(None) };
+        let _ = fs::remove_dir_all(&self.folder);
+        let row = self.before.added_to(last);
+        // The sum of the attempts' budgets is rounded, but all misses must end at the same time.
+        let budget = self.planned.cell.cell.bug.budget;
+        Ok(Some(if row.end == End::Censored { censored(budget, row) } else { row }))
     }
 
     fn poll_first(&mut self, registration: &str) -> io::Result<Option<Row>> {
-        let budget = self.planned.cell.cell.bug.budget;
+        let budget = self.planned.budget;
         let limit = in_wall_time(budget).time().map_or(TIME_MAX, |time| time + time / 2 + GRACE);
         let elapsed = self.stopwatch.elapsed();
         if elapsed >= self.next_sample {
@@ -106,7 +112,12 @@ impl<'a> Running<'a> {
                 self.crashed = Some(self.ended(status, registration));
                 self.repeat_with_worker()?;
             }
-            Some(status) => return self.measure(self.ended(status, registration)),
+            Some(status) => {
+                let row = self.ended(status, registration);
+                if !self.start_again()? {
+                    return self.measure(row);
+                }
+            }
             None if elapsed > limit => {
                 self.stop();
                 let text = format!("it did not end within {} s", limit.as_secs());
@@ -117,11 +128,30 @@ impl<'a> Running<'a> {
         Ok(None)
     }
 
+    /// Starts the next attempt, if this one has ended at another bug and has left some of the budget.
+    fn start_again(&mut self) -> io::Result<bool> {
+        let bug = self.planned.cell.cell.bug;
+        let summary = self.summary();
+        if bug.message.is_none() || self.is_spent || !attempts::has_met_another_bug(bug, &summary) {
+            return Ok(false);
+        }
+        let before = self.before.after(bug.budget, &summary, self.stopwatch.elapsed());
+        let Some(budget) = before.left_of(bug.budget) else { return Ok(false) };
+        let planned = Planned { seed: attempts::next_seed(self.planned.seed), budget, ..self.planned };
+        let next = Self::start(planned, self.core, self.folder.clone())?;
+        *self = Self { before, start: self.start.clone(), load: self.load, ..next };
+        Ok(true)
+    }
+
+    /// The JSON that the child has printed, or null.
+    fn summary(&self) -> Value {
+        serde_json::from_slice(&fs::read(self.folder.join("stdout")).unwrap_or_default()).unwrap_or_default()
+    }
+
     /// Starts to measure the finished campaign. Returns its row if there is nothing to measure.
     fn measure(&mut self, row: Row) -> io::Result<Option<Row>> {
         let bug = self.planned.cell.cell.bug;
-        let stdout = fs::read(self.folder.join("stdout")).unwrap_or_default();
-        let summary: Value = serde_json::from_slice(&stdout).unwrap_or_default();
+        let summary = self.summary();
         if bug.measure.is_empty() || row.end == End::Lost || summary["steps"].is_null() {
             return Ok(Some(row));
         }
@@ -136,7 +166,7 @@ impl<'a> Running<'a> {
     }
 
     fn poll_measuring(&mut self) -> io::Result<Option<Row>> {
-        let limit = in_wall_time(self.planned.cell.cell.bug.budget).time().unwrap_or(TIME_MAX);
+        let limit = in_wall_time(self.planned.budget).time().unwrap_or(TIME_MAX);
         if self.stopwatch.elapsed() > limit.saturating_mul(WALL_TIME_FACTOR) {
             self.stop();
         }
@@ -168,8 +198,7 @@ impl<'a> Running<'a> {
     /// If the second attempt blames the target, turns the first attempt's row into a find at the time of its
     /// crash.
     fn explain_crash(&self, crashed: Row) -> Row {
-        let stdout = fs::read(self.folder.join("stdout")).unwrap_or_default();
-        let mut summary: Value = serde_json::from_slice(&stdout).unwrap_or_default();
+        let mut summary = self.summary();
         let mut failures = summary["failures"].as_array().into_iter().flatten();
         let Some(mut failure) = failures.find(|it| it["checker"] == "process").cloned() else {
             return crashed;
@@ -223,7 +252,7 @@ impl<'a> Running<'a> {
             Some(exit::INTERRUPTED) => self.is_spent,
             code => matches!(code, Some(exit::OK | exit::FOUND | exit::UNKNOWN)),
         };
-        let deadline = in_wall_time(self.planned.cell.cell.bug.budget).time();
+        let deadline = in_wall_time(self.planned.budget).time();
         let is_late = self.is_spent || deadline.is_some_and(|time| self.stopwatch.elapsed() >= time);
         let reason = || format!("{status}: {}", last_line(&read("stderr")));
         match summary {
@@ -254,7 +283,7 @@ impl<'a> Running<'a> {
     }
 
     fn as_overrun(&self, row: Row) -> Row {
-        censored(self.planned.cell.cell.bug.budget, Row { overran: true, ..row })
+        censored(self.planned.budget, Row { overran: true, ..row })
     }
 
     /// The row of a campaign that printed no summary.
@@ -316,7 +345,7 @@ fn process(planned: &Planned<'_>, core: Option<usize>, folder: &Path) -> io::Res
         None => Command::new(program),
     };
     project::pass_scripts(&mut command, &planned.cell.cell.bug.scripts);
-    command.envs(&planned.cell.cell.bug.env);
+    command.envs(planned.cell.cell.bug.variables());
     // Files, because a pipe would need a reader while it runs.
     command.stdin(Stdio::null()).current_dir(folder);
     command.stdout(File::create(folder.join("stdout"))?).stderr(File::create(folder.join("stderr"))?);
@@ -337,7 +366,7 @@ fn in_wall_time(budget: Budget) -> Budget {
 /// The command line of `fuzz`, without the specification and the directory. `is_watched` means that the
 /// runner enforces a CPU budget.
 fn words(planned: &Planned<'_>, is_watched: bool) -> Vec<String> {
-    let budget = planned.cell.cell.bug.budget;
+    let budget = planned.budget;
     let mut words = planned.cell.words.clone();
     words.extend(["--seed".to_owned(), planned.seed.to_string()]);
     words.extend(if is_watched { in_wall_time(budget) } else { budget }.words());
@@ -348,8 +377,9 @@ fn words(planned: &Planned<'_>, is_watched: bool) -> Vec<String> {
 fn command(planned: &Planned<'_>) -> String {
     let own = Path::new("misrule").to_owned();
     let program = planned.cell.cell.program().map_or(own, PathBuf::from);
-    let variables = planned.cell.cell.bug.env.iter();
-    let mut line: Vec<String> = variables.map(|(name, value)| format!("{name}={}", quoted(value))).collect();
+    let variables = planned.cell.cell.bug.variables().into_iter();
+    let mut line: Vec<String> =
+        variables.map(|(name, value)| format!("{name}={}", quoted(&value.to_string_lossy()))).collect();
     line.push(quoted(&program.display().to_string()));
     line.extend(words(planned, false).iter().chain(&planned.cell.spec.shown).map(|word| quoted(word)));
     line.join(" ")
@@ -374,21 +404,15 @@ fn censored(budget: Budget, row: Row) -> Row {
 fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row: Row) -> Row {
     let bug = planned.cell.cell.bug;
     let number = |value: &Value| value.as_u64().unwrap_or_default();
-    let is_bug = |failure: &&Value| {
-        let names =
-            || bug.until.iter().flat_map(|name| [Some(name.as_str()), renamed::property(name)]).flatten();
-        let [checker, property, fingerprint] =
-            ["checker", "property", "fingerprint"].map(|field| failure[field].as_str().unwrap_or_default());
-        bug.until.is_empty() || names().any(|name| FailureNames { checker, property, fingerprint }.has(name))
-    };
+    let is_bug = |failure: &&Value| bug.shows_in(failure);
     let failures = summary["failures"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let counts_cpu = matches!(bug.budget, Budget::CpuMilliseconds(_));
+    let counts_cpu = matches!(planned.budget, Budget::CpuMilliseconds(_));
     let [seconds, seconds_found] =
         if counts_cpu { ["cpu_seconds", "cpu_seconds_found"] } else { ["seconds", "seconds_found"] };
     let spent = summary[seconds].as_f64().unwrap_or_default();
     // Samples of coverage have only wall time.
     let pace = summary["seconds"].as_f64().filter(|wall| *wall > 0.0).map_or(1.0, |wall| spent / wall);
-    let within = |failure: &&Value| match bug.budget {
+    let within = |failure: &&Value| match planned.budget {
         Budget::Milliseconds(time) | Budget::CpuMilliseconds(time) => failure[seconds_found]
             .as_f64()
             .is_some_and(|found| Duration::from_secs_f64(found) <= Duration::from_millis(time)),
@@ -416,7 +440,7 @@ fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row:
         let is_over = is_spent || summary["exhausted"] == true;
         let overran = failures.iter().any(|failure| is_bug(&failure));
         let reason = overran.then(|| "it found the bug after its budget".to_owned());
-        return match bug.budget {
+        return match planned.budget {
             Budget::CpuMilliseconds(time)
                 if !is_over && Duration::from_secs_f64(spent) < Duration::from_millis(time) =>
             {

@@ -1,5 +1,6 @@
 //! Writes the experiment that compares the granularities of a target.
 
+use super::setting_lines;
 use crate::experiment::reach::{granularity, is_guided_by};
 use clap::Args;
 use misrule_files::resolve;
@@ -113,7 +114,9 @@ impl Design {
         let text = self.text(target, name, session)?;
         // The same command resumes, but after a rebuild it must not show the old program's results.
         let built = session.program.as_ref().and_then(|program| fs::metadata(program).ok()?.modified().ok());
-        let usual = format!("{}-{:08x}.toml", target.name, stable_hash(&(&text, built)) as u32);
+        // The name of a campaign may be any text.
+        let stem = name.replace(|c: char| !c.is_alphanumeric() && c != '_', "-");
+        let usual = format!("{stem}-{:08x}.toml", stable_hash(&(&text, built)) as u32);
         let directory = out.unwrap_or(Path::new("runs/experiment"));
         let path = directory.join(if out.is_some() { "experiment.toml" } else { &usual });
         if fs::read(session.at(&path)).is_ok_and(|saved| saved != text.as_bytes()) {
@@ -155,17 +158,19 @@ impl Design {
         if name != target.name {
             let _ = writeln!(text, "from-campaign = {}", json!(name));
         }
-        let settings = self.set.iter().map(|(name, value)| (format!("set.{}", json!(name)), value.clone()));
         let contract = self.contract.clone().map(|words| ("contract".to_owned(), words));
         let faults = faults.map(|profile| ("faults".to_owned(), profile.to_string()));
-        for (key, value) in settings.chain(contract).chain(faults) {
+        for line in self.set.iter().flat_map(|(name, value)| setting_lines::of(name, value)) {
+            let _ = writeln!(text, "{line}");
+        }
+        for (key, value) in contract.into_iter().chain(faults) {
             let _ = writeln!(text, "{key} = {}", Value::from(value));
         }
         let _ = writeln!(text, "# These lenses score the arms that they do not guide.");
         let _ = writeln!(text, "measure = {}", json!(measuring));
-        let _ = writeln!(text, "\n[[arm]]\nname = \"unguided\"\nguidance = \"rounds\"");
+        let _ = writeln!(text, "\n[[arm]]\nname = \"unguided\"\nstrategy = \"rounds\"");
         for lens in guiding.into_iter().map(Value::from) {
-            let _ = writeln!(text, "\n[[arm]]\nname = {lens}\nguidance = \"frontier\"\nlens = {lens}");
+            let _ = writeln!(text, "\n[[arm]]\nname = {lens}\nstrategy = \"frontier\"\nlens = {lens}");
         }
         Ok(text)
     }
@@ -203,8 +208,8 @@ impl Design {
             Some(names) => full(names)?,
             None if own.is_empty() => {
                 session.warn(&format!(
-                    "`{name}` has no lens, so this compares the signal `{SHAPE}` with unguided search; \
-                     docs/guides/coverage.md shows how to write one"
+                    "`{name}` has no lens, so this compares the built-in lens `{SHAPE}` with unguided \
+                     search; docs/guides/coverage.md shows how to write one"
                 ))?;
                 vec![SHAPE.to_owned()]
             }

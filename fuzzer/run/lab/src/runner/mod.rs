@@ -1,14 +1,17 @@
 //! The command `experiment`: compares search strategies over many campaigns.
 //!
 //! `probe` resolves each cell by asking the program that will run it. `pool` runs campaigns as child
-//! processes, and `child` is one of them, which `measuring` may follow. `summary` prints the result. `design`
-//! writes the experiment file for a target.
+//! processes, and `child` is one of them, which may take several `attempts`, and which `measuring` may
+//! follow. `summary` prints the result. `design` writes the experiment file for a target, with
+//! `setting_lines`.
 
+mod attempts;
 mod child;
 mod design;
 mod measuring;
 mod pool;
 mod probe;
+mod setting_lines;
 mod summary;
 
 use crate::experiment::Cell;
@@ -49,17 +52,22 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// Ctrl-C. You can add campaigns, bugs and arms to the file; any other change needs a new directory. At the
 /// end it writes the files of `report`. Exits with 2 if campaigns were lost.
 ///
-/// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `recovery`, `vary`, `snapshots`,
+/// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `liveness`, `vary`, `snapshots`,
 /// `spec`, `spec-config` and `spec-only` as in `fuzz`; the arm wins. `program` names another binary, and is
 /// skipped if missing. Paths are relative to the file. A bug takes `until` (the failures that count; by
 /// default any), its own `budget` or `executions`, the target's `version`, a `tier`, and `env`, a table of
-/// environment variables. An arm takes `lens` and `view`. Lists of `guidance`, `lens`, `view` or `contract`
+/// environment variables. An arm takes `lens` and `view`. Lists of `strategy`, `lens`, `view` or `contract`
 /// make one arm per combination.
 ///
 /// `cpu-budget` in place of `budget` counts the CPU time of each campaign's process, so the machine may be
 /// busy. `seconds` are then CPU seconds. Nodes that are programs count too.
 ///
-/// A bug's `target` may be a campaign of misrule.toml, which supplies `set`, `contract` and `faults`.
+/// A bug's `target` may be a campaign of misrule.toml, which supplies `set`, `contract` and `faults`. The
+/// bug's `project` names the directory of another misrule.toml, and its `path` lists directories that come
+/// first in PATH, such as that of a server's release.
+///
+/// With `message`, a regular expression, a failure counts only if its message matches. After one that does
+/// not, the campaign starts again with another seed, and the cost of all its attempts counts.
 ///
 /// In a row, `registration` is the hash of the plan, which covers specifications but only the names of
 /// programs and fault files. `end` is `found`, `censored` (out of budget) or `lost` (died; delete the
@@ -199,7 +207,7 @@ fn folder(arguments: &Arguments, file: &Path, session: &Session<'_>) -> Result<E
     Ok(ExperimentDirectory { path: session.at(&shown), shown })
 }
 
-/// The selected cells. A cell whose program has not been built is left out, and reports show it as missing.
+/// The selected cells. A cell whose programs are not there is left out, and reports show it as missing.
 fn cells<'a>(
     arguments: &Arguments,
     file: &'a File,
@@ -213,12 +221,17 @@ fn cells<'a>(
     if cells.is_empty() {
         return Err(Error::Usage("no bug of the file has that tier".to_owned()));
     }
-    let absent = |cell: &Cell<'a>| cell.program().filter(|program| !base.join(program).exists());
-    let mut missing: Vec<&String> = cells.iter().filter_map(absent).collect();
+    let absent = |cell: &Cell<'a>| {
+        // Without a directory of `path`, a campaign would quietly test whichever release is installed.
+        let directories = cell.bug.path.iter().map(|path| ("directory", path));
+        let mut needed = cell.program().map(|path| ("program", path)).into_iter().chain(directories);
+        needed.find(|(_, path)| !base.join(path).exists())
+    };
+    let mut missing: Vec<_> = cells.iter().filter_map(absent).collect();
     missing.sort();
     missing.dedup();
-    for program in missing {
-        session.warn(&format!("there is no program {program}: the campaigns that need it are left out"))?;
+    for (kind, path) in missing {
+        session.warn(&format!("there is no {kind} {path}: the campaigns that need it are left out"))?;
     }
     cells.retain(|cell| absent(cell).is_none());
     if cells.is_empty() {

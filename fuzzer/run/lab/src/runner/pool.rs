@@ -32,7 +32,8 @@ pub(crate) fn plan<'a>(
             let cell = &cells[(at + campaign as usize - 1) % cells.len()];
             let names = (cell.cell.bug.name.as_str(), cell.cell.arm.name.as_str(), campaign);
             if !done.contains(&names) {
-                planned.push_back(Planned { cell, campaign, seed: cell.cell.seed(seed, campaign) });
+                let seed = cell.cell.seed(seed, campaign);
+                planned.push_back(Planned { cell, campaign, seed, budget: cell.cell.bug.budget });
             }
         }
     }

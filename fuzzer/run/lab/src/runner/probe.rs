@@ -61,7 +61,7 @@ fn one<'a>(
         let _ = fs::remove_dir_all(&out);
         let mut probe = Command::new(&program);
         pass_scripts(&mut probe, &bug.scripts);
-        probe.args(words).args(&spec.run).envs(&bug.env);
+        probe.args(words).args(&spec.run).envs(bug.variables());
         probe.args(["--seed", "1", "--executions", "1", "--json", "--quiet", "--out"]).arg(&out);
         let output = probe.current_dir(scratch).stdin(Stdio::null()).output();
         output.map_err(|error| file.error(&bug.at, &format!("bug `{}`: {error}", bug.name)).caused_by(&error))
@@ -112,7 +112,7 @@ fn check_measure(file: &File, bug: &Bug, program: &Path, run: &Path) -> Result<(
     let mut probe = Command::new(program);
     pass_scripts(&mut probe, &bug.scripts);
     probe.arg("lens").arg(run).args(["--measure", &bug.measure.join(","), "--measure-steps", "0"]);
-    let output = probe.envs(&bug.env).stdin(Stdio::null()).output()?;
+    let output = probe.envs(bug.variables()).stdin(Stdio::null()).output()?;
     if output.status.code() == Some(USAGE.into()) {
         let text = String::from_utf8_lossy(&output.stderr);
         let text = text.lines().next().unwrap_or_default().trim_start_matches("error: ");

@@ -24,7 +24,7 @@ impl Commands {
     pub(super) fn exact(&self, cell: Cell<'_>) -> String {
         let mut words = cell.search_words();
         if cell.arm.guidance == STRATEGIES[0].name {
-            words.retain(|word| word != "--guidance" && *word != cell.arm.guidance);
+            words.retain(|word| !["--strategy", "--guidance", &cell.arm.guidance].contains(&word.as_str()));
         }
         self.line(cell, &words)
     }
@@ -85,11 +85,11 @@ mod tests {
         let near = || campaign(&[("a", "1"), ("b", "3")]);
         let same = || campaign(&[("a", "1"), ("b", "2")]);
         let twin = || NamedTarget { name: "twin".to_owned(), ..same() };
-        assert_eq!(short(vec![twin(), near()]), "m fuzz mine --guidance rounds --set b=2");
-        assert_eq!(short(vec![twin(), same()]), "m fuzz mine --guidance rounds");
-        assert_eq!(short(vec![campaign(&[])]), "m fuzz mine --guidance rounds --set a=1 --set b=2");
+        assert_eq!(short(vec![twin(), near()]), "m fuzz mine --strategy rounds --set b=2");
+        assert_eq!(short(vec![twin(), same()]), "m fuzz mine --strategy rounds");
+        assert_eq!(short(vec![campaign(&[])]), "m fuzz mine --strategy rounds --set a=1 --set b=2");
         let listed = |campaign| NamedTarget { has_set_table: false, ..campaign };
-        assert_eq!(short(vec![listed(same())]), "m fuzz mine --guidance rounds");
+        assert_eq!(short(vec![listed(same())]), "m fuzz mine --strategy rounds");
         for unfit in [
             twin(),
             listed(near()),
@@ -98,7 +98,7 @@ mod tests {
             NamedTarget { contract: Some("fifo".to_owned()), ..same() },
             NamedTarget { faults: Some("none".to_owned()), ..same() },
         ] {
-            assert_eq!(short(vec![unfit]), "m fuzz t --guidance rounds --set a=1 --set b=2");
+            assert_eq!(short(vec![unfit]), "m fuzz t --strategy rounds --set a=1 --set b=2");
         }
     }
 }

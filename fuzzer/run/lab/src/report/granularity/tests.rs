@@ -68,7 +68,7 @@ fn coverage_rules_out_but_never_recommends() {
 #[test]
 fn failures_outweigh_coverage() {
     let clear = result(&draw(1, [(0, 40), (0, 40), (100, 5)]));
-    assert_eq!(clear["next"], "misrule fuzz t --guidance frontier --lens b");
+    assert_eq!(clear["next"], "misrule fuzz t --strategy frontier --lens b");
     assert_eq!(result(&draw(1, [(100, 5), (0, 40), (0, 40)]))["recommended"], "u");
     let mut rows = draw(1, [(0, 40), (0, 40), (0, 5)]);
     assert!(result(&rows)["arms"][2]["ruled_out"].is_string());
