@@ -1,16 +1,10 @@
-"""Measures the target `server` on the cases of cases.toml. Linux only; give it a core of its own.
+"""Checks schedules of servers on the cases of cases.toml. Linux only; give it a core of its own.
 
-    servers.py find MISRULE RELEASES CASE... --minimize     the time to each bug, its steps, and ten replays
-    servers.py find MISRULE RELEASES CASE... --fixed        the same on the release that has the fix
-    servers.py kept MISRULE RELEASES CASE...                whether `regress` catches a kept failure on another release
-    servers.py repeat MISRULE RELEASES CASE...              trace hashes: idle, beside two busy loops, and as `nobody`
+    servers.py kept MISRULE CASE...     whether `regress` catches a kept failure on another release
+    servers.py repeat MISRULE CASE...   trace hashes: idle, beside two busy loops, and as `nobody`
 
-results/bugs.csv has the seven bugs from trackers, with --seeds 1 5 --time 10. results/minimized.csv has seed 1 with --minimize.
-results/kept.csv has the cases with `patches`, with --time 90 and --seeds 1 2, or 1 4 for NATS and sentinel-failover.
-
-RELEASES has a directory for each release that the cases name, with its programs in bin/, and a virtual environment `venv` with nats-py.
-Rows go to standard output. Times are wall seconds of one worker on one core.
-`memory` is the highest sum of the proportional set sizes of misrule and all its processes, in MiB.
+results/kept.csv has the cases with `patches`, with --time 90 and --seeds 1 2, or 1 4 for NATS and
+sentinel-failover. Rows go to standard output. bugs/README.md says what releases/ must hold.
 """
 
 import argparse
@@ -21,8 +15,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import threading
-import time
 import tomllib
 from pathlib import Path
 from typing import Any
@@ -32,8 +24,8 @@ from load import busy_loops
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
+RELEASES = HERE / "releases"
 CASES = tomllib.loads((HERE / "cases.toml").read_text())
-REPLAYS = 10
 RUNS = 5
 Row = dict[str, object]
 
@@ -63,10 +55,10 @@ class Project(Runner):
 
     def __init__(self, name: str, directory: Path, options: argparse.Namespace) -> None:
         self.case = CASES[name]
-        self.release = self.case["fixed" if options.fixed else "release"]
-        super().__init__(options.misrule, directory, options.releases / self.release)
+        self.release = self.case["release"]
+        super().__init__(options.misrule, directory, RELEASES / self.release)
         directory.mkdir(parents=True)
-        (directory / ".venv").symlink_to(options.releases / "venv")
+        (directory / ".venv").symlink_to(RELEASES / "venv")
         settings = {}
         if base := self.case.get("base"):
             source = ROOT / ("fuzzer/cli/src/commands/new/server" if base == "new" else f"adapters/servers/{base}")
@@ -82,51 +74,10 @@ class Project(Runner):
         return self.start(["fuzz", "server", "--workers=1", *flags, *(f"--set={it}" for it in self.settings), *arguments])
 
 
-def memory(process: int) -> int:
-    """Of a process and all below it, in KiB."""
-    try:
-        lines = Path(f"/proc/{process}/smaps_rollup").read_text().splitlines()
-        children = [int(child) for file in Path(f"/proc/{process}/task").glob("*/children") for child in file.read_text().split()]
-    except OSError:
-        return 0
-    return sum(int(line.split()[1]) for line in lines if line.startswith("Pss:")) + sum(map(memory, children))
-
-
-def find(project: Project, seed: int, options: argparse.Namespace) -> Row:
-    until = project.case.get("until")
-    flags = [f"--seed={seed}", f"--time={options.time}s", f"--strategy={options.strategy}", f"--out=runs/{seed}", "--no-minimize"]
-    campaign = project.fuzz(*flags, f"--until={until}" if until else "--stop-after=0")
-    sizes = [0]
-
-    def sample() -> None:
-        while campaign.returncode is None:
-            sizes.append(memory(campaign.pid))
-            time.sleep(1)
-
-    threading.Thread(target=sample, daemon=True).start()
-    output, errors = campaign.communicate()
-    if campaign.returncode > 2:
-        sys.exit(output + errors)
-    summary = json.loads(output)
-    wanted = [failure for failure in summary["failures"] if failure["property"] == until]
-    row: Row = {"strategy": options.strategy, "found": bool(wanted), **{key: summary[key] for key in ("verdict", "seconds", "executions")}}
-    row |= {"simulated": summary["simulated"]["ms"] // 1000, "memory": max(sizes) // 1024, "inexact": len(summary["inexact"])}
-    row |= {"succeeded": sum(it["succeeded"] for it in summary["requests"]), "inconclusive": summary["recovery"]["inconclusive"]}
-    row |= {"others": " ".join(it["property"] for it in summary["failures"] if it not in wanted), "minimizing": "", "steps": "", "replayed": ""}
-    if wanted and options.minimize:
-        begun = time.monotonic()
-        short = f"runs/{seed}/short.schedule"
-        project.run("minimize", wanted[0]["path"], "--out", short, "--time=60s")
-        row["minimizing"] = round(time.monotonic() - begun, 1)
-        replays = [project.run("replay", short) for _ in range(REPLAYS)]
-        row |= {"steps": replays[0]["steps"], "replayed": sum(it["fingerprint"] == wanted[0]["fingerprint"] for it in replays)}
-    return row
-
-
 def kept(project: Project, seed: int, options: argparse.Namespace) -> Row:
     first, other = project.case["patches"]
     until = project.case["until"]
-    project.select(options.releases / first)
+    project.select(RELEASES / first)
     flags = [f"--seed={seed}", f"--time={options.time}s", f"--until={until}", "--no-minimize"]
     failures = json.loads(project.fuzz(*flags).communicate()[0])["failures"]
     row: Row = {"release": first, "other": other, "steps": "", "alone": "", "with_neighbors": "not found"}
@@ -135,7 +86,7 @@ def kept(project: Project, seed: int, options: argparse.Namespace) -> Row:
         project.run("keep", f"{seed}.schedule", "--name", f"seed-{seed}")
         path = f"corpus/server/seed-{seed}.schedule"
         row["steps"] = project.run("replay", path)["steps"]
-        project.select(options.releases / other)
+        project.select(RELEASES / other)
         for column, flags in {"alone": ["--neighbors=0"], "with_neighbors": []}.items():
             [result] = project.run("regress", path, *flags)["results"]
             row[column] = result["outcome"]
@@ -155,15 +106,11 @@ def repeat(project: Project, seed: int, _: argparse.Namespace) -> Row:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("mode", choices=["find", "kept", "repeat"])
-    for name in ("misrule", "releases"):
-        parser.add_argument(name, type=lambda text: Path(text).resolve(strict=True))
+    parser.add_argument("mode", choices=["kept", "repeat"])
+    parser.add_argument("misrule", type=lambda text: Path(text).resolve(strict=True))
     parser.add_argument("cases", nargs="+", choices=CASES)
     parser.add_argument("--seeds", type=int, nargs=2, default=[1, 20], metavar=("FIRST", "LAST"))
     parser.add_argument("--time", type=int, default=300, help="seconds of a campaign")
-    parser.add_argument("--strategy", default="mixed")
-    parser.add_argument("--minimize", action="store_true")
-    parser.add_argument("--fixed", action="store_true")
     parser.add_argument("--out", type=Path, help="a new directory that keeps the runs")
     options = parser.parse_args()
     os.sched_setaffinity(0, [max(os.sched_getaffinity(0))])
@@ -173,7 +120,8 @@ def main() -> None:
         for name in options.cases:
             project = Project(name, (options.out or Path(scratch)) / name, options)
             for seed in range(options.seeds[0], options.seeds[1] + 1):
-                row = {"case": name, "release": project.release, "seed": seed} | {"find": find, "kept": kept, "repeat": repeat}[options.mode](project, seed, options)
+                row: Row = {"case": name, "release": project.release, "seed": seed}
+                row |= {"kept": kept, "repeat": repeat}[options.mode](project, seed, options)
                 if writer is None:
                     writer = csv.DictWriter(sys.stdout, row, lineterminator="\n")
                     writer.writeheader()
