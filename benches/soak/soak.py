@@ -2,7 +2,7 @@
 """Runs a target for 15 CPU minutes with varied settings, and prints a row for each failure.
 
     soak.py TARGET PROGRAM DIRECTORY [--minutes N] [--arm NAME | --nodes N...] > results/TARGET.csv
-    soak.py SERVER PROGRAM DIRECTORY [--minutes N] --project PROJECT [--set SETTING] > results/SERVER.csv
+    soak.py SERVER PROGRAM DIRECTORY [--minutes N] --project PROJECT [--set SETTING] > ROWS.csv
 
 PROGRAM is a release build of misrule, or of a project in adapters/examples. Half of the time varies
 everything. A known bug can hide a false failure of the same fingerprint, so the other half avoids the known bugs,
