@@ -96,7 +96,7 @@ pub use schedule::vocabulary::numbering::Numbering;
 pub use schedule::vocabulary::shape::Shape;
 pub use schedule::vocabulary::shape::{Below, Peer};
 pub use schedule::vocabulary::{
-    Argument, DrawName, Keyed, KeyedValues, Operation, TIMERS_MAX, Vocabulary, nearest,
+    Argument, DrawName, Keyed, KeyedValues, Operation, TIMERS_MAX, Vocabulary, did_you_mean, nearest,
 };
 pub use simulation::run::{About, FaultCount, Run, Snapshot};
 pub use simulation::trace::TraceHash;

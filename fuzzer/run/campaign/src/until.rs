@@ -9,7 +9,7 @@ use misrule_files::failures::Saved;
 use misrule_models::has_model_lens;
 use misrule_search::until::WARNING;
 use misrule_search::{Conformance, RecoveryWhen};
-use misrule_world::{Target, nearest};
+use misrule_world::{Target, did_you_mean, nearest};
 
 /// Says why no failure of this campaign can have the name.
 fn never_stops(plan: &Plan<'_>, name: &str) -> Option<String> {
@@ -79,10 +79,9 @@ fn unconfirmed(plan: &Plan<'_>, saved: &[Saved]) -> Vec<String> {
     let mut known = known(&plan.attached, &more);
     known.extend(saved.iter().flat_map(|saved| [&*saved.record.checker, &*saved.record.property]));
     let warning = |name| {
-        let near = nearest(name, known.iter().copied()).map(|near| format!(" (did you mean `{near}`?)"));
+        let hint = did_you_mean(nearest(name, known.iter().copied()));
         format!(
-            "{WARNING}{name}: the target does not declare this name, and no failure has had it so far{}",
-            near.unwrap_or_default()
+            "{WARNING}{name}: the target does not declare this name, and no failure has had it so far{hint}"
         )
     };
     unknown(&plan.options.until, &known).map(warning).collect()

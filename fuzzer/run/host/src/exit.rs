@@ -2,6 +2,7 @@
 
 use misrule_search::CampaignError;
 use misrule_world::text::ParseError;
+use misrule_world::{did_you_mean, nearest};
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -90,8 +91,7 @@ impl Error {
     /// `unknown THING`, with the nearest known name and the list.
     pub fn unknown<'a>(thing: &str, name: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
         let known: Vec<&str> = known.into_iter().collect();
-        let near = misrule_world::nearest(name, known.iter().copied())
-            .map_or_else(String::new, |near| format!(" (did you mean `{near}`?)"));
+        let near = did_you_mean(nearest(name, known.iter().copied()));
         let list = if known.is_empty() { "there are none".to_owned() } else { known.join(", ") };
         Self::Usage(format!("unknown {thing} `{name}`{near}; known: {list}"))
     }

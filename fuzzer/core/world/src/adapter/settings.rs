@@ -1,7 +1,7 @@
 //! Settings of targets: typed, with ranges and defaults.
 
 use crate::schedule::contract::renamed;
-use crate::schedule::vocabulary::nearest;
+use crate::schedule::vocabulary::{did_you_mean, nearest};
 use crate::support::spelling;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -180,7 +180,7 @@ impl fmt::Display for SettingError {
                 near
             }
         };
-        near.as_ref().map_or(Ok(()), |near| write!(f, " (did you mean `{near}`?)"))
+        f.write_str(&did_you_mean(near.as_deref()))
     }
 }
 

@@ -7,7 +7,7 @@ pub(crate) mod storage;
 
 use crate::schedule::choice::ChoiceKind;
 use crate::schedule::choice::server_fault::ServerFault;
-use crate::schedule::vocabulary::nearest;
+use crate::schedule::vocabulary::{did_you_mean, nearest};
 use crate::support::spelling::plain;
 pub use clock::ClockContract;
 use servers::ServerContract;
@@ -115,7 +115,7 @@ fn suggestion(word: &str) -> String {
     if let Some((links, last)) =
         word.rsplit_once('+').filter(|(links, last)| [*links, *last].iter().all(is_known))
     {
-        return format!(" (did you mean `{links},{last}`?)");
+        return did_you_mean(Some(&format!("{links},{last}")));
     }
     let words = || Contract::words().map(|(word, _)| word);
     // Each part of `reorder+loss+dup` may be the misspelled one.
@@ -123,7 +123,7 @@ fn suggestion(word: &str) -> String {
     let respelled: Vec<&str> = word.split('+').map(|part| nearest(part, parts).unwrap_or(part)).collect();
     let respelled = respelled.join("+");
     let near = Some(respelled.as_str()).filter(is_known).or_else(|| nearest(word, words()));
-    near.map_or_else(String::new, |near| format!(" (did you mean `{near}`?)"))
+    did_you_mean(near)
 }
 
 fn known() -> String {

@@ -1,6 +1,6 @@
 //! What is wrong with a schedule's text, and where.
 
-use crate::schedule::vocabulary::nearest;
+use crate::schedule::vocabulary::{did_you_mean, nearest};
 use crate::support::spelling::is_invisible;
 use std::fmt;
 
@@ -120,7 +120,7 @@ impl fmt::Display for ParseError {
         if self.kind == ParseErrorKind::Truncated && self.found != Found::FileEnd {
             f.write_str(" at the end of the file")?;
         }
-        self.near.as_ref().map_or(Ok(()), |near| write!(f, " (did you mean `{near}`?)"))
+        f.write_str(&did_you_mean(self.near.as_deref()))
     }
 }
 

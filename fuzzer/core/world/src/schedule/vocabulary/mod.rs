@@ -193,6 +193,11 @@ pub fn nearest<'a>(word: &str, words: impl IntoIterator<Item = &'a str>) -> Opti
     (edits <= 1 + longer / 3).then_some(candidate)
 }
 
+/// The hint that ends an error about a misspelled word, such as the [`nearest`] one. Empty without a word.
+pub fn did_you_mean(word: Option<&str>) -> String {
+    word.map_or_else(String::new, |word| format!(" (did you mean `{word}`?)"))
+}
+
 /// Levenshtein distance of the lower-case forms, over characters.
 fn distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().flat_map(char::to_lowercase).collect();
