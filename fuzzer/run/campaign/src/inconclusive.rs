@@ -3,11 +3,10 @@
 use crate::plan::Plan;
 use misrule_files::failures::Saver;
 use misrule_files::folder::{Folder, INCONCLUSIVE, write};
-use misrule_files::schedules;
 use misrule_host::exit::Error;
 use misrule_report::Style;
 use misrule_report::terminal::grouped;
-use misrule_search::{KeptExecution, Summary, open};
+use misrule_search::{KeptExecution, Summary};
 use misrule_world::{Expectation, ServerCounts};
 
 /// `None` if each phase had a verdict. Only servers have counts of the reasons.
@@ -47,10 +46,7 @@ pub(crate) fn conclude(
 
 fn save(saver: &Saver<'_>, execution: &KeptExecution) -> Result<(), Error> {
     let saver = saver.of(Some(execution.seed), execution.combination);
-    let setup = saver.own_setup()?;
-    let run = open(saver.target, &setup).map_err(|error| Error::Internal(error.to_string()))?;
-    let header = schedules::header(saver.target, &setup, saver.seed, Expectation::None);
-    let text =
-        schedules::print_execution(saver.target, &*run, saver.spec, header, Vec::new(), &execution.choices);
+    let origin = saver.own_origin(Expectation::None)?;
+    let text = origin.text(&*origin.open()?, &execution.choices);
     write(&saver.folder.path.join(INCONCLUSIVE), &text)
 }

@@ -5,7 +5,7 @@ use misrule_files::failures::Saver;
 use misrule_files::folder::write;
 use misrule_files::schedules;
 use misrule_host::exit::Error;
-use misrule_search::{open, times_reached};
+use misrule_search::times_reached;
 use misrule_world::{
     Choice, Comment, CommentPlace, Effect, Expectation, Report, Run, Schedule, Snapshot, Violation, Watch,
     observe,
@@ -37,9 +37,8 @@ impl Witness {
         budget: Budget,
         goes_on: &mut ShouldContinue<'_>,
     ) -> Result<Option<Self>, Error> {
-        let setup = saver.own_setup()?;
-        let run = open(saver.target, &setup).map_err(|error| Error::Internal(error.to_string()))?;
-        let mut goal_run = GoalRun { run, goal, before: 0, hides_failure: false };
+        let mut origin = saver.own_origin(Expectation::None)?;
+        let mut goal_run = GoalRun { run: origin.open()?, goal, before: 0, hides_failure: false };
         let fingerprint = Fingerprint::of(&reached(goal));
         // Prefer a schedule that passes. Run the model only if the goal is one of its own.
         let modes = [(false, false), (false, true), (true, false), (true, true)];
@@ -53,16 +52,15 @@ impl Witness {
         let schedule = Schedule { choices: minimized.choices, tail: None };
         let replay = replay_recorded(&mut *run, saver.seed, &schedule, None, false, &mut |_, _| {});
         let failed = replay.violation.as_ref().filter(|violation| observe::error_of(violation).is_none());
-        let expect = failed.map_or(Expectation::Pass, |violation| {
+        origin.header.expect = failed.map_or(Expectation::Pass, |violation| {
             schedules::expects(&violation.property, Fingerprint::of(violation))
         });
-        let mut header = schedules::header(saver.target, &setup, saver.seed, expect);
-        header.trace_hash = saver.target.recorded_of(&*run, &replay.trace_hash);
+        origin.header.trace_hash = saver.target.recorded_of(&*run, &replay.trace_hash);
         let comment =
             Comment { after: 0, place: CommentPlace::OwnLine, text: format!("# reaches the goal `{goal}`") };
         let choices = schedule.choices;
-        let text =
-            schedules::print_execution(saver.target, &*run, saver.spec, header, vec![comment], &choices);
+        origin.comments.push(comment);
+        let text = origin.text(&*run, &choices);
         write(&saver.folder.path.join(FILE), &text)?;
         let path = saver.folder.shown.join(FILE).display().to_string();
         Ok(Some(Self { path, steps: choices.len(), minimal: minimized.minimal, text }))

@@ -10,6 +10,7 @@ mod replace;
 pub mod shrunk;
 
 pub use files::{log_lines, pretty};
+pub use origin::Origin;
 pub use record::{Explanation, Record};
 pub use replace::{replace, shorten_record};
 
@@ -26,8 +27,7 @@ use misrule_host::exit::Error;
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Style};
 use misrule_search::Found;
-use misrule_world::{Choice, Run, Schedule, Setup, Target, Violation, histories};
-use origin::Origin;
+use misrule_world::{Choice, Expectation, Run, Schedule, Setup, Target, Violation, histories};
 use record::RECORD;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -145,6 +145,13 @@ impl Saver<'_> {
             return Ok(self.setup.clone());
         };
         varied.setup(self.target, base, combination).map_err(|error| Error::Internal(error.to_string()))
+    }
+
+    /// The origin of the execution's schedules, whose header has this verdict.
+    pub fn own_origin(&self, expect: Expectation) -> Result<Origin<'_>, Error> {
+        let setup = self.own_setup()?;
+        let header = schedules::header(self.target, &setup, self.seed, expect);
+        Ok(Origin::new(self.target, &setup, self.spec, header))
     }
 
     /// Writes one schedule of a pending failure. Returns its path as it is shown. Refuses a violation that is
@@ -375,10 +382,7 @@ impl Saver<'_> {
         if let Some(Loaded { attached, setup, spec, file, .. }) = self.recorded(violation) {
             return Ok(Origin::new(attached, setup, spec.as_ref(), file.header.clone()));
         }
-        let setup = self.own_setup()?;
-        let expect = schedules::expects(&violation.property, Fingerprint::of(violation));
-        let header = schedules::header(self.target, &setup, self.seed, expect);
-        Ok(Origin::new(self.target, &setup, self.spec, header))
+        self.own_origin(schedules::expects(&violation.property, Fingerprint::of(violation)))
     }
 
     /// The corpus entry that a failure of the regression replay is about.

@@ -1,4 +1,4 @@
-//! Opens the target of a failure, and prints its schedules.
+//! Opens the target of an execution, and prints its schedules.
 
 use super::{LOG_AS_FOUND, log_lines, shrunk};
 use crate::folder::AS_FOUND;
@@ -8,13 +8,15 @@ use misrule_engine::{Capture, Failure};
 use misrule_host::exit::Error;
 use misrule_world::{Choice, Comment, Contract, Header, Run, Setup, Target};
 
-/// The target and setup for the schedules of a failure: the campaign's, or those of a corpus entry.
-pub(super) struct Origin<'a> {
+/// The target and setup for the schedules of an execution: the campaign's, or those of a corpus entry.
+pub struct Origin<'a> {
     target: &'a Target,
     pub(super) setup: Setup,
     spec: Option<&'a Spec>,
-    pub(super) header: Header,
-    comments: Vec<Comment>,
+    /// The header of each schedule.
+    pub header: Header,
+    /// The comments of each schedule.
+    pub comments: Vec<Comment>,
 }
 
 impl<'a> Origin<'a> {
@@ -37,7 +39,8 @@ impl<'a> Origin<'a> {
         Ok(Self { setup, header, comments: shrunk::comments(changes), ..*self })
     }
 
-    pub(super) fn open(&self) -> Result<Box<dyn Run>, Error> {
+    /// Opens the target with this setup.
+    pub fn open(&self) -> Result<Box<dyn Run>, Error> {
         misrule_search::open(self.target, &self.setup).map_err(|error| Error::Internal(error.to_string()))
     }
 
@@ -56,7 +59,7 @@ impl<'a> Origin<'a> {
     }
 
     /// The text of a schedule.
-    pub(super) fn text(&self, run: &dyn Run, choices: &[Choice]) -> String {
+    pub fn text(&self, run: &dyn Run, choices: &[Choice]) -> String {
         schedules::print_execution(
             self.target,
             run,
