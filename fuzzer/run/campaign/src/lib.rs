@@ -10,7 +10,7 @@
 //! | --- | --- |
 //! | a campaign in a test | `builder`, `regressions`, `result` |
 //! | what commands call | `run`, [`regress`], [`corpus_coverage`], [`fatal`], [`minimizing`] |
-//! | the campaign loop | `supervisor`, `store`, [`steady`], [`problems`], [`followed`] |
+//! | the campaign loop | `supervisor`, `store`, `concerns`, [`steady`], [`problems`], [`followed`] |
 //! | worker processes | [`pool`] |
 //! | what a worker does with one file | `entry`, `corpus`, [`coverage`] |
 //! | what is to be done | `plan`, [`goals`], `options`, `verdict` |
@@ -21,6 +21,7 @@
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
 mod builder;
+mod concerns;
 mod corpus;
 pub mod corpus_coverage;
 pub mod coverage;

@@ -1,5 +1,6 @@
 //! One campaign from its options to its verdict.
 
+use crate::concerns::{self, Evidence};
 use crate::corpus::{self, Corpus};
 use crate::coverage::{self, CorpusWriter, Growth, Seeds};
 use crate::followed::Followed;
@@ -8,8 +9,6 @@ use crate::inconclusive;
 use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
 use crate::pool::{CampaignConfig, Pool};
-use crate::problems;
-use crate::server_problems;
 use crate::steady::{SteadyExecution, SteadyOptions};
 use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
@@ -80,14 +79,8 @@ impl Finished<'_> {
 
     /// The goal that the campaign concentrated on, and how many executions reached it.
     pub fn goal(&self) -> Option<(&str, u64)> {
-        goal(&self.plan, &self.outcome)
+        goals::wanted(&self.plan.options, &self.outcome)
     }
-}
-
-fn goal<'a>(plan: &'a Plan<'_>, outcome: &Outcome) -> Option<(&'a str, u64)> {
-    let goal = plan.options.goal.as_deref()?;
-    let counted = outcome.summary.tally.sometimes.iter().find(|(name, _)| *name == goal);
-    Some((goal, counted.map_or(0, |(_, count)| *count)))
 }
 
 /// Runs a campaign. Progress goes to the session's streams.
@@ -340,48 +333,28 @@ fn conclude<'a>(
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);
     let summary = &outcome.summary;
     let unreached = Unreached::of(&plan.attached, &plan.setup.settings, &summary.tally);
-    let mut problems = problems::missed(summary, plan.search.faults, &unreached);
-    problems.extend(inconclusive::conclude(&plan, &folder, summary, servers.as_ref()));
-    problems.extend(followed.iter().flat_map(Followed::problems));
-    problems.extend(until::warnings(&plan, &saved));
-    let all_traffic: Vec<&Traffic> =
-        [&traffic].into_iter().chain(steady.iter().map(|it| &it.traffic)).collect();
-    problems.extend(problems::never_succeeded(all_traffic.iter().copied()));
-    problems.extend(steady.iter().flat_map(SteadyExecution::problems));
-    let has_found = !outcome.failures.is_empty() || !saved.is_empty();
-    let has_failed = if plan.options.allow_known { new_failures(&outcome, &saved) > 0 } else { has_found };
-    let may_pass = !outcome.interrupted && !has_failed;
-    problems.extend(problems::never_drawn(summary, &plan).into_iter().filter(|_| may_pass));
-    problems.extend(problems::never_deferred(summary, &plan).filter(|_| may_pass));
-    problems
-        .extend(servers.iter().filter(|_| may_pass).flat_map(|it| server_problems::unexercised(it, summary)));
-    let idle = why_idle(summary, &plan, servers.as_ref(), &all_traffic).filter(|_| may_pass);
-    let silence = problems::silence(summary, &plan).filter(|_| may_pass);
-    let steady_verdict = steady.as_ref().map_or(Verdict::Pass, SteadyExecution::verdict);
-    let unchecked = followed.as_ref().and_then(Followed::unchecked).filter(|_| may_pass);
-    let is_inconclusive = idle.is_some()
-        || unchecked.is_some()
-        || (silence.is_some() && problems::is_silence_inconclusive(summary, plan.target))
-        || steady_verdict == Verdict::Unknown
-        || matches!(goal(&plan, &outcome), Some((_, 0)))
-        || followed.as_ref().is_some_and(Followed::was_idle)
-        || (plan.options.strict && (!problems.is_empty() || silence.is_some()))
-        || !ended.inconclusive_reasons.is_empty()
-        || (purpose == Purpose::Pull && missing.is_some());
-    let verdict = Verdict::of(&outcome, has_failed || steady_verdict == Verdict::Fail, is_inconclusive);
-    problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
-    problems.extend(problems::lost_snapshots(summary));
-    problems.extend(problems::unchecked(&plan.attached).filter(|_| may_pass));
-    problems.extend(problems::lenient_disk(&plan).filter(|_| may_pass && writes_files));
-    problems.extend(idle.into_iter().chain(silence).chain(unchecked));
-    problems.extend(ended.inconclusive_reasons.into_iter().chain(missing));
+    let evidence = Evidence {
+        plan: &plan,
+        purpose,
+        outcome: &outcome,
+        saved: &saved,
+        steady: steady.as_ref(),
+        unreached: &unreached,
+        followed: followed.as_ref(),
+        traffic: &traffic,
+        servers: servers.as_ref(),
+        writes_files,
+        inconclusive_phases: inconclusive::conclude(&plan, &folder, summary, servers.as_ref()),
+        inconclusive_reasons: ended.inconclusive_reasons,
+        missing,
+    };
+    let concerns = evidence.concerns();
+    let verdict = concerns::verdict(&concerns, plan.options.strict);
     let mut errors: Vec<Error> = error.into_iter().collect();
-    for saved in &mut saved {
-        let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure));
-        errors.extend(failure.and_then(|failure| saved.finish(&folder, failure.count).err()));
-    }
+    errors.extend(write_counts(&folder, &outcome, &mut saved));
     errors.extend(write_results(session, &plan, &folder, summary, verdict));
-    problems.extend(errors.iter().map(Error::to_string));
+    let warnings = concerns.into_iter().filter_map(|concern| concern.warning);
+    let problems = warnings.chain(errors.iter().map(Error::to_string)).collect();
     Finished {
         plan,
         steady,
@@ -403,17 +376,13 @@ fn conclude<'a>(
     }
 }
 
-/// Why a campaign without a failure has checked too little to pass.
-fn why_idle(
-    summary: &Summary,
-    plan: &Plan<'_>,
-    servers: Option<&ServerCounts>,
-    traffic: &[&Traffic],
-) -> Option<String> {
-    servers
-        .and_then(|counts| server_problems::stayed_out(counts, summary))
-        .or_else(|| problems::decided_nothing(summary, plan, traffic))
-        .or_else(|| server_problems::unchecked(servers?, plan))
+/// Adds to the record of each failure how often it was found in the end.
+fn write_counts(folder: &Folder, outcome: &Outcome, saved: &mut [Saved]) -> Vec<Error> {
+    let write = |saved: &mut Saved| {
+        let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure))?;
+        saved.finish(folder, failure.count).err()
+    };
+    saved.iter_mut().filter_map(write).collect()
 }
 
 /// Writes the manifest, the record of lenses and the page. Each is tried even if another cannot be written.

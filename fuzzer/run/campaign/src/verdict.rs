@@ -28,18 +28,6 @@ impl Verdict {
             Self::Interrupted => ("interrupted", exit::INTERRUPTED),
         }
     }
-
-    pub(crate) fn of(outcome: &Outcome, has_failed: bool, is_inconclusive: bool) -> Self {
-        if outcome.interrupted {
-            Self::Interrupted
-        } else if has_failed {
-            Self::Fail
-        } else if is_inconclusive {
-            Self::Unknown
-        } else {
-            Self::Pass
-        }
-    }
 }
 
 /// The number of failures that the corpus does not have. Either list may lack some: a write can fail, and a

@@ -10,7 +10,7 @@ use misrule_engine::{Step, replay};
 use misrule_files::resolve;
 use misrule_host::exit::Error;
 use misrule_models::{has_model_lens, model_lens_name};
-use misrule_search::GOALS;
+use misrule_search::{GOALS, Outcome};
 use misrule_world::goals::{ALWAYS, Kind, Line, catalog, property};
 use misrule_world::{Run, Schedule, Settings, Setup, Tally, Target, Watch};
 
@@ -116,4 +116,11 @@ pub(crate) fn check(
         return Err(Error::Usage(format!("{unknown}{hint}")));
     }
     until(&properties)
+}
+
+/// The goal that a campaign concentrated on, and how many executions reached it.
+pub(crate) fn wanted<'a>(options: &'a Options, outcome: &Outcome) -> Option<(&'a str, u64)> {
+    let goal = options.goal.as_deref()?;
+    let counted = outcome.summary.tally.sometimes.iter().find(|(name, _)| *name == goal);
+    Some((goal, counted.map_or(0, |(_, count)| *count)))
 }

@@ -140,7 +140,7 @@ impl Saver<'_> {
     }
 
     /// The setup that the execution ran with.
-    pub fn own_setup(&self) -> Result<Setup, Error> {
+    fn own_setup(&self) -> Result<Setup, Error> {
         let Draws::Now(Drawn { varied, base, combination }) = self.drawn else {
             return Ok(self.setup.clone());
         };
