@@ -39,6 +39,7 @@ mod slow_replays;
 mod snapshots;
 mod spec_commands;
 mod strategies;
+mod supervisor_log;
 mod tidy;
 mod tla;
 mod tracer;

@@ -21,7 +21,6 @@ mod config;
 mod corpus_tests;
 mod former;
 mod legacy;
-mod logger;
 mod server_tests;
 #[cfg(test)]
 mod tests;
@@ -60,11 +59,11 @@ use std::process::ExitCode;
 )]
 pub fn main(targets: Vec<Target>) -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    in_session(&targets, |session| match logger::install(session) {
+    in_session(&targets, |session| match misrule_campaign::log::check() {
         Ok(()) => run(session, &arguments),
-        Err(text) => {
-            let _ = writeln!(session.err, "error: {text}");
-            exit::USAGE
+        Err(error) => {
+            let _ = writeln!(session.err, "error: {error}");
+            error.code()
         }
     })
 }

@@ -14,7 +14,7 @@
 //! | worker processes | [`pool`] |
 //! | what a worker does with one file | `entry`, `corpus`, [`coverage`] |
 //! | what is to be done | `plan`, [`goals`], `options`, `verdict` |
-//! | tools | [`watch`], [`watchdog`], [`exchange`], [`http`] |
+//! | tools | [`watch`], [`watchdog`], [`exchange`], [`http`], [`log`] |
 //!
 //! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any
 //! release.
@@ -35,6 +35,7 @@ pub mod goals;
 pub mod http;
 mod inconclusive;
 pub mod lenses;
+pub mod log;
 pub mod minimizing;
 mod options;
 mod plan;

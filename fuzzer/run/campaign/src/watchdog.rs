@@ -1,13 +1,13 @@
 //! Ends this process if it cannot end by itself. Nothing else gets it out of a step of the target that never
 //! returns.
 
+use crossbeam_channel::{RecvTimeoutError, Sender, bounded};
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::INTERRUPTED;
 use misrule_host::interrupt;
 use misrule_host::session::{Session, plain};
 use misrule_report::terminal::clean;
 use std::io::{self, Write};
-use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
 /// How long a command has to end by itself.
@@ -31,7 +31,7 @@ impl Watchdog {
     ) -> Option<Self> {
         session.program.as_ref()?;
         // Nothing is sent: the thread ends when the sender is dropped.
-        let (sender, dropped) = channel::<()>();
+        let (sender, dropped) = bounded::<()>(0);
         let begun = Stopwatch::start();
         let watch = move || {
             let mut ending: Option<Stopwatch> = None;

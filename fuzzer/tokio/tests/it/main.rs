@@ -14,6 +14,7 @@ mod node;
 #[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64", not(misrule_portable)))]
 mod snapshots;
 mod spec;
+mod supervisor_log;
 #[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
 mod unmodified;
 mod world;

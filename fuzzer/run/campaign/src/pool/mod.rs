@@ -121,12 +121,12 @@ impl Pool {
         }
     }
 
-    /// A worker that has not answered within `timeout` of being stopped. `None` while events are queued,
-    /// because its answer may be among them.
-    pub(crate) fn overdue(&mut self, timeout: Duration) -> Option<usize> {
+    /// A worker that has not answered within `timeout` of being stopped. One with unread events is not
+    /// overdue, because its answer may be among them.
+    pub(crate) fn overdue(&self, timeout: Duration) -> Option<usize> {
         let is_overdue = |open: &PendingOrder| open.stopped.is_some_and(|since| since.elapsed() > timeout);
-        let overdue = self.open.iter().find(|(_, open)| is_overdue(open)).map(|(worker, _)| *worker);
-        overdue.filter(|_| !self.processes.has_events())
+        let late = self.open.iter().filter(|(_, open)| is_overdue(open));
+        late.map(|(worker, _)| *worker).find(|worker| !self.processes.has_events(*worker))
     }
 
     /// The time since a worker's last frame, without the time that it waited for a processor.

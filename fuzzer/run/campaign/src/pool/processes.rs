@@ -2,20 +2,19 @@
 
 use super::frame::{Kind, read_frame, write_frame};
 use super::worker::ARGUMENT;
+use crate::log;
+use crossbeam_channel::{Receiver, Select, unbounded};
 use misrule_host::clock::{pause, time_waited_by};
 use std::io::{self, Read};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 /// How many of the last bytes of a worker's standard error are kept.
 const ERRORS_KEPT: usize = 4_096;
-/// The interval between checks for hung workers.
-const POLL_EVERY: Duration = Duration::from_millis(200);
 /// How long idle workers get to end before they are killed.
 const ENDS_WITHIN: Duration = Duration::from_millis(500);
 
@@ -70,19 +69,13 @@ pub(super) struct Processes {
     /// The hang timeout of each worker.
     pub(super) silence_max: Vec<Duration>,
     workers: Vec<Option<Worker>>,
-    sender: Sender<Received>,
-    receiver: Receiver<Received>,
-    /// The next frame, if `has_events` has taken it from the receiver, which cannot peek.
-    peeked: Option<Received>,
-    started: u64,
 }
 
 struct Worker {
-    /// A serial number, which distinguishes this worker's frames from those of a dead worker in the same
-    /// slot.
-    number: u64,
     child: Child,
     stdin: ChildStdin,
+    /// Its output. The channel closes once the process has ended.
+    frames: Receiver<Frame>,
     last_frame: Instant,
     /// The worker's total wait for a processor at the time of `last_frame`.
     waited: Duration,
@@ -91,20 +84,14 @@ struct Worker {
     errors: Arc<Mutex<Vec<u8>>>,
 }
 
-/// A frame of a worker, or the end of its output.
-struct Received {
-    slot: usize,
-    number: u64,
-    frame: Option<(Kind, Vec<u8>)>,
-}
+type Frame = (Kind, Vec<u8>);
 
 impl Processes {
     /// Makes `workers` slots for processes of `program`. Each process starts with its first job.
     pub(super) fn new(program: PathBuf, config: Vec<u8>, workers: usize, silence_max: Duration) -> Self {
-        let (sender, receiver) = channel();
         let silence_max = vec![silence_max; workers];
         let workers = (0..workers).map(|_| None).collect();
-        Self { program, config, silence_max, workers, sender, receiver, peeked: None, started: 0 }
+        Self { program, config, silence_max, workers }
     }
 
     /// Gives a worker its next job.
@@ -131,28 +118,28 @@ impl Processes {
     /// The next event, or `None` if there is none for this long.
     pub(super) fn next(&mut self, wait: Duration) -> Option<(usize, Event)> {
         let until = now() + wait;
-        loop {
-            let left = until.saturating_duration_since(now());
-            let received = match self.peeked.take() {
-                Some(received) => Ok(received),
-                None => self.receiver.recv_timeout(left.min(POLL_EVERY)),
-            };
-            match received {
-                Ok(received) => {
-                    if let Some(event) = self.take(received) {
-                        return Some(event);
-                    }
-                }
-                Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
-                    if let Some(slot) = (0..self.workers.len()).find(|slot| self.is_silent(*slot)) {
-                        return Some((slot, Event::Died(self.reap(slot, true))));
-                    }
-                    if left.is_zero() {
-                        return None;
-                    }
-                }
+        while let Some((slot, frame)) = self.receive(until) {
+            if let Some(event) = self.take(slot, frame) {
+                return Some(event);
             }
         }
+        // Only now is it certain that no frame of a silent worker waits to be read.
+        let slot = (0..self.workers.len()).find(|slot| self.is_silent(*slot))?;
+        Some((slot, Event::Died(self.reap(slot, true))))
+    }
+
+    /// Waits for a frame of any worker, or for the end of its output. Without workers it waits all the same.
+    fn receive(&self, until: Instant) -> Option<(usize, Option<Frame>)> {
+        let slots = self.workers.iter().enumerate();
+        let running: Vec<_> =
+            slots.filter_map(|(slot, worker)| Some((slot, &worker.as_ref()?.frames))).collect();
+        let mut select = Select::new();
+        for (_, frames) in &running {
+            select.recv(frames);
+        }
+        let ready = select.select_deadline(until).ok()?;
+        let (slot, frames) = running[ready.index()];
+        Some((slot, ready.recv(frames).ok()))
     }
 
     /// Whether a worker hangs. One that waits for a processor does not.
@@ -168,17 +155,18 @@ impl Processes {
         self.workers[slot].as_ref().filter(|worker| worker.is_ready).map(Worker::silence).unwrap_or_default()
     }
 
-    /// Whether [`next`](Self::next) has something to read.
-    pub(super) fn has_events(&mut self) -> bool {
-        if self.peeked.is_none() {
-            self.peeked = self.receiver.try_recv().ok();
-        }
-        self.peeked.is_some()
+    /// Whether [`next`](Self::next) has a frame of this worker to read, or the end of its output.
+    pub(super) fn has_events(&self, slot: usize) -> bool {
+        self.workers[slot].as_ref().is_some_and(|worker| {
+            let mut select = Select::new();
+            select.recv(&worker.frames);
+            select.try_ready().is_ok()
+        })
     }
 
-    fn take(&mut self, received: Received) -> Option<(usize, Event)> {
-        let Received { slot, number, frame } = received;
-        let worker = self.workers[slot].as_mut().filter(|worker| worker.number == number)?;
+    /// Handles a frame of a worker, or the end of its output.
+    fn take(&mut self, slot: usize, frame: Option<Frame>) -> Option<(usize, Event)> {
+        let worker = self.workers[slot].as_mut()?;
         worker.reset_silence();
         let event = match frame {
             Some((Kind::Progress, bytes)) => Event::Progress(bytes),
@@ -217,12 +205,12 @@ impl Processes {
                 .map_or_else(|| ExitCause::Exit(status.code().unwrap_or(-1)), ExitCause::Signal),
             Err(_) => ExitCause::Exit(-1),
         };
-        log::info!("a worker has ended worker={slot} how={how:?}");
+        log::write(|| tracing::info!(worker = slot, ?how, "a worker has ended"));
         let errors = worker.errors.lock().unwrap_or_else(PoisonError::into_inner);
         Death { how, errors: String::from_utf8_lossy(&errors).trim().to_owned(), was_ready: worker.is_ready }
     }
 
-    fn spawn(&mut self, slot: usize) -> io::Result<Worker> {
+    fn spawn(&self, slot: usize) -> io::Result<Worker> {
         let mut command = Command::new(running(&self.program));
         misrule_host::project::share_scripts(&mut command);
         let mut child = command
@@ -241,10 +229,8 @@ impl Processes {
         let mut stdin = child.stdin.take().ok_or_else(missing)?;
         let mut stdout = child.stdout.take().ok_or_else(missing)?;
         let mut stderr = child.stderr.take().ok_or_else(missing)?;
-        self.started += 1;
-        log::info!("started a worker worker={slot} process={}", child.id());
-        let number = self.started;
-        let sender = self.sender.clone();
+        log::write(|| tracing::info!(worker = slot, process = child.id(), "started a worker"));
+        let (sender, frames) = unbounded();
         let errors = Arc::default();
         let kept: Arc<Mutex<Vec<u8>>> = Arc::clone(&errors);
         let listener = listen(move || {
@@ -258,12 +244,10 @@ impl Processes {
         });
         let listening = listener.and_then(|listener| {
             listen(move || {
-                while let Ok(frame) = read_frame(&mut stdout) {
-                    let _ = sender.send(Received { slot, number, frame: Some(frame) });
-                }
+                while read_frame(&mut stdout).is_ok_and(|frame| sender.send(frame).is_ok()) {}
                 // Read standard error to its end first, because it explains the worker's death.
                 let _ = listener.join();
-                let _ = sender.send(Received { slot, number, frame: None });
+                drop(sender);
             })
         });
         if let Err(error) = listening {
@@ -274,9 +258,9 @@ impl Processes {
         // If it has died already, `next` reports that.
         let _ = write_frame(&mut stdin, Kind::Order, &self.config);
         Ok(Worker {
-            number,
             child,
             stdin,
+            frames,
             last_frame: now(),
             waited: Duration::ZERO,
             busy: false,

@@ -11,6 +11,7 @@ pub use shared::supervisors;
 
 use crate::coverage::Seeds;
 use crate::exchange::{self, Exchange, ExchangeError, Put};
+use crate::log;
 use crate::options::{Purpose, Start};
 use crate::plan::Plan;
 use identity::Identity;
@@ -332,7 +333,7 @@ impl Store {
         }
         let value = self.seal(group, name, value);
         let mut differs = false;
-        log::debug!("keeps a value group={group:?} name={name:?} bytes={}", value.len());
+        log::write(|| tracing::debug!(group, name, bytes = value.len(), "keeps a value"));
         for exchange in &mut self.exchanges {
             match exchange.put(group, name, &value) {
                 Ok(put) => differs |= put == Put::Different,
@@ -375,7 +376,7 @@ impl Store {
         let group = checkpoint_group(generation);
         let name = generation.to_string();
         let value = self.seal(&group, &name, &checkpoint);
-        log::info!("keeps a checkpoint generation={generation} bytes={}", value.len());
+        log::write(|| tracing::info!(generation, bytes = value.len(), "keeps a checkpoint"));
         let keep = |exchange: &mut Box<dyn Exchange>| {
             if exchange.names(&group)?.contains(&name) {
                 return Ok(());

@@ -122,6 +122,7 @@ impl Supervisor<'_, '_> {
     /// Keeps the progress that a worker reported before it was killed. `is_stuck` means that it had been in
     /// one step for a while.
     pub(super) fn give_up(&mut self, worker: usize, is_stuck: bool) -> Result<(), Error> {
+        self.spans.lose_job(worker, "it was killed after it was asked to stop");
         let progress = self.activity.running.get(&worker).copied().unwrap_or_default();
         let shortest = self.shortest.remove(&worker);
         match self.release(worker) {

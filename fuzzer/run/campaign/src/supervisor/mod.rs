@@ -4,6 +4,7 @@
 mod ending;
 mod orders;
 mod registry;
+mod spans;
 mod status;
 mod view;
 
@@ -27,6 +28,7 @@ use misrule_search::{Campaign, Done, Found, Outcome, Snapshots, Tasks, Work};
 use misrule_world::Choice;
 use orders::Assignment;
 use registry::{FailureRegistry, Moment};
+use spans::Spans;
 use status::Activity;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -49,6 +51,7 @@ pub(crate) struct Supervisor<'m, 's> {
     witness: Option<Witness>,
     view: View<'m, 's>,
     activity: Activity,
+    spans: Spans,
     stopwatch: Stopwatch,
     /// How long the campaign had run before this process took part.
     before: Duration,
@@ -106,6 +109,7 @@ impl<'m, 's> Supervisor<'m, 's> {
             witness: None,
             view,
             activity: Activity::default(),
+            spans: Spans::default(),
             stopwatch: Stopwatch::start(),
             error: None,
             ending: None,
@@ -264,8 +268,9 @@ impl<'m, 's> Supervisor<'m, 's> {
         if !was_stopped {
             self.store.put(work, self.tasks.limit_of(work), &done);
         }
-        if self.tasks.put(work, done, self.elapsed()).is_some() {
+        if let Some(generation) = self.tasks.put(work, done, self.elapsed()) {
             let summary = self.tasks.outcome(false).summary;
+            self.spans.finish_generations(generation, &summary);
             self.activity.update(&summary, &self.campaign, self.plan);
             // This is for the live page. The end writes the file again, and reports an error.
             _ = misrule_files::functions::write(&self.saver.folder.path, &summary.functions);

@@ -111,6 +111,9 @@ impl Supervisor<'_, '_> {
                 }
             }
         };
+        if let Some(work) = assignment.work() {
+            self.open_span(worker, work);
+        }
         self.assignments.insert(worker, assignment);
         if let Some(pool) = &mut self.pool {
             pool.set_hang_timeout(worker, self.campaign.target.capabilities().starts_programs);
@@ -122,6 +125,17 @@ impl Supervisor<'_, '_> {
         self.snapshots = snapshots;
         self.plan.deadline.set(None);
         self.on_answer(worker, answer?)
+    }
+
+    fn open_span(&mut self, worker: usize, work: Work) {
+        match work {
+            Work::Task(place) => self.spans.begin_task(worker, place),
+            Work::Minimize(key) => {
+                if let Some(found) = self.tasks.found().find(|found| found.key == key) {
+                    self.spans.begin_minimizing(worker, &found.violation, found.choices.len());
+                }
+            }
+        }
     }
 
     fn journal(&self, worker: usize) -> PathBuf {
@@ -145,10 +159,14 @@ impl Supervisor<'_, '_> {
     pub(super) fn release(&mut self, worker: usize) -> Option<Assignment> {
         self.activity.running.remove(&worker);
         self.shortest.remove(&worker);
+        self.spans.close_job(worker);
         self.assignments.remove(&worker)
     }
 
     fn on_answer(&mut self, worker: usize, answer: Answer) -> Result<(), Error> {
+        if let Answer::Done { done, was_stopped } = &answer {
+            self.spans.finish_job(worker, done, *was_stopped);
+        }
         match (self.release(worker), answer) {
             (Some(Assignment::Job(work, attempt)), Answer::Done { mut done, was_stopped }) => {
                 if let Done::Task(result) = &mut done {
@@ -191,6 +209,7 @@ impl Supervisor<'_, '_> {
 
     /// The target has ended a worker's process.
     fn on_death(&mut self, worker: usize, violation: Violation) -> Result<(), Error> {
+        self.spans.lose_job(worker, &violation.message);
         let shortest = self.shortest.remove(&worker);
         match self.release(worker) {
             // The schedule did not kill its process when it was found, so it fails in more than one way.
