@@ -124,9 +124,9 @@ pub(super) fn run(spec: &Spec, limits: &Limits, cover: &Cover, watch: Watch<'_>)
         with_pool(
             spec,
             limits.workers,
-            |spec, channels| {
+            |spec, jobs| {
                 let mut expander = Expander::new(spec, cover, spec.liveness(limits)?)?;
-                channels.serve(|job| work(&mut expander, &seen, job));
+                jobs.serve(|job| work(&mut expander, &seen, job));
                 Ok(())
             },
             |pool| coordinate(&mut search, &mut expander, pool, limits.workers),

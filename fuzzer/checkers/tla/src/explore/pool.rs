@@ -2,75 +2,76 @@
 
 use crate::error::{ErrorKind, Fallible};
 use crate::spec::Spec;
-use std::sync::mpsc::{Receiver, Sender, channel};
+use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
+use std::collections::VecDeque;
 
 /// How many jobs may wait for each worker.
 const AHEAD: usize = 4;
 /// A worker's stack size. It is large because comparing and dropping values is recursive.
 const STACK: usize = 8 << 20;
 
-/// Jobs go to the workers in turn, so their results come back in order.
+/// The workers share one queue, so a long job holds up no other. Each job has a channel for its result, which
+/// keeps the results in the order of the jobs.
 pub(super) struct Pool<J, R> {
-    workers: Vec<(Sender<J>, Receiver<R>)>,
-    sent: usize,
-    received: usize,
+    jobs: Sender<(J, Sender<R>)>,
+    results: VecDeque<Receiver<R>>,
+    workers: usize,
 }
 
-/// A worker's ends of the job and result channels.
-pub(super) struct WorkerChannels<J, R>(Receiver<J>, Sender<R>);
+/// A worker's end of the queue.
+pub(super) struct Jobs<J, R>(Receiver<(J, Sender<R>)>);
 
-impl<J, R> WorkerChannels<J, R> {
+impl<J, R> Jobs<J, R> {
     /// Processes jobs until the pool is dropped.
     pub(super) fn serve(self, mut work: impl FnMut(J) -> R) {
-        while self.0.recv().is_ok_and(|job| self.1.send(work(job)).is_ok()) {}
+        while self.0.recv().is_ok_and(|(job, result)| result.send(work(job)).is_ok()) {}
     }
 }
 
 impl<J, R> Pool<J, R> {
     pub(super) fn has_room(&self) -> bool {
-        self.sent - self.received < AHEAD * self.workers.len()
+        self.results.len() < AHEAD * self.workers
     }
 
     pub(super) fn is_idle(&self) -> bool {
-        self.sent == self.received
+        self.results.is_empty()
     }
 
     pub(super) fn send(&mut self, job: J) {
-        // `receive` detects a dead worker.
-        _ = self.workers[self.sent % self.workers.len()].0.send(job);
-        self.sent += 1;
+        let (sender, result) = bounded(1);
+        // Without a worker the queue drops its jobs, and `receive` finds their channels closed.
+        _ = self.jobs.send((job, sender));
+        self.results.push_back(result);
     }
 
     /// The result of the oldest job. None if its worker has failed, which [`with_pool`] then reports.
     pub(super) fn receive(&mut self) -> Option<R> {
-        assert!(!self.is_idle(), "a job was sent");
-        self.received += 1;
-        self.workers[(self.received - 1) % self.workers.len()].1.recv().ok()
+        self.results.pop_front().expect("a job was sent").recv().ok()
     }
 }
 
 pub(super) fn with_pool<J: Send, R: Send>(
     spec: &Spec,
     count: usize,
-    worker: impl Fn(&Spec, WorkerChannels<J, R>) -> Fallible<()> + Sync,
+    worker: impl Fn(&Spec, Jobs<J, R>) -> Fallible<()> + Sync,
     work: impl FnOnce(&mut Pool<J, R>),
 ) -> Fallible<()> {
     let sources = spec.sources();
     let setup = spec.program.runtime.as_ref().map(|runtime| &runtime.setup);
     std::thread::scope(|scope| {
-        let mut pool = Pool { workers: Vec::new(), sent: 0, received: 0 };
+        let (jobs, queue) = unbounded();
+        let mut pool = Pool { jobs, results: VecDeque::new(), workers: count };
         let mut threads = Vec::new();
         for _ in 0..count {
-            let (jobs, inbox) = channel();
-            let (outbox, results) = channel();
-            let start =
-                || worker(&Spec::resolved(sources, setup.cloned(), false)?, WorkerChannels(inbox, outbox));
+            let jobs = Jobs(queue.clone());
+            let start = || worker(&Spec::resolved(sources, setup.cloned(), false)?, jobs);
             let thread = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, start);
             threads.push(thread.map_err(|error| {
                 ErrorKind::Limit.at(spec.title, format!("cannot start a worker: {error}"))
             })?);
-            pool.workers.push((jobs, results));
         }
+        // The queue closes with its last reader, so only workers may hold it.
+        drop(queue);
         work(&mut pool);
         drop(pool);
         threads

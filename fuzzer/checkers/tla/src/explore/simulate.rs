@@ -215,9 +215,9 @@ pub(super) fn run(
         with_pool(
             spec,
             limits.workers,
-            |spec, channels| {
+            |spec, jobs| {
                 let mut simulator = Simulator::new(spec, simulation, limits, cover)?;
-                channels.serve(|behavior| simulator.walk(behavior).0);
+                jobs.serve(|behavior| simulator.walk(behavior).0);
                 Ok(())
             },
             |pool| failed = sum.coordinate(pool, simulation.behaviors),
