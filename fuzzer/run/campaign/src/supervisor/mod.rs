@@ -187,6 +187,8 @@ impl<'m, 's> Supervisor<'m, 's> {
         let moment = Moment { seconds: self.stopwatch.elapsed().as_secs_f64(), ..self.now() };
         self.remove_journals();
         let mut outcome = self.tasks.outcome(interrupt::requested() && self.error.is_none());
+        // A campaign mostly ends in the middle of a generation.
+        self.spans.finish_generations(u32::MAX, &outcome.summary);
         let is_over = self.tasks.is_over();
         if !is_over {
             self.add_unfinished(&mut outcome.failures);
