@@ -140,6 +140,6 @@ fn the_workflow_of_a_new_project_works() {
     }
     assert!(folder.path().join("junit.xml").exists());
     let second: Vec<String> = scripts[4..].iter().map(|script| run(script)).collect();
-    assert!(second[0].contains(" lost=0 ") && second[1].contains("adds to seeds"), "{second:?}");
-    assert!(!second[1].contains("seeds       0 schedules"), "{second:?}");
+    assert!(second[0].contains(" lost=0 ") && second[1].contains("adds to coverage-corpus"), "{second:?}");
+    assert!(!second[1].contains("starts from 0 schedules"), "{second:?}");
 }

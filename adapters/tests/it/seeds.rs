@@ -143,8 +143,10 @@ fn a_large_corpus_does_not_delay_a_shallow_bug() {
         copied(&format!("b{workers}"));
         let run =
             folder.run(&format!("{fuzz} --seed 2 --steps 20000 --corpus b{workers} --workers {workers}"));
-        let said =
-            text(&run.stderr).lines().find(|line| line.contains("without the seeds")).map(str::to_owned);
+        let said = text(&run.stderr)
+            .lines()
+            .find(|line| line.contains("without the coverage corpus"))
+            .map(str::to_owned);
         let warm = json(&run);
         assert_eq!(warm["corpus"]["replayed"], names(&folder, "seeds").len(), "{warm}");
         sound.push((said.unwrap(), warm["corpus_digest"].clone()));

@@ -150,7 +150,7 @@ fn what_is_given_stays_and_a_value_that_never_ran_is_named() {
     assert!(!line.contains("nodes") && !line.contains("tcp") && line.contains("fsyncgate"), "{line}");
     for (flags, warning) in [
         ("raft --vary nodes=3/4", "no execution ran with nodes=4 (raft runs with"),
-        ("small-raft --vary membership --recovery always", "no progress check ran with membership=on"),
+        ("small-raft --vary membership --liveness always", "no liveness phase ran with membership=on"),
         ("canary-passes --vary all", "nothing varied"),
     ] {
         let output = folder.run(&format!("fuzz {flags} --seed 1 --steps 2000 --steps-max 100 --workers 0"));
@@ -165,7 +165,7 @@ fn a_schedule_that_names_no_model_keeps_its_verdict() {
         [("kv", "stale-read", "set model=on\n"), ("small-raft", "vote-ignores-log", "set model=judge\n")]
     {
         let fuzz = format!(
-            "fuzz {target} --set bug={bug} --seed 1 --recovery never --workers 0 --no-explain --json"
+            "fuzz {target} --set bug={bug} --seed 1 --liveness never --workers 0 --no-explain --json"
         );
         let told = json(&folder.run(&fuzz));
         let path = told["failures"][0]["path"].as_str().unwrap();

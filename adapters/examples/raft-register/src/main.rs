@@ -1,5 +1,5 @@
 //! A complete target over a published crate: a register that the crate `raft` of tikv replicates, with
-//! clients, disks, lenses, checkers and recoveries. It has a planted bug; look for `BUG`.
+//! clients, disks, lenses, checkers and liveness phases. It has a planted bug; look for `BUG`.
 
 use misrule::checks::{Applied, Entry, Facts, Log, Promise, Replica, Replicated, Replication, replicated};
 use misrule::history::specifications::{Cell, Named};

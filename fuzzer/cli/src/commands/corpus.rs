@@ -24,9 +24,8 @@ const LOSSES_SHOWN: usize = 10;
 /// repair those that no longer fit. A file that cannot be used is named and left alone, and the exit code is
 /// 65 then.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  misrule corpus coverage seeds/raft\n  misrule corpus minimize seeds/raft"
-)]
+#[command(after_help = "Examples:\n  misrule corpus coverage coverage-corpus/raft\n  \
+    misrule corpus minimize coverage-corpus/raft")]
 pub(super) struct Arguments {
     #[command(subcommand)]
     command: Command,
@@ -45,7 +44,7 @@ enum Command {
     Minimize {
         #[command(flatten)]
         flags: Flags,
-        /// Minimize even if this build reaches under half as many points as the files record
+        /// Minimize even if this build reaches under half of the coverage that the files record
         #[arg(long)]
         force: bool,
     },
@@ -56,7 +55,7 @@ struct Flags {
     /// The coverage corpus
     #[arg(value_name = "DIR")]
     directory: PathBuf,
-    /// Coverage signals, e.g. `pairs,trace` [default: those that the files name]
+    /// Lenses to measure, e.g. `pairs,shape` [default: those that the files name]
     #[arg(long, value_name = "NAMES")]
     lens: Option<String>,
     #[command(flatten)]
@@ -168,8 +167,8 @@ fn in_words(session: &mut Session<'_>, reach: &GroupCoverage) -> Result<(), Erro
         let lost = number(lost_of(reach, lens));
         let recorded = number(*recorded);
         rows.push((
-            "points",
-            format!("{lens} {}; {lost} of {recorded} recorded ones are lost", number(*reached)),
+            "coverage",
+            format!("{lens} {}; {lost} of {recorded} recorded points are lost", number(*reached)),
         ));
     }
     let lost_goals: Vec<&str> = reach.lost.iter().filter_map(|loss| loss.goal).collect();
@@ -189,7 +188,7 @@ fn in_words(session: &mut Session<'_>, reach: &GroupCoverage) -> Result<(), Erro
     if places.len() > LOSSES_SHOWN {
         rows.push((
             "lost",
-            format!("points at {} more steps; --json has all", number(places.len() - LOSSES_SHOWN)),
+            format!("coverage at {} more steps; --json has all", number(places.len() - LOSSES_SHOWN)),
         ));
     }
     for (title, text) in rows {

@@ -8,18 +8,18 @@ use clap::Args;
 use misrule_campaign::goals;
 use misrule_engine::PROPERTIES;
 use misrule_models::presets::FACETS;
-use misrule_search::{SIGNALS, STRATEGIES, VARIANTS};
+use misrule_search::{COMMON_SIGNALS, SIGNALS, STRATEGIES, StrategyEntry};
 use misrule_world::{Contract, Control, SettingKind, Target};
 use serde_json::{Value, json};
 use std::fmt::Write;
 
-/// Lists the targets, or one target's fault model, settings, lenses, properties and planted bugs
+/// Lists the targets, or one target's contract, settings, lenses, properties and planted bugs
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule list\n  misrule list omnipaxos\n  misrule list --json")]
 pub(super) struct Arguments {
     /// Show only this target, or that of this campaign of misrule.toml, in full
     target: Option<String>,
-    /// Print one JSON object
+    /// Print one JSON object, which also has the strategies and lenses that exist for experiments
     #[arg(long)]
     json: bool,
 }
@@ -32,8 +32,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if arguments.json {
         let targets: Vec<Value> = targets.iter().map(|target| as_json(target)).collect();
         let named = |(name, about): (&str, &str)| json!({ "name": name, "description": about });
-        let strategies: Vec<Value> =
-            STRATEGIES.iter().chain(&VARIANTS).map(|s| named((s.name, s.about))).collect();
+        let strategies: Vec<Value> = StrategyEntry::all().map(|s| named((s.name, s.about))).collect();
         let signals: Vec<Value> = SIGNALS.iter().copied().map(named).collect();
         let facets: Vec<Value> = FACETS.iter().copied().map(named).collect();
         let all =
@@ -51,7 +50,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         for target in &targets {
             let _ = writeln!(text, "{:<widest$}  {:<8} {}", target.name, target.version, target.description);
         }
-        guidance(&mut text);
+        strategies_and_lenses(&mut text);
     }
     write!(session.out, "{text}")?;
     match &targets[..] {
@@ -69,18 +68,19 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(OK)
 }
 
-/// The strategies and coverage signals that every target has.
-fn guidance(out: &mut String) {
+/// The strategies and lenses that every target has, without those that exist for experiments.
+fn strategies_and_lenses(out: &mut String) {
     let mut table = |title: &str, rows: &mut dyn Iterator<Item = (&str, &str)>| {
         let _ = writeln!(out, "\n{title}");
         for (name, about) in rows {
-            let _ = writeln!(out, "  {name:<26}  {about}");
+            let _ = writeln!(out, "  {name:<10}  {about}");
         }
     };
-    table("strategies (--guidance NAME)", &mut STRATEGIES.iter().map(|s| (s.name, s.about)));
-    table("variants of `frontier`", &mut VARIANTS.iter().map(|s| (s.name, s.about)));
+    let strategies = StrategyEntry::all().filter(|strategy| !strategy.is_for_experiments);
+    table("strategies (--strategy NAME)", &mut strategies.map(|strategy| (strategy.name, strategy.about)));
+    let mut lenses = SIGNALS.iter().copied().filter(|(name, _)| COMMON_SIGNALS.contains(name));
+    table("built-in lenses (--lens NAMES); `list TARGET` shows a target's own", &mut lenses);
     table("facets of targets with a lens `pairs`, which + combines into a lens", &mut FACETS.iter().copied());
-    table("signals of every target, besides its lenses (--lens NAMES)", &mut SIGNALS.iter().copied());
     out.push('\n');
 }
 

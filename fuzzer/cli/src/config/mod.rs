@@ -38,6 +38,9 @@ const SET: &str = "set";
 /// Flags that belong to one run and not to a campaign.
 const NOT_KEYS: [&str; 4] = ["help", "version", "print-config", "resume"];
 
+/// The former names of flags. They remain fields of `--print-config --json`.
+const FORMER_NAMES: [(&str, &str); 2] = [("strategy", "guidance"), ("liveness", "recovery")];
+
 /// Flags whose values are paths. In the file, they start at its directory.
 const PATHS: [&str; 4] = ["corpus", "out", "spec", "spec-config"];
 
@@ -434,6 +437,9 @@ fn print<'a>(
         object.insert(name.to_owned(), json!({ "value": value, "from": from }));
     }
     if matches.get_flag("json") {
+        for (name, former) in FORMER_NAMES {
+            object.insert(former.to_owned(), object[name].clone());
+        }
         return write_json(session, &Value::Object(object));
     }
     let width = rows

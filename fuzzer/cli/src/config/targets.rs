@@ -1,5 +1,5 @@
 //! Lets the commands besides `fuzz` take the name of a campaign in place of a target. They get its target,
-//! and those of its settings, fault model and faults for which they have a flag.
+//! and those of its settings, contract and faults for which they have a flag.
 
 use super::{Campaign, ConfigFile, SET, argument, key};
 use crate::exit::Error;

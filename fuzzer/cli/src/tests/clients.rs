@@ -60,7 +60,7 @@ fn the_command_that_checks_the_history_is_shown() {
     let command = ran.out.lines().find_map(|line| line.strip_prefix("history    misrule ")).expect("shown");
     assert!(command.ends_with("/history.jsonl --spec register"), "{command}");
     assert_eq!(run(&sandbox, command).code, 1);
-    assert!(ran.out.contains("\ncalls      "), "{}", ran.out);
+    assert!(ran.out.contains("\nrequests   "), "{}", ran.out);
 }
 
 #[test]

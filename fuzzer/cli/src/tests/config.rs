@@ -103,7 +103,7 @@ fn each_value_is_printed_with_its_origin() {
     for line in ["set = [\"bound=9\", \"safe=on\"] # command line", "stop-after = 0 # misrule.toml:5"] {
         assert!(lines.iter().any(|known| known == line), "{line}: {}", ran.out);
     }
-    assert!(lines.last().unwrap().starts_with("# not set: guidance, lens, contract, seed"), "{}", ran.out);
+    assert!(lines.last().unwrap().starts_with("# not set: strategy, lens, contract, seed"), "{}", ran.out);
     assert!(!sandbox.0.join("runs").exists(), "nothing runs");
 }
 
@@ -140,7 +140,7 @@ fn a_campaign_that_is_wrong_exits_with_65_and_a_position() {
         ("1e3", "1.5", "4:14: invalid value '1.5' for '--executions <N>': `1.5` is not a count"),
         ("\"bound=7\"", "7", "6:19: invalid value '7' for '--set <KEY=VALUE>': `7` is not KEY=VALUE"),
         ("\"bound=7\"", "[7]", "6:19: `set` must be a list of strings"),
-        ("quiet = true", "recovery = \"no\"", "7:12: invalid value 'no' for '--recovery <WHEN>'"),
+        ("quiet = true", "recovery = \"no\"", "7:12: invalid value 'no' for '--liveness <WHEN>'"),
         ("\"toy\"", "\"tooy\"", "3:10: unknown target `tooy` (did you mean `toy`?)"),
     ] {
         let sandbox = with(&NIGHTLY.replacen(from, to, 1));

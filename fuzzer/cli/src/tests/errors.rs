@@ -35,7 +35,7 @@ fn unknown_names_exit_with_64_and_a_suggestion() {
         ("fuzz toy --until F621755ED03AC994", "all 16 lowercase digits of a fingerprint"),
         ("fuzz toy --until panic --stop-after 0", "--stop-after 0 never does"),
         ("fuzz toy --conformance always", "no model follows `toy`"),
-        ("fuzz toy --recovery always", "promises no progress"),
+        ("fuzz toy --liveness always", "promises no progress"),
         ("fuzz toy --contract fifo,reorder", "either `fifo` or `reorder`"),
         ("fuzz toy --set bound=3 --set bound=4", "setting `bound` is given twice"),
         ("fuzz toy --lens none", "needs a lens"),

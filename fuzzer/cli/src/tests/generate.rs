@@ -11,13 +11,13 @@ fn completions_and_man_pages_know_the_commands() {
         assert_eq!(ran.code, 0, "{ran:?}");
         let file = fs::read_dir(sandbox.0.join("made").join(what)).unwrap().next().unwrap().unwrap();
         let text = fs::read_to_string(file.path()).unwrap();
-        assert!(text.contains("crash-states") && text.contains("guidance"), "{what}: {text}");
+        assert!(text.contains("crash-states") && text.contains("strategy"), "{what}: {text}");
     }
     assert_eq!(sandbox.run("generate man made/man").code, 0);
     let pages: Vec<_> =
         fs::read_dir(sandbox.0.join("made/man")).unwrap().map(|page| page.unwrap().path()).collect();
     let page = pages.iter().find(|page| page.to_string_lossy().contains("fuzz")).expect("a page for fuzz");
-    assert!(fs::read_to_string(page).unwrap().contains("guidance"));
+    assert!(fs::read_to_string(page).unwrap().contains("strategy"));
     sandbox.write("file", "");
     let ran = sandbox.run("generate man file/man1");
     assert!(ran.code == 74 && ran.err.contains("cannot write to file/man1: "), "{ran:?}");

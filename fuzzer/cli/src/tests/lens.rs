@@ -7,7 +7,7 @@ use serde_json::json;
 #[ignore = "slow"]
 fn nightly_a_run_tells_what_its_lenses_were_worth() {
     let sandbox = Sandbox::new();
-    let fuzz = "fuzz toy --set safe=on --seed 1 --steps 1100000 --stop-after 0 --recovery never --quiet";
+    let fuzz = "fuzz toy --set safe=on --seed 1 --steps 1100000 --stop-after 0 --liveness never --quiet";
     let ran = sandbox.run(&format!("{fuzz} --lens pairs,trace --out r --json"));
     assert_eq!(ran.code, 0, "{ran:?}");
     let (counted, file) = (ran.json(), sandbox.read("r/lenses.jsonl"));

@@ -20,6 +20,7 @@ mod json;
 mod lens;
 mod library;
 mod model;
+mod names;
 mod new;
 mod reads;
 mod recovery;

@@ -140,7 +140,7 @@ impl Mapping<PingPong> for Constant {
 
 #[test]
 fn a_model_that_cannot_see_the_property_blames_nobody() {
-    let stalls = "--set safe=on --set promises=on --set bug=silent --recovery always --steps-max 20";
+    let stalls = "--set safe=on --set promises=on --set bug=silent --liveness always --steps-max 20";
     for (event, judges, flags, evidence) in [
         (Event::Action(1), true, "", "may not check `count-bounded`"),
         (Event::Action(1), true, stalls, "does not check progress"),
@@ -184,7 +184,7 @@ fn until_notices_names_that_never_stop_it() {
         (toy(), "conformance --strict", 2, "no model follows"),
         (toy(), "specification --strict", 2, "needs --spec"),
         (toy(), "recovers-after-heal --strict", 2, "promises no progress"),
-        (toy(), "progress --set promises=on --recovery never --strict", 2, "turns that check off"),
+        (toy(), "progress --set promises=on --liveness never --strict", 2, "turns that check off"),
         (modelled(), "stays-small --conformance off --strict", 2, "turns the model off"),
         (toy(), "model --until panic", 0, "--until model cannot stop"),
         (toy(), "nothing", 64, "unknown property"),

@@ -10,12 +10,12 @@ fn a_stall_is_found_minimized_and_replayed() {
     let sandbox = Sandbox::new();
     let ran = sandbox.run("fuzz toy --seed 1 --set safe=on --set promises=on --set bug=silent --out r");
     assert_eq!(ran.code, 1, "{ran:?}");
-    assert!(ran.out.contains("recovery    sampled\n"), "{}", ran.out);
+    assert!(ran.out.contains("liveness    sampled\n"), "{}", ran.out);
     assert!(ran.out.contains("FAILED  recovers-after-heal: no progress in 50 rounds"), "{}", ran.out);
     assert!(ran.out.contains("n1 waits for the count after "), "{}", ran.out);
     assert!(ran.out.contains("faults stop, n1, n2 must make progress"), "{}", ran.out);
-    assert!(ran.out.contains(" of recovery; "), "{}", ran.out);
-    assert!(ran.out.contains("\nrecovery   "), "{}", ran.out);
+    assert!(ran.out.contains(" of the liveness phase; "), "{}", ran.out);
+    assert!(ran.out.contains("\nliveness   "), "{}", ran.out);
     let command = ran.out.lines().find_map(|line| line.strip_prefix("replay     misrule ")).unwrap();
     let replayed = sandbox.run(command);
     assert_eq!((replayed.code, replayed.last("verdict")), (1, "fail"), "{replayed:?}");
@@ -41,7 +41,7 @@ fn recoveries_are_counted_apart() {
     let run = |when: &str, out: &str| {
         let settings = "--set safe=on --set promises=on --stop-after 0";
         let line =
-            format!("fuzz toy --seed 1 {settings} --executions 100 --recovery {when} --out {out} --json");
+            format!("fuzz toy --seed 1 {settings} --executions 100 --liveness {when} --out {out} --json");
         let ran = sandbox.run(&line);
         assert_eq!(ran.code, 0, "{ran:?}");
         ran.json()
@@ -53,7 +53,7 @@ fn recoveries_are_counted_apart() {
     assert_eq!((&counted["when"], &counted["executions"]), (&"always".into(), &100.into()));
     assert_eq!((&counted["progressed"], &counted["stalled"]), (&100.into(), &0.into()));
     assert!(counted["steps"].as_u64().unwrap() > 100, "{counted}");
-    assert_eq!(sandbox.run("fuzz toy --recovery often").code, 64);
+    assert_eq!(sandbox.run("fuzz toy --liveness often").code, 64);
 }
 
 #[test]

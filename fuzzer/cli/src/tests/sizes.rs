@@ -159,7 +159,7 @@ fn the_last_node_must_make_progress_at_every_size() {
 fn a_stall_of_a_large_cluster_is_found_minimized_and_reported() {
     for nodes in [1, 32, 33, 64] {
         let sandbox = Sandbox::new();
-        sandbox.ring("", nodes, &format!("{FUZZ} --recovery always"), 0, "2 progressed");
+        sandbox.ring("", nodes, &format!("{FUZZ} --liveness always"), 0, "2 progressed");
         let out = sandbox.ring("deaf", nodes, FUZZ, 1, &format!("n{nodes} waits for a greeting")).out;
         assert!(nodes == 1 || out.contains(&format!("n1 to n{nodes} must")), "{out}");
         assert!(!out.contains("stays away") && out.lines().count() < 80, "{out}");
@@ -193,9 +193,9 @@ fn a_large_cluster_gets_its_share_of_checks() {
 #[test]
 fn a_check_that_is_not_made_is_reported() {
     let sandbox = Sandbox::new();
-    sandbox.ring("needy", 3, FUZZ, 2, "no progress check ran");
-    sandbox.ring("needy", 3, &format!("{FUZZ} --recovery never"), 0, "");
-    sandbox.ring("hasty", 2, &format!("{FUZZ} --steps-max 1"), 2, "no progress check finished");
+    sandbox.ring("needy", 3, FUZZ, 2, "no liveness phase ran");
+    sandbox.ring("needy", 3, &format!("{FUZZ} --liveness never"), 0, "");
+    sandbox.ring("hasty", 2, &format!("{FUZZ} --steps-max 1"), 2, "no liveness phase finished");
     sandbox.ring("timers", 3, FUZZ, 64, "0 to 32 timers, not 33");
     sandbox.ring("", 65, FUZZ, 64, "1 to 64 nodes, not 65");
     sandbox.recover(3);
@@ -208,7 +208,7 @@ fn a_check_that_is_not_made_is_reported() {
 fn a_coverage_corpus_checks_liveness() {
     let sandbox = Sandbox::new();
     let fuzz = "fuzz ring --seed 1 --strategy frontier --lens shape --executions 3 --corpus seeds --json";
-    sandbox.ring("", 3, &format!("{fuzz} --recovery never"), 0, "");
+    sandbox.ring("", 3, &format!("{fuzz} --liveness never"), 0, "");
     sandbox.ring("", 3, "regress seeds", 0, "");
     for line in ["regress seeds", "regress seeds --repair --update"] {
         sandbox.ring("deaf", 3, line, 1, "end the file with `recover 1,2,3`");

@@ -101,7 +101,7 @@ impl Replay {
         // A recovery that the checker directs has no rounds.
         let rounds = if rounds == 0 { String::new() } else { format!(" ({rounds} rounds)") };
         Some(format!(
-            "inconclusive: the progress check reached its limit after {steps} steps{rounds}, but the nodes \
+            "inconclusive: the liveness phase reached its limit after {steps} steps{rounds}, but the nodes \
              may only need more time"
         ))
     }

@@ -72,7 +72,9 @@ pub use mutate::{MUTATORS, Mutate, MutationContext, MutatorYield};
 pub use outline::Outline;
 pub use recovery::{RecoverySummary, RecoveryWhen};
 pub use seeds::{Find, Seed, SeedCounts};
-pub use signal::{CELL_ORDER, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached};
+pub use signal::{
+    CELL_ORDER, COMMON_SIGNALS, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached,
+};
 pub use snapshot_use::{SnapshotCounts, SnapshotUse};
 pub use snapshots::Snapshots;
 pub use strategy::{DefaultLenses, Plan, STRATEGIES, Source, Strategy, StrategyEntry, VARIANTS};

@@ -17,7 +17,7 @@ pub(crate) fn warning(summary: &Summary, servers: Option<&ServerCounts>) -> Opti
         |counts| reasons(counts, all),
     );
     let phases = grouped(summary.recovery.executions);
-    Some(format!("{} of {phases} progress checks were inconclusive: {reasons}", grouped(all)))
+    Some(format!("{} of {phases} liveness phases were inconclusive: {reasons}", grouped(all)))
 }
 
 fn reasons(counts: &ServerCounts, all: u64) -> String {

@@ -168,7 +168,7 @@ impl<'a> Plan<'a> {
 
     /// The comment for a saved schedule that names the options that its header lacks.
     pub(crate) fn found_with(&self) -> String {
-        format!("# Found with faults {}, recovery {}.", self.options.faults, self.options.recovery.word())
+        format!("# Found with faults {}, liveness {}.", self.options.faults, self.options.recovery.word())
     }
 
     /// The specification as a JSON object; null without one.
@@ -191,7 +191,7 @@ impl<'a> Plan<'a> {
         {
             let name = self.target.name;
             return Err(Error::Usage(format!(
-                "--recovery always: target `{name}` promises no progress to check"
+                "--liveness always: target `{name}` promises no progress to check"
             )));
         }
         Ok(())
@@ -246,7 +246,7 @@ impl<'a> Plan<'a> {
     pub(crate) fn seeds_in_words(&self) -> String {
         let Some(directory) = &self.options.corpus else { return String::new() };
         let schedules = plain_count(self.search.seeds.len() as u64, "schedule");
-        format!("{:<11} {schedules}; adds to {}\n", "seeds", directory.display())
+        format!("starts from {schedules} of the coverage corpus; adds to {}\n", directory.display())
     }
 
     /// The seed and every resolved option, printed before anything runs.
@@ -295,7 +295,7 @@ impl<'a> Plan<'a> {
             ("strategy", search.guidance.clone()),
             ("lens", options.lens.clone().unwrap_or_default() + unfollowed),
             ("conformance", conformance.word().to_owned()),
-            ("recovery", recovery.word().to_owned()),
+            ("liveness", recovery.word().to_owned()),
             ("steps_max", search.steps_max.to_string()),
             ("stop_after", self.budget()),
             ("workers", format!("{}, {}", self.workers.max(1), plain_count(options.shards.into(), "shard"))),

@@ -55,8 +55,7 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
         return problems;
     }
     if unreached.lacks_model {
-        problems
-            .push("no `sometimes` property of the model could be seen: the model was never on".to_owned());
+        problems.push("no goal of the model could be reached: the model was never on".to_owned());
     }
     for (kind, count) in faults(summary) {
         if count.drawn > 0 && count.applied == 0 {
@@ -106,7 +105,7 @@ pub(crate) fn never_succeeded<'a>(traffic: impl Iterator<Item = &'a Traffic>) ->
     sums.into_iter().map(sentence).collect()
 }
 
-/// Why a campaign without a failure is inconclusive. For nodes that are processes, the progress check is the
+/// Why a campaign without a failure is inconclusive. For nodes that are processes, the liveness phase is the
 /// main check.
 pub(crate) fn decided_nothing(summary: &Summary, plan: &Plan<'_>, traffic: &[&Traffic]) -> Option<String> {
     let target = plan.target;
@@ -122,7 +121,7 @@ pub(crate) fn decided_nothing(summary: &Summary, plan: &Plan<'_>, traffic: &[&Tr
     let why = if summary.executions == 0 {
         "no execution finished; give the campaign more time"
     } else if target.capabilities().is_slow && recovery.inconclusive > 0 && recovery.progressed == 0 {
-        "no progress check finished"
+        "no liveness phase finished"
     } else if let Some(never) = &never {
         never
     } else {
@@ -150,7 +149,7 @@ fn progress_unchecked(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
             None => "ran, although the target promises progress".to_owned(),
         }
     };
-    Some(format!("inconclusive: no progress check {why}"))
+    Some(format!("inconclusive: no liveness phase {why}"))
 }
 
 /// Whether no execution could take a step.
@@ -207,7 +206,7 @@ pub(crate) fn lenient_disk(plan: &Plan<'_>) -> Option<String> {
     })
 }
 
-/// Warnings about values of `--vary` that got no execution, or no progress check despite `--recovery always`.
+/// Warnings about values of `--vary` that got no execution, or no liveness phase despite `--liveness always`.
 pub(crate) fn never_drawn(summary: &Summary, plan: &Plan<'_>) -> Vec<String> {
     if plan.wants_to_vary && plan.search.varied.is_empty() {
         return vec![
@@ -232,7 +231,7 @@ pub(crate) fn never_drawn(summary: &Summary, plan: &Plan<'_>) -> Vec<String> {
             }
         }
     }
-    let lists = [("execution", missing), ("progress check", unchecked)].into_iter();
+    let lists = [("execution", missing), ("liveness phase", unchecked)].into_iter();
     lists
         .filter(|(_, list)| !list.is_empty())
         .map(|(what, list)| format!("no {what} ran with {}", list.join(", ")))
@@ -292,8 +291,9 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
     };
     let tally = &summary.tally;
     let calls = summary.calls;
-    let succeeded = calls.succeeded();
-    let requests = [("asked", calls.asked), ("asked again", calls.retried), ("succeeded", succeeded)];
+    // Branches can end more requests than were asked, so this counts only how they ended.
+    let requests =
+        [("succeeded", calls.succeeded()), ("failed", calls.failed), ("abandoned", calls.abandoned)];
     let is_followed = tally.steps_followed > 0;
     let groups: [(bool, &str, Vec<_>); 4] = [
         (summary.steps > 0, "Faults that had an effect", faults.collect()),
@@ -330,47 +330,30 @@ pub fn faults(summary: &Summary) -> impl Iterator<Item = (ChoiceKind, FaultCount
 #[cfg(test)]
 mod tests {
     use crate::goals::Unreached;
-    use crate::verdict::Verdict;
     use misrule_search::Outcome;
     use misrule_world::{ChoiceKind, FaultKind, FaultProfile, FaultWeights, Requests, Traffic};
 
-    fn inspect(outcome: &Outcome, strict: bool) -> (Vec<String>, &'static str, u8) {
-        inspect_with(outcome, FaultProfile::Default, strict)
-    }
-
-    fn inspect_with(
-        outcome: &Outcome,
-        faults: FaultProfile,
-        strict: bool,
-    ) -> (Vec<String>, &'static str, u8) {
+    fn missed(outcome: &Outcome, faults: FaultProfile) -> Vec<String> {
         let unreached = outcome.summary.tally.sometimes.iter().filter(|(_, count)| *count == 0);
         let unreached =
             Unreached { expected: unreached.map(|(name, _)| *name).collect(), ..Unreached::default() };
-        let problems = super::missed(&outcome.summary, faults, &unreached);
-        let (word, code) = Verdict::of(outcome, !outcome.failures.is_empty(), strict && !problems.is_empty())
-            .word_and_code();
-        (problems, word, code)
+        super::missed(&outcome.summary, faults, &unreached)
     }
 
     #[test]
-    fn strict_wants_to_have_seen_everything() {
+    fn a_long_campaign_should_have_seen_everything() {
         let mut outcome = Outcome::default();
         outcome.summary.steps = 1_000_000;
-        assert_eq!(inspect(&outcome, true), (Vec::new(), "pass", 0));
+        assert_eq!(missed(&outcome, FaultProfile::Default), [""; 0]);
         outcome.summary.choices[ChoiceKind::Crash as usize].drawn = 3;
         outcome.summary.tally.steps_followed = 5;
         outcome.summary.tally.sometimes = vec![("elects", 0), ("commits", 1)];
-        let (problems, verdict, code) = inspect(&outcome, true);
+        let problems = missed(&outcome, FaultProfile::Default);
         assert!(problems[0].contains("`elects` was never reached"), "{problems:?}");
         assert!(problems[1].contains("`crash` was drawn 3 times"), "{problems:?}");
-        assert_eq!((problems.len(), verdict, code), (2, "unknown", 2));
-        let (problems, verdict, code) = inspect(&outcome, false);
-        assert_eq!((problems.len(), verdict, code), (2, "pass", 0), "a warning without --strict");
-        outcome.interrupted = true;
-        assert_eq!(inspect(&outcome, true).2, 130);
-        outcome.interrupted = false;
+        assert_eq!(problems.len(), 2);
         outcome.summary.steps = 999_999;
-        assert_eq!(inspect(&outcome, true), (Vec::new(), "pass", 0), "too short to tell");
+        assert_eq!(missed(&outcome, FaultProfile::Default), [""; 0], "too short to tell");
     }
 
     #[test]
@@ -385,7 +368,7 @@ mod tests {
             let sentence = super::nothing_succeeded(&outcome.summary, &[]);
             let counts = format!("no request of a client ever succeeded ({asked} asked, {failed} failed)");
             assert_eq!(sentence.map(|sentence| sentence.starts_with(&counts)), is_shown.then_some(true));
-            let is_rare = inspect(&outcome, false).0
+            let is_rare = missed(&outcome, FaultProfile::Default)
                 == ["only 1 of 100 requests succeeded, so the checkers saw little"];
             assert_eq!(is_rare, answered > failed);
         }
@@ -416,13 +399,12 @@ mod tests {
         let asked =
             FaultWeights::default().with(FaultKind::Swizzle, 40).with(FaultKind::One(ChoiceKind::Drop), 0);
         let faults = FaultProfile::of(asked.with(FaultKind::Slow, 5_000));
-        let (problems, verdict, _) = inspect_with(&outcome, faults, true);
+        let problems = missed(&outcome, faults);
         assert_eq!(problems, ["the fault profile names `swizzle`, and `clog` was never drawn"]);
-        assert_eq!(verdict, "unknown");
         outcome.summary.choices[ChoiceKind::Clog as usize].drawn = 3;
-        let (problems, ..) = inspect_with(&outcome, faults, true);
+        let problems = missed(&outcome, faults);
         assert_eq!(problems, ["the fault `clog` was drawn 3 times and never had an effect"]);
         outcome.summary.choices[ChoiceKind::Clog as usize].applied = 1;
-        assert_eq!(inspect_with(&outcome, faults, true), (Vec::new(), "pass", 0));
+        assert_eq!(missed(&outcome, faults), [""; 0]);
     }
 }

@@ -297,7 +297,7 @@ fn warn_of_corpora(
         }
         if seeds.are_stored {
             view.note(&format!(
-                "keeps the seeds that the campaign began with, and does not read {directory}"
+                "keeps the coverage corpus that the campaign began with, and does not read {directory}"
             ))?;
         }
     }

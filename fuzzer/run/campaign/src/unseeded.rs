@@ -52,7 +52,8 @@ impl UnseededResult {
     /// Why the campaign is inconclusive if it finds nothing.
     pub(crate) fn why_inconclusive(&self) -> Option<String> {
         self.has_failed.then(|| {
-            "the seeds were not read because of a failure or an error that did not show again".to_owned()
+            "the coverage corpus was not read because of a failure or an error that did not show again"
+                .to_owned()
         })
     }
 
@@ -60,10 +61,12 @@ impl UnseededResult {
     pub(crate) fn in_words(&self) -> Option<String> {
         match (self.has_failed, self.steps) {
             (true, _) => {
-                Some("a failure or an error shows without the seeds, so they are not read".to_owned())
+                Some("a failure or an error shows without the coverage corpus, so it is not read".to_owned())
             }
             (false, 0) => None,
-            (false, steps) => Some(format!("{} steps without the seeds show no failure", grouped(steps))),
+            (false, steps) => {
+                Some(format!("{} steps without the coverage corpus show no failure", grouped(steps)))
+            }
         }
     }
 }

@@ -36,7 +36,7 @@ fn never_stops(plan: &Plan<'_>, name: &str) -> Option<String> {
         }
         Some(Source::SpecRefusal | Source::SpecInvariant) if !target.has_observer() => "it needs --spec",
         Some(Source::Progress | Source::Rate) if search.recovery == RecoveryWhen::Never => {
-            "--recovery never turns that check off"
+            "--liveness never turns that check off"
         }
         Some(Source::Progress | Source::Rate) if runs().all(|run| run.recovery().is_none()) => {
             "the target promises no progress"

@@ -113,7 +113,7 @@ fn from_file(file: &str, name: Option<&str>, bytes: &[u8]) -> Result<FaultProfil
 /// The strategy of that name, or the default.
 pub fn guidance(given: Option<&str>) -> Result<&'static str, Error> {
     let Some(name) = given else { return Ok(STRATEGIES[0].name) };
-    let known = || STRATEGIES.iter().map(|strategy| strategy.name);
+    let known = || STRATEGIES.iter().filter(|it| !it.is_for_experiments).map(|strategy| strategy.name);
     let found = StrategyEntry::named(name).map(|strategy| strategy.name);
     found.ok_or_else(|| Error::unknown("strategy", name, known()))
 }

@@ -11,7 +11,7 @@ use std::path::Path;
 pub const OK: u8 = 0;
 /// At least one failure: a checker failed, a model's property does not hold, or a history is not allowed.
 pub const FOUND: u8 = 1;
-/// Inconclusive: `--strict` was not satisfied, a model or history was too large to decide, a liveness check
+/// Inconclusive: `--strict` was not satisfied, a model or history was too large to decide, a liveness phase
 /// was inconclusive, or campaigns of an experiment were lost.
 pub const UNKNOWN: u8 = 2;
 /// A replay diverged: the target is not deterministic, or this version of it behaves differently.
@@ -33,7 +33,7 @@ Exit codes:
     0  finished, nothing found
     1  at least one failure
     2  unknown: --strict was not satisfied, a model or history was too large to decide, a liveness
-       check was inconclusive, or campaigns of an experiment were lost
+       phase was inconclusive, or campaigns of an experiment were lost
     3  a replay diverged: the target is nondeterministic, or its code has changed
    64  bad command line
    65  bad input file, with position; or a node made a call that is not simulated

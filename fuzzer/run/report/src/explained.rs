@@ -225,7 +225,7 @@ fn facts(failure: &Failure, shown: usize, out: &mut String) {
         let all = match failure.steps.iter().rfind(|step| step.recovery) {
             Some(last) => {
                 let recovering = last.number - failure.scheduled_steps();
-                format!("{} steps; the last {recovering} are the recovery", last.number)
+                format!("{} steps; the last {recovering} are the liveness phase", last.number)
             }
             None => failure.size(),
         };

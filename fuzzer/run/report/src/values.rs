@@ -240,12 +240,12 @@ impl Step {
 }
 
 impl Failure {
-    /// The length of the schedule in words, with the length of its recovery if it has one.
+    /// The length of the schedule in words, with the length of its liveness phase if it has one.
     pub(crate) fn size(&self) -> String {
         let steps = self.scheduled_steps();
         let size = if steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
         match self.steps.iter().rfind(|step| step.recovery) {
-            Some(last) => format!("{size} and {} of recovery", last.number - steps),
+            Some(last) => format!("{size} and {} of the liveness phase", last.number - steps),
             None => size,
         }
     }

@@ -4,7 +4,7 @@ use misrule_campaign::Plan;
 use misrule_models::Outcome as Event;
 use misrule_report::terminal::{counted, grouped};
 use misrule_search::{Sample, Summary};
-use misrule_world::{Requests, Traffic};
+use misrule_world::{CallCounts, Requests, Traffic};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
 
@@ -42,7 +42,7 @@ pub(super) fn mutators(summary: &Summary) -> Value {
     all.collect()
 }
 
-/// The counts of client operations.
+/// The counts of requests.
 pub(super) fn calls(summary: &Summary) -> Value {
     let calls = summary.calls;
     json!({
@@ -81,8 +81,8 @@ pub(super) fn recovery_words(summary: &Summary) -> String {
     let others = recovery.executions - recovery.progressed - recovery.stalled - recovery.inconclusive;
     let others = unless_zero(others, "cut short, as by another failure");
     format!(
-        "recovery   {}: {} progressed, {} stalled{inconclusive}{others}; {} steps outside the budget\n",
-        counted(recovery.executions, "liveness phase"),
+        "liveness   {}: {} progressed, {} stalled{inconclusive}{others}; {} steps outside the budget\n",
+        counted(recovery.executions, "phase"),
         grouped(recovery.progressed),
         grouped(recovery.stalled),
         grouped(recovery.steps)
@@ -101,19 +101,21 @@ pub(super) fn repeats_words(summary: &Summary) -> String {
     format!("repeats    {same} of {steps} steps that a node repeated had the same result: {class}\n")
 }
 
-/// The line on client operations; empty if there was none.
-pub(super) fn call_words(summary: &Summary) -> String {
-    let calls = summary.calls;
+/// The line on requests; empty if there was none.
+///
+/// It counts how requests ended. Several branches can end one that was asked before them, so beside the
+/// number of those asked, the answers would read as duplicates.
+pub(super) fn request_words(calls: CallCounts) -> String {
     if calls.asked == 0 {
         return String::new();
     }
     format!(
-        "calls      {} asked, {} retried, {} answered ({} failed), {} abandoned, {} answers ignored\n",
-        grouped(calls.asked),
-        grouped(calls.retried),
-        grouped(calls.answered),
+        "requests   {} ended: {} succeeded, {} failed, {} abandoned; {} retried, {} answers ignored\n",
+        grouped(calls.answered + calls.abandoned),
+        grouped(calls.succeeded()),
         grouped(calls.failed),
         grouped(calls.abandoned),
+        grouped(calls.retried),
         grouped(calls.ignored)
     )
 }
@@ -158,4 +160,18 @@ pub(super) fn events(summary: &Summary) -> Map<String, Value> {
     events.insert("steps_walked".to_owned(), tally.steps_walked.into());
     events.insert("deviations".to_owned(), deviations.into());
     events
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{CallCounts, request_words};
+
+    #[test]
+    fn requests_add_up_although_branches_end_some_twice() {
+        let calls = CallCounts { asked: 259, retried: 2, abandoned: 1, answered: 269, failed: 9, ignored: 3 };
+        assert_eq!(
+            request_words(calls),
+            "requests   270 ended: 260 succeeded, 9 failed, 1 abandoned; 2 retried, 3 answers ignored\n"
+        );
+    }
 }

@@ -12,10 +12,14 @@ use crate::session::Session;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use misrule_campaign::{Audience, Finished, Limits, Named, Options, Start};
-use misrule_search::{Conformance, RecoveryWhen, SnapshotUse};
+use misrule_search::{COMMON_SIGNALS, Conformance, RecoveryWhen, SIGNALS, SnapshotUse, StrategyEntry};
 use serde_json::Value;
 use std::path::PathBuf;
 use std::time::Duration;
+
+const STRATEGY_HELP: &str = "Search strategy; `misrule list` describes them [default: mixed]";
+const LENS_HELP: &str = "Lenses that guide the search, e.g. `pairs,shape`; `none` for none; `adaptive` adds \
+    finer ones over time [default: depends on the strategy]";
 
 /// Searches schedules for one that breaks the target, and minimizes what it finds
 ///
@@ -31,7 +35,7 @@ use std::time::Duration;
     misrule fuzz broadcast --set node=\"python3 broadcast.py\" --set nodes=5\n  \
     misrule fuzz two-phase-commit --strategy random --seed $(git rev-parse HEAD) --steps 1e8 --json\n  \
     misrule fuzz two-phase-commit --spec TwoPhaseCommitMap.tla --view Progress\n  \
-    misrule fuzz raft --vary all --corpus seeds/raft --time 8h --stop-after 0\n  \
+    misrule fuzz raft --vary all --corpus coverage-corpus/raft --time 8h --stop-after 0\n  \
     misrule fuzz --resume runs/omnipaxos/latest --time 16h\n  \
     misrule fuzz nightly --time 1h\n\n\
     Named campaigns are tables in misrule.toml, beside corpus/. Keys are the \
@@ -42,12 +46,11 @@ pub(super) struct Arguments {
     /// The target, or a campaign of misrule.toml; optional if only one target is registered
     #[arg(help_heading = TARGET)]
     target: Option<String>,
-    /// Search strategy; `misrule list` shows all [default: mixed]
-    #[arg(long, visible_alias = "strategy", value_name = "NAME", help_heading = SEARCH)]
-    guidance: Option<String>,
-    /// Coverage signals, e.g. `pairs,trace`; `none` for none; `adaptive` adds finer ones over time [default:
-    /// depends on the strategy]
+    #[arg(long, alias = "guidance", value_name = "NAME", help_heading = SEARCH)]
+    #[arg(help = STRATEGY_HELP, long_help = with_rare(STRATEGY_HELP, &rare_strategies()))]
+    strategy: Option<String>,
     #[arg(long, value_name = "NAMES", help_heading = SEARCH)]
+    #[arg(help = LENS_HELP, long_help = with_rare(LENS_HELP, &rare_lenses()))]
     lens: Option<String>,
     /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
     #[arg(long, value_name = "WORDS", help_heading = TARGET)]
@@ -107,12 +110,12 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "WHEN", value_parser = one_of(&Conformance::ALL), ignore_case = true)]
     #[arg(help_heading = SPECIFICATION)]
     conformance: Option<Conformance>,
-    /// When to end an execution without faults and check that the nodes make progress; for servers,
-    /// `sampled` means `always`
-    #[arg(long, value_name = "WHEN", default_value = "sampled")]
+    /// When to end an execution with a liveness phase, in which faults stop and the nodes must make progress;
+    /// for servers, `sampled` means `always`
+    #[arg(long, alias = "recovery", value_name = "WHEN", default_value = "sampled")]
     #[arg(value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
     #[arg(help_heading = SEARCH)]
-    recovery: RecoveryWhen,
+    liveness: RecoveryWhen,
     /// Whether the search returns to a state by a snapshot or by a replay; `compare` does both. Results stay
     /// the same
     #[arg(long, value_name = "USE", default_value = "on")]
@@ -168,8 +171,8 @@ pub(super) struct Arguments {
     /// `granularity` has the lenses that are `guiding` at the end, and the `changes`: after how many `steps`
     /// a `lens` has `joined`, or a `facet` of it has `flooded`.
     ///
-    /// `calls` counts client operations: `answered` includes `failed`, and `ignored` responses came too late.
-    /// A branch may end a call that was asked before it, so more calls can end than were `asked`.
+    /// `calls` counts requests: `answered` includes `failed`, and `ignored` responses came too late. Several
+    /// branches may end a request that was asked before them, so more can end than were `asked`.
     /// For processes, `requests` says how many of each kind were `asked` and `succeeded`, and `real_time`
     /// whether nodes fell back to real time. `simulated` has their time in `ms`, `ms_after_fault` and
     /// `succeeded_after_fault`. `inexact` has the `name` of each reason why replays may differ, and its
@@ -221,6 +224,22 @@ impl WorkerFlags {
     }
 }
 
+fn rare_strategies() -> Vec<&'static str> {
+    StrategyEntry::all()
+        .filter(|strategy| strategy.is_for_experiments)
+        .map(|strategy| strategy.name)
+        .collect()
+}
+
+fn rare_lenses() -> Vec<&'static str> {
+    SIGNALS.iter().map(|(name, _)| *name).filter(|name| !COMMON_SIGNALS.contains(name)).collect()
+}
+
+/// A flag's help, with the values that `list` leaves out.
+fn with_rare(help: &str, names: &[&str]) -> String {
+    format!("{help}\n\nFor experiments, `misrule list --json` also describes {}.", names.join(", "))
+}
+
 /// Parses one of these words.
 fn one_of<T: Copy + Default + Send + Sync>(
     all: &'static [(T, &'static str)],
@@ -238,7 +257,7 @@ impl Arguments {
         Options {
             seed: self.seed,
             shards: self.shards,
-            strategy: self.guidance.clone(),
+            strategy: self.strategy.clone(),
             lens: self.lens.clone(),
             contract: self.contract.clone(),
             faults: self.faults.clone(),
@@ -247,7 +266,7 @@ impl Arguments {
             steps_max: self.steps_max,
             conformance: self.conformance,
             snapshots: self.snapshots,
-            recovery: self.recovery,
+            recovery: self.liveness,
             until: self.until.clone(),
             goal: self.goal.clone(),
             minimize: !self.no_minimize && !self.no_explain,

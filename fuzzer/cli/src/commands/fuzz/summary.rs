@@ -1,7 +1,7 @@
 //! The summary of a campaign, as text and as JSON.
 
 use super::counts::{
-    call_words, calls, coverage, events, mutators, recovery, recovery_words, repeats_words, traffic_words,
+    calls, coverage, events, mutators, recovery, recovery_words, repeats_words, request_words, traffic_words,
     walked_share,
 };
 use super::varied;
@@ -174,8 +174,8 @@ impl CampaignSummary<'_> {
         let [replayed, repaired, points, added] = [replayed, repaired, points, added].map(grouped);
         let directory = clean(&self.0.plan.options.corpus.as_ref()?.display().to_string());
         Some(format!(
-            "seeds      {replayed} replayed, {repaired} of them repaired or cut; {points} points; {added} \
-             added to {directory}\n"
+            "corpus     {replayed} replayed, {repaired} of them repaired or cut; {points} coverage points; \
+             {added} added to {directory}\n"
         ))
     }
 
@@ -214,7 +214,7 @@ impl CampaignSummary<'_> {
         let reached = self.0.outcome.summary.tally.sometimes.iter().filter(|(_, count)| *count > 0);
         let reached: Vec<String> = reached.map(|(name, count)| format!("{name} {count}")).collect();
         if !reached.is_empty() {
-            let _ = writeln!(out, "sometimes  {} (executions)", clean(&reached.join(", ")));
+            let _ = writeln!(out, "goals      {} (executions)", clean(&reached.join(", ")));
         }
         if !self.0.unreached.is_empty() {
             let _ = writeln!(out, "unreached  {}", clean(&self.0.unreached.join(", ")));
@@ -341,7 +341,7 @@ impl CampaignSummary<'_> {
             let _ = writeln!(out, "untested   {} (allowed, but never happened)", untested.join(", "));
         }
         out.push_str(&recovery_words(summary));
-        out.push_str(&call_words(summary));
+        out.push_str(&request_words(summary.calls));
         if let Some(servers) = self.0.servers.as_ref().filter(|_| summary.calls.asked > 0) {
             let [some, all] = [servers.overlapping, summary.calls.asked].map(grouped);
             let _ =

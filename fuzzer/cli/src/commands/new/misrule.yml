@@ -43,32 +43,32 @@ jobs:
       # The coverage corpus. It outlives commits: schedules that no longer fit are repaired.
       - uses: actions/cache/restore@v5
         with:
-          path: seeds
-          key: seeds-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: seeds-
+          path: coverage-corpus
+          key: coverage-corpus-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: coverage-corpus-
       - name: Show the coverage that was lost since last night
         continue-on-error: true
         timeout-minutes: 10
-        run: test ! -d seeds || cargo run --release -- corpus coverage seeds
+        run: test ! -d coverage-corpus || cargo run --release -- corpus coverage coverage-corpus
       - name: Search for five hours
         # Before the job's own limit, so that the corpus is saved in any case.
         timeout-minutes: 310
-        run: cargo run --release -- fuzz "$TARGET" --vary all --time 5h --stop-after 0 --corpus seeds
+        run: cargo run --release -- fuzz "$TARGET" --vary all --time 5h --stop-after 0 --corpus coverage-corpus
       - name: Minimize the coverage corpus
         if: ${{ !cancelled() }}
         continue-on-error: true
         timeout-minutes: 10
-        run: cargo run --release -- corpus minimize seeds
+        run: cargo run --release -- corpus minimize coverage-corpus
       - uses: actions/cache/save@v5
         if: ${{ always() }}
         with:
-          path: seeds
-          key: seeds-${{ github.run_id }}-${{ github.run_attempt }}
+          path: coverage-corpus
+          key: coverage-corpus-${{ github.run_id }}-${{ github.run_attempt }}
       - uses: actions/upload-artifact@v6
         if: ${{ always() }}
         with:
           name: nightly
           path: |
-            seeds/
+            coverage-corpus/
             runs/*/*/failures/
             !runs/*/latest/**

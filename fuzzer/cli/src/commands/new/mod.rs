@@ -48,7 +48,7 @@ pub(super) struct Arguments {
 enum Kind {
     /// A state machine without I/O: two nodes and an invariant
     Library,
-    /// A replicated log on a published Raft crate: disks, clients, ten properties, liveness checks
+    /// A replicated log on a published Raft crate: disks, clients, ten properties, liveness phases
     ReplicatedLog,
     /// A service on tokio: three nodes with sockets and files, and their clients
     Tokio,

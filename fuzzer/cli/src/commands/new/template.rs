@@ -80,7 +80,7 @@ impl Template {
             write(&folder.join(renamed(path)), &renamed(text))?;
         }
         let workflow = include_str!("misrule.yml").replace("@name@", name);
-        let mut ignored = "/runs\n/seeds\n/target\n".to_owned();
+        let mut ignored = "/coverage-corpus\n/runs\n/target\n".to_owned();
         if let Source::Clone(clone) = source {
             let config = format!(
                 "# For this machine only. Projects of one clone share what they compile.\n[build]\n\

@@ -41,6 +41,9 @@ pub const SIGNALS: [(&str, &str); 8] = [
     (TWO_NODES, "a predicate of one node and one of another; needs the lens `predicates`"),
 ];
 
+/// The signals that a user may want. The others exist to be compared with these in experiments.
+pub const COMMON_SIGNALS: [&str; 3] = [SHAPE, EDGES, GOALS];
+
 /// The name of the lens of code coverage.
 pub const EDGES: &str = "edges";
 /// The name of the signal of step shapes.

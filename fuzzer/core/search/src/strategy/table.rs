@@ -38,6 +38,8 @@ pub struct StrategyEntry {
     pub about: &'static str,
     /// Its lenses if the user names none.
     pub default_lenses: DefaultLenses,
+    /// Whether it exists only to be compared with others, so that lists for users leave it out.
+    pub is_for_experiments: bool,
     pub(crate) task_sizing: TaskSizing,
     pub(crate) mutants: Option<Mutants>,
     pub(crate) without: Option<Part>,
@@ -45,9 +47,14 @@ pub struct StrategyEntry {
 }
 
 impl StrategyEntry {
-    /// The strategy of that name, among [`STRATEGIES`] and [`VARIANTS`].
+    /// All of [`STRATEGIES`] and [`VARIANTS`].
+    pub fn all() -> impl Iterator<Item = &'static Self> {
+        STRATEGIES.iter().chain(&VARIANTS)
+    }
+
+    /// The strategy of that name.
     pub fn named(name: &str) -> Option<&'static Self> {
-        STRATEGIES.iter().chain(&VARIANTS).find(|strategy| strategy.name == name)
+        Self::all().find(|strategy| strategy.name == name)
     }
 
     /// Whether the strategy supports varied settings. It does not if it carries choices or states from one
@@ -103,6 +110,7 @@ const fn unguided(
         name,
         about,
         default_lenses: DefaultLenses::Nothing,
+        is_for_experiments: false,
         task_sizing: TaskSizing::Long,
         mutants: None,
         without: None,
@@ -123,7 +131,16 @@ const fn frontier(name: &'static str, about: &'static str, without: Option<Part>
 
 /// A published method that learns within one process, so its campaign is one task.
 const fn published(to: &'static str, entry: StrategyEntry) -> StrategyEntry {
+    let entry = for_experiments(entry);
     StrategyEntry { default_lenses: DefaultLenses::Named(to), task_sizing: TaskSizing::Whole, ..entry }
+}
+
+const fn for_experiments(entry: StrategyEntry) -> StrategyEntry {
+    StrategyEntry { is_for_experiments: true, ..entry }
+}
+
+const fn variant(name: &'static str, about: &'static str, without: Option<Part>) -> StrategyEntry {
+    for_experiments(frontier(name, about, without))
 }
 
 /// The strategies, the default first.
@@ -155,12 +172,13 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
         "random priorities of links and timers, and few points at which one falls (Burckhardt et al. 2010)",
         |cx| Box::new(Pct::new(cx.faults, cx.steps_max)),
     ),
-    unguided(
+    for_experiments(unguided(
         "pos",
         "random priorities, redrawn for what races with the step that runs (Yuan et al. 2018)",
         |cx| Box::new(Pos::new(cx.faults, cx.steps_max)),
-    ),
+    )),
     StrategyEntry {
+        is_for_experiments: true,
         mutants: Some(Mutants::Edits),
         make: |cx| Box::new(Corpus::new(cx.faults, cx.steps_max)),
         ..frontier(
@@ -211,26 +229,30 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
 
 /// Variants of `frontier`, for ablation experiments.
 pub const VARIANTS: [StrategyEntry; 10] = [
-    frontier("directed", "another name for `frontier`", None),
-    frontier("frontier-without-picking", "returns to any cell, not to rare ones", Some(Part::Picking)),
-    frontier(
+    variant("directed", "another name for `frontier`", None),
+    variant(
+        "frontier-without-picking",
+        "returns to any coverage point, not to rare ones",
+        Some(Part::Picking),
+    ),
+    variant(
         "frontier-without-extension",
         "never lengthens a branch that begins with a replay",
         Some(Part::Extension),
     ),
-    frontier("frontier-without-random", "hardly runs from the start", Some(Part::Random)),
-    frontier(
+    variant("frontier-without-random", "hardly runs from the start", Some(Part::Random)),
+    variant(
         "frontier-without-mutants",
         "takes no actions, and puts no fault inside a step",
         Some(Part::Mutants),
     ),
-    frontier(
+    variant(
         "frontier-without-aiming",
         "actions hit the node that ran, not the one that predicates name",
         Some(Part::Aiming),
     ),
-    frontier("frontier-without-tuning", "never mutates the parameters of the sampler", Some(Part::Tuning)),
-    frontier("frontier-without-suffixes", "all branches have one length", Some(Part::Suffixes)),
-    frontier("frontier-without-snapshots", "every return is a replay", Some(Part::Snapshots)),
-    frontier("frontier-without-cells", "only continues the schedules of --corpus", Some(Part::Cells)),
+    variant("frontier-without-tuning", "never mutates the parameters of the sampler", Some(Part::Tuning)),
+    variant("frontier-without-suffixes", "all branches have one length", Some(Part::Suffixes)),
+    variant("frontier-without-snapshots", "every return is a replay", Some(Part::Snapshots)),
+    variant("frontier-without-cells", "only continues the schedules of --corpus", Some(Part::Cells)),
 ];

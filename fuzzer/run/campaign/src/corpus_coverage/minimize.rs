@@ -102,9 +102,9 @@ pub fn check_losses(directory: &Path, coverage: &CorpusCoverage) -> Result<(), E
         let reached: usize = covered.lenses.iter().map(still_reached).sum();
         if 2 * reached < recorded {
             return Err(Error::Input(format!(
-                "{}: this build of `{}` reaches {reached} of the {recorded} points that the files record, \
-                 so nothing was changed. `corpus coverage` names the lost ones; if the loss is intended, \
-                 pass --force",
+                "{}: this build of `{}` reaches {reached} of the {recorded} coverage points that the files \
+                 record, so nothing was changed. `corpus coverage` names the lost ones; if the loss is \
+                 intended, pass --force",
                 directory.display(),
                 covered.group.target
             )));

@@ -128,7 +128,7 @@ impl CorpusCoverage {
         let (gone, usable): (Vec<_>, Vec<_>) = lenses.into_iter().partition(is_gone);
         self.notes.extend(
             gone.iter()
-                .map(|lens| format!("`{}` has no lens `{lens}` now: its points are lost", group.target)),
+                .map(|lens| format!("`{}` has no lens `{lens}` now: its coverage is lost", group.target)),
         );
         (!usable.is_empty()).then(|| usable.join(","))
     }

@@ -21,7 +21,7 @@ pub(crate) enum Liveness {
 
 impl Liveness {
     /// The warning for [`Self::Inconclusive`].
-    pub(crate) const INCONCLUSIVE: &str = "the progress check after its last step was inconclusive";
+    pub(crate) const INCONCLUSIVE: &str = "the liveness phase after its last step was inconclusive";
 
     /// Executes `choices`, which have passed, and then a recovery. Calls `alive` at each step.
     pub(crate) fn after(

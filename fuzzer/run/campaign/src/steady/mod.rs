@@ -171,7 +171,7 @@ impl SteadyExecution {
         });
         let inconclusive = match self.end {
             End::Complete | End::Stopped => None,
-            End::Inconclusive => Some("the progress check was inconclusive".to_owned()),
+            End::Inconclusive => Some("the liveness phase was inconclusive".to_owned()),
             End::Stuck => Some(format!(
                 "it was stopped after over {} s without a reply; a node may hang, or a wrong reply may \
                  take long to refute",

@@ -197,7 +197,8 @@ impl Store {
         };
         let bytes = self.get(SEEDS, &format!("{hash:016x}")).filter(|bytes| stable_hash(bytes) == hash);
         let lost = || {
-            Error::Usage("the seeds that the campaign began with are lost: start a new campaign".to_owned())
+            let text = "the coverage corpus that the campaign began with is lost: start a new campaign";
+            Error::Usage(text.to_owned())
         };
         let bytes = bytes.ok_or_else(lost)?;
         self.put_seeds(&bytes)?;

@@ -10,9 +10,9 @@ const POINTS_MIN: usize = 3;
 /// Speed is noisy from second to second, so its chart averages over fewer points.
 const RATES_MAX: f64 = 40.0;
 
-/// States and speed over time. `samples` are ordered by time; `found` are the moments of failures in seconds,
-/// with labels. A chart is left out if it would show nothing: the campaign was too short, or the figure
-/// stayed 0.
+/// Coverage and speed over time. `samples` are ordered by time; `found` are the moments of failures in
+/// seconds, with labels. A chart is left out if it would show nothing: the campaign was too short, or the
+/// figure stayed 0.
 pub(super) fn charts(samples: &[Sample], found: &[(f64, String)]) -> Vec<Chart> {
     let end = samples.last().map_or(0.0, |last| last.seconds);
     let units = [("days", 86_400.0), ("hours", 3_600.0), ("minutes", 60.0)];
@@ -32,9 +32,10 @@ pub(super) fn charts(samples: &[Sample], found: &[(f64, String)]) -> Vec<Chart> 
             ..Chart::default()
         }
     };
-    let states = thin(samples, end / POINTS_MAX);
-    let states = states.iter().map(|sample| (sample.seconds, float(sample.cells))).collect();
-    let all = [("States seen", states), ("Executions per second", rates(&thin(samples, end / RATES_MAX)))];
+    let coverage = thin(samples, end / POINTS_MAX);
+    let coverage = coverage.iter().map(|sample| (sample.seconds, float(sample.cells))).collect();
+    let all =
+        [("Coverage points", coverage), ("Executions per second", rates(&thin(samples, end / RATES_MAX)))];
     let has_line = |points: &[(f64, f64)]| points.len() >= POINTS_MIN && points.iter().any(|(_, y)| *y > 0.0);
     all.into_iter()
         .filter(|(_, points)| has_line(points))
@@ -106,7 +107,7 @@ mod tests {
             charts.into_iter().map(|chart| chart.title).collect::<Vec<_>>()
         };
         assert!(titles(0, 5).is_empty() && titles(2, 5).is_empty());
-        assert_eq!(titles(3, 5), ["States seen"]);
+        assert_eq!(titles(3, 5), ["Coverage points"]);
         assert_eq!(titles(4, 0), ["Executions per second"]);
         assert_eq!(titles(4, 5).len(), 2);
     }

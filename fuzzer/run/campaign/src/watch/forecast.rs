@@ -44,7 +44,7 @@ fn answer(status: &Status, samples: &[Sample]) -> Advice {
     } else if last.seconds < SECONDS_MIN {
         (true, short_time.as_str(), "Give it ten minutes at least.")
     } else if last.cells == 0 {
-        (false, "Unknown: without a lens it counts no states.", "Choose one with `--lens`.")
+        (false, "Unknown: without a lens it measures no coverage.", "Choose one with `--lens`.")
     } else if failures > 0 || cells >= last.cells / FEW {
         (true, "Yes: it still finds something new.", "")
     } else {
@@ -54,10 +54,10 @@ fn answer(status: &Status, samples: &[Sample]) -> Advice {
     let share =
         (percent > 0).then(|| format!("{percent} % of all executions end in a failure, and get no further."));
     let failures = if failures == 0 { "no new failure".to_owned() } else { count(failures, "new failure") };
-    // Measured with three targets: 7 to 19 states in one half were followed by 1 to 16 in as much time again.
+    // Measured with three targets: 7 to 19 points in one half were followed by 1 to 16 in as much time again.
     let again = if cells > 0 { "; as much time again is likely to find as many or fewer" } else { "" };
     let found = format!(
-        "Its second half found {failures} and {} of {} states{again}.",
+        "Its second half found {failures} and {} of {} coverage points{again}.",
         short(cells),
         short(last.cells)
     );
@@ -72,9 +72,9 @@ fn answer(status: &Status, samples: &[Sample]) -> Advice {
 fn latest(status: &Status) -> String {
     let new = status.failures.iter().filter(|failure| !failure.known);
     let failure = new.map(|failure| failure.seconds_found).reduce(f64::max);
-    let state = (status.cells > 0).then_some(status.seconds - status.seconds_since_new);
+    let point = (status.cells > 0).then_some(status.seconds - status.seconds_since_new);
     let sentence = |what: &str, seconds: f64| format!("the last new {what} came {}", moment(seconds));
-    let parts = [state.map(|at| sentence("state", at)), failure.map(|at| sentence("failure", at))];
+    let parts = [point.map(|at| sentence("coverage point", at)), failure.map(|at| sentence("failure", at))];
     let text = parts.into_iter().flatten().collect::<Vec<_>>().join(", ");
     if text.is_empty() { text } else { text.replacen("the", "The", 1) + "." }
 }
@@ -103,8 +103,20 @@ mod tests {
     #[test]
     fn growth_decides_whether_to_go_on() {
         for (seconds, states_until, failures_at, answer, reason) in [
-            (3_600, 3_600, &[][..], "Yes: it still", "found no new failure and 1,800 of 3,600 states;"),
-            (3_600, 1_800, &[10, 2_000], "Yes: it still", "found 1 new failure and 0 of 1,800 states."),
+            (
+                3_600,
+                3_600,
+                &[][..],
+                "Yes: it still",
+                "found no new failure and 1,800 of 3,600 coverage points;",
+            ),
+            (
+                3_600,
+                1_800,
+                &[10, 2_000],
+                "Yes: it still",
+                "found 1 new failure and 0 of 1,800 coverage points.",
+            ),
             (3_600, 1_850, &[10], "Hardly: ", "Another seed, lens or contract is likely"),
             (9, 9, &[], "Yes: it has run for only", "Give it ten minutes"),
             (3_600, 0, &[], "Unknown", "`--lens`"),
@@ -136,7 +148,9 @@ mod tests {
         assert!(answer.starts_with("Not before these failures are fixed"), "{answer}");
         assert!(reason.starts_with("15 % of all executions end in a failure,"), "{reason}");
         assert!(
-            reason.contains("The last new state came after 30 s, the last new failure came after 5 s."),
+            reason.contains(
+                "The last new coverage point came after 30 s, the last new failure came after 5 s."
+            ),
             "{reason}"
         );
         status.failures.truncate(1);

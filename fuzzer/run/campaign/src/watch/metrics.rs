@@ -15,8 +15,8 @@ pub(super) fn metrics(status: &Status) -> String {
     page.one("executions_total", "Executions.", status.executions);
     page.one("steps_total", "Executed steps.", status.steps);
     page.one("generations_total", "Finished generations.", status.generations);
-    page.one("states", "Different states seen.", status.cells);
-    page.one("seconds_since_new_state", "Time since the last new state.", status.seconds_since_new);
+    page.one("states", "Coverage points.", status.cells);
+    page.one("seconds_since_new_state", "Time since the last new coverage point.", status.seconds_since_new);
     let counts =
         [("known=\"false\"".to_owned(), status.new_failures()), ("known=\"true\"".to_owned(), known)];
     page.each("failures", "Different failures; known ones are in the corpus.", counts);

@@ -269,7 +269,7 @@ fn figures(status: &Status, samples: &[Sample]) -> Vec<(String, String)> {
     let figures = [
         (status.executions, format!("executions{speed}")),
         (status.steps, "steps".to_owned()),
-        (status.cells, format!("states{guiding}")),
+        (status.cells, format!("coverage points{guiding}")),
     ];
     // A campaign that runs inside one process has no workers.
     let workers =

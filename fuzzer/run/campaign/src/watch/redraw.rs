@@ -92,7 +92,7 @@ mod tests {
         terminal.process(redraw.draw(&status(10), size, true).as_bytes());
         let contents = terminal.screen().contents();
         let block = contents.strip_prefix("$ misrule fuzz kv\nFAILED 3\nFAILED 6\nFAILED 9\n").unwrap();
-        assert!(block.starts_with("campaign   kv for 0 s") && block.contains("\nstates     10"), "{block}");
+        assert!(block.starts_with("campaign   kv for 0 s") && block.contains("\ncoverage   10"), "{block}");
         assert!(!redraw.wipe().is_empty() && redraw.wipe().is_empty(), "there is only one block to remove");
     }
 

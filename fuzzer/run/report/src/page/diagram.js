@@ -103,7 +103,7 @@ function drawRow(row) {
   }
   if (row.fold) {
     const [first] = row.fold;
-    const recovery = first.recovery ? " of recovery" : "";
+    const recovery = first.recovery ? " of the liveness phase" : "";
     return make(
       "div.row.fold",
       {

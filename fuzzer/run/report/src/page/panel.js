@@ -56,7 +56,8 @@ function notes(step) {
         stepLink(late.newer_taken),
         ".",
       ),
-    step.recovery && make("p.soft", "A step of the recovery: faults have stopped, and messages are delivered fairly."),
+    step.recovery &&
+      make("p.soft", "A step of the liveness phase: faults have stopped, and messages are delivered fairly."),
     step.passes && make("p.soft", "A step of the schedule that passes. Steps before it are those of the failure."),
   ];
 }

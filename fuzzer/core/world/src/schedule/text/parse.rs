@@ -66,7 +66,7 @@ fn read(
         match line.content() {
             Content::Comment(text) => keep_comment(file, CommentPlace::OwnLine, text),
             Content::Words(words) if matches!(file.schedule.choices.last(), Some(Choice::Recover { .. })) => {
-                return Err(first(words)?.error("the end of the file, since a recovery comes last"));
+                return Err(first(words)?.error("the end of the file, since the liveness phase comes last"));
             }
             Content::Words(words) if file.schedule.tail.is_some() && !first(words)?.is("recover") => {
                 return Err(first(words)?.error("the end of the file, since the tail comes last"));

@@ -64,7 +64,7 @@ impl Environment {
                 let bound = self.enabled.draws.get(usize::from(name)).copied().unwrap_or(0);
                 require(value < bound, "the value is beyond the draw's bound")
             }
-            Decoded::Recover { .. } => Err("a recovery comes last"),
+            Decoded::Recover { .. } => Err("the liveness phase comes last"),
         }
     }
 

@@ -19,7 +19,7 @@ pub fn block(status: &Status, width: usize, color: bool) -> Vec<String> {
     let mut lines = vec![
         ("campaign", format!("{} for {}", cut(&clean(&status.target), NAME_MAX), time(status))),
         ("progress", format!("{}, {}", executions(status), steps(status))),
-        ("states", states(status)),
+        ("coverage", coverage(status)),
         ("failures", failures(status)),
     ];
     let mut below = vec![("workers", workers(status))];
@@ -47,7 +47,7 @@ pub fn line(status: &Status) -> String {
     let mut parts = vec![
         time(status),
         executions(status),
-        format!("states: {}", states(status)),
+        format!("coverage: {}", coverage(status)),
         format!("failures: {}", failures(status)),
         format!("workers: {}", workers(status)),
     ];
@@ -86,9 +86,9 @@ fn in_brackets(rate: Option<String>) -> String {
     rate.map_or_else(String::new, |rate| format!(" ({rate})"))
 }
 
-/// How many states there are, and whether there are still new ones.
-fn states(status: &Status) -> String {
-    let all = short(status.cells);
+/// How many coverage points there are, and whether there are still new ones.
+fn coverage(status: &Status) -> String {
+    let all = count(status.cells, "point");
     let recent = &status.recent;
     if status.cells == 0 {
         none(status)
@@ -97,7 +97,7 @@ fn states(status: &Status) -> String {
         let span = if minute { "minute".to_owned() } else { duration(recent.seconds) };
         format!("{all}, {} new in the last {span}", short(recent.cells))
     } else if status.seconds_since_new >= 1.0 {
-        format!("{all}, no new state for {}", duration(status.seconds_since_new))
+        format!("{all}, none new for {}", duration(status.seconds_since_new))
     } else {
         all
     }

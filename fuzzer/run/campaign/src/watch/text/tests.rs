@@ -84,7 +84,7 @@ fn blocks_read_as_documented() {
             "\
 campaign   kv for 0 s, no limit
 progress   0 executions, 0 steps
-states     none yet
+coverage   none yet
 failures   none yet
 workers    none yet",
         ),
@@ -93,7 +93,7 @@ workers    none yet",
             "\
 campaign   omnipaxos for 2 h 14 min, 45 min left
 progress   12.3 M executions (1,520/s), 1.92 G steps (240,000/s)
-states     20,361, 12 new in the last minute
+coverage   20,361 points, 12 new in the last minute
 failures   none yet
 workers    8, 190/s each",
         ),
@@ -102,7 +102,7 @@ workers    8, 190/s each",
             "\
 campaign   omnipaxos for 2 h 14 min, 45 min left
 progress   12.3 M executions (1,520/s), 1.92 G steps (240,000/s)
-states     20,361, 12 new in the last minute
+coverage   20,361 points, 12 new in the last minute
 failures   2 new, 1 known
            recovers-after-heal  once, 312 steps
            decided-logs-agree   361 times, 21 steps
@@ -115,7 +115,7 @@ minimizing recovers-after-heal: 7,913 -> 312 steps",
             "\
 campaign   raft for 3 d 4 h, 2.50 G steps left
 progress   61,000 executions (200/min), 7.50 G steps (6,666/s)
-states     1,204, no new state for 4 h 10 min
+coverage   1,204 points, none new for 4 h 10 min
 failures   none yet
 workers    200, 1/min each
 warnings   2, the last: no client call has ever succeeded",
@@ -125,7 +125,7 @@ warnings   2, the last: no client call has ever succeeded",
             "\
 campaign   long\\u{1b}[2J\\nlong\\u{1b}[2J\\n… for 213 T d 7 h, 0 s left
 progress   18.4 E executions (18.4 E/s), 18.4 E steps (18.4 E/s)
-states     18.4 E, 18.4 E new in the last 1 s
+coverage   18.4 E points, 18.4 E new in the last 1 s
 failures   1,000 new
            long\\u{1b}[2J\\nlong\\u{1b}[2J\\n…  18.4 E times, 18.4 E steps
            long\\u{1b}[2J\\nlong\\u{1b}[2J\\n…  18.4 E times, 18.4 E steps
@@ -144,9 +144,9 @@ warnings   3, the last: long\\u{1b}[2J\\nlong\\u{1b}[2J\\nlong\\u{1b}[2J\\nlong\
 fn a_line_has_the_same_for_logs() {
     assert_eq!(
         line(&failing()),
-        "2 h 14 min, 45 min left; 12.3 M executions (1,520/s); states: 20,361, 12 new in the last minute; \
-         failures: 2 new, 1 known; workers: 8, 190/s each, 2 restarts; minimizing recovers-after-heal: \
-         7,913 -> 312 steps"
+        "2 h 14 min, 45 min left; 12.3 M executions (1,520/s); coverage: 20,361 points, 12 new in the last \
+         minute; failures: 2 new, 1 known; workers: 8, 190/s each, 2 restarts; minimizing \
+         recovers-after-heal: 7,913 -> 312 steps"
     );
     assert!(!line(&huge()).contains(char::is_control));
 }
@@ -271,5 +271,5 @@ fn printed_counts_and_durations_are_accepted_as_flags() {
 #[test]
 fn a_campaign_that_has_ended_expects_nothing_more() {
     let status = Status { ended: Some("its time is over".to_owned()), ..Status::default() };
-    assert_eq!(block(&status, 80, false)[2..], ["states     none", "failures   none", "workers    none"]);
+    assert_eq!(block(&status, 80, false)[2..], ["coverage   none", "failures   none", "workers    none"]);
 }

@@ -90,7 +90,7 @@ fn a_recovery_comes_last_also_behind_a_tail() {
         let found = parse(&format!("{HEADER}\nrecover 1\n{after}\n"), &vocabulary).unwrap_err();
         assert_eq!(
             (found.line, found.expected.as_str()),
-            (11, "the end of the file, since a recovery comes last")
+            (11, "the end of the file, since the liveness phase comes last")
         );
     }
 }
