@@ -13,6 +13,7 @@ fn every_command_opens_a_run_folder_of_each_release() {
         ("0101add", "193df816", 1, 2),
         ("b62cabf", "193df816", 1, 0),
         ("aff9d82", "193df816", 2, 0),
+        ("7a93cb2", "193df816", 2, 0),
     ];
     for (release, id, executions, outdated) in releases {
         let folder = Folder::new(&format!("run-{release}"));
@@ -53,7 +54,7 @@ fn every_command_opens_a_run_folder_of_each_release() {
 
 #[test]
 fn a_coverage_corpus_of_each_release_reaches_all_its_points_and_seeds_a_campaign() {
-    for (release, schedules, points) in [("b62cabf", 8, 128), ("aff9d82", 11, 114)] {
+    for (release, schedules, points) in [("b62cabf", 8, 128), ("aff9d82", 11, 114), ("7a93cb2", 8, 128)] {
         let folder = Folder::new(&format!("seeds-{release}"));
         let files = unpack(&format!("{release}/seeds.txt"), &folder);
         let coverage = json(&folder.run("corpus coverage seeds --json"));
