@@ -13,8 +13,7 @@ impl NodeStep<'_> {
         if fault != ServerFault::Failpoint {
             self.execution.add_fault(fault.word(), Some(me));
         }
-        let loses_data = matches!(fault, ServerFault::Wipe | ServerFault::Damage);
-        let _suspension = loses_data.then(|| self.cx.disk().suspend_faults());
+        let _suspension = fault.destroys_data().then(|| self.cx.disk().suspend_faults());
         if fault.restarts() {
             self.begin_restart();
         }

@@ -37,7 +37,6 @@ mod prepare;
 mod probes;
 mod recovery;
 mod running;
-mod seed;
 mod snapshot;
 mod start;
 mod system;

@@ -7,13 +7,12 @@ use crate::doubt::Doubt;
 use crate::execution::{Execution, Stage, TICK};
 use crate::patterns::{shape, words};
 use crate::running::{Running, Written, command_of};
-use crate::seed;
 use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
 use misrule_launch::{Program, describe_exit, excerpt};
 use misrule_tracer::{Clock, Identity};
 use misrule_world::inspect::EventKind;
-use misrule_world::{Context, NodeId, Timing, Violation, log, machine, mix};
+use misrule_world::{Cluster, Context, NodeId, Timing, Violation, log, machine, mix};
 use std::fmt;
 use std::process::ExitStatus;
 use std::sync::Arc;
@@ -150,8 +149,9 @@ impl NodeStep<'_> {
             self.execution.diagnostics.crashes.get(usize::from(me)).filter(|_| role == Role::Server);
         let crashes = crashes.map(|(sender, _)| sender.clone());
         let Node { machine, locks, clock, .. } = &*self.node;
-        let has_two_processors =
-            role == Role::Server && rules.may_have_two_processors && seed::has_two_processors(self.cx.seed());
+        let has_two_processors = role == Role::Server
+            && rules.may_have_two_processors
+            && Cluster::has_two_processors(self.cx.seed());
         let command = command_of(program, self.config.node(me), has_two_processors);
         match Running::start(command, self.config.node(me), machine, locks, clock, identity, crashes) {
             Ok(running) => {

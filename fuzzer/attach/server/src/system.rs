@@ -7,7 +7,6 @@ use crate::inspector::ClusterInspector;
 use crate::load::Load;
 use crate::node::{Message, Node, NodeStep, PACKETS, Role};
 use crate::patterns::{Unmatched, datum, report_operator, shape};
-use crate::seed;
 use crate::snapshot::ClusterCopy;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
@@ -178,7 +177,7 @@ impl NodeStep<'_> {
     /// Each link has its latency for the whole execution, so packets keep their order.
     fn latency(&self, to: NodeId) -> Duration {
         let seed = self.cx.seed();
-        let is_wide = self.config.rules.may_have_slow_links && seed::has_slow_links(seed);
+        let is_wide = self.config.rules.may_have_slow_links && Cluster::has_slow_links(seed);
         let ticks = 1 + mix(seed ^ u64::from(self.node.me) << 8 ^ u64::from(to)) % 2;
         TICK * ticks as u32 * if is_wide { 10 } else { 1 }
     }
@@ -199,9 +198,11 @@ impl NodeStep<'_> {
         let Execution { now, digest, ref records, .. } = *self.execution;
         let busiest = (0..).zip(records).max_by_key(|(_, record)| record.sent).map_or(0, |(node, _)| node);
         let cluster = Some(Cluster {
+            digest,
+            work: self.execution.work,
             busiest,
-            spells_faults_as_draws: self.config.rules.tails_fix_draws,
-            is_parallel: seed::has_two_processors(self.cx.seed()),
+            has_v3_rules: self.config.rules.tails_fix_draws,
+            is_parallel: Cluster::has_two_processors(self.cx.seed()),
             read: self.config.read_operation(),
             kill: self.config.entry.operations.len() as u8,
             load: bits(self.config.operations_with(|action| matches!(action, Action::Load))).next(),
@@ -210,14 +211,7 @@ impl NodeStep<'_> {
         });
         self.cx.tell_functions(self.execution.coverage.reach.clone());
         let inexact = self.execution.diagnostics.inexact.map(Inexact::text);
-        self.cx.tell_timing(Timing {
-            now: now.as_micros() as u64,
-            inexact,
-            digest: Some(digest),
-            work: self.execution.work,
-            cluster,
-            ..Timing::default()
-        });
+        self.cx.tell_timing(Timing { now: now.as_micros() as u64, inexact, cluster, ..Timing::default() });
     }
 
     fn handle_input(&mut self, input: Input<Message>) {

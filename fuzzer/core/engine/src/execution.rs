@@ -26,7 +26,7 @@ pub struct Execution {
     pub ended_early: bool,
     /// The disk events of all steps.
     pub disk_events: DiskEvents,
-    /// The [work](misrule_world::Timing::work) of processes after the first `resumed` steps. The search sets
+    /// The [work](misrule_world::Enabled::work) of processes after the first `resumed` steps. The search sets
     /// it.
     pub work: Option<u64>,
 }

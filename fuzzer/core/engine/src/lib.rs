@@ -60,7 +60,7 @@ pub use numbers::Numbers;
 pub use recover::recover;
 pub use repair::{Candidate, Drifted, Fitness, search_near};
 pub use replay::{Replay, Step, Trace, replay, replay_recorded, replay_watched};
-pub use snapshot_cache::{Copier, SnapshotCache, work_of};
+pub use snapshot_cache::{Copier, SnapshotCache};
 pub use source::{PROPERTIES, Source};
 pub use target::settings_with;
 pub use varied::{Axis, Combination, Drawn, Subject, Varied};

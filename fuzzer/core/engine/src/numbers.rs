@@ -18,7 +18,7 @@ pub struct Numbers {
     pub task_executions_max: u64,
     /// The most steps of a task, likewise.
     pub task_steps_max: u64,
-    /// The [work](misrule_world::Timing::work) after which a task ends.
+    /// The [work](misrule_world::Enabled::work) after which a task ends.
     pub task_work_max: u64,
     /// Whether each generation has only one task more than the one before. A task sees the finds of others
     /// two generations later, so long tasks should not all start without any.

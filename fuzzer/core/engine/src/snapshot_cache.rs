@@ -18,7 +18,7 @@ pub trait Copier: Sync {
     /// Why the processes cannot be copied.
     fn copy(&self, run: &dyn Run) -> Result<Option<(Snapshot, u64)>, String>;
 
-    /// Whether a copy of this many bytes costs much less than repeating this much [work](work_of).
+    /// Whether a copy of this many bytes costs much less than repeating this much [work](misrule_world::Enabled::work).
     fn is_worth(&self, bytes: u64, work: u64) -> bool;
 
     /// Only executions with one seed can share a copy, so a campaign has few seeds. Any run of this many
@@ -27,11 +27,6 @@ pub trait Copier: Sync {
 
     /// Whether the seed is of the kind that this position in a campaign's sequence of seeds should have.
     fn is_seed_for(&self, seed: u64, position: u64) -> bool;
-}
-
-/// The [work](misrule_world::Timing::work) of the execution so far; 0 if the target counts none.
-pub fn work_of(run: &dyn Run) -> u64 {
-    run.enabled().timing().map_or(0, |timing| timing.work)
 }
 
 /// The ID of a path, and the number of steps along it.

@@ -63,7 +63,7 @@ pub(crate) struct Execution {
     pub(crate) violation: Option<Violation>,
 
     pub(crate) digest: u64,
-    /// For [`Timing::work`](misrule_world::Timing::work).
+    /// For [`Cluster::work`](misrule_world::Cluster::work).
     pub(crate) work: u64,
     /// Statistics over all executions.
     pub(crate) counts: Counts,

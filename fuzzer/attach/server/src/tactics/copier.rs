@@ -1,8 +1,7 @@
 //! The snapshots of servers, as the search and the minimizer see them.
 
-use crate::seed::{has_slow_links, has_two_processors};
 use misrule_engine::Copier;
-use misrule_world::{Run, Snapshot};
+use misrule_world::{Cluster, Run, Snapshot};
 
 /// Copying this many bytes takes about half as long as a server takes from one system call to the next.
 const BYTES_PER_CALL: u64 = 16 << 10;
@@ -30,21 +29,21 @@ impl Copier for ServerCopier {
     }
 
     fn is_seed_for(&self, seed: u64, position: u64) -> bool {
-        has_slow_links(seed) == (position % SLOW_ONE_IN == 2)
-            && has_two_processors(seed) == (position % 2 == 1)
+        Cluster::has_slow_links(seed) == (position % SLOW_ONE_IN == 2)
+            && Cluster::has_two_processors(seed) == (position % 2 == 1)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Copier, ServerCopier, has_slow_links, has_two_processors};
+    use super::{Cluster, Copier, ServerCopier};
 
     #[test]
     fn each_period_has_seeds_with_and_without_slow_links_and_two_processors() {
         for first in 0..12 {
             let seed_for = |position| (0..).find(|seed| ServerCopier.is_seed_for(*seed, position)).unwrap();
             let seeds: Vec<u64> = (first..first + ServerCopier.seed_period()).map(seed_for).collect();
-            for has in [has_slow_links, has_two_processors] {
+            for has in [Cluster::has_slow_links, Cluster::has_two_processors] {
                 assert!(seeds.iter().any(|seed| has(*seed)) && !seeds.iter().all(|seed| has(*seed)));
             }
         }

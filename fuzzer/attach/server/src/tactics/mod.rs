@@ -53,7 +53,7 @@ impl Tactics for ServerTactics {
 
     /// The vocabulary's draws are only the earlier spellings of two faults.
     fn draw(&self, weights: &FaultWeights, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        if enabled.cluster()?.spells_faults_as_draws {
+        if enabled.cluster()?.has_v3_rules {
             return Some(draw_value(enabled, rng));
         }
         draw::any(weights, enabled, rng)
@@ -61,14 +61,11 @@ impl Tactics for ServerTactics {
 
     fn participants(&self, enabled: &Enabled) -> Participants {
         let step = enabled.last();
-        let (Some(cluster), Some(digest)) = (enabled.cluster(), enabled.timing().and_then(|it| it.digest))
-        else {
-            return Participants::of(step);
-        };
+        let Some(&Cluster { digest, busiest, .. }) = enabled.cluster() else { return Participants::of(step) };
         // A wait runs all servers, whichever it names. Half of the time, the busiest stands for them.
         let node = if let Some(Choice::Timer { .. }) = step.choice {
             let any = (digest % (2 * u64::from(enabled.nodes))) as NodeId;
-            Some(if any < enabled.nodes { any } else { cluster.busiest })
+            Some(if any < enabled.nodes { any } else { busiest })
         } else {
             step.node
         };

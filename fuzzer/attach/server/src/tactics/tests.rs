@@ -39,12 +39,12 @@ impl System for Writers {
 
     fn boot(&self, cx: &mut Context<()>) -> Result<(), BootError> {
         cx.set_timer(0);
-        let mut cluster = Cluster::default();
+        let mut cluster = Cluster { digest: cx.seed(), ..Cluster::default() };
         for (fault, node) in [(NodeFault::Crash, ONLY_DISK_FAILS), (NodeFault::Disk, ONLY_CRASHES)] {
             cluster.exclusions.exclude_fault(fault, node);
             cluster.exclusions.exclude_fault(fault, SPARED);
         }
-        cx.tell_timing(Timing { digest: Some(cx.seed()), cluster: Some(cluster), ..Timing::default() });
+        cx.tell_timing(Timing { cluster: Some(cluster), ..Timing::default() });
         Ok(())
     }
 

@@ -3,7 +3,7 @@
 
 use super::item::Item;
 use crate::capture::TraceRecorder;
-use crate::snapshot_cache::{Copier, SnapshotCache, work_of};
+use crate::snapshot_cache::{Copier, SnapshotCache};
 use misrule_models::stable_hash;
 use misrule_world::{Run, Snapshot, Watch};
 
@@ -49,7 +49,7 @@ impl Prefixes {
             deepest = deepest.or_else(|| held.cloned());
         }
         let (_, prefix) = deepest.filter(|(snapshot, _)| run.restore(snapshot, watch))?;
-        self.saved_at = work_of(run);
+        self.saved_at = run.enabled().work();
         self.was_used = true;
         Some(prefix)
     }
@@ -57,7 +57,7 @@ impl Prefixes {
     /// Takes a snapshot if that pays. It does not after a candidate's first change, since most candidates are
     /// rejected.
     pub(super) fn offer(&mut self, run: &dyn Run, items: &[Item], executed: &[Item], trace: &TraceRecorder) {
-        let work = work_of(run);
+        let work = run.enabled().work();
         if !executed.is_empty() && !self.copier.is_worth(self.bytes, work - self.saved_at) {
             return;
         }

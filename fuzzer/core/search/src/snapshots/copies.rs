@@ -17,7 +17,6 @@ use crate::recipe::{Point, Recipe};
 use crate::snapshot_use::{SnapshotCounts, SnapshotUse};
 use misrule_engine::{
     Copier, Execution, Fingerprint, Mode, SnapshotCache, TraceRecorder, Unwatched, apart, execute, resume,
-    work_of,
 };
 use misrule_models::stable_hash;
 use misrule_world::{Report, Run, SetupError, Snapshot, Watch, cancel};
@@ -116,10 +115,10 @@ impl Runner<'_> {
         self.observed.before = Path::default();
         let Some(mut position) = self.arrive(run) else { return Counts::default() };
         self.observed.before = position.path;
-        self.observed.work_before = work_of(run);
+        self.observed.work_before = run.enabled().work();
         let earlier = Counts::of(run);
         go_on(run, position.driver, &mut position.report, self.observed);
-        self.observed.execution.work = Some(work_of(run).saturating_sub(self.observed.work_before));
+        self.observed.execution.work = Some(run.enabled().work().saturating_sub(self.observed.work_before));
         let mut counts = Counts::of_branch(run, &earlier);
         if position.point.is_none() {
             counts = position.counts;
@@ -214,7 +213,7 @@ impl Runner<'_> {
         let execution = &self.observed.execution;
         self.copies.credit += execution.work.unwrap_or(0);
         let is_sampled = self.order.campaign.options.snapshots == SnapshotUse::Compared
-            || self.copies.credit >= COMPARED_ONE_IN * work_of(run);
+            || self.copies.credit >= COMPARED_ONE_IN * run.enabled().work();
         is_sampled && run.enabled().is_exact() && !execution.ended_early
             || execution.fingerprint().is_some_and(self.order.is_reported)
     }
@@ -223,12 +222,12 @@ impl Runner<'_> {
     fn compare(&mut self, run: &mut dyn Run) {
         let observed = &mut *self.observed;
         let was_exact = run.enabled().is_exact();
-        let work = work_of(run);
+        let work = run.enabled().work();
         let mut replay = Execution::default();
         let mut trace = TraceRecorder::default();
         let choices = observed.choices();
         execute(run, self.order.mode, &choices, None, &mut trace, &mut Report::default(), &mut replay);
-        let has_same_steps = trace.ends_like(&observed.trace) && work == work_of(run);
+        let has_same_steps = trace.ends_like(&observed.trace) && work == run.enabled().work();
         let is_same = replay.fingerprint() == observed.execution.fingerprint()
             && replay.choices == choices
             && (has_same_steps || !was_exact || !run.enabled().is_exact());

@@ -44,7 +44,7 @@ impl TaskSizing {
         (numbers.task_executions_max, numbers.task_steps_max)
     }
 
-    /// Whether a task has done enough [work](misrule_world::Timing::work). It has at least one turn of
+    /// Whether a task has done enough [work](misrule_world::Enabled::work). It has at least one turn of
     /// branches, however slow the target is.
     pub(crate) fn is_spent(self, numbers: &Numbers, executions: u64, work: u64) -> bool {
         self != Self::Whole && executions >= 10 && work >= numbers.task_work_max

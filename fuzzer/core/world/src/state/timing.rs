@@ -21,11 +21,6 @@ pub struct Timing {
     pub has_threads: bool,
     /// Why a replay of the execution may differ.
     pub inexact: Option<&'static str>,
-    /// A hash of the packets and replies so far, with their times, if the trace omits them.
-    pub digest: Option<u64>,
-    /// The system calls of all programs so far, if they are counted. The number grows about as their CPU time
-    /// does, but a replay repeats it.
-    pub work: u64,
     /// Set if the nodes are servers.
     pub cluster: Option<Cluster>,
 }

@@ -1,4 +1,4 @@
-//! The counts of misrule's own checkers. For misrule's other crates; they may change in any release.
+//! The counts of misrule's own checkers.
 
 mod servers;
 mod sums;

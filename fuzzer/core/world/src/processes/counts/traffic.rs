@@ -60,7 +60,9 @@ impl Traffic {
         self.stable_after.sort_unstable();
     }
 
-    /// The increase of each count since `earlier`. The lists keep only the entries that grew.
+    /// The increase of each count since `earlier`. The lists keep only the entries that grew. For misrule's
+    /// other crates; it may change in any release.
+    #[doc(hidden)]
     #[must_use]
     pub fn since(mut self, earlier: &Self) -> Self {
         self.requests.retain_mut(|now| {

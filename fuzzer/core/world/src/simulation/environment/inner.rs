@@ -64,13 +64,4 @@ impl Environment {
             }
         }
     }
-
-    /// Ends a step's trace with the simulated time and the hash of the traffic, if the trace omits that.
-    pub(super) fn trace_time(&mut self) {
-        let Some(timing) = self.enabled.timing() else { return };
-        let Some(digest) = timing.digest else { return };
-        let time = format!("time {}.{:03} s", timing.now / 1_000_000, timing.now / 1_000 % 1_000);
-        self.trace_effect(time);
-        self.trace_effect(format!("traffic {digest:016x}"));
-    }
 }

@@ -1,4 +1,4 @@
-//! When a fault of a server applies. The server's adapter carries it out.
+//! When a fault of a server applies, and what a trace says of servers. Their adapter carries the fault out.
 
 use super::{Environment, Next};
 use crate::adapter::system::Input;
@@ -89,5 +89,14 @@ impl Environment {
         servers.lost_data |= u64::from(kind.destroys_data()) << node;
         let input = Input::Request { operation: kind.number(), argument: value, call: None, retry: false };
         Next::Handle(node, input)
+    }
+
+    /// Ends a step's trace with the simulated time and a hash of the traffic that the trace omits.
+    pub(super) fn trace_time(&mut self) {
+        let Some(timing) = self.enabled.timing() else { return };
+        let Some(cluster) = timing.cluster else { return };
+        let time = format!("time {}.{:03} s", timing.now / 1_000_000, timing.now / 1_000 % 1_000);
+        self.trace_effect(time);
+        self.trace_effect(format!("traffic {:016x}", cluster.digest));
     }
 }

@@ -1,5 +1,4 @@
-//! What the world knows of servers: their state, the faults that they suffer from, and their roles. For
-//! misrule's other crates; it may change in any release.
+//! What the world knows of servers: their state, the faults that they suffer from, and their roles.
 
 pub(crate) mod roles;
 
@@ -7,6 +6,7 @@ use crate::schedule::choice::Choice;
 use crate::schedule::choice::decoded::Decoded;
 use crate::schedule::choice::failpoint::KnownFunctions;
 use crate::schedule::choice::server_fault::ServerFault;
+use crate::support::rng::mix;
 use misrule_models::NodeId;
 use roles::{Exclusions, NodeFault};
 
@@ -35,6 +35,11 @@ impl ServerState {
 /// delivered meanwhile.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cluster {
+    /// A hash of all packets and replies so far, with their times.
+    pub digest: u64,
+    /// The system calls of all programs so far. It grows about as their CPU time does, but a replay repeats
+    /// it.
+    pub work: u64,
     /// The node with the most outgoing traffic of late. That is usually the leader.
     pub busiest: NodeId,
     /// The operation that kills a node's processes.
@@ -42,8 +47,8 @@ pub struct Cluster {
     /// The operation that only reads.
     pub read: Option<u8>,
     /// Whether the tail of a schedule spells faults as the draws [`STALL`](Self::STALL) and
-    /// [`DISORDER`](Self::DISORDER), as it did before format 6.
-    pub spells_faults_as_draws: bool,
+    /// [`DISORDER`](Self::DISORDER), as it does if the setting `rules` is 3.
+    pub has_v3_rules: bool,
     /// Whether servers in Go have two processors in this execution.
     pub is_parallel: bool,
     /// The operation that starts a steady load.
@@ -67,6 +72,18 @@ impl Cluster {
     /// The draw that reorders a node's threads, splits its reads and loses its datagrams, until a timer's
     /// step ends.
     pub const DISORDER: u8 = 1;
+
+    /// Whether links are slow under this seed. A client needs several milliseconds to connect and read, and
+    /// sees a replica lag only if the nodes are further apart than that.
+    pub fn has_slow_links(seed: u64) -> bool {
+        mix(!seed).is_multiple_of(3)
+    }
+
+    /// Whether servers in Go get two processors under this seed. With one, a failpoint holds all goroutines,
+    /// but an execution costs less.
+    pub fn has_two_processors(seed: u64) -> bool {
+        mix(seed ^ 2).is_multiple_of(2)
+    }
 
     /// Why the choice is ruled out at its node, if it is.
     pub(crate) fn exclusion_of(&self, choice: Choice) -> Option<&'static str> {

@@ -1,5 +1,7 @@
 //! Names of earlier releases, for code that was written against them.
 
+mod traffic;
+
 use crate::schedule::choice::{ChoiceKind, MessageId, NO_CLIENT};
 use crate::schedule::profile::FaultKind;
 use crate::simulation::run::Run;
