@@ -2,9 +2,12 @@
 """Builds misrule as its users do: as the only dependency of a project outside the workspace."""
 
 import argparse
+import os
 import re
+import shutil
 import subprocess
 import time
+from pathlib import Path
 
 import outside
 from outside import CHECKOUT, Project, fail
@@ -64,7 +67,13 @@ def run_example_from_git(project: Project) -> None:
     dependency, count = re.subn('path = "[^"]*"', f'git = "{repository.as_uri()}"', readme_block("toml"))
     if count != 1:
         fail(dependency, "the README's dependency is not one path")
-    run_example(project, dependency, is_locked=False)
+    try:
+        run_example(project, dependency, is_locked=False)
+    finally:
+        # Cargo would keep a checkout of each commit that was ever tested.
+        cache = Path(os.environ.get("CARGO_HOME", Path.home() / ".cargo")) / "git"
+        for copy in cache.glob(f"*/{repository.name}-*"):
+            shutil.rmtree(copy)
 
 
 def main() -> None:
