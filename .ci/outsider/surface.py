@@ -38,12 +38,13 @@ class Surface:
 
     def __init__(self, crates: Crates, exports: Iterable[Export], released_names: set[str]) -> None:
         self.crates = crates
+        self.released_names = released_names
         self.facts: set[Fact] = set()
         self.names: dict[Key, str] = {}
         # Each item that users can reach, and whether they can do so without a hidden item.
         self.reached: dict[Key, bool] = {}
         self.pending: list[Key] = []
-        self.name_exports(exports, released_names)
+        self.name_exports(exports)
         # An `impl` counts once all its types are reached, and its methods may reach further types.
         while self.pending:
             while self.pending:
@@ -55,7 +56,7 @@ class Surface:
     def visible(self) -> set[str]:
         return {self.names[key] for key, is_visible in self.reached.items() if is_visible}
 
-    def name_exports(self, exports: Iterable[Export], released_names: set[str]) -> None:
+    def name_exports(self, exports: Iterable[Export]) -> None:
         """Names each item by one of its paths. It keeps its released name even if it gets a shorter one."""
         paths: dict[Key, list[Export]] = defaultdict(list)
         for export in exports:
@@ -71,7 +72,7 @@ class Surface:
                 key=lambda it: (it.is_hidden, not it.path.startswith("misrule::"), len(it.path), it.path)
             )
             candidates = [*(export.path for export in found), f"?{key[1][-1]}"]
-            name = next((name for name in candidates if name in released_names), candidates[0])
+            name = next((name for name in candidates if name in self.released_names), candidates[0])
             self.names[key] = name
             self.facts.update(Fact(name, Kind.PATH, with_features(it.path, it.features)) for it in found)
             self.reach(key, is_visible=not found[0].is_hidden)
@@ -102,8 +103,9 @@ class Surface:
             key = self.unaliased(key)
             self.names.setdefault(key, f"?{key[1][-1]}")
             mentioned = self.crates.item(key)
-            if is_visible and self.names[key].startswith("?") and not mentioned.may_change:
-                self.reach(key, is_visible=not mentioned.is_hidden)
+            is_promised = (is_visible and not mentioned.may_change) or self.names[key] in self.released_names
+            if self.names[key].startswith("?") and is_promised:
+                self.reach(key, is_visible=is_visible and not mentioned.is_hidden)
             return self.names[key]
 
         return Writer(name, own)
