@@ -4,6 +4,7 @@ use super::clock::{SCRATCH, SCRATCH_BYTES};
 use super::injector::{Injector, copyable_if};
 use super::sys::Tid;
 use rustix::fs::stat;
+use std::fmt::Display;
 use std::{fs, io};
 
 pub(super) const CLOSES_ON_EXEC: u64 = libc::O_CLOEXEC as u64;
@@ -16,6 +17,11 @@ pub(super) fn numbers(process: Tid) -> io::Result<Vec<u64>> {
     }
     numbers.sort_unstable();
     Ok(numbers)
+}
+
+/// What Linux shows of a descriptor.
+pub(super) fn text_of(process: Tid, number: impl Display) -> io::Result<String> {
+    fs::read_to_string(format!("/proc/{}/fdinfo/{number}", process.0))
 }
 
 /// The number after a name.

@@ -1,6 +1,6 @@
 //! Injects system calls into a thread that runs none of its program's code.
 
-use super::clock::{SCRATCH, SYSCALL};
+use super::clock::{self, Clock, SCRATCH, SYSCALL};
 use super::sys::{NO_CALL, Registers, Stop, Tid, next_stop, succeeded, with_arguments};
 use libc::{c_int, c_long};
 use std::fmt::Display;
@@ -9,7 +9,7 @@ use std::io;
 /// Flags for `clone` that make the new process a child of the tracer, so that the program never sees it.
 pub(super) const SIBLING: c_int = libc::CLONE_PARENT | libc::SIGCHLD;
 
-pub(super) const THREAD: c_int = libc::CLONE_VM
+const THREAD: c_int = libc::CLONE_VM
     | libc::CLONE_FS
     | libc::CLONE_FILES
     | libc::CLONE_SIGHAND
@@ -76,6 +76,17 @@ impl Injector {
         let tid = Tid(self.call(libc::SYS_clone, &[flags as u64])? as c_int);
         tid.next_stop()?;
         Ok(Self { tid, ..*self })
+    }
+
+    /// The thread of this fork that takes the place of an original's thread. All but the main one are new.
+    pub(super) fn thread_for(&self, is_main: bool) -> io::Result<Self> {
+        if is_main { Ok(*self) } else { self.spawn(THREAD) }
+    }
+
+    /// Gives this fork another clock than its original's.
+    pub(super) fn replace_clock(&self, clock: &Clock) -> io::Result<()> {
+        let path = self.put(clock.path().as_bytes())?;
+        clock::map(path, libc::MAP_FIXED, |call, arguments| self.call(call, arguments))
     }
 
     /// Kills the process whose first thread it is, and waits until that is gone.

@@ -55,7 +55,7 @@ pub(super) struct OpenFiles<'a> {
 
 impl Original {
     fn of(file: File, process: &Injector, number: u64) -> io::Result<Self> {
-        let info = fs::read_to_string(format!("/proc/{}/fdinfo/{number}", process.tid.0))?;
+        let info = fdinfo::text_of(process.tid, number)?;
         let name = fs::read_link(process.tid.path_of(number))?.to_string_lossy().into_owned();
         Ok(Self { status: fstat(&file)?, flags: fcntl_getfl(&file)?, file, name, info })
     }

@@ -13,9 +13,9 @@ mod sockets;
 
 pub use node::NodeCopy;
 
-use super::clock::{self, Clock};
+use super::clock::Clock;
 use super::context::Context;
-use super::injector::{Injector, THREAD, copyable_if};
+use super::injector::{Injector, copyable_if};
 use super::server_state::Node;
 use super::sys::{Queue, SignalInfo, Tid};
 use super::thread::{Awaited, Id, Next, State};
@@ -85,8 +85,7 @@ impl Survey {
         let mut memory_files = BTreeMap::new();
         for (id, layout) in &self.layouts {
             let fork = forks.of(*id);
-            let path = fork.put(copy.clock.path().as_bytes())?;
-            clock::map(path, libc::MAP_FIXED, |call, arguments| fork.call(call, arguments))?;
+            fork.replace_clock(&copy.clock)?;
             memory_files.append(&mut layout.unshare(&fork, &copy.server().memory_files, shared)?);
         }
         copy.server().memory_files = memory_files;
@@ -110,7 +109,7 @@ fn start_threads(original: &Tracer, forks: &Forks) -> io::Result<Vec<(Id, Inject
     let mut threads = Vec::new();
     for (id, thread) in &original.tasks.threads {
         let process = forks.of(thread.process);
-        let new = if *id == thread.process { process } else { process.spawn(THREAD)? };
+        let new = process.thread_for(*id == thread.process)?;
         let ids = [process.tid.0 as u64, new.tid.0 as u64];
         // Only the receiver itself may queue a signal that claims to come from Linux.
         let queue = |call, ids: &[u64], info: SignalInfo| {

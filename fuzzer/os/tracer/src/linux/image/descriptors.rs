@@ -116,7 +116,7 @@ impl Descriptors {
 
     fn add(&mut self, process: &Injector, number: u64, tracer: &Tracer) -> io::Result<()> {
         // Read the original's `fdinfo`, since a fork loses locks.
-        let text = fs::read_to_string(format!("/proc/{}/fdinfo/{number}", tracer.tasks.root.0))?;
+        let text = fdinfo::text_of(tracer.tasks.root, number)?;
         let flags = field(&text, "flags:", 8)?;
         require(number <= NUMBER_MAX && flags & libc::O_ASYNC as u64 == 0 && !text.contains("lock:"))?;
         let kind = self.kind(process, number, &text, tracer)?;

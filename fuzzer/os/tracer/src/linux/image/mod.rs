@@ -3,12 +3,17 @@
 //! An image is a fork of the program that never runs. A copy is a fork of the image, with new threads and new
 //! open files. The program knows only virtual IDs, and none of its threads sleeps in the kernel, so it sees
 //! no difference.
+//!
+//! The module [`copy`](super::copy) could do this too, but it examines the open files for each copy, and
+//! passes them through a socket. That costs a small program a quarter more time for each copy, and twice the
+//! time for its image. It also needs Linux's module `unix_diag` for a pair of sockets.
 
 mod descriptors;
 
 use super::clock::{self, Clock};
 use super::context::Context;
-use super::injector::{Injector, SIBLING, THREAD};
+use super::injector::{Injector, SIBLING};
+use super::maps::Mapping;
 use super::signals::Masks;
 use super::sys::{Tid, succeeded};
 use super::thread::Id;
@@ -33,11 +38,10 @@ pub(super) struct Frozen {
     directory: PathBuf,
 }
 
-/// Whether a line of `/proc/PID/maps` is memory that copies would write to together.
-fn is_shared(line: &str) -> bool {
-    let is_clock = line.starts_with(&format!("{:x}-", clock::START));
-    let access = line.split(' ').nth(1).unwrap_or_default();
-    !is_clock && access.ends_with('s') && (access.contains('w') || line.ends_with("(deleted)"))
+/// Whether copies would write to this memory together.
+fn is_shared(mapping: &Mapping) -> bool {
+    let may_change = mapping.has('w') || mapping.name.ends_with("(deleted)");
+    mapping.range.start != clock::START && mapping.has('s') && may_change
 }
 
 /// The ID of the program's only process, if that can be copied.
@@ -56,7 +60,7 @@ fn copyable_process(tracer: &mut Tracer) -> io::Result<Id> {
     for thread in tracer.tasks.threads.values() {
         require(thread.wait().is_some() && !Masks::of(thread.tid)?.has_any)?;
     }
-    require(!fs::read_to_string(format!("/proc/{}/maps", tracer.tasks.root.0))?.lines().any(is_shared))?;
+    require(!Mapping::all_of(tracer.tasks.root)?.iter().any(is_shared))?;
     // The program must have no zombie child, which it might still wait for.
     let options = (libc::WEXITED | libc::WNOHANG | libc::WNOWAIT | libc::__WALL) as u64;
     let result = tracer.inject(id, libc::SYS_waitid, &[libc::P_ALL.into(), 0, 0, options])?;
@@ -91,14 +95,13 @@ impl Frozen {
         tracer.clock = clock;
         tracer.watch = Arc::default();
         tracer.streams.empty()?;
-        let path = process.put(tracer.clock.path().as_bytes())?;
-        clock::map(path, libc::MAP_FIXED, |call, arguments| process.call(call, arguments))?;
+        process.replace_clock(&tracer.clock)?;
         // The caller may have removed and recreated the working directory.
         process.call(libc::SYS_chdir, &[process.put(self.directory.as_os_str().as_bytes())?])?;
         self.descriptors.restore_in(process)?;
         // The first thread starts the others, so it comes last.
         for ((id, thread), context) in tracer.tasks.threads.iter_mut().zip(&self.contexts).rev() {
-            let injector = if *id == thread.process { *process } else { process.spawn(THREAD)? };
+            let injector = process.thread_for(*id == thread.process)?;
             context.restore_in(&injector)?;
             thread.tid = injector.tid;
         }
