@@ -101,8 +101,8 @@ pub(crate) struct Written {
     pub(crate) shortage: Option<&'static str>,
 }
 
-/// Lends the step's thread-locals, such as the node's disk, to the tracer's thread. They come back even if the
-/// tracer panics.
+/// Lends the step's thread-locals, such as the node's disk, to the tracer's thread. They come back even if
+/// the tracer panics.
 struct Loan<'a>(&'a Machine);
 
 impl<'a> Loan<'a> {

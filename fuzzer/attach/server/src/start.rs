@@ -109,8 +109,8 @@ impl Node {
 }
 
 impl NodeStep<'_> {
-    /// Does misrule's own work on the node's files, at a time when no fault can hit them. Only the real machine
-    /// can then make it fail. `what` completes "misrule cannot".
+    /// Does misrule's own work on the node's files, at a time when no fault can hit them. Only the real
+    /// machine can then make it fail. `what` completes "misrule cannot".
     #[track_caller]
     pub(crate) fn on_sound_disk<R>(
         &self,

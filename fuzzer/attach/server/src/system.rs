@@ -259,8 +259,8 @@ impl NodeStep<'_> {
     }
 }
 
-/// Runs a call into a node. Only misrule's code runs in this process, so it gets the real clock, and its panic
-/// is no failure of the server.
+/// Runs a call into a node. Only misrule's code runs in this process, so it gets the real clock, and its
+/// panic is no failure of the server.
 fn own_call<R>(run: impl FnOnce() -> R) -> R {
     machine::own_code(|| outside(run))
 }

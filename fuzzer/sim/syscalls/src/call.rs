@@ -68,8 +68,8 @@ impl Call<'_> {
         usize::try_from(result).map_err(|_| Error::Code(-result as c_int))
     }
 
-    /// Like [`real`](Self::real), for a call that may fail without harm. Returns whether it has succeeded, and
-    /// an error only if the thread is lost.
+    /// Like [`real`](Self::real), for a call that may fail without harm. Returns whether it has succeeded,
+    /// and an error only if the thread is lost.
     pub(crate) fn try_real(&mut self, name: Sysno, arguments: &[u64]) -> Result<bool> {
         Ok(self.tracee.make(name.id().into(), arguments).map_err(Error::Lost)? >= 0)
     }

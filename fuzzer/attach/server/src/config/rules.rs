@@ -40,8 +40,8 @@ pub(crate) struct Rules {
     /// Whether step 0 finds out how many nodes serve. Otherwise it asks only one.
     pub(crate) surveys_at_start: bool,
 
-    /// Whether a call that misrule lacks casts doubt on a failure if a client or a command has tried it, as it
-    /// does for a server.
+    /// Whether a call that misrule lacks casts doubt on a failure if a client or a command has tried it, as
+    /// it does for a server.
     pub(crate) suspects_all_programs: bool,
     /// Whether a client program that no longer replies is replaced before a stall is blamed on the server.
     pub(crate) replaces_silent_clients: bool,

@@ -1,5 +1,5 @@
-//! The reasons why an execution may not count for or against the server. Those that concern one node's disk are
-//! in its [`NodeRecord`](super::record::NodeRecord).
+//! The reasons why an execution may not count for or against the server. Those that concern one node's disk
+//! are in its [`NodeRecord`](super::record::NodeRecord).
 
 use crate::blame::Blame;
 use crate::config::Config;

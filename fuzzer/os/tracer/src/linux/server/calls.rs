@@ -60,7 +60,8 @@ impl Tracer {
         let thread = self.thread(id);
         let tid = thread.tid;
         if matches!(thread.state, State::Ready(Next::Return(0..))) {
-            // Linux has just written to both places, so only a kill can make this fail. The next stop shows that.
+            // Linux has just written to both places, so only a kill can make this fail. The next stop shows
+            // that.
             if usage != 0 {
                 _ = tid.write(usage, &[0; size_of::<libc::rusage>()]);
             }
