@@ -87,6 +87,7 @@ def stir():
     seen += [os.pread(on_disk, 1, 0), os.read(backlog, 1), near.recv(1), os.read(real_file, 3), edges.poll(0)]
     seen += [os.lseek(twin, 0, os.SEEK_CUR), os.get_inheritable(twin), sorted(signal.sigpending())]
     seen += [signal.sigtimedwait([signal.SIGRTMIN], 0), os.listdir("/proc/self/fd"), time.time()]
+    seen += [datagrams[0].send(b"d"), datagrams[1].recv(9), [it.getsockname() for it in unbound]]
     os.kill(os.getpid(), signal.SIGRTMIN)
     with socket.socket(socket.AF_UNIX) as caller:
         caller.connect("\0door")
@@ -113,6 +114,8 @@ door = socket.create_server("\0door", family=socket.AF_UNIX)
 near = socket.socket(socket.AF_UNIX)
 near.connect("\0door")
 far = door.accept()[0]
+datagrams = socket.socketpair(type=socket.SOCK_DGRAM)
+unbound = [socket.socket(socket.AF_UNIX) for _ in range(2)]
 event = os.eventfd(0)
 edges = select.epoll()
 edges.register(event, select.EPOLLIN | select.EPOLLET)

@@ -45,6 +45,11 @@ fn peer_of(inode: u32) -> io::Result<u32> {
     Ok(u32::from_le_bytes(reply[9]))
 }
 
+/// rustix reads the address of a socket without a name as an empty abstract name.
+fn is_unnamed(address: &SocketAddrUnix) -> bool {
+    address.is_unnamed() || address.abstract_name() == Some(&[])
+}
+
 impl Sockets {
     /// `info` is the socket's `fdinfo`.
     pub(super) fn copy(&mut self, original: &File, info: &str) -> io::Result<OwnedFd> {
@@ -58,7 +63,7 @@ impl Sockets {
         let what = "a Unix socket at which a connection, a datagram or a descriptor waits";
         copyable_if(has_only_bytes || !events.contains(PollFlags::IN), what)?;
         let copy = if let Ok(Some(peer)) = net::getpeername(original) {
-            let is_mutual = kind != SocketType::DGRAM || SocketAddrUnix::try_from(peer)?.is_unnamed();
+            let is_mutual = kind != SocketType::DGRAM || is_unnamed(&peer.try_into()?);
             copyable_if(is_mutual, "a Unix datagram socket that is connected to a name")?;
             self.copy_end(original, kind)?
         } else {
@@ -81,7 +86,8 @@ impl Sockets {
 
     fn copy_unconnected(&self, original: &File, kind: SocketType) -> io::Result<OwnedFd> {
         let copy = net::socket_with(AddressFamily::UNIX, kind, FLAGS, None)?;
-        if let Some(name) = SocketAddrUnix::try_from(net::getsockname(original)?)?.abstract_name() {
+        let address = SocketAddrUnix::try_from(net::getsockname(original)?)?;
+        if let Some(name) = address.abstract_name().filter(|_| !is_unnamed(&address)) {
             let name = [&self.prefix, name.get(self.prefix.len()..).unwrap_or(name)].concat();
             net::bind(&copy, &SocketAddrUnix::new_abstract_name(&name)?)?;
         }
