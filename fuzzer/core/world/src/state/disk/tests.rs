@@ -391,3 +391,17 @@ fn pending_bytes_are_packed() {
     let small = node.content("small").unwrap();
     assert_eq!((small[0], small[1], small[2], small.len()), (0, 0, 2, 100));
 }
+
+#[test]
+fn suspended_operations_use_up_no_fault_crash_point_or_budget() {
+    let mut node = Node::new("");
+    node.disk().faults().arm(DiskOutcome::WriteError, 1).unwrap();
+    node.disk().faults().arm_crash(2, Keep::NONE);
+    node.call(|| {
+        let suspension = DISK.suspend_faults();
+        (0..=super::OPERATIONS_MAX).for_each(|_| DISK.append(b"x").unwrap());
+        drop(suspension);
+        let results = [(); 3].map(|()| DISK.append(b"x"));
+        assert_eq!(results, [Err(DiskError::Other), Ok(()), Err(DiskError::Crashed)]);
+    });
+}
