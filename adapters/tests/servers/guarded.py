@@ -20,8 +20,12 @@ files = {key: os.open(key, os.O_RDWR | os.O_CREAT) for key in "012"}
 listener = _socket.socket()
 listener.bind(("", 80))
 listener.listen()
+begun = time.monotonic()
 while True:
     connection = listener._accept()[0]
+    # misrule does not simulate starting a program from the node's disk.
+    if "execs-late" in quirks and time.monotonic() > begun + 10:
+        os.execv("./0", ["0"])
     request = b""
     while b"\r\n\r\n" not in request and (more := os.read(connection, 999)):
         request += more

@@ -106,6 +106,18 @@ fn a_guard_tests_the_described_server_and_reads_its_data_back() {
 
 #[test]
 #[ignore = "slow"]
+fn the_error_of_a_neighbor_is_quoted() {
+    let project = Project::new("quoted");
+    project.describe(1, "execs-late");
+    // Only neighbors that wait longer get that far.
+    project.guard(&format!("{}{PUT}", "timer 1 1s; ".repeat(4)));
+    let result = project.regress("--neighbors 6", "passes-as-recorded");
+    let text = result["text"].as_str().unwrap();
+    assert!(text.contains("had no verdict; one ended with: ") && text.contains("called execve("), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_fault_before_a_write_does_not_excuse_that_the_write_is_never_served() {
     let project = Project::new("unserved");
     project.guard(&format!("pause 1; {PUT}; timer 1 3s"));
