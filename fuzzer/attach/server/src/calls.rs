@@ -195,7 +195,7 @@ impl NodeStep<'_> {
             }
         }
         self.node.machine.with(|state| {
-            self.node.connections.retain(state, |id| self.execution.requests.open.contains_key(&id))
+            self.node.connections.retain(state, |id| self.execution.requests.open.contains_key(&id));
         });
         if self.node.status_at.is_some_and(|time| time <= now) {
             self.node.status_at = Some(now + STATUS_EVERY);

@@ -287,7 +287,7 @@ impl NodeStep<'_> {
             Err(error) if misrule_tracer::is_shortage(&error) => {
                 machine::fails(format_args!("a node cannot be watched: {error}"))
             }
-            // A program can cause this, as by unmapping the tracer's pages, so it is no internal error.
+            // Linux has refused a call of the tracer. A program may cause that, so it is no internal error.
             Err(error) if !self.cx.disk().has_crashed() => {
                 self.execution.log(me, format_args!("misrule has lost track of a program: {error}"));
                 self.execution.excuses.unwatched.get_or_insert(Doubt::Lost);
