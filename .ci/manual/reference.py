@@ -12,28 +12,67 @@ import re
 import subprocess
 import sys
 import textwrap
+from collections import Counter
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 PAGES = Path(__file__).resolve().parents[2] / "docs/reference"
 NOTICE = "<!-- .ci/manual/reference.py writes this page. Edit the help texts in the code. -->"
 WIDTH = 100
+# An option or a setting that this many commands or targets have is described once.
+SHARED_BY = 3
 
 COMMANDS = """# Commands
 
-This page has the help of each command, as `--help` prints it."""
+This page has the help of each command. Options that several commands have are described once, under
+[shared options](#shared-options). Every command also takes `-h`, `--help` and `--version`.
+[Stability](stability.md#exit-codes) has the exit codes."""
 
 SETTINGS = """# Settings
 
-This page lists the settings of each [built-in target](targets.md). Change one with `--set`, as in
-`misrule fuzz raft --set nodes=5`. `misrule list TARGET` also shows a target's lenses, properties and
-planted bugs, and the values that `--vary all` draws."""
+This page lists the settings of each [built-in target](targets.md), with their defaults. Change one
+with `--set`, as in `misrule fuzz raft --set nodes=5`. `misrule list TARGET` also shows a target's
+lenses, properties and planted bugs, and the values that `--vary all` draws."""
+
+
+@dataclass(frozen=True)
+class Option:
+    """A flag or a positional argument."""
+
+    usage: str
+    paragraphs: tuple[str, ...]
+
+    @property
+    def flag(self) -> str | None:
+        found = re.search(r"--[a-z-]+", self.usage)
+        return found[0] if found else None
+
+    def lines(self) -> list[str]:
+        return [f"  {self.usage}", *(f"      {paragraph}" for paragraph in self.paragraphs)]
+
+
+@dataclass
+class Help:
+    """The help of a command, in its parts."""
+
+    words: list[str]
+    # The description, which ends with the usage.
+    about: str
+    options: dict[str, list[Option]]
+    examples: str
 
 
 def output(program: Path, *arguments: str) -> str:
     # Without an environment, neither colors nor the terminal's width change the text.
     return subprocess.check_output(["misrule", *arguments], executable=program, env={}, encoding="utf-8")
+
+
+def filled(text: str, indent: str = "") -> str:
+    return textwrap.fill(
+        text, WIDTH, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
+    )
 
 
 def wrapped(line: str) -> str:
@@ -43,17 +82,75 @@ def wrapped(line: str) -> str:
     column = re.match(r" +\S.*?  +| *", line)
     assert column, "the second alternative always matches"
     indent = " " * column.end()
-    return textwrap.fill(line, WIDTH, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False)
+    return filled(line, indent)
 
 
-def command_sections(program: Path, words: list[str]) -> Iterator[str]:
-    text = output(program, *words, "--help")
-    yield " ".join(["###" if len(words) > 1 else "##", "misrule", *words])
-    yield "\n".join(["```text", *map(wrapped, text.splitlines()), "```"])
+def block(*parts: str) -> str:
+    lines = "\n\n".join(part for part in parts if part).splitlines()
+    return "\n".join(["```text", *map(wrapped, lines), "```"])
+
+
+def parse_options(section: str) -> Iterator[Option]:
+    """clap puts a description behind its flag, or below it and indented further than any flag."""
+    for entry in re.split(r"\n(?= {2,6}\S)", "\n" + section)[1:]:
+        usage, *description = re.split(r"\s{2,}", entry.strip(), maxsplit=1)
+        lines = [line.strip() for line in "".join(description).splitlines() if line.strip()]
+        # The default and the possible values, which are in brackets, join the first paragraph.
+        first = " ".join(line for at, line in enumerate(lines) if at == 0 or line.startswith("["))
+        option = Option(usage, (first, *(line for line in lines[1:] if not line.startswith("["))))
+        if option.flag not in ("--help", "--version"):
+            yield option
+
+
+def subcommands(text: str) -> list[str]:
     listing = text.partition("COMMAND>")[2].partition("\nOptions:")[0]
-    for name in re.findall(r"^  ([a-z-]+)  ", listing, re.MULTILINE):
-        if name != "help":
-            yield from command_sections(program, [*words, name])
+    return [name for name in re.findall(r"^  ([a-z-]+)  ", listing, re.MULTILINE) if name != "help"]
+
+
+def helps(program: Path, words: list[str]) -> Iterator[Help]:
+    """The help of a command, and then those of its subcommands."""
+    text = output(program, *words, "--help")
+    parts = re.fullmatch(r"(.*?^Usage: [^\n]*)(.*?)(^Examples?:\n.*)?", text, re.DOTALL | re.MULTILINE)
+    assert parts, "each help has a usage"
+    sections = re.split(r"^(\S.*):\n", parts[2], flags=re.MULTILINE)[1:]
+    headed = zip(sections[::2], sections[1::2], strict=True)
+    options = {heading: list(parse_options(section)) for heading, section in headed if heading != "Commands"}
+    yield Help(words, parts[1], options, (parts[3] or "").rstrip())
+    for name in subcommands(text):
+        yield from helps(program, [*words, name])
+
+
+def shared_options(commands: list[Help]) -> list[Option]:
+    """For each flag, its most common description, if enough commands have that."""
+    counts = Counter(option for command in commands for group in command.options.values() for option in group)
+    shared: dict[str, Option] = {}
+    for option, count in counts.most_common():
+        if option.flag and count >= SHARED_BY:
+            shared.setdefault(option.flag, option)
+    return [shared[flag] for flag in sorted(shared)]
+
+
+def command_block(command: Help, shared: list[Option]) -> str:
+    groups = []
+    flags: list[str] = []
+    for heading, options in command.options.items():
+        flags += [option.flag for option in options if option.flag and option in shared]
+        if own := [line for option in options if option not in shared for line in option.lines()]:
+            groups.append("\n".join([f"{heading}:", *own]))
+    also = f"Shared options: {', '.join(flags)}" if flags else ""
+    return block(command.about, *groups, also, command.examples)
+
+
+def command_sections(program: Path) -> Iterator[str]:
+    overview = output(program, "--help")
+    commands = [command for name in subcommands(overview) for command in helps(program, [name])]
+    shared = shared_options(commands)
+    yield block(overview.partition("COMMAND>")[2].partition("\nOptions:")[0].strip())
+    yield "## Shared options"
+    yield block("\n".join(line for option in shared for line in option.lines()))
+    for command in commands:
+        yield " ".join(["###" if len(command.words) > 1 else "##", "misrule", *command.words])
+        yield command_block(command, shared)
 
 
 def values(setting: dict[str, Any]) -> str:
@@ -74,30 +171,53 @@ def values(setting: dict[str, Any]) -> str:
 
 
 def table(settings: list[dict[str, Any]]) -> str:
-    rows = [["setting", "meaning", "default", "values"], ["---"] * 4]
+    rows = [["setting", "meaning", "values"], ["---"] * 3]
     for setting in settings:
-        default = f"`{setting['default']}`" if setting["default"] else ""
-        rows.append([f"`{setting['name']}`", setting["help"], default, values(setting)])
+        default = f"={setting['default']}" if setting["default"] != "" else ""
+        rows.append([f"`{setting['name']}{default}`", setting["help"], values(setting)])
     return "\n".join("| " + " | ".join(cell.replace("|", "\\|") for cell in row) + " |" for row in rows)
+
+
+def names(words: list[str]) -> str:
+    return ", ".join(f"`{word}`" for word in words)
+
+
+def own_settings(target: dict[str, Any], shared: list[str], left_out: list[dict[str, Any]]) -> Iterator[str]:
+    """The settings of a target, of which `shared` has the rows that are described once."""
+    settings = [it for it in target["settings"] if it not in left_out]
+    if others := [it["name"] for it in settings if table([it]) in shared]:
+        yield filled(f"It has the [shared settings](#shared-settings) {names(others)}.")
+    if own := [it for it in settings if table([it]) not in shared]:
+        yield table(own)
 
 
 def setting_sections(program: Path) -> Iterator[str]:
     targets = json.loads(output(program, "list", "--json"))["targets"]
     workloads = [target for target in targets if target["processes"] and target["target"] != "server"]
+    common = [it for it in workloads[0]["settings"] if all(it in target["settings"] for target in workloads)]
+    settings = [it for target in targets for it in target["settings"] if it not in common]
+    counts = Counter(table([it]) for it in settings)
+    shared = {table([it]): it for it in settings if counts[table([it])] >= SHARED_BY}
+    yield "## Shared settings"
+    yield "Each target below names those of these settings that it has."
+    yield table(list(shared.values()))
     for target in targets:
         if target not in workloads:
             yield f"## {target['target']}"
-            yield f"The default fault model is `{target['contract']}`."
-            yield table(target["settings"])
-    common = [it for it in workloads[0]["settings"] if all(it in target["settings"] for target in workloads)]
+            yield f"The default contract is `{target['contract']}`."
+            yield from own_settings(target, list(shared), [])
+    contract = workloads[0]["contract"]
+    assert all(target["contract"] == contract for target in workloads), "workloads have one contract"
     yield "## Maelstrom workloads"
-    yield "All workloads have these settings."
+    yield filled(
+        f"The workloads are {names([target['target'] for target in workloads])}. "
+        f"Their default contract is `{contract}`, and all have these settings."
+    )
     yield table(common)
     for target in workloads:
-        yield f"### {target['target']}"
-        yield f"The default fault model is `{target['contract']}`."
-        if own := [it for it in target["settings"] if it not in common]:
-            yield table(own)
+        if sections := list(own_settings(target, list(shared), common)):
+            yield f"### {target['target']}"
+            yield from sections
 
 
 def main() -> None:
@@ -107,15 +227,15 @@ def main() -> None:
     asked = parser.parse_args()
     program = asked.program.resolve()
     pages = {
-        "commands.md": [COMMANDS, NOTICE, *command_sections(program, [])],
+        "commands.md": [COMMANDS, NOTICE, *command_sections(program)],
         "settings.md": [SETTINGS, NOTICE, *setting_sections(program)],
     }
     differences: list[str] = []
     for name, sections in pages.items():
         text = "\n\n".join(sections) + "\n"
         if asked.check:
-            stored = (PAGES / name).read_text(encoding="utf-8")
-            differences += difflib.unified_diff(stored.splitlines(), text.splitlines(), name, "the code", lineterm="")
+            stored = (PAGES / name).read_text(encoding="utf-8").splitlines()
+            differences += difflib.unified_diff(stored, text.splitlines(), name, "the code", lineterm="")
         else:
             (PAGES / name).write_text(text, encoding="utf-8")
     if differences:
