@@ -20,6 +20,19 @@ fn a_target_with_one_lens_or_none_gets_a_neutral_one_to_measure() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_plan_that_was_saved_with_a_former_key_is_the_same_plan() {
+    let sandbox = Sandbox::new();
+    let line = "experiment --set safe=on --dry-run --out r";
+    let first = sandbox.run(line);
+    let plan = sandbox.read("r/experiment.toml");
+    assert!(plan.contains("\nstrategy = "), "{plan}");
+    sandbox.write("r/experiment.toml", &plan.replace("\nstrategy = ", "\nguidance = "));
+    let again = sandbox.run(line);
+    assert_eq!((again.code, again.err), (first.code, first.err));
+}
+
+#[test]
 fn bad_input_is_one_error_and_an_edited_plan_stays() {
     let sandbox = Sandbox::new();
     sandbox.write("r/experiment.toml", "# mine");

@@ -246,12 +246,17 @@ impl<'a> Cell<'a> {
         words
     }
 
+    /// The flags for the strategy and the liveness phase. Another program may know only their former names.
+    pub(crate) fn renamed_flags(&self) -> [&'static str; 2] {
+        if self.program().is_some() { ["--guidance", "--recovery"] } else { ["--strategy", "--liveness"] }
+    }
+
     /// The part of that command line which says what to search and how.
     pub(crate) fn search_words(&self) -> Vec<String> {
         let Cell { bug, arm } = self;
-        // Another program may be an older release, which knows only the flag's former name.
-        let strategy = if self.program().is_some() { "--guidance" } else { "--strategy" };
-        let mut words = ["fuzz", &bug.target, strategy, &arm.guidance].map(str::to_owned).to_vec();
+        let [strategy, liveness] = self.renamed_flags();
+        let mut words =
+            vec!["fuzz".to_owned(), bug.target.clone(), strategy.to_owned(), arm.guidance.clone()];
         let given = &arm.options;
         let own = &bug.options;
         for (option, value) in [
@@ -260,7 +265,7 @@ impl<'a> Cell<'a> {
             ("--contract", arm.contract.as_ref().or(bug.contract.as_ref())),
             ("--faults", given.faults.as_ref().or(own.faults.as_ref())),
             ("--conformance", given.conformance.as_ref().or(own.conformance.as_ref())),
-            ("--recovery", given.recovery.as_ref().or(own.recovery.as_ref())),
+            (liveness, given.recovery.as_ref().or(own.recovery.as_ref())),
             ("--vary", given.vary.as_ref().or(own.vary.as_ref())),
             ("--snapshots", given.snapshots.as_ref().or(own.snapshots.as_ref())),
         ] {

@@ -4,6 +4,7 @@ use misrule_host::exit::Error;
 use misrule_host::project::settings;
 pub(super) use misrule_host::toml_file::Source;
 use misrule_host::toml_file::{self, Value, scalar};
+use misrule_world::{did_you_mean, nearest};
 use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -37,8 +38,7 @@ impl<'a> Table<'a> {
         let unknown = table.keys().filter(|key| !known.iter().any(|known| is_key(key.get_ref(), known)));
         if let Some(key) = unknown.min_by_key(|key| key.span().start) {
             let name = key.get_ref();
-            let near = misrule_world::nearest(name, known.iter().copied())
-                .map_or_else(String::new, |near| format!(" (did you mean `{near}`?)"));
+            let near = did_you_mean(nearest(name, known.iter().copied()));
             let text = format!("unknown key `{name}`{near}; known: {}", known.join(", "));
             return Err(source.error(&key.span(), &text));
         }
@@ -168,6 +168,15 @@ mod tests {
         ] {
             assert_eq!(registration(CLEAN.replace(from, to)).as_ref(), Ok(&clean), "{to}");
         }
+    }
+
+    #[test]
+    fn former_keys_are_the_same_experiment() {
+        let former = format!("{CLEAN}recovery = 'never'\n");
+        let present = former.replace("guidance", "strategy").replace("recovery", "liveness");
+        assert_eq!(registration(former.clone()).unwrap(), registration(present).unwrap());
+        let error = registration(former + "strategy = 'pct'\n").unwrap_err();
+        assert!(error.ends_with("duplicate key: `guidance` is the former name of `strategy`"), "{error}");
     }
 
     #[test]

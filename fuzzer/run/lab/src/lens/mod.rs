@@ -27,16 +27,16 @@ once          points that only one execution reached
 median, max   executions that reached a point
 ";
 
-/// Shows whether the lenses of a run were too coarse or too fine, and what the run never reached
+/// Shows whether the lenses of a campaign were too coarse or too fine, and what it never reached
 ///
-/// A lens (a coverage signal) is too fine if it has more than 5,000 coverage points, or if coverage still
+/// A lens is too fine if it has more than 5,000 coverage points, or if coverage still
 /// grows almost linearly after a million steps. It is too coarse if half of its points were each reached by
 /// half of the measured executions. For servers and Maelstrom programs, 20 measured executions are enough.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule lens runs/omnipaxos/latest\n  \
                   misrule lens --json runs/first runs/second")]
 pub struct Arguments {
-    /// Directories of finished runs
+    /// Run directories of finished campaigns
     #[arg(required = true, value_name = "RUN")]
     runs: Vec<PathBuf>,
     /// Print one JSON object
@@ -156,7 +156,7 @@ impl RunReport {
     fn in_words(&self) -> String {
         let run = &self.record.run;
         let mut out = format!(
-            "run        {}\ntarget     {}, guidance {}, {} executions, {} steps\n",
+            "run        {}\ntarget     {}, strategy {}, {} executions, {} steps\n",
             clean(&self.shown),
             clean(&run.target),
             clean(&run.guidance),

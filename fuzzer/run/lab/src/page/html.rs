@@ -36,7 +36,7 @@ pub(crate) fn experiment_page(experiment: &Experiment) -> String {
     }
     charts(
         "Coverage",
-        "Coverage counts the states that a lens distinguished, not bugs. Each curve is the median of the \
+        "Coverage counts the points that a lens distinguished, not bugs. Each curve is the median of the \
          campaigns that were still running, with their quartiles where a chart has no more \
          than four curves.",
         &experiment.coverage,

@@ -119,7 +119,11 @@ impl Design {
         let usual = format!("{stem}-{:08x}.toml", stable_hash(&(&text, built)) as u32);
         let directory = out.unwrap_or(Path::new("runs/experiment"));
         let path = directory.join(if out.is_some() { "experiment.toml" } else { &usual });
-        if fs::read(session.at(&path)).is_ok_and(|saved| saved != text.as_bytes()) {
+        // An earlier release has saved the same plan with the former name of a key.
+        let differs = |saved: Vec<u8>| {
+            String::from_utf8_lossy(&saved).replace("\nguidance = ", "\nstrategy = ") != text
+        };
+        if fs::read(session.at(&path)).is_ok_and(differs) {
             return Err(Error::Usage(format!(
                 "{} has another plan; run that file, or name another directory with --out",
                 path.display()

@@ -42,8 +42,8 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// Compares the granularities of a target, or runs the campaigns of an experiment file
 ///
 /// For a target, each lens and unguided search get the same CPU time. They are scored by failures, goals and
-/// the rare states of the other lenses. The result is a recommendation, or exit code 2 if misrule cannot tell
-/// the arms apart. The plan is saved as an experiment file, whose key `measure` asks for these scores.
+/// the rare coverage of the other lenses. The result is a recommendation, or exit code 2 if misrule cannot
+/// tell the arms apart. The plan is saved as an experiment file, whose key `measure` asks for these scores.
 ///
 /// Each campaign appends one row to DIR/results.jsonl.
 ///

@@ -24,7 +24,8 @@ impl Commands {
     pub(super) fn exact(&self, cell: Cell<'_>) -> String {
         let mut words = cell.search_words();
         if cell.arm.guidance == STRATEGIES[0].name {
-            words.retain(|word| !["--strategy", "--guidance", &cell.arm.guidance].contains(&word.as_str()));
+            let [strategy, _] = cell.renamed_flags();
+            words.retain(|word| word != strategy && *word != cell.arm.guidance);
         }
         self.line(cell, &words)
     }

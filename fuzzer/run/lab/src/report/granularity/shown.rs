@@ -26,7 +26,7 @@ impl Score {
             Self::Failures => ("failures", "found more failures"),
             Self::FirstFailure => ("first_failure", "found a failure sooner"),
             Self::Goals => ("goals", "reached more goals"),
-            Self::RareStates => ("rare_states", "reached more rare states"),
+            Self::RareStates => ("rare_states", "reached more rare coverage"),
         }
     }
 }
@@ -85,7 +85,7 @@ impl Granularities<'_> {
                 "Recommendation: keep the defaults.".to_owned(),
             ]),
             Verdict::FailsAtOnce => lines.extend([
-                format!("Each arm failed twice within {AT_ONCE} executions, before guidance could matter."),
+                format!("Each arm failed twice within {AT_ONCE} executions, before a lens could matter."),
                 "Recommendation: fix that failure, and run the experiment again.".to_owned(),
             ]),
         }
@@ -143,7 +143,10 @@ impl Granularities<'_> {
         let unmeasured: Vec<&Row> = self.rows.iter().filter(|row| row.reach.is_none()).collect();
         let reason = unmeasured.first()?.reason.as_deref().unwrap_or("the target ended the process");
         let count = unmeasured.len();
-        Some(format!("Goals and states are missing for {count} of {} campaigns: {reason}.", self.rows.len()))
+        Some(format!(
+            "Goals and coverage are missing for {count} of {} campaigns: {reason}.",
+            self.rows.len()
+        ))
     }
 
     /// The arm's rare states as a multiple of the baseline's.
@@ -169,11 +172,11 @@ impl Granularities<'_> {
             title: "Scores".to_owned(),
             caption: format!(
                 "Each campaign had {}. `first failure` is a median, and the next two are means.\n\
-                 `rare states` is a multiple of {}, by the lenses that guided neither arm.",
+                 `rare coverage` is a multiple of {}, by the lenses that guided neither arm.",
                 self.arms[self.baseline].figures.cell.bug.budget.shown(),
                 self.experiment.against
             ),
-            columns: ["arm", "failed", "first failure", "failures", "goals", "rare states"]
+            columns: ["arm", "failed", "first failure", "failures", "goals", "rare coverage"]
                 .map(str::to_owned)
                 .to_vec(),
             rows: self.arms.iter().map(row).collect(),
@@ -264,7 +267,7 @@ impl Granularities<'_> {
             Some(Curve { name: arm.name().to_owned(), look, points, marks: Vec::new() })
         };
         Chart {
-            title: format!("Rare states of {}", rare.lens),
+            title: format!("Rare coverage of {}", rare.lens),
             horizontal: format!("{}, estimated from steps", budget.unit()),
             horizontal_end: budget.horizon(),
             linear: true,
