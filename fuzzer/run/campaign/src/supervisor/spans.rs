@@ -39,7 +39,7 @@ impl Spans {
         log::write(|| match done {
             Done::Task(result) => debug!(parent: span, executions = result.executions(), was_stopped, "ends"),
             Done::Minimize(failure) => {
-                info!(parent: span, steps = failure.minimized.len(), was_stopped, "ends")
+                info!(parent: span, steps = failure.minimized.len(), was_stopped, "ends");
             }
         });
     }
