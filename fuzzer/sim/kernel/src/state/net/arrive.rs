@@ -93,7 +93,7 @@ impl State {
             (Phase::Connecting, Body::Reset) => self.abort(id, ECONNREFUSED),
             (Phase::Closed, Body::Accept) => self.transmit(ends, Body::Reset),
             (Phase::Closed, Body::Data(_)) if self.rules.resets_after_close => {
-                self.transmit(ends, Body::Reset)
+                self.transmit(ends, Body::Reset);
             }
             (Phase::Open, Body::Reset) if stream.has_ended => self.abort(id, EPIPE),
             (Phase::Open, Body::Reset) => self.abort(id, ECONNRESET),
