@@ -5,7 +5,10 @@ use serde_json::Value;
 /// The lines `set.NAME = …`. A table, which a setting holds as JSON, gets a line for each of its values.
 pub(super) fn of(name: &str, value: &str) -> Vec<String> {
     // A table must read back as the same text, or the plan would differ from its campaign.
-    let is_same = |table: &Value| table.is_object() && has_only_texts(table) && table.to_string() == value;
+    let is_same = |table: &Value| {
+        let text = table.to_string();
+        table.is_object() && has_only_texts(table) && text == value
+    };
     let table = serde_json::from_str(value).ok().filter(is_same);
     lines(&format!("set.{}", key(name)), &table.unwrap_or_else(|| value.into()))
 }
