@@ -84,6 +84,22 @@ impl ServerChecker {
         }
     }
 
+    fn follow_step(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
+        self.note_fault(seen.choice);
+        if let Choice::Recover { core } = seen.choice {
+            self.driver.replace(RecoveryDriver::new(self.execution.borrow().now, core));
+        }
+        self.check_step(seen, report);
+        if report.violation.is_none() {
+            let is_own = |operation| matches!(self.config.action(operation), Action::Own(_));
+            // The listener ignores the answer to a call that it has not seen.
+            let mut events = seen.clients.to_vec();
+            events.retain(|it| !matches!(*it, ClientEvent::Asked { operation, .. } if is_own(operation)));
+            self.listener.after(seen.choice, &events, report);
+        }
+        report.violation = report.violation.take().map(|it| self.excuse_violation(it));
+    }
+
     fn check_step(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
         let execution = &mut *self.execution.borrow_mut();
         report.violation.clone_from(&execution.violation);
@@ -106,23 +122,11 @@ impl Checker<Servers> for ServerChecker {
         self.listener.reset();
         self.undecided.begin();
         self.unwatched.begin();
-        self.check_step(seen, report);
+        machine::own_code(|| self.check_step(seen, report));
     }
 
     fn after(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
-        self.note_fault(seen.choice);
-        if let Choice::Recover { core } = seen.choice {
-            self.driver.replace(RecoveryDriver::new(self.execution.borrow().now, core));
-        }
-        self.check_step(seen, report);
-        if report.violation.is_none() {
-            let is_own = |operation| matches!(self.config.action(operation), Action::Own(_));
-            // The listener ignores the answer to a call that it has not seen.
-            let mut events = seen.clients.to_vec();
-            events.retain(|it| !matches!(*it, ClientEvent::Asked { operation, .. } if is_own(operation)));
-            self.listener.after(seen.choice, &events, report);
-        }
-        report.violation = report.violation.take().map(|it| self.excuse_violation(it));
+        machine::own_code(|| self.follow_step(seen, report));
     }
 
     fn excuse_violation(&self, violation: Violation) -> Violation {
