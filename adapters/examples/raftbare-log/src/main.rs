@@ -226,7 +226,7 @@ impl Replicated for Cluster {
     }
 }
 
-/// Names messages, timers and requests, and sets the fault model: raftbare allows lost and reordered
+/// Names messages, timers and requests, and sets the contract: raftbare allows lost and reordered
 /// messages.
 pub(crate) fn raftbare_log() -> Target {
     replicated("raftbare-log", |setup| {

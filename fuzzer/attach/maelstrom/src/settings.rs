@@ -33,9 +33,15 @@ pub(crate) fn common() -> Vec<Setting> {
             "longest delay of a message in milliseconds; 0 for no limit",
         ),
         Setting::words("availability", vec!["any", "total"], "any", "with total, every request must succeed"),
-        Setting::integer("load", 0, 86_400, 0, "seconds of steady requests at the start of a recovery"),
+        Setting::integer("load", 0, 86_400, 0, "seconds of steady requests when a liveness phase begins"),
         Setting::integer("interval", 1, 3_600_000_000, 200_000, "mean microseconds between those requests"),
-        Setting::integer("latency", 0, 60_000, 0, "mean delay of a message in a recovery, in milliseconds"),
+        Setting::integer(
+            "latency",
+            0,
+            60_000,
+            0,
+            "mean delay of a message in a liveness phase, in milliseconds",
+        ),
         Setting::words(
             "latency-dist",
             vec!["constant", "uniform", "exponential"],

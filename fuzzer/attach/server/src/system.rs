@@ -314,7 +314,7 @@ fn inner_choice(
     // Other nodes may have gone down since the failpoint was chosen, and the contract's limit still holds.
     if let Some(node) = execution.loses_power.take_if(|node| !enabled.may_crash(*node)) {
         execution
-            .log(node, "failpoint: the node keeps its power, since the fault model allows no further crash");
+            .log(node, "failpoint: the node keeps its power, since the contract allows no further crash");
     }
     if let Some(node) = execution.loses_power.take() {
         execution.log(node, "failpoint: the node loses power");

@@ -165,7 +165,7 @@ fn insert_fault(choices: &mut Vec<Choice>, context: &MutationContext<'_>, rng: &
             return true;
         }
     };
-    debug_assert!(context.allows(fault.kind()), "a mutator inserts only faults that the fault model allows");
+    debug_assert!(context.allows(fault.kind()), "a mutator inserts only faults that the contract allows");
     choices.insert(at, fault);
     if context.allows(undo.kind()) {
         let later = at + 1 + rng.below(REACH) as usize;

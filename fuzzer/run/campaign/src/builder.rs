@@ -186,7 +186,7 @@ impl Campaign {
         self
     }
 
-    /// Says when executions end with a progress check.
+    /// Says when executions end with a liveness phase.
     pub fn recovery(mut self, when: RecoveryWhen) -> Self {
         self.options.recovery = when;
         self

@@ -38,7 +38,7 @@ pub struct Options {
     pub steps_max: Option<u32>,
     /// When the implementation is compared with the model.
     pub conformance: Option<Conformance>,
-    /// When executions end with a progress check.
+    /// When executions end with a liveness phase.
     pub recovery: RecoveryWhen,
     /// Whether branches begin from snapshots.
     #[serde(default)]

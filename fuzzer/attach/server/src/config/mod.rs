@@ -24,7 +24,7 @@ use misrule_launch::Program;
 use misrule_workloads::Entry;
 use misrule_world::{
     Cluster, DrawName, Exclusions, NodeFault, NodeId, Numbering, ServerFault, Settings, Setup, SetupError,
-    Vocabulary, bits, nearest,
+    Vocabulary, bits, did_you_mean, nearest,
 };
 use operations::Operations;
 use own::{OwnOperation, When};
@@ -104,8 +104,7 @@ fn read_harmless(reader: &Reader<'_>, nodes: &[NodeConfig]) -> Result<Vec<String
         if operators().any(|operator| operator == name) {
             return Ok(name.to_owned());
         }
-        let hint =
-            nearest(name, operators()).map_or_else(String::new, |it| format!(" (did you mean `{it}`?)"));
+        let hint = did_you_mean(nearest(name, operators()));
         Err(invalid("harmless", format_args!("`{name}` is no key of `operators`{hint}")))
     };
     items(reader.settings.word("harmless")).map(known).collect()

@@ -24,7 +24,7 @@ pub(crate) struct Rules {
     pub(crate) may_have_two_processors: bool,
     /// Whether a thread of a server yields when it spins.
     pub(crate) yields_in_spins: bool,
-    /// Whether the fault model can allow failpoints.
+    /// Whether the contract can allow failpoints.
     pub(crate) may_have_failpoints: bool,
     /// Whether the tail of a schedule injects a stall or a disorder as a draw.
     pub(crate) tails_fix_draws: bool,

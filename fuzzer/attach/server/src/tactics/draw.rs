@@ -35,7 +35,7 @@ pub(super) fn draw_failpoint(
     enabled: &Enabled,
     rng: &mut Rng,
 ) -> Option<Choice> {
-    /// The fault model may exclude most kinds.
+    /// The contract may exclude most kinds.
     const TRIES: u32 = 8;
     /// A hold alone costs no restart.
     const ENDS: [Then; 4] = [Then::Continue, Then::Continue, Then::Kill, Then::Crash];

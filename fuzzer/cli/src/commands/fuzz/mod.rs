@@ -71,7 +71,7 @@ pub(super) struct Arguments {
     /// Stop after N executions, e.g. 1000000, 1e6 or 1M
     #[arg(long, value_name = "N", value_parser = numbers::some_count, help_heading = BUDGET)]
     executions: Option<u64>,
-    /// Stop after N steps in total
+    /// Start no further execution after N steps in total
     #[arg(long, value_name = "N", value_parser = numbers::some_count, help_heading = BUDGET)]
     steps: Option<u64>,
     /// Stop after TIME, e.g. 30s, 5m, 1h30m or 7d

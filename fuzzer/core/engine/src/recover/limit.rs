@@ -1,4 +1,4 @@
-//! Distinguishes a slow core from a stalled one when a progress check reaches a limit.
+//! Distinguishes a slow core from a stalled one when a liveness phase reaches a limit.
 //!
 //! Rounds are simulated time, and the policy promises progress within them. Steps only bound the cost of the
 //! check, and a busy core can use them up early. So a *grace period* follows the step limit. Its steps are

@@ -54,7 +54,7 @@ impl Driver<'_> {
         if matches!(result, Ok(()) | Err(Stop::EndedEarly)) { Stop::Inconclusive } else { stop }
     }
 
-    /// Repeats the progress check. It also succeeds if the remaining work is still shrinking when a limit is
+    /// Repeats the liveness phase. It also succeeds if the remaining work is still shrinking when a limit is
     /// reached.
     pub(super) fn progress_again(&mut self) -> Result<(), Stop> {
         let mut trend = Trend::default();

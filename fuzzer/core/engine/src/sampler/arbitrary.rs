@@ -1,4 +1,4 @@
-//! Draws any choice that the fault model allows, including those that a sampler's structure would hardly ever
+//! Draws any choice that the contract allows, including those that a sampler's structure would hardly ever
 //! produce.
 
 use super::tuning::small;

@@ -90,7 +90,7 @@ impl DiskStats {
     }
 }
 
-/// Whether the fault model allows a crash point in the node's next call. A node that starts is down already.
+/// Whether the contract allows a crash point in the node's next call. A node that starts is down already.
 pub(super) fn may_stop(node: NodeId, enabled: &Enabled) -> bool {
     if enabled.is_up(node) { enabled.has_crashes() } else { enabled.contract.down > 0 }
 }

@@ -67,7 +67,7 @@ impl Driver {
         self.steer(node, then, enabled);
     }
 
-    /// Whether the fault model and the profile of this execution have such choices.
+    /// Whether the contract and the profile of this execution have such choices.
     fn allows(&self, kind: ChoiceKind, enabled: &Enabled) -> bool {
         enabled.contract.allows(kind) && self.generator.faults().draws(kind)
     }

@@ -1,4 +1,4 @@
-//! The actions of guided search keep to the fault model.
+//! The actions of guided search keep to the contract.
 
 use crate::common::{run, setup};
 use misrule_engine::{Axis, Subject, Varied};

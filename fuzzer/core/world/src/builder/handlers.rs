@@ -87,7 +87,7 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
     ///
     /// The first message to a peer opens a connection. A cut link or a crash breaks it, and loses the
     /// messages on it. Each end notices that later, in a step of its own, and loses what it sends until then.
-    /// A node that sends to an unreachable peer gets the same notice. The fault model must have `tcp`, which
+    /// A node that sends to an unreachable peer gets the same notice. The contract must have `tcp`, which
     /// becomes the default.
     pub fn on_disconnect(
         self,
@@ -95,7 +95,7 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
     ) -> Self {
         let handle = handler(move |node, peer, cx| handle(node, *peer, cx));
         self.with_target(|target| target.contract("tcp")).with_system(move |actors, setup| {
-            require(setup.contract.connections, "`on_disconnect` needs `tcp` in the fault model")?;
+            require(setup.contract.connections, "`on_disconnect` needs `tcp` in the contract")?;
             actors.on_disconnect = Some(handle.clone());
             actors.vocabulary.locals = vec!["disconnected"];
             actors.options.has_connections = true;

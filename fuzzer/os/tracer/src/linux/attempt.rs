@@ -2,6 +2,10 @@
 //!
 //! With an interrupt pending, Linux completes a call that need not wait, and returns from any other as if a
 //! signal had come. So no thread ever sleeps in the kernel, and the tracer needs no copy of its files.
+//!
+//! The tracer does not know which descriptor a blocked call waits for. So after a read, a write or a close,
+//! it retries each such call once the running threads yield or wait. That is costly for a program with many
+//! idle threads and one that often yields.
 
 use super::sys::{Registers, is_interruption, number};
 use super::thread::{Awaited, Id, Next, State, Thread, Wait};

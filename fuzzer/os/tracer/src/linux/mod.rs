@@ -1,4 +1,7 @@
 //! The tracer on Linux, and its public handles.
+//!
+//! To audit a call, start at `filter`, which says whether it stops. A server's call goes first to the handler
+//! in `offer`, then to `server::calls`, and last to `calls`, which handles the calls of any program.
 
 #![expect(clippy::cast_sign_loss, reason = "registers hold C's integers of either sign")]
 

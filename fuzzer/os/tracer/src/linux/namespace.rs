@@ -1,5 +1,9 @@
 //! The processes of all programs on one node. Each program has its own tracer, and only one runs at a time.
 //! So a program never acts on another directly: it leaves a message, which the other's next step takes.
+//!
+//! Sent directly, a `SIGKILL` would close the receiver's sockets while the sender still runs, and the outcome
+//! would depend on real time. The tracer thus knows each signal from inside the node, and any other comes
+//! from the real machine.
 
 use super::handler::Memory;
 use super::limits::Limits;

@@ -67,7 +67,7 @@ pub struct CorpusCoverage {
     pub unused: Vec<String>,
     /// The files that fail, one line for each.
     pub failing: Vec<String>,
-    /// The files whose progress check was inconclusive, one line for each.
+    /// The files whose liveness phase was inconclusive, one line for each.
     pub inconclusive: Vec<String>,
     /// Lenses that files name and this build lacks, one line for each.
     pub notes: Vec<String>,

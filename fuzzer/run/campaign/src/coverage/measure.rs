@@ -90,7 +90,7 @@ pub(crate) struct Measured {
     /// Whether the user has added comments to it.
     pub(crate) has_notes: bool,
     pub(crate) failure: Option<String>,
-    /// Whether the progress check after it was inconclusive.
+    /// Whether the liveness phase after it was inconclusive.
     pub(crate) is_inconclusive: bool,
     /// The text of a file that records only the points to keep, if the execution reaches all of them.
     pub(crate) text: Option<String>,

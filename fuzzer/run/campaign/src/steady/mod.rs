@@ -62,7 +62,7 @@ pub struct SteadyExecution {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     Complete,
-    /// The progress check was inconclusive.
+    /// The liveness phase was inconclusive.
     Inconclusive,
     /// The time limit or a signal stopped it.
     Stopped,

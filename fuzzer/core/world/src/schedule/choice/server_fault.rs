@@ -230,7 +230,7 @@ impl ServerFault {
     /// The name of the draw for the first variant of a failpoint.
     const FIRST_VARIANT: u8 = Self::FIRST - Failpoint::VARIANTS;
 
-    /// The kinds that begin a fault. Each has a weight, and a word in the fault model.
+    /// The kinds that begin a fault. Each has a weight, and a word in the contract.
     pub fn faults() -> impl Iterator<Item = Self> + Clone {
         Self::ALL.into_iter().filter(|kind| kind.row().in_contract.is_some())
     }
@@ -239,7 +239,7 @@ impl ServerFault {
         &ROWS[self as usize]
     }
 
-    /// Its word in schedules, fault models, profiles and summaries.
+    /// Its word in schedules, contracts, profiles and summaries.
     pub fn word(self) -> &'static str {
         self.row().word
     }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// The guarantees of the fault model about time. Text form: `clock=within-10%,delay=5,jumps=50`.
+/// The guarantees of the contract about time. Text form: `clock=within-10%,delay=5,jumps=50`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClockContract {
     /// By how many percent a node's clock may run too fast or too slow, 0 to 90. With `None`, timers are

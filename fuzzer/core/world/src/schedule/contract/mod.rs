@@ -14,7 +14,7 @@ use servers::ServerContract;
 use std::fmt;
 use storage::{DiskPreset, StorageContract};
 
-/// A fault model: the guarantees of links, disks and clocks, which decide the faults that are possible. Text
+/// The guarantees of links, disks and clocks, which decide the faults that are possible. Text
 /// form: `fifo+loss,explicit-sync,capacity=48`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contract {

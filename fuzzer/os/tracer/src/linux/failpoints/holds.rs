@@ -1,4 +1,6 @@
 //! Counts the calls of functions, and holds threads at failpoints.
+//!
+//! A held thread takes no signals.
 
 use crate::linux::breakpoints::{Breakpoints, Code, Hold};
 use crate::linux::thread::{Awaited, Id, Thread};

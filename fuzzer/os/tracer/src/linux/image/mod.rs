@@ -7,6 +7,9 @@
 //! The module [`copy`](super::copy) could do this too, but it examines the open files for each copy, and
 //! passes them through a socket. That costs a small program a quarter more time for each copy, and twice the
 //! time for its image. It also needs Linux's module `unix_diag` for a pair of sockets.
+//!
+//! An image serves only executions with the same seed. Language runtimes draw their random seeds at startup,
+//! and a replay, which has no image, must reach the same state from a fresh start.
 
 mod descriptors;
 
