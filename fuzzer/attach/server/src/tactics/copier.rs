@@ -41,7 +41,8 @@ mod tests {
     #[test]
     fn each_period_has_seeds_with_and_without_slow_links_and_two_processors() {
         for first in 0..12 {
-            let seed_for = |position| (0..).find(|seed| ServerCopier.is_seed_for(*seed, position)).unwrap();
+            let seed_for =
+                |position| (0..1_000).find(|seed| ServerCopier.is_seed_for(*seed, position)).unwrap();
             let seeds: Vec<u64> = (first..first + ServerCopier.seed_period()).map(seed_for).collect();
             for has in [Cluster::has_slow_links, Cluster::has_two_processors] {
                 assert!(seeds.iter().any(|seed| has(*seed)) && !seeds.iter().all(|seed| has(*seed)));

@@ -1,8 +1,8 @@
 //! A system made of one type of node.
 
-use super::builder::{TargetBuilder, system};
 use super::debug_fields;
 use super::enums::{Kinds, Timers};
+use super::target_builder::{TargetBuilder, system};
 use crate::adapter::actor_state::{ActorOptions, Notice};
 use crate::adapter::context::Context;
 use crate::adapter::observe::Datum;

@@ -1,8 +1,8 @@
 //! The inputs that a cluster can add to the messages and timers of its [`Actor`].
 
 use super::actor::{Actor, Actors, Request, handler};
-use super::builder::{TargetBuilder, assert_word};
 use super::enums::Kinds;
+use super::target_builder::{TargetBuilder, assert_word};
 use crate::adapter::context::Context;
 use crate::adapter::settings::Setting;
 use crate::adapter::setup::SetupError;

@@ -3,7 +3,6 @@
 
 mod abstraction;
 mod actor;
-mod builder;
 mod checks;
 mod context;
 mod converges;
@@ -12,13 +11,14 @@ mod debug_kind;
 mod enums;
 mod handlers;
 mod hidden;
+mod target_builder;
 mod transition;
 mod updates;
 
 pub use actor::{Actor, ActorView, Actors, cluster};
-pub use builder::{TargetBuilder, system};
 pub use debug_kind::debug_kind;
 pub use enums::{Kinds, Timers};
 pub use hidden::Hidden;
+pub use target_builder::{TargetBuilder, system};
 pub use transition::Transition;
 pub use updates::Updates;

@@ -144,7 +144,7 @@ impl Watcher for Counter<'_> {
             }
             // An earlier fault cannot cut this request short.
             Decoded::Request { .. } if enabled.clients_waiting.count_ones() <= 1 => {
-                self.has_had_fault = false
+                self.has_had_fault = false;
             }
             // Schedules before format 6 spell two faults as draws.
             Decoded::Draw { .. } => self.has_had_fault = true,
