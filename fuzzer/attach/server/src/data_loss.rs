@@ -1,6 +1,7 @@
 //! Wipes a node's disk, or damages one of its files, while its server is down.
 //!
 //! The caller suspends the disk's faults, so a pending fault or crash point waits for the server's own calls.
+//! Only a crash point with `at=0` has passed before that, and ends the step.
 
 use crate::node::NodeStep;
 use misrule_kernel::State;

@@ -360,7 +360,7 @@ impl Running {
 impl Drop for Running {
     /// The world drops nodes while the clock is simulated, but waiting for the tracer needs the real one.
     fn drop(&mut self) {
-        outside(|| self.traced = None);
+        misrule_world::machine::own_code(|| outside(|| self.traced = None));
         self.namespace.remove(self.id);
     }
 }

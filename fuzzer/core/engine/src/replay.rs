@@ -79,7 +79,8 @@ pub struct Replay {
     pub violation: Option<Violation>,
     /// The result of the recovery, if the schedule ends in one.
     pub recovery: Option<Recovered>,
-    /// Whether the execution ended early, and undecided, because a disk outgrew the simulator.
+    /// Whether the execution ended early, and undecided, because a disk outgrew the simulator. It is also
+    /// set after a cancellation, which the caller must rule out before it reports this replay.
     pub ended_early: bool,
 }
 

@@ -18,7 +18,8 @@ pub trait Copier: Sync {
     /// Why the processes cannot be copied.
     fn copy(&self, run: &dyn Run) -> Result<Option<(Snapshot, u64)>, String>;
 
-    /// Whether a copy of this many bytes costs much less than repeating this much [work](misrule_world::Enabled::work).
+    /// Whether a copy of this many bytes costs much less than repeating this much
+    /// [work](misrule_world::Enabled::work).
     fn is_worth(&self, bytes: u64, work: u64) -> bool;
 
     /// Only executions with one seed can share a copy, so a campaign has few seeds. Any run of this many

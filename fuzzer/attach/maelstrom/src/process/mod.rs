@@ -208,7 +208,7 @@ impl Process {
     /// Kills the node, and returns the rest of its log.
     pub(crate) fn kill(&mut self) -> Vec<u8> {
         match &mut self.runner {
-            Runner::Traced(traced) => traced.program = None,
+            Runner::Traced(traced) => own_code(|| traced.program = None),
             Runner::RealTime(real_time) => real_time.kill(),
         }
         self.take_log(false)

@@ -83,6 +83,6 @@ impl Traced {
 impl Drop for Traced {
     /// The world drops nodes while the clock is simulated, but waiting for the tracer needs the real one.
     fn drop(&mut self) {
-        outside(|| self.program = None);
+        machine::own_code(|| outside(|| self.program = None));
     }
 }

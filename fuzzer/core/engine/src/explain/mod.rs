@@ -61,11 +61,11 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let passing = passing::nearest(run, seed, replay, late.as_ref());
     let mut steps = steps::of_failure(trace, &fields, late.as_ref(), violation);
     steps.extend(passing.iter().flat_map(|passing| passing.change.steps()));
-    if has_processes(run) {
+    if run.enabled().timing().is_some() {
         steps.extend(steps::of_races(trace));
-        if Source::of(violation) == Some(Source::Progress) {
-            steps.extend(steps::of_operations(trace));
-        }
+    }
+    if has_processes(run) && Source::of(violation) == Some(Source::Progress) {
+        steps.extend(steps::of_operations(trace));
     }
     // A panic's text seldom names a field, so the requests that led to it are the best hint.
     let is_panic = Source::of(violation) == Some(Source::Panic) || violation.property == NODE_RUNS;

@@ -91,7 +91,8 @@ pub(super) fn of_operations(trace: &Trace) -> Vec<usize> {
     if all.len() > OPERATIONS_MAX { Vec::new() } else { all }
 }
 
-/// For processes: the draws and inputs that made threads race, and the steps that resumed a held thread.
+/// For a system with [its own clock](Timing): the draws and inputs that made threads race, and the steps that
+/// resumed a held thread.
 pub(super) fn of_races(trace: &Trace) -> Vec<usize> {
     let races = |(at, step): (usize, &Step)| match step.choice.map(Choice::decode) {
         Some(Decoded::Draw { node, name: Timing::HOLD | Timing::ORDER, .. }) => {

@@ -97,7 +97,7 @@ enum Stop {
     Stalled(Violation),
     /// A limit was reached while the core was advancing.
     Inconclusive,
-    /// A disk has outgrown the simulator.
+    /// A disk has outgrown the simulator, or the execution was canceled.
     EndedEarly,
 }
 

@@ -9,6 +9,7 @@ use crate::checker::stale::StaleViews;
 use crate::checker::{Checker, Seen};
 use crate::liveness::Recovers;
 use crate::liveness::eventually::Eventually;
+use crate::processes::counts::ExtraCounts;
 use crate::report::tally::Tally;
 use crate::report::{Report, Violation, step_goals};
 use crate::support::bit_set::bits;
@@ -175,6 +176,10 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
         let mut tally = self.own.tally();
         tally.sometimes.extend(&self.compared);
         tally
+    }
+
+    fn extra_counts(&self) -> ExtraCounts {
+        self.own.extra_counts()
     }
 
     fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {

@@ -1,7 +1,7 @@
 //! The trait through which the engine steps a target. It hides the target's types.
 
 use crate::liveness::{Direction, Duty, Recovery, Standing};
-use crate::processes::counts::ExtraCounts;
+use crate::processes::counts::{ExtraCounts, handover};
 use crate::processes::inspect::Inspector;
 use crate::report::tally::Tally;
 use crate::report::{Report, Violation, Watch};
@@ -137,7 +137,7 @@ pub trait Run {
     /// The checker's further counts. For misrule's other crates; it may change in any release.
     #[doc(hidden)]
     fn extra_counts(&self) -> ExtraCounts {
-        ExtraCounts::default()
+        handover::during(|| drop(self.about()))
     }
 
     /// The target's names. Unlike [`about`](Self::about), it gathers no counts.

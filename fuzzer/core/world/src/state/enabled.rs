@@ -233,8 +233,8 @@ impl Enabled {
         self.cluster()?.exclusion_of(choice)
     }
 
-    /// The system calls of all programs so far, or 0 if the target counts none. For misrule's other crates; it
-    /// may change in any release.
+    /// The system calls of all programs so far, or 0 if the target counts none. For misrule's other crates;
+    /// it may change in any release.
     #[doc(hidden)]
     pub fn work(&self) -> u64 {
         self.cluster().map_or(0, |cluster| cluster.work)

@@ -1,4 +1,5 @@
-//! Small tools that know nothing of the simulation: bit sets, the random generator, and the catching of panics.
+//! Small tools that know nothing of the simulation: bit sets, the random generator, and the catching of
+//! panics.
 
 pub(crate) mod bit_set;
 pub(crate) mod budget;

@@ -103,9 +103,13 @@ fn unwound(payload: Box<dyn Any + Send>) -> Box<Unwound> {
 struct OwnPanic(String);
 
 /// Runs a part of a call that has none of the target's code, as when the nodes are other processes. A panic
-/// in it is no failure of the target: it leaves the world, and ends the command as an internal error.
+/// in it is no failure of the target: it leaves the world, and ends the command as an internal error. For
+/// misrule's other crates; it may change in any release.
 #[doc(hidden)]
 pub fn own_code<R>(run: impl FnOnce() -> R) -> R {
+    if !is_inside() {
+        return run();
+    }
     catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|payload| {
         let text = payload.downcast_ref::<String>().map(String::as_str);
         // Errors of the host, budgets and crash points unwind with other payloads.
@@ -230,7 +234,7 @@ mod tests {
         let _hook = HOOK.lock();
         let payload = catch_unwind(|| guard(0, || own_code(|| panic!("value {}", 9))).is_ok()).unwrap_err();
         let cause = payload.downcast_ref::<String>().expect("it has a message");
-        assert!(cause.starts_with("value 9 (at world/src/panics.rs:"), "{cause}");
+        assert!(cause.starts_with("value 9 (at world/src/support/panics.rs:"), "{cause}");
         let unwound = *guard(0, || own_code(|| crate::machine::fails("no memory"))).unwrap_err();
         assert!(matches!(unwound, Unwound::Thrown(payload) if payload.is::<crate::machine::HostError>()));
     }

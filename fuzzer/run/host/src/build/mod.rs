@@ -6,7 +6,7 @@ mod detect;
 mod tests;
 
 use misrule_search::LIBAFL_VERSION;
-use misrule_world::text::FORMAT_WITH_SERVER_FAULTS;
+use misrule_world::text::newest_format;
 use std::path::Path;
 use std::sync::{LazyLock, OnceLock};
 
@@ -66,8 +66,9 @@ pub fn version() -> String {
 /// What `--version` prints after the name.
 pub static LONG: LazyLock<String> = LazyLock::new(|| {
     format!(
-        "{} ({}, libafl {LIBAFL_VERSION}, schedule format {FORMAT_WITH_SERVER_FAULTS})",
+        "{} ({}, libafl {LIBAFL_VERSION}, schedule format {})",
         env!("CARGO_PKG_VERSION"),
-        commit()
+        commit(),
+        newest_format()
     )
 });

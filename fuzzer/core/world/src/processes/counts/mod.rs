@@ -1,5 +1,6 @@
 //! The counts of misrule's own checkers.
 
+pub(crate) mod handover;
 mod servers;
 mod sums;
 mod traffic;

@@ -1,8 +1,8 @@
 //! The faults that only servers have, because they act on a process or on its files.
 //!
 //! [`Choice`] and [`ChoiceKind`] are released, and a new variant would break each `match` on them. So these
-//! faults travel in a corner of [`Choice::Draw`]: the last names, with the largest values. A failpoint
-//! needs more bits, and takes them from the names before those. [`Choice::decode`] unpacks them.
+//! faults travel in a corner of [`Choice::Draw`]: high names, with the largest values. A failpoint
+//! needs more bits, and takes them from a range of names. [`Choice::decode`] unpacks them.
 //!
 //! [`ROWS`] has all that the world, the engine and the search know about a fault.
 
@@ -12,6 +12,7 @@ use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::{Choice, ChoiceKind, Role};
 use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};
+use std::ops::Range;
 
 /// This many high bits of the draw's value are set. The others hold the fault's value, with its sign.
 const MARK_BITS: u32 = 6;
@@ -77,6 +78,8 @@ pub(crate) enum Impact {
 /// The facts about a kind of fault.
 pub(crate) struct FaultRow {
     kind: ServerFault,
+    /// The name of the draw that carries it. Failpoints use 126 to 245, so a new fault takes 125 or below.
+    number: u8,
     /// Its word in schedules, profiles and summaries.
     word: &'static str,
     pub(crate) value: Value,
@@ -96,6 +99,7 @@ pub(crate) struct FaultRow {
 const ROWS: &[FaultRow] = &[
     FaultRow {
         kind: ServerFault::Pause,
+        number: 246,
         word: "pause",
         value: Value::None,
         impact: Impact::Timing,
@@ -106,6 +110,7 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Resume,
+        number: 247,
         word: "resume",
         value: Value::None,
         impact: Impact::Timing,
@@ -116,6 +121,7 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Stall,
+        number: 248,
         word: "stall",
         value: Value::Number { max: 60_000, what: "milliseconds" },
         impact: Impact::Timing,
@@ -126,6 +132,7 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Disorder,
+        number: 249,
         word: "disorder",
         value: Value::SEED,
         impact: Impact::Timing,
@@ -136,6 +143,7 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Kill,
+        number: 250,
         word: "kill",
         value: Value::None,
         impact: Impact::Restart,
@@ -146,6 +154,7 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Stop,
+        number: 251,
         word: "stop",
         value: Value::None,
         impact: Impact::Restart,
@@ -156,6 +165,7 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::ClockJump,
+        number: 252,
         word: "clock-jump",
         value: Value::Seconds { max: 365 * 24 * 60 * 60 },
         impact: Impact::State,
@@ -169,6 +179,7 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Wipe,
+        number: 253,
         word: "wipe",
         value: Value::None,
         impact: Impact::DataLoss,
@@ -182,6 +193,7 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Damage,
+        number: 254,
         word: "damage",
         value: Value::SEED,
         impact: Impact::DataLoss,
@@ -195,6 +207,7 @@ const ROWS: &[FaultRow] = &[
     },
     FaultRow {
         kind: ServerFault::Failpoint,
+        number: 255,
         word: "failpoint",
         value: Value::Failpoint,
         impact: Impact::Timing,
@@ -224,11 +237,8 @@ impl ServerFault {
     /// The weight of each kind in the default profile.
     pub const WEIGHT: u16 = 20;
 
-    /// The number of the first kind.
-    const FIRST: u8 = u8::MAX - (Self::ALL.len() as u8 - 1);
-
-    /// The name of the draw for the first variant of a failpoint.
-    const FIRST_VARIANT: u8 = Self::FIRST - Failpoint::VARIANTS;
+    /// The names of the draws that carry failpoints, one for each variant.
+    const VARIANTS: Range<u8> = 246 - Failpoint::VARIANTS..246;
 
     /// The kinds that begin a fault. Each has a weight, and a word in the contract.
     pub fn faults() -> impl Iterator<Item = Self> + Clone {
@@ -271,20 +281,20 @@ impl ServerFault {
     /// The choice that injects the fault.
     pub fn at(self, node: NodeId, value: u32) -> Choice {
         if self == Self::Failpoint {
-            let name = Self::FIRST_VARIANT + (value >> FUNCTION_BITS) as u8;
+            let name = Self::VARIANTS.start + (value >> FUNCTION_BITS) as u8;
             return Choice::Draw { node, name, value: FAILPOINT_MARK | (value % (1 << FUNCTION_BITS)) };
         }
         Choice::Draw { node, name: self.number(), value: value | !(u32::MAX >> MARK_BITS) }
     }
 
     pub(crate) fn number(self) -> u8 {
-        Self::FIRST + self as u8
+        self.row().number
     }
 
     /// The kind with this number. A server gets a fault as an [`Input::Request`](crate::Input::Request) whose
     /// operation is that number, and whose argument is the value.
     pub fn numbered(number: u8) -> Option<Self> {
-        Some(Self::ALL[usize::from(number.checked_sub(Self::FIRST)?)])
+        ROWS.iter().find(|row| row.number == number).map(|row| row.kind)
     }
 }
 
@@ -347,13 +357,15 @@ impl Choice {
     #[inline]
     pub fn server_fault(&self) -> Option<InjectedFault> {
         let Self::Draw { node, name, value } = *self else { return None };
-        if is_marked(value) && (ServerFault::FIRST_VARIANT..ServerFault::FIRST).contains(&name) {
+        if is_marked(value) && ServerFault::VARIANTS.contains(&name) {
             let value =
-                u32::from(name - ServerFault::FIRST_VARIANT) << FUNCTION_BITS | value ^ FAILPOINT_MARK;
+                u32::from(name - ServerFault::VARIANTS.start) << FUNCTION_BITS | value ^ FAILPOINT_MARK;
             return Some(InjectedFault { kind: ServerFault::Failpoint, node, value });
         }
-        let kind = ServerFault::numbered(name)
-            .filter(|kind| *kind != ServerFault::Failpoint && value.leading_ones() >= MARK_BITS)?;
+        if value.leading_ones() < MARK_BITS {
+            return None;
+        }
+        let kind = ServerFault::numbered(name).filter(|kind| *kind != ServerFault::Failpoint)?;
         let value = ((value << MARK_BITS).cast_signed() >> MARK_BITS).cast_unsigned();
         Some(InjectedFault { kind, node, value })
     }
@@ -385,6 +397,15 @@ mod tests {
     use crate::{Contract, Rng, Role, Vocabulary};
 
     const HEADER: &str = "misrule schedule 6\ntarget server 0.1.0\ncontract tcp\nseed 1\n\n";
+
+    #[test]
+    fn each_fault_has_a_number_that_no_other_fault_and_no_operation_has() {
+        for kind in ServerFault::ALL {
+            assert_eq!(ServerFault::numbered(kind.number()), Some(kind));
+            assert!(!ServerFault::VARIANTS.contains(&kind.number()));
+            assert!(usize::from(kind.number()) >= crate::Exclusions::OPERATIONS_MAX);
+        }
+    }
 
     #[test]
     fn each_fault_reads_back_under_its_own_word() {

@@ -52,8 +52,10 @@ pub const FORMAT_WITH_FIELDS: u64 = 5;
 /// the earlier formats have, and is the newest that this build reads.
 pub const FORMAT_WITH_SERVER_FAULTS: u64 = 6;
 
-/// The newest format that this build reads. Each fault of servers names the format that has brought it.
-fn newest_format() -> u64 {
+/// The newest format that this build reads. Each fault of servers names the format that has brought it. For
+/// misrule's other crates; it may change in any release.
+#[doc(hidden)]
+pub fn newest_format() -> u64 {
     ServerFault::ALL.map(|kind| kind.row().format).into_iter().fold(FORMAT_WITH_SERVER_FAULTS, u64::max)
 }
 

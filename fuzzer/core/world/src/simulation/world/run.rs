@@ -5,7 +5,7 @@ use super::erased::RecoveryQuery;
 use crate::adapter::system::System;
 use crate::checker::Checker;
 use crate::liveness::{Direction, Duty, Recovering, Recovery, Standing};
-use crate::processes::counts::ExtraCounts;
+use crate::processes::counts::{ExtraCounts, handover};
 use crate::processes::inspect::Inspector;
 use crate::report::{Effect, Report, Violation, Watch};
 use crate::schedule::choice::Choice;
@@ -195,6 +195,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
     }
 
     fn about(&self) -> About<'_> {
+        handover::offer(|| self.extra_counts());
         let mut tally = self.checker.tally();
         if let Some(model) = &self.model {
             tally = model.follower.tally().joined(tally);

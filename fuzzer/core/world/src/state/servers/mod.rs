@@ -14,7 +14,8 @@ use roles::{Exclusions, NodeFault};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ServerState {
     pub(crate) functions: KnownFunctions,
-    /// The disk operations of each node in the last step. Only the entries of that step's writers are current.
+    /// The disk operations of each node in the last step. Only the entries of that step's writers are
+    /// current.
     pub(crate) writes: [u16; Exclusions::NODES_MAX],
     /// Bit set of the servers that are paused.
     pub(crate) paused: u64,
