@@ -1,15 +1,12 @@
 //! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule.
+//! README.md has the method.
 //!
 //! ```sh
-//! cargo run --release                                   # 7 seeds a bug and tool, and the table
+//! cargo run --release > results.csv                     # each tool on each bug, with each seed
+//! cargo run --release -- table results.csv              # the medians of those rows
 //! cargo run --release -- --quick                        # an easy bug once with each tool
 //! cargo run --release -- stateright vote-ignores-log 1  # one run: tool, bug, seed
 //! ```
-//!
-//! The table needs `cargo build --release` at the root first. Executions end after
-//! 400 steps in Stateright (one node down at most), 100 events per node in Shuttle, 10 simulated seconds in
-//! turmoil and 30,000 steps in misrule. Beyond the harness lines in the table, the other tools share 78
-//! lines, and Stateright needs another 79.
 
 // The sources of small-raft, unmodified; `host` stands in for the crates that they use.
 extern crate self as misrule_models;
@@ -43,6 +40,8 @@ mod meter;
 mod node;
 mod shuttle;
 mod stateright;
+mod table;
+mod tools;
 mod turmoil;
 
 use bugs::Bug;
@@ -59,6 +58,9 @@ const BUGS: [&str; 6] = [
     "acknowledges-own-length",
 ];
 
+/// Runs of each tool on each bug. The number is odd, so that the median is one of them.
+const SEEDS: u64 = 11;
+
 /// Selects the correct code where a command wants a bug.
 const NO_BUG: &str = "none";
 
@@ -74,7 +76,8 @@ fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     match words[..] {
-        [] => measure::table(&measure::library(), 7),
+        [] => measure::all(),
+        ["table", path] => table::print(&std::fs::read_to_string(path).expect("the rows can be read")),
         ["--quick"] => return measure::quick(),
         [tool, name, seed] => {
             let peer = PEERS.iter().find(|(peer, _)| *peer == tool);
@@ -92,6 +95,6 @@ fn main() -> ExitCode {
 
 fn usage() -> ExitCode {
     let tools = PEERS.map(|(name, _)| name).join("|");
-    eprintln!("usage: misrule-peers [--quick | {tools} BUG SEED]");
+    eprintln!("usage: misrule-peers [table ROWS | --quick | {tools} BUG SEED]");
     ExitCode::from(64)
 }

@@ -1,4 +1,4 @@
-//! Counts steps, and ends the process when it has used its processor time.
+//! Counts steps, and ends the process when it has used its CPU time.
 
 use nix::sys::resource::{UsageWho, getrusage};
 use std::process::exit;
@@ -9,9 +9,9 @@ compile_error!(
     "build inside benches/peers and without RUSTFLAGS: turmoil needs the flag in .cargo/config.toml"
 );
 
-/// Processor seconds that a run may use: 5, or what `PEERS_SECONDS` says.
+/// CPU seconds that a run may use: 10, or what `PEERS_SECONDS` says.
 pub fn cap() -> f64 {
-    std::env::var("PEERS_SECONDS").ok().and_then(|seconds| seconds.parse().ok()).unwrap_or(5.0)
+    std::env::var("PEERS_SECONDS").ok().and_then(|seconds| seconds.parse().ok()).unwrap_or(10.0)
 }
 
 static STEPS: AtomicU64 = AtomicU64::new(0);
@@ -30,7 +30,7 @@ pub fn found() {
     println!("{{\"cpu_seconds_found\": {}, \"steps_found\": {}}}", seconds(), STEPS.load(Relaxed));
 }
 
-/// Processor seconds used so far.
+/// CPU seconds used so far.
 fn seconds() -> f64 {
     let usage = getrusage(UsageWho::RUSAGE_SELF).expect("the system counts processor time");
     let times = [usage.user_time(), usage.system_time()];
