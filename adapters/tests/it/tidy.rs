@@ -284,7 +284,8 @@ fn only_decoded_choices_are_matched_as_draws() {
         }
         for line in text.lines() {
             let Some((before, after)) = line.split_once("Choice::Draw {") else { continue };
-            if after.contains("=>") || after.contains(" = ") || before.contains("matches!") {
+            if ["=>", "} = ", "}) = "].iter().any(|mark| after.contains(mark)) || before.contains("matches!")
+            {
                 problems.push(format!("{path}: match on `choice.decode()` here: {line}"));
             }
         }

@@ -335,8 +335,11 @@ mod tests {
 
     fn missed(outcome: &Outcome, faults: FaultProfile) -> Vec<String> {
         let unreached = outcome.summary.tally.sometimes.iter().filter(|(_, count)| *count == 0);
-        let unreached =
-            Unreached { expected: unreached.map(|(name, _)| *name).collect(), ..Unreached::default() };
+        let unreached = Unreached {
+            expected: unreached.map(|(name, _)| *name).collect(),
+            lacks_model: false,
+            steps_min: misrule_engine::Numbers::USUAL.steps_to_reach_goals,
+        };
         super::missed(&outcome.summary, faults, &unreached)
     }
 

@@ -32,7 +32,7 @@ pub fn names(target: &Target) -> Vec<&'static str> {
 }
 
 /// The goals that no execution reached.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Unreached {
     pub(crate) names: Vec<&'static str>,
     /// The unreached goals that the model or a checker declares. Goals in code are excluded, because the
