@@ -21,13 +21,14 @@ fn a_target_with_one_lens_or_none_gets_a_neutral_one_to_measure() {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn a_plan_that_was_saved_with_a_former_key_is_the_same_plan() {
+fn a_plan_in_the_spelling_of_an_earlier_release_is_the_same_plan() {
     let sandbox = Sandbox::new();
     let line = "experiment --set safe=on --dry-run --out r";
     let first = sandbox.run(line);
     let plan = sandbox.read("r/experiment.toml");
-    assert!(plan.contains("\nstrategy = "), "{plan}");
-    sandbox.write("r/experiment.toml", &plan.replace("\nstrategy = ", "\nguidance = "));
+    assert!(plan.contains("\nstrategy = ") && plan.contains("\nset.safe = "), "{plan}");
+    let former = plan.replace("\nstrategy = ", "\nguidance = ").replace("\nset.safe = ", "\nset.\"safe\" = ");
+    sandbox.write("r/experiment.toml", &former);
     let again = sandbox.run(line);
     assert_eq!((again.code, again.err), (first.code, first.err));
 }

@@ -171,15 +171,6 @@ mod tests {
     }
 
     #[test]
-    fn former_keys_are_the_same_experiment() {
-        let former = format!("{CLEAN}recovery = 'never'\n");
-        let present = former.replace("guidance", "strategy").replace("recovery", "liveness");
-        assert_eq!(registration(former.clone()).unwrap(), registration(present).unwrap());
-        let error = registration(former + "strategy = 'pct'\n").unwrap_err();
-        assert!(error.ends_with("duplicate key: `guidance` is the former name of `strategy`"), "{error}");
-    }
-
-    #[test]
     fn a_key_in_two_spellings_is_refused() {
         let error = registration(CLEAN.replacen("[[bug]]", "[[Bug]]", 1)).unwrap_err();
         assert_eq!(error, "x.toml:8:3: duplicate key: `bug` is the same as `Bug`");

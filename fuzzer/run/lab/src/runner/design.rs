@@ -1,6 +1,7 @@
 //! Writes the experiment that compares the granularities of a target.
 
 use super::setting_lines;
+use crate::experiment::file::File;
 use crate::experiment::reach::{granularity, is_guided_by};
 use clap::Args;
 use misrule_files::resolve;
@@ -119,11 +120,13 @@ impl Design {
         let usual = format!("{stem}-{:08x}.toml", stable_hash(&(&text, built)) as u32);
         let directory = out.unwrap_or(Path::new("runs/experiment"));
         let path = directory.join(if out.is_some() { "experiment.toml" } else { &usual });
-        // An earlier release has saved the same plan with the former name of a key.
-        let differs = |saved: Vec<u8>| {
-            String::from_utf8_lossy(&saved).replace("\nguidance = ", "\nstrategy = ") != text
-        };
-        if fs::read(session.at(&path)).is_ok_and(differs) {
+        if let Ok(saved) = fs::read(session.at(&path)) {
+            // An earlier release spells the same plan differently, so the texts cannot be compared.
+            let registration = |text| Some(File::read("", text).ok()?.experiment.registration());
+            let saved = String::from_utf8_lossy(&saved).into_owned();
+            if saved == text || registration(saved).is_some_and(|saved| Some(saved) == registration(text)) {
+                return Ok(path);
+            }
             return Err(Error::Usage(format!(
                 "{} has another plan; run that file, or name another directory with --out",
                 path.display()
