@@ -13,7 +13,7 @@ use crate::session::{Session, plain, write_json};
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory};
-use misrule_campaign::{CAMPAIGN, Named};
+use misrule_campaign::{CAMPAIGN, FORMER_NAMES, Named};
 use misrule_files::described::Tie;
 use misrule_host::files::{place, read_text};
 use misrule_host::project::{self, FILE, campaigns, settings};
@@ -37,9 +37,6 @@ const SET: &str = "set";
 
 /// Flags that belong to one run and not to a campaign.
 const NOT_KEYS: [&str; 4] = ["help", "version", "print-config", "resume"];
-
-/// The former names of flags. They remain fields of `--print-config --json`.
-const FORMER_NAMES: [(&str, &str); 2] = [("strategy", "guidance"), ("liveness", "recovery")];
 
 /// Flags whose values are paths. In the file, they start at its directory.
 const PATHS: [&str; 4] = ["corpus", "out", "spec", "spec-config"];

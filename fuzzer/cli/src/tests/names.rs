@@ -25,7 +25,7 @@ fn the_output_has_only_the_present_names() {
     let sandbox = Sandbox::new();
     let ran = sandbox.run(&format!("fuzz toy {FORMER} --seed 1 --executions 1 --out run"));
     let config = sandbox.run(&format!("fuzz toy {FORMER} --print-config"));
-    for text in [ran.out, config.out, sandbox.read("run/campaign.toml")] {
+    for text in [ran.out, config.out] {
         assert!(text.contains("\nstrategy ") && text.contains("\nliveness "), "{text}");
         assert!(!text.contains("guidance") && !text.contains("recovery"), "{text}");
     }
@@ -52,4 +52,12 @@ fn list_leaves_out_what_exists_for_experiments() {
         assert!(help.split([' ', ',', '.', '\n']).any(|word| word == name), "{name}");
         assert!(json.contains(&format!("\"{name}\"")), "{name}");
     }
+}
+
+#[test]
+fn a_run_directory_keeps_the_names_of_its_format() {
+    let sandbox = Sandbox::new();
+    sandbox.run("fuzz toy --strategy random --liveness never --seed 1 --executions 1 --out run");
+    let options = sandbox.read("run/campaign.toml");
+    assert!(options.contains("\nguidance = \"random\"\n") && options.contains("\nrecovery = \"never\"\n"));
 }

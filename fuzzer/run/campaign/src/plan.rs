@@ -26,6 +26,9 @@ use std::time::Duration;
 /// The options of the campaign, in its run directory.
 pub const CAMPAIGN: &str = "campaign.toml";
 
+/// The options that were renamed, each with its former name.
+pub const FORMER_NAMES: [(&str, &str); 2] = [("strategy", "guidance"), ("liveness", "recovery")];
+
 /// A campaign with every option resolved.
 pub struct Plan<'a> {
     /// The target.
@@ -327,6 +330,8 @@ impl<'a> Plan<'a> {
         let mut text = format!("[campaign]\ntarget = {}\n", Value::from(self.target.name));
         let keys = [self.options.search_keys(), self.options.budget_keys()].concat();
         for (key, value) in keys.iter().filter(|(_, value)| !value.is_null()) {
+            // The format of run directories has the former names.
+            let key = FORMER_NAMES.iter().find(|(name, _)| name == key).map_or(*key, |(_, former)| former);
             let _ = writeln!(text, "{key} = {value}");
         }
         write(&folder.path.join(CAMPAIGN), &text)

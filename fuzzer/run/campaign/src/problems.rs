@@ -291,9 +291,8 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
     };
     let tally = &summary.tally;
     let calls = summary.calls;
-    // Branches can end more requests than were asked, so this counts only how they ended.
-    let requests =
-        [("succeeded", calls.succeeded()), ("failed", calls.failed), ("abandoned", calls.abandoned)];
+    // `status.json` has these names, in this order.
+    let requests = [("asked", calls.asked), ("asked again", calls.retried), ("succeeded", calls.succeeded())];
     let is_followed = tally.steps_followed > 0;
     let groups: [(bool, &str, Vec<_>); 4] = [
         (summary.steps > 0, "Faults that had an effect", faults.collect()),
