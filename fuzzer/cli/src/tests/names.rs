@@ -61,3 +61,9 @@ fn a_run_directory_keeps_the_names_of_its_format() {
     let options = sandbox.read("run/campaign.toml");
     assert!(options.contains("\nguidance = \"random\"\n") && options.contains("\nrecovery = \"never\"\n"));
 }
+
+#[test]
+fn a_misspelled_strategy_for_experiments_gets_a_hint() {
+    let ran = Sandbox::new().run("fuzz toy --strategy frontier-without-tunin");
+    assert!(ran.code == 64 && ran.err.contains("did you mean `frontier-without-tuning`?"), "{ran:?}");
+}

@@ -12,7 +12,7 @@ use misrule_search::{
 };
 use misrule_world::observe::{at_spec, spec_lens_name};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
-use misrule_world::{Contract, FaultProfile, Setting, Settings, TOKIO_RULES, Target};
+use misrule_world::{Contract, FaultProfile, Setting, Settings, TOKIO_RULES, Target, nearest};
 use std::path::Path;
 
 /// The target's default settings, overridden by `given`.
@@ -115,7 +115,10 @@ pub fn guidance(given: Option<&str>) -> Result<&'static str, Error> {
     let Some(name) = given else { return Ok(STRATEGIES[0].name) };
     let known = || STRATEGIES.iter().filter(|it| !it.is_for_experiments).map(|strategy| strategy.name);
     let found = StrategyEntry::named(name).map(|strategy| strategy.name);
-    found.ok_or_else(|| Error::unknown("strategy", name, known()))
+    // The list leaves out the strategies for experiments, unless the name is nearly one of them.
+    let meant =
+        nearest(name, StrategyEntry::all().map(|it| it.name)).filter(|it| known().all(|own| own != *it));
+    found.ok_or_else(|| Error::unknown("strategy", name, known().chain(meant)))
 }
 
 /// Whether the target has a model that does not follow it with these settings.

@@ -174,8 +174,8 @@ impl CampaignSummary<'_> {
         let [replayed, repaired, points, added] = [replayed, repaired, points, added].map(grouped);
         let directory = clean(&self.0.plan.options.corpus.as_ref()?.display().to_string());
         Some(format!(
-            "corpus     {replayed} replayed, {repaired} of them repaired or cut; {points} coverage points; \
-             {added} added to {directory}\n"
+            "replayed   {replayed} schedules of the coverage corpus, {repaired} of them repaired or cut; \
+             {points} coverage points; {added} added to {directory}\n"
         ))
     }
 
