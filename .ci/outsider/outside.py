@@ -81,6 +81,8 @@ class Project:
             **os.environ,
             "RUSTUP_TOOLCHAIN": toolchain,
             "CARGO_TARGET_DIR": str(TARGET),
+            # Colors would hide a warning from the patterns that read the output.
+            "CARGO_TERM_COLOR": "never",
             # These two save time, and change no behavior.
             "CARGO_INCREMENTAL": "0",
             "CARGO_PROFILE_DEV_DEBUG": "false",
