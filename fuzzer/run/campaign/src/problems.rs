@@ -16,7 +16,8 @@ use std::collections::BTreeMap;
 /// Campaigns of fewer steps are too short to say that something was never seen.
 const LONG_CAMPAIGN_STEPS: u64 = 1_000_000;
 
-/// After this many steps, some message should have arrived.
+/// After this many steps, some message should have arrived, and each property should have checked
+/// something.
 const WARM_UP_STEPS: u64 = 10_000;
 
 /// One success in this many requests is worth a warning.
@@ -46,8 +47,9 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
         ));
     }
     let steps = grouped(summary.steps);
-    if summary.steps >= unreached.steps_min {
-        for name in &unreached.expected {
+    for name in &unreached.expected {
+        let steps_min = if unreached.essential.contains(name) { WARM_UP_STEPS } else { unreached.steps_min };
+        if summary.steps >= steps_min {
             problems.push(format!("the goal `{name}` was never reached in {steps} steps"));
         }
     }
@@ -336,6 +338,7 @@ mod tests {
         let unreached = outcome.summary.tally.sometimes.iter().filter(|(_, count)| *count == 0);
         let unreached = Unreached {
             expected: unreached.map(|(name, _)| *name).collect(),
+            essential: Vec::new(),
             lacks_model: false,
             steps_min: misrule_engine::Numbers::USUAL.steps_to_reach_goals,
         };

@@ -20,6 +20,11 @@ use std::any::Any;
 use std::fmt::Display;
 use std::sync::Arc;
 
+/// The goal that shows that the convergence of this name has compared two replicas.
+pub(super) fn goal_of_convergence(name: &str) -> &'static str {
+    kept(&format!("{name}-compared"))
+}
+
 type Holds<V> = dyn Fn(&[V]) -> bool + Send + Sync;
 
 /// The closures that a builder has collected.
@@ -70,7 +75,7 @@ impl<S: System, C> Checks<S, C> {
     pub(super) fn new(declared: Declared<S::View>, own: C, setup: &Setup) -> Self {
         let named = |name: &String| declared.abstractions.iter().find(|it| it.name == name).cloned();
         let lenses = (0..).zip(&setup.lenses).filter_map(|(at, name)| Some((at, named(name)?))).collect();
-        let compared = declared.converges.iter().map(|(name, _)| (kept(&format!("{name}-compared")), 0));
+        let compared = declared.converges.iter().map(|(name, _)| (goal_of_convergence(name), 0));
         Self { lenses, compared: compared.collect(), declared, execution: Execution::default(), own }
     }
 

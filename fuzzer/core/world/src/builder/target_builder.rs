@@ -1,7 +1,7 @@
 //! A target from a system and closures.
 
 use super::abstraction::{Abstraction, Output};
-use super::checks::{Checks, Declared};
+use super::checks::{Checks, Declared, goal_of_convergence};
 use super::converges::histories;
 use super::hidden::whole_clone;
 use super::transition::{ClosureMapping, Transition};
@@ -153,7 +153,10 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self.assert_new_property(name);
         let read = move |view: &S::View| Some((updates(view)?, value(view)));
         self.parts.declared.converges.push((name, histories(name, read)));
-        self
+        self.with_target(move |mut target| {
+            target.essential_goals.push(goal_of_convergence(name));
+            target
+        })
     }
 
     /// Adds a property that must come true once faults and requests have stopped. The nodes may keep sending

@@ -112,6 +112,10 @@ pub struct Target {
     /// Those of its properties that only a recovery checks. Likewise.
     #[doc(hidden)]
     pub eventual_properties: Vec<&'static str>,
+    /// The goals without which a property has checked nothing. For misrule's other crates; it may change in
+    /// any release.
+    #[doc(hidden)]
+    pub essential_goals: Vec<&'static str>,
     /// Whether campaigns run its model in every execution; see [`Target::cheap_model`].
     pub has_cheap_model: bool,
     /// Settings whose default has changed, each with the earlier one; see [`Target::formerly`].
@@ -197,6 +201,7 @@ impl Target {
             workload_properties: Vec::new(),
             default_lenses: Vec::new(),
             eventual_properties: Vec::new(),
+            essential_goals: Vec::new(),
             has_cheap_model: false,
             has_costly_steps: false,
             has_atomic_steps: false,

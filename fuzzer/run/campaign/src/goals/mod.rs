@@ -38,6 +38,8 @@ pub(crate) struct Unreached {
     /// The unreached goals that the model or a checker declares. Goals in code are excluded, because the
     /// settings may rule them out.
     pub(crate) expected: Vec<&'static str>,
+    /// Those of them without which a property has checked nothing.
+    pub(crate) essential: Vec<&'static str>,
     /// Whether some are left out because only the model could have seen them, and it never ran.
     pub(crate) lacks_model: bool,
     /// A campaign of fewer steps is too short to say that a goal was never reached.
@@ -52,8 +54,9 @@ impl Unreached {
         let (names, unseen): (Vec<_>, Vec<_>) =
             unreached.map(|(name, _)| name).partition(|name| !is_model_off || in_code.contains(name));
         let expected = names.iter().copied().filter(|name| !in_code.contains(name)).collect();
+        let essential = names.iter().copied().filter(|name| target.essential_goals.contains(name)).collect();
         let steps_min = misrule_engine::tactics_in(target.capabilities()).numbers().steps_to_reach_goals;
-        Self { names, expected, lacks_model: !unseen.is_empty(), steps_min }
+        Self { names, expected, essential, lacks_model: !unseen.is_empty(), steps_min }
     }
 }
 
