@@ -76,6 +76,7 @@ fn a_pending_disk_fault_waits_for_the_server_and_spares_a_wipe_or_damage() {
     for pending in ["timer 1 10ms", "disk 1 write-error"] {
         let wiped = log(pending, "wipe 1");
         assert!(wiped.contains("command: False"), "{pending}: {wiped}");
+        assert!(wiped.contains("the disk is wiped"), "{pending}: {wiped}");
         let damaged = log(pending, "damage 1 0");
         assert!(damaged.contains("byte 0 of /node/0 turns from 0x37 to 0x36"), "{pending}: {damaged}");
         assert!(damaged.contains("command: 6"), "{pending}: {damaged}");

@@ -49,6 +49,7 @@ impl NodeStep<'_> {
             });
         }
         self.install_files().expect("they have fitted on an empty disk before");
+        self.execution.log(self.node.me, "the disk is wiped");
         self.start_preparing();
     }
 

@@ -14,6 +14,7 @@ mod goals;
 mod grouping;
 mod help;
 mod history;
+mod impossible_faults;
 mod jepsen;
 mod json;
 #[cfg(feature = "lab")]

@@ -124,6 +124,7 @@ impl Evidence<'_> {
         if self.may_pass() {
             gaps.extend(problems::never_drawn(summary, self.plan));
             gaps.extend(problems::never_deferred(summary, self.plan));
+            gaps.extend(server_problems::impossible_faults(self.plan));
             gaps.extend(self.servers.into_iter().flat_map(|it| server_problems::unexercised(it, summary)));
         }
         gaps

@@ -338,6 +338,7 @@ mod tests {
         let unreached = outcome.summary.tally.sometimes.iter().filter(|(_, count)| *count == 0);
         let unreached = Unreached {
             expected: unreached.map(|(name, _)| *name).collect(),
+            names: Vec::new(),
             essential: Vec::new(),
             lacks_model: false,
             steps_min: misrule_engine::Numbers::USUAL.steps_to_reach_goals,

@@ -4,7 +4,7 @@ use crate::plan::Plan;
 use crate::vary;
 use misrule_report::terminal::grouped;
 use misrule_search::{Conformance, Summary};
-use misrule_world::{NodeFault, ServerCounts, ServerFault};
+use misrule_world::{Contract, FaultProfile, NodeFault, ServerCounts, ServerFault};
 
 /// Fewer requests are too few to say that none overlap.
 const REQUESTS_MIN: u64 = 100;
@@ -52,6 +52,31 @@ pub(crate) fn unchecked(counts: &ServerCounts, plan: &Plan<'_>) -> Option<String
         _ => "the checker never passed a history in which an operation had succeeded",
     };
     Some(format!("inconclusive: {why}"))
+}
+
+/// Warnings about faults of servers that the user has asked for, although they cannot happen.
+pub(crate) fn impossible_faults(plan: &Plan<'_>) -> Vec<String> {
+    let contracts = vary::contracts(&plan.search.varied, plan.setup.contract);
+    let with_crashes = Contract { down: Contract::ANY_NUMBER, ..plan.setup.contract };
+    let is_asked_for = |kind: &ServerFault| {
+        let weight = match plan.search.faults {
+            FaultProfile::Custom(weights) => weights.of_named_fault(*kind),
+            _ => None,
+        };
+        weight > Some(0) || kind.destroys_data() && with_crashes.allows_server_fault(*kind)
+    };
+    let warning = |kind: ServerFault| {
+        let word = kind.word();
+        let why = match contracts.iter().any(|contract| contract.allows_server_fault(kind)) {
+            _ if !plan.target.is_of_servers() => "only servers have that fault".to_owned(),
+            true => return None,
+            false if with_crashes.allows_server_fault(kind) => "the contract has `no-crash`".to_owned(),
+            false if kind.destroys_data() => format!("the contract lacks `{word}=1`"),
+            false => format!("the contract has `no-{word}`"),
+        };
+        Some(format!("`{word}` cannot happen, because {why}"))
+    };
+    ServerFault::faults().filter(is_asked_for).filter_map(warning).collect()
 }
 
 /// The faults that the campaign was allowed to inject, and that never happened.

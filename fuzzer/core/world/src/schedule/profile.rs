@@ -144,7 +144,7 @@ impl FaultWeights {
     pub fn of_server_fault(&self, kind: ServerFault) -> u32 {
         let like = FaultKind::One(kind.row().scaled_by);
         let scaled = || (self.of(like) * u32::from(ServerFault::WEIGHT)).div_ceil(like.weight().into());
-        self.named(kind).map_or_else(scaled, u32::from)
+        self.of_named_fault(kind).map_or_else(scaled, u32::from)
     }
 
     /// Like [`draws`](Self::draws), and also right for a server's fault.
@@ -158,7 +158,10 @@ impl FaultWeights {
         }
     }
 
-    fn named(&self, kind: ServerFault) -> Option<u16> {
+    /// The weight of a server's fault, if the profile names it. For misrule's other crates; it may change in
+    /// any release.
+    #[doc(hidden)]
+    pub fn of_named_fault(&self, kind: ServerFault) -> Option<u16> {
         Some(self.0[FaultKind::COUNT + kind as usize]).filter(|weight| *weight != UNNAMED)
     }
 
@@ -276,7 +279,7 @@ impl fmt::Display for FaultProfile {
             }
         }
         for kind in ServerFault::faults() {
-            if let Some(weight) = weights.named(kind) {
+            if let Some(weight) = weights.of_named_fault(kind) {
                 write!(f, "{between}{}={weight}", kind.word())?;
                 between = ",";
             }
