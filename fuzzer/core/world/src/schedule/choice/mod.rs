@@ -14,7 +14,7 @@ use misrule_models::NodeId;
 use outcome::DiskOutcome;
 use serde::{Deserialize, Serialize};
 
-/// Stands for the client of a request that needs no answer. The node gets no [`Call`].
+/// Stands for the client of a request that needs no answer. The node gets no [`Call`](crate::Call).
 pub const NO_CLIENT: u8 = u8::MAX;
 
 /// The name of a message: its link, kind and count. No two messages of an execution share one.
