@@ -28,8 +28,12 @@ from releases import RELEASES, program_of
 SETUPS = {
     "omnipaxos": ["--set=trim=off", "--contract=fifo"],
     "redb": ["--contract=posix-min,block=512"],
+    "raft": ["--set=pre-vote=on"],
     "openraft": ["--vary=nodes=3/5/7"],
+    "openraft/joint": ["--set=membership=joint"],
 }
+# A second setup of a crate has only the change that concerns it.
+SERIES = {**RELEASES, "openraft/joint": ["0.9.25", "0.9.26"]}
 NIGHT_SECONDS = 15
 SECONDS = 15
 ARMS = ("rounds", "replay")
@@ -39,8 +43,12 @@ Summary = dict[str, Any]
 Totals = dict[str, list[float]]
 
 
+def program(crate: str, release: str) -> str:
+    return str(program_of(crate.partition("/")[0], release))
+
+
 def fuzz(crate: str, release: str, project: Path, *flags: str) -> Summary:
-    command = [str(program_of(crate, release)), "fuzz", *SETUPS[crate], *flags, "--workers=1", "--json", "--quiet"]
+    command = [program(crate, release), "fuzz", *SETUPS[crate], *flags, "--workers=1", "--json", "--quiet"]
     ran = subprocess.run([*command, "--no-explain"], cwd=project, capture_output=True, text=True, check=False)
     if ran.returncode not in (0, 1, 2):
         raise SystemExit(f"{command}: {ran.stderr}")
@@ -53,7 +61,7 @@ def night(crate: str, release: str, project: Path, seed: int) -> Path:
     corpus = project / release
     flags = (f"--time={NIGHT_SECONDS}s", f"--seed={seed}", "--stop-after=0", "--no-minimize", f"--corpus={corpus}")
     fuzz(crate, release, project, *flags)
-    minimize = [str(program_of(crate, release)), "corpus", "minimize", str(corpus), "--workers=1"]
+    minimize = [program(crate, release), "corpus", "minimize", str(corpus), "--workers=1"]
     subprocess.run(minimize, cwd=project, capture_output=True, check=True)
     return corpus
 
@@ -64,7 +72,7 @@ def gate(crate: str, old: str, new: str, corpus: Path, arm: str, seed: int) -> S
     shutil.rmtree(copy, ignore_errors=True)
     shutil.copytree(corpus, copy)
     own = "--strategy=rounds" if arm == "rounds" else f"--corpus={copy}"
-    flags = (f"--time={SECONDS}s", f"--seed={seed + 1000}", f"--against={program_of(crate, old)}")
+    flags = (f"--time={SECONDS}s", f"--seed={seed + 1000}", f"--against={program(crate, old)}")
     return fuzz(crate, new, corpus.parent, *flags, own)
 
 
@@ -78,8 +86,8 @@ def write(*row: object) -> None:
 
 
 def gates(crate: str, project: Path, seed: int) -> None:
-    corpora = {release: night(crate, release, project, seed) for release in RELEASES[crate]}
-    for pair in itertools.pairwise(RELEASES[crate]):
+    corpora = {release: night(crate, release, project, seed) for release in SERIES[crate]}
+    for pair in itertools.pairwise(SERIES[crate]):
         for old, new in (pair, pair[::-1]):
             told = gate(crate, old, new, corpora[old], "replay", seed)
             diff = told["corpus"].get("diff", {"compared": 0, "changes": []})
@@ -123,9 +131,9 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as scratch:
         if asked.command == "gates":
             write("crate", "old", "new", "verdict", "compared", "differing", "failures", "new_failures")
-            for crate in asked.words or RELEASES:
+            for crate in asked.words or SERIES:
                 project = Path(scratch) / crate
-                project.mkdir()
+                project.mkdir(parents=True)
                 gates(crate, project, asked.seed)
         elif asked.command == "finds":
             crate, old, new = asked.words

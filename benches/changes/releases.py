@@ -15,9 +15,10 @@ OUT = ROOT / "target/releases"
 RELEASES = {
     "omnipaxos": ["0.2.3", "0.2.4"],
     "redb": ["4.0.0", "4.1.0", "4.2.0", "4.3.0", "4.4.0", "4.5.0", "4.6.0", "5.0.0", "5.0.1"],
+    "raft": ["0.3.0", "0.4.3"],
     "openraft": [f"0.9.{patch}" for patch in range(19, 27)],
 }
-# The package in adapters/CRATE/history that is the pattern.
+# The package in adapters/CRATE/history that is the pattern. Each release of raft has its own.
 PATTERNS = {"omnipaxos": "0.2.3", "redb": "4.2.0", "openraft": "0.9.24"}
 
 
@@ -25,9 +26,13 @@ def program_of(crate: str, release: str) -> Path:
     return OUT / f"{crate}-{release}"
 
 
+def pattern_of(crate: str, release: str) -> Path:
+    return ROOT / "adapters" / crate / "history" / PATTERNS.get(crate, release)
+
+
 def manifest(crate: str, release: str) -> str:
-    pattern = ROOT / "adapters" / crate / "history" / PATTERNS[crate]
-    text = (pattern / "Cargo.toml").read_text().replace(PATTERNS[crate], release)
+    pattern = pattern_of(crate, release)
+    text = (pattern / "Cargo.toml").read_text().replace(pattern.name, release)
     # All releases of redb 4 get the same calls, so that only the crate changes between them.
     if crate == "redb" and release.startswith("5."):
         text = text.replace('default = ["until-4-2"]', 'default = ["until-4-2", "since-5"]')
@@ -39,7 +44,7 @@ def build(crate: str, release: str) -> None:
     package = OUT / "packages" / crate
     package.mkdir(parents=True, exist_ok=True)
     (package / "Cargo.toml").write_text(manifest(crate, release))
-    shutil.copy(ROOT / "adapters" / crate / "history" / PATTERNS[crate] / "Cargo.lock", package)
+    shutil.copy(pattern_of(crate, release) / "Cargo.lock", package)
     subprocess.run(["cargo", "build", "--release", f"--target-dir={ROOT / 'target/history'}"], cwd=package, check=True)
     shutil.copy(ROOT / "target/history/release/misrule", program_of(crate, release))
 

@@ -73,6 +73,21 @@ fn a_failure_is_new_unless_the_base_shows_the_same_bug() {
 
 #[test]
 #[ignore = "slow"]
+fn an_open_bug_excuses_no_failure_that_has_come_with_the_change() {
+    let flags = "--set bug=ignore-no-vote --steps 3000 --workers 1 --conformance off";
+    for (edit, verdict) in [("", "pass"), ("s/ Prepare / Invite /", "pass"), ("/^set bug=/d", "fail")] {
+        let folder = with_base(edit);
+        folder.run(&format!("fuzz two-phase-commit --seed 1 --out night {flags}"));
+        assert!(folder.run("keep night --bug open").status.success());
+        let told = json(&folder.run(&format!("{GATE} {flags}")));
+        let [bug, unlike] = ["bug", "unlike"].map(|key| told["failures"][0][key].as_str());
+        let says = if verdict == "pass" { "open" } else { "not the bug open: it has come with the change" };
+        assert!(told["verdict"] == verdict && bug.or(unlike) == Some(says), "{told}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_long_schedule_that_meets_another_bug_on_the_base_is_inconclusive() {
     let answer = r#"{"results": [{"outcome": "fails-otherwise", "text": ""}]}"#;
     let folder = with_script(&format!("echo '{answer}'"));

@@ -40,6 +40,24 @@ fn workers_and_resuming_change_neither_results_nor_files() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_campaign_says_if_it_had_no_time_for_its_whole_corpus() {
+    let folder = Folder::new("seeds-time");
+    folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus seeds --workers 0"));
+    let one = fs::read_dir(folder.path().join("seeds")).unwrap().next().unwrap().unwrap().path();
+    let header = fs::read_to_string(one).unwrap().split_once("\n\n").unwrap().0.to_owned();
+    for restarts in 1..=300 {
+        let steps = "crash 2\nrestart 2\n".repeat(restarts);
+        fs::write(folder.path().join(format!("seeds/{restarts}.schedule")), format!("{header}\n\n{steps}"))
+            .unwrap();
+    }
+    for (budget, skips) in [("--time 1ms", true), ("--steps 1", false)] {
+        let said = text(&folder.run(&format!("{FUZZ} --seed 2 --corpus seeds --workers 0 {budget}")).stderr);
+        assert_eq!(said.contains("there was time to replay only"), skips, "{said}");
+    }
+}
+
+#[test]
 fn changed_code_is_offered_a_campaign_from_the_old_coverage() {
     let folder = Folder::new("seeds-offer");
     let first = json(

@@ -111,7 +111,8 @@ fn run(arguments: &Arguments, session: &mut Session<'_>, folder: &Path) -> Resul
         return Ok(OK);
     }
     writeln!(session.out, "\nrunning {} tests", files.len())?;
-    let tests = crate::server_tests::tests_of(session, &files, None, false)?;
+    let tests =
+        crate::server_tests::tests_of(session, &files, None, misrule_campaign::regress::Replaces::Nothing)?;
     let tested = replay_all(session, &tests, arguments.workers.limits(), arguments.update, None)?;
     let (passed, failed): (Vec<&Tested>, Vec<&Tested>) =
         tested.iter().partition(|tested| tested.outcome.word_and_code().1 == OK);

@@ -2,7 +2,7 @@
 
 use crate::exit::Error;
 use crate::session::Session;
-use misrule_campaign::regress::{ServerTest, Test};
+use misrule_campaign::regress::{Replaces, ServerTest, Test};
 use misrule_files::commands;
 use misrule_files::described::Described;
 use misrule_files::listing::schedules_in;
@@ -43,12 +43,12 @@ impl Entry {
     }
 }
 
-/// The test of each file. `neighbors` and `repairs` are those of [`ServerTest`].
+/// The test of each file. `neighbors` and `replaces` are those of [`ServerTest`].
 pub(crate) fn tests_of(
     session: &Session<'_>,
     files: &[PathBuf],
     neighbors: Option<u32>,
-    repairs: bool,
+    replaces: Replaces,
 ) -> Result<Vec<Test>, Error> {
     let mut directories: BTreeMap<&Path, Vec<Entry>> = BTreeMap::new();
     let mut tests = Vec::new();
@@ -67,7 +67,7 @@ pub(crate) fn tests_of(
             _ => None,
         });
         let project = project.map(Into::into);
-        let server = ServerTest { project, described, known: known.collect(), neighbors, repairs };
+        let server = ServerTest { project, described, known: known.collect(), neighbors, replaces };
         tests.push(Test { file: file.clone(), server: Some(server) });
     }
     Ok(tests)

@@ -181,6 +181,16 @@ fn the_base_of_a_server_is_the_project_before_the_change() {
     base.describe(1, "lazy");
     let green = gate();
     assert!(green["verdict"] == "pass" && green["failures"][0]["on_base"] == true, "{green}");
+    let own = project.read("misrule.toml");
+    fs::copy(project.folder.path().join("s.py"), base.folder.path().join("shared.py")).unwrap();
+    let shared = own.replace("s.py", &base.folder.path().join("shared.py").to_string_lossy());
+    let described = base.read("misrule.toml");
+    project.write("misrule.toml", &shared);
+    base.write("misrule.toml", &shared);
+    let warned = gate();
+    assert!(warned.to_string().contains("the base has started the same programs"), "{warned}");
+    project.write("misrule.toml", &own);
+    base.write("misrule.toml", &described);
     // The base runs its own copy of the server.
     base.write("s.py", &base.read("s.py").replace("\"lazy\" not in quirks", "True"));
     assert_eq!(gate()["verdict"], "fail");
@@ -366,7 +376,7 @@ fn an_open_bug_that_needs_a_power_loss_excuses_no_failure_without_one() {
 
 #[test]
 #[ignore = "slow"]
-fn a_bug_that_needs_a_kill_excuses_its_losses_of_power() {
+fn a_bug_that_needs_any_restart_excuses_its_kills_and_losses_of_power() {
     let project = Project::new("kills");
     let sound = project.read("s.py");
     project.write("s.py", &sound.replace("os.O_CREAT", "os.O_CREAT | os.O_TRUNC"));
@@ -375,10 +385,29 @@ fn a_bug_that_needs_a_kill_excuses_its_losses_of_power() {
     project.run(&format!("keep {} --name truncates", found["failures"][0]["id"].as_str().unwrap()));
     let file = "corpus/server/truncates.bug.toml";
     assert!(project.read(file).contains("needs = [\"crash\"]"), "the contract has no kills");
-    project.write(file, &project.read(file).replace("\"crash\"", "\"kill\""));
-    let faults = "--faults disk=0,kill=0,stop=0,failpoint=0";
-    let green = fuzz(&format!("--seed 1 --executions 20 --allow-known --no-minimize {faults}"));
-    assert_eq!([&green["verdict"], &green["failures"][0]["bug"]], ["pass", "truncates"], "{green}");
+    project.write(file, &project.read(file).replace("\"crash\"", "\"stop\""));
+    for weights in ["kill=0,stop=0", "crash=0,stop=0,kill=200"] {
+        let faults = format!("--faults disk=0,failpoint=0,{weights}");
+        let green = fuzz(&format!("--seed 1 --executions 20 --allow-known --no-minimize {faults}"));
+        assert_eq!([&green["verdict"], &green["failures"][0]["bug"]], ["pass", "truncates"], "{green}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_fixed_bug_is_closed_although_its_schedule_has_drifted() {
+    let project = Project::new("drifted-fix");
+    project.guard(&format!("crash 1; restart 1; {PUT}; crash 1"));
+    project.write(
+        GUARD,
+        &project.read(GUARD).replace("expect pass", "expect fail linearizable 0123456789abcdef"),
+    );
+    project.write("corpus/server/a.bug.toml", "format = 1\nstate = 'open'\nschedules = ['a.schedule']\n");
+    project.describe(1, "slow");
+    project.regress("--neighbors 1 --repair --update", "drifted");
+    project.regress("--neighbors 1 --fixed a", "updated");
+    assert!(project.read("corpus/server/a.bug.toml").contains("fixed"));
+    project.regress("--neighbors 0", "passes-as-recorded");
 }
 
 #[test]

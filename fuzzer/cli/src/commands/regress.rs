@@ -11,7 +11,9 @@ use crate::{interrupt, numbers};
 use clap::Args;
 use misrule_campaign::Limits;
 use misrule_campaign::keeping::{Closing, bugs_of, close_guarded};
-use misrule_campaign::regress::{Repairing, Tested, junit, repair_all, replay_all, schedules_below};
+use misrule_campaign::regress::{
+    Repairing, Replaces, Tested, junit, repair_all, replay_all, schedules_below,
+};
 use misrule_files::bugs::{BugFile, State};
 use misrule_files::listing::misnamed_below;
 use misrule_host::project;
@@ -89,7 +91,12 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if let Some(bug) = &fixed {
         files = bug.schedule_paths().collect();
     }
-    let files = tests_of(session, &files, arguments.neighbors, arguments.repair)?;
+    let replaces = match (&fixed, arguments.repair) {
+        (Some(_), _) => Replaces::All,
+        (None, true) => Replaces::Guards,
+        (None, false) => Replaces::Nothing,
+    };
+    let files = tests_of(session, &files, arguments.neighbors, replaces)?;
     let spec = arguments.spec.read(session)?;
     let watch = Stopwatch::start();
     let limits = arguments.workers.limits();
@@ -101,7 +108,12 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let (told, is_gone) = match fixed {
         _ if tested.len() < files.len() => (Vec::new(), true),
-        Some(bug) => close(session, bug, &bugs, &mut tested, limits)?,
+        Some(bug) => match close(session, bug, &bugs, &mut tested, limits) {
+            Err(error) if interrupt::requested() => {
+                return session.warn(&error.to_string()).map(|()| INTERRUPTED);
+            }
+            closed => closed?,
+        },
         None if update => (close_all_guarded(session, &mut bugs)?, true),
         None => (Vec::new(), true),
     };

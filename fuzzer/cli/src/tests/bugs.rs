@@ -106,6 +106,35 @@ fn a_failure_joins_the_bug_that_it_resembles_with_rules_of_its_own() {
 }
 
 #[test]
+fn a_failure_that_ends_its_process_joins_a_bug_with_its_faults() {
+    let code = store::<LOSES_AT_RESTART>();
+    let sandbox = with_open_bug(&code);
+    sandbox.write(BUG, &sandbox.read(BUG).replace("needs = [", "needs = ['drop', "));
+    let header = sandbox.read("corpus/store/lost.schedule").split_once("expect").unwrap().0.to_owned();
+    for (name, faults, bug) in [("a", "drop 1->2 Write 1\ncrash 1", "lost"), ("b", "crash 1", "process-")] {
+        let steps = format!("expect fail process-survives 0123456789abcdef\ntimer 1 Flush\n{faults}\n");
+        sandbox.write(name, &(header.clone() + &steps));
+        let kept = sandbox.run_with(&code, &format!("keep {name}"));
+        assert!(kept.last("bug").starts_with(bug), "{kept:?}");
+    }
+}
+
+#[test]
+fn a_very_long_execution_gets_its_rule_without_neighbors() {
+    let code = store::<LOSES_ON_SYNC>();
+    let sandbox = with_open_bug(&code);
+    let header = sandbox.read("corpus/store/lost.schedule").split_once("trace").unwrap().0.to_owned();
+    let failure = "timer 1 Flush\ndeliver 1->2 Write 1\ntimer 1 Pull\ndeliver 1->2 Sync 1\n";
+    for (name, restarts) in [("short", 1), ("long", 5_000)] {
+        sandbox.write(name, &format!("{header}{}{failure}", "crash 2\nrestart 2\n".repeat(restarts)));
+        let kept = sandbox.run_with(&code, &format!("keep {name} --name {name}"));
+        assert!(kept.out.contains("nothing-lost, if it needs deliver Sync"), "{kept:?}");
+        let file = sandbox.read(&format!("corpus/store/{name}.bug.toml"));
+        assert_eq!(file.contains("failing-neighbors = "), name == "short", "{file}");
+    }
+}
+
+#[test]
 fn the_gate_is_green_with_an_open_bug_and_red_with_a_second_one() {
     let sandbox = with_open_bug(&store::<LOSES_AT_RESTART>());
     assert!(

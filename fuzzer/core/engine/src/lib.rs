@@ -154,9 +154,10 @@ pub trait Tactics: Send + Sync + RefUnwindSafe {
         None
     }
 
-    /// The weaker fault that a fault includes, as a loss of power includes a kill. Any other choice stays.
-    fn weakened(&self, choice: Choice) -> Choice {
-        choice
+    /// The schedule with the next weaker kind of each fault, if one has such a kind. A loss of power also
+    /// shows the bugs that need a kill, and a kill those that need any restart.
+    fn weakened(&self, _choices: &[Choice]) -> Option<Vec<Choice>> {
+        None
     }
 
     /// The phrase and the node of the fault that a draw or a request stands for, if it does.

@@ -98,13 +98,17 @@ fn minimize(
         case = bench.shortened(&case, budget, &mut |attempts| !observer.minimizing(attempts));
         excuse = bench.excuse(&campaign.options.bugs, &case);
         let shortened = found.as_found().shortened_to(case.clone());
+        let base = observer.on_base(&shortened, Effort::Replay);
         if excuse.bug().is_some() {
-            return Ok(Failure { known: true, excuse, ..shortened });
+            // If the base passes it, the change may have added a bug that the rule describes too.
+            if base != Some(OnBase::Passes) {
+                return Ok(Failure { known: true, excuse, ..shortened });
+            }
+        } else if base.as_ref().is_some_and(OnBase::has_failure) {
+            return Ok(shortened.compared(base));
+        } else {
+            close = bench.worth_asking_again(&campaign.options.bugs, &case);
         }
-        if let Some(base) = observer.on_base(&shortened, Effort::Replay).filter(OnBase::has_failure) {
-            return Ok(shortened.compared(Some(base)));
-        }
-        close = bench.differing_in_steps(&campaign.options.bugs, &case);
     }
     let opened = Opened { target: campaign.target, setup: &setup, run: &mut *run, drawn, keeps_end };
     let Case { violation, choices, .. } = case;
@@ -114,8 +118,26 @@ fn minimize(
     let excuse = excuse_minimized(campaign, &setup, seed, &failure, &close).map_or(excuse, Excuse::By);
     let known = excuse.bug().is_some() || campaign.has_kept(&failure);
     let failure = Failure { found: found.choices, seed: own_seed, combination, known, excuse, ..failure };
-    let base = if known { None } else { observer.on_base(&failure, Effort::Repair) };
-    Ok(failure.compared(base))
+    Ok(compared(failure, observer))
+}
+
+/// A minimized failure, with the answer of the base if that matters.
+///
+/// A harmless change may open another way to an open bug. So the base overrules an excuse only if it fails
+/// nowhere near a minimal schedule.
+fn compared(failure: Failure, observer: &mut dyn Observer) -> Failure {
+    let doubted = failure.excuse.bug().filter(|_| failure.minimal).map(str::to_owned);
+    if failure.known && doubted.is_none() {
+        return failure;
+    }
+    match (observer.on_base(&failure, Effort::Repair), doubted) {
+        (base, None) => failure.compared(base),
+        (base @ Some(OnBase::Passes), Some(bug)) => {
+            let excuse = Excuse::Refuted { bug, why: "has come with the change".to_owned() };
+            Failure { known: false, excuse, base, ..failure }
+        }
+        (_, Some(_)) => failure,
+    }
 }
 
 /// The one of these bugs that excuses a minimized failure, which was found with `setup`.

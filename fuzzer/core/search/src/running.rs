@@ -18,7 +18,8 @@ use crate::strategy::{Strategy, StrategyEntry, TaskSizing};
 use crate::summary::Summary;
 use crate::task::{Place, Task, TaskResult};
 use crate::varying::Worlds;
-use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded, tactics_in};
+use misrule_engine::bugs::weakenings;
+use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded, tactics_in, tactics_of};
 use misrule_world::observe::error_of;
 use misrule_world::{Choice, Enabled, Expectation, Setup, Violation, Vocabulary, mix};
 use std::ops::ControlFlow;
@@ -459,15 +460,14 @@ impl TaskRunner<'_> {
     /// Whether open bugs name the property that the last execution has broken, and it lacks a need of each.
     fn lacks_need(&self, violation: &Violation, choices: &[Choice]) -> bool {
         let mut rules = self.campaign.options.bugs.iter().flat_map(|bug| bug.covering(violation)).peekable();
-        let names = self.fuzz.run().vocabulary();
-        let tactics = misrule_engine::tactics_of(self.fuzz.run().enabled());
-        let weakened: Vec<Choice> = choices.iter().map(|choice| tactics.weakened(*choice)).collect();
-        rules.peek().is_some()
-            && self.campaign.setup_of(self.fuzz.observed().combination).is_ok_and(|setup| {
-                !rules.any(|rule| {
-                    [choices, &weakened].iter().any(|it| rule.is_in(self.campaign.target, &setup, names, it))
-                })
-            })
+        let setup = rules.peek().and_then(|_| self.campaign.setup_of(self.fuzz.observed().combination).ok());
+        let Some(setup) = setup else { return false };
+        let run = self.fuzz.run();
+        let weaker: Vec<Vec<Choice>> = weakenings(tactics_of(run.enabled()), choices).collect();
+        !rules.any(|rule| {
+            let has_needs = |it: &[Choice]| rule.is_in(self.campaign.target, &setup, run.vocabulary(), it);
+            has_needs(choices) || weaker.iter().any(|it| has_needs(it))
+        })
     }
 
     /// Notes the outline of the last execution, and returns the execution if it fails unlike earlier ones.

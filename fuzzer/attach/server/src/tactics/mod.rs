@@ -46,6 +46,17 @@ const NUMBERS: Numbers = Numbers {
 
 struct ServerTactics;
 
+/// The choice with a kill in place of its crash.
+fn without_power_loss(choice: Choice) -> Choice {
+    if let Choice::Crash { node, .. } | Choice::CrashAt { node, .. } = choice {
+        return ServerFault::Kill.at(node, 0);
+    }
+    let Some(fault) = choice.server_fault() else { return choice };
+    let crashing = fault.failpoint().filter(|point| point.then == Then::Crash);
+    crashing
+        .map_or(choice, |point| fault.kind.at(fault.node, Failpoint { then: Then::Kill, ..point }.value()))
+}
+
 impl Tactics for ServerTactics {
     fn numbers(&self) -> &'static Numbers {
         &NUMBERS
@@ -55,15 +66,19 @@ impl Tactics for ServerTactics {
         Examination { timers_run_all_nodes: true, ..Examination::BY_CAPTURE }
     }
 
-    fn weakened(&self, choice: Choice) -> Choice {
-        if let Choice::Crash { node, .. } | Choice::CrashAt { node, .. } = choice {
-            return ServerFault::Kill.at(node, 0);
+    fn weakened(&self, choices: &[Choice]) -> Option<Vec<Choice>> {
+        let mut weaker = Vec::with_capacity(choices.len());
+        for &choice in choices {
+            match choice.server_fault() {
+                // Without the wait, the next requests would reach the server that is ending.
+                Some(fault) if fault.kind == ServerFault::Kill => weaker.extend([
+                    ServerFault::Stop.at(fault.node, 0),
+                    Choice::Timer { node: 0, timer: Cluster::SECOND },
+                ]),
+                _ => weaker.push(without_power_loss(choice)),
+            }
         }
-        let Some(fault) = choice.server_fault() else { return choice };
-        let crashing = fault.failpoint().filter(|point| point.then == Then::Crash);
-        crashing.map_or(choice, |point| {
-            fault.kind.at(fault.node, Failpoint { then: Then::Kill, ..point }.value())
-        })
+        (weaker != choices).then_some(weaker)
     }
 
     fn sampler(&self, tuning: &Tuning, enabled: &Enabled, rng: &mut Rng) -> Option<Box<dyn Sampler>> {

@@ -96,5 +96,5 @@ fn a_failpoint_that_ends_in_a_crash_is_weakened_to_one_that_kills() {
         misrule_world::ServerFault::Failpoint.at(0, Failpoint { then, ..Failpoint::of(0) }.value())
     });
     assert_eq!(all.map(|choice| choice.ending().map(|it| it.word())), [None, Some("kill"), Some("crash")]);
-    assert_eq!(all.map(|choice| super::TACTICS.weakened(choice)), [all[0], all[1], all[1]]);
+    assert_eq!(all.map(|choice| super::TACTICS.weakened(&[choice])), [None, None, Some(vec![all[1]])]);
 }

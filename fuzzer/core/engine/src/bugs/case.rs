@@ -9,7 +9,7 @@ use crate::fit::{Script, renamed};
 use crate::minimize::{Budget, ShouldContinue, Wanted, shorten};
 use crate::repair::{Drifted, Fitness, search_near};
 use crate::watch::{FULL, watches};
-use crate::{examination_of, tactics_of};
+use crate::{Tactics, examination_of, tactics_of};
 use misrule_world::{Argument, Choice, Keyed, Run, Setup, Target, Violation, Vocabulary, Watch};
 
 /// A longer execution counts as several tries. One with a liveness phase may take a thousand times the steps
@@ -75,16 +75,14 @@ impl Bench<'_> {
         shortened.unwrap_or_else(|| case.clone())
     }
 
-    /// The same failure with [weaker](crate::Tactics::weakened) faults, if there is one. A bug that needs
-    /// only the weaker fault also shows with the stronger one.
+    /// The same failure with the weakest faults that show it, unless those are its own.
     pub(super) fn weakened(&mut self, case: &Case) -> Option<Case> {
-        let tactics = tactics_of(self.run.enabled());
-        let choices: Vec<Choice> = case.choices.iter().map(|choice| tactics.weakened(*choice)).collect();
-        if choices == case.choices {
-            return None;
-        }
-        let weaker = self.execute(case.watch, &choices)?;
-        (Fingerprint::of(&weaker.violation) == Fingerprint::of(&case.violation)).then_some(weaker)
+        let fingerprint = Fingerprint::of(&case.violation);
+        let schedules = weakenings(tactics_of(self.run.enabled()), &case.choices);
+        let fails = |choices: Vec<Choice>| {
+            self.execute(case.watch, &choices).filter(|it| Fingerprint::of(&it.violation) == fingerprint)
+        };
+        schedules.map_while(fails).last()
     }
 
     /// The other violation that the same steps show first when all checkers run. An execution ends at its
@@ -132,6 +130,14 @@ impl Bench<'_> {
             replaced.is_some_and(|choices| Trial { tries: 1, ..trial }.fails(self.run, &names, choices))
         })
     }
+}
+
+/// The choices with their faults [weakened](Tactics::weakened) once, then twice, until none changes.
+pub fn weakenings(
+    tactics: &'static dyn Tactics,
+    choices: &[Choice],
+) -> impl Iterator<Item = Vec<Choice>> + use<> {
+    std::iter::successors(tactics.weakened(choices), move |choices| tactics.weakened(choices))
 }
 
 /// Whether a client could draw the argument of a request. The settings may have narrowed its range.

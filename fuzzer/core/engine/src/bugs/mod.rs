@@ -11,7 +11,7 @@ mod resemblance;
 mod rule;
 
 pub use base::OnBase;
-pub use case::{Bench, Case};
+pub use case::{Bench, Case, weakenings};
 pub use need::Need;
 pub use propose::{BUDGET, NEIGHBORS, Neighborhood};
 pub use rule::{Bug, Rule};
@@ -66,11 +66,11 @@ impl Bench<'_> {
         earlier.filter(|excuse| excuse.bug().is_some()).unwrap_or(own)
     }
 
-    /// The bugs with those of their rules that the case differs from at most in its kinds of steps.
-    /// Minimizing may remove that difference. It must not excuse the case by turning it into one with a
-    /// further fault. A slow target had only one try with weaker faults, on a long schedule, so all its bugs
-    /// get another.
-    pub fn differing_in_steps(&mut self, bugs: &[Bug], case: &Case) -> Vec<Bug> {
+    /// The bugs with those of their rules that may excuse the case once it is minimized, because it differs
+    /// from them at most in its kinds of steps. Minimizing must not excuse it by turning it into a case with
+    /// a further fault. A slow target had only one try with weaker faults, on a long schedule, so all its
+    /// bugs get another.
+    pub fn worth_asking_again(&mut self, bugs: &[Bug], case: &Case) -> Vec<Bug> {
         let mut bugs = bugs.to_vec();
         if self.is_slow() {
             return bugs;

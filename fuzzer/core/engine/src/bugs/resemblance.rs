@@ -32,7 +32,10 @@ fn is_fault(need: &Need) -> bool {
 impl Rule {
     /// How many needs this rule shares with a `new` one, if both probably describe one bug.
     pub fn resemblance(&self, new: &Self, has_same_symptom: bool) -> Option<usize> {
-        if self.needs.iter().any(|own| new.needs.iter().any(|other| exclude_each_other(own, other))) {
+        let is_shared_setting = |own: &Need| matches!(own, Need::Setting { .. }) && new.needs.contains(own);
+        let has_other_value = |own: &Need| new.needs.iter().any(|other| exclude_each_other(own, other));
+        // Each value may run other code, unless a further setting ties the two failures to one feature.
+        if self.needs.iter().any(has_other_value) && !self.needs.iter().any(is_shared_setting) {
             return None;
         }
         let [old, new] = [self, new].map(outline);
@@ -66,6 +69,11 @@ mod tests {
             ("reorder, deliver Sync", "deliver Sync", [false, false]),
             ("deliver Sync, set joint=a", "timer tick, set joint", [true, false]),
             ("deliver Sync, set joint=a", "deliver Sync, set joint=b", [false, false]),
+            (
+                "deliver Sync, set joint=a, set quit=on",
+                "deliver Sync, set joint=b, set quit=on",
+                [true, true],
+            ),
             ("deliver Sync", "deliver Sync, set joint", [true, false]),
             ("crash, reorder", "crash, reorder, deliver Sync", [false, false]),
             ("crash, disk", "crash, disk, set cache", [true, true]),

@@ -116,6 +116,22 @@ fn internal(error: Error) -> CampaignError {
     CampaignError::Internal(error.to_string())
 }
 
+/// The settings of the next execution from the start; `None` for the usual ones.
+fn draw_combination(
+    sampler: &mut CombinationSampler<'_>,
+    executor: &mut WorldExecutor<'_>,
+    archive: &Archive,
+) -> Option<Combination> {
+    (0..DRAWS_MAX).find_map(|_| {
+        let combination = sampler.draw(archive);
+        if sampler.wants_model() && executor.loses_model(combination) {
+            return None;
+        }
+        let nodes = executor.enter(combination).ok()?.enabled().nodes;
+        sampler.accepts(nodes).then_some(combination)
+    })
+}
+
 impl<'a> FuzzLoop<'a> {
     pub(crate) fn new(start: Start<'a>) -> Result<Self, CampaignError> {
         Self::build(start).map_err(internal)
@@ -198,17 +214,8 @@ impl<'a> FuzzLoop<'a> {
             Some((Some(_), _)) => Plan { source: Source::Mutant, ..Plan::fresh(0, 0) },
             None => executor.strategy.get_mut().plan(archive, rng),
         };
-        let drawn =
-            combinations.as_mut().filter(|_| plan.source != Source::Mutant).and_then(|combinations| {
-                (0..DRAWS_MAX).find_map(|_| {
-                    let combination = combinations.draw(archive);
-                    if combinations.wants_model() && executor.loses_model(combination) {
-                        return None;
-                    }
-                    let nodes = executor.enter(combination).ok()?.enabled().nodes;
-                    combinations.accepts(nodes).then_some(combination)
-                })
-            });
+        let combinations = combinations.as_mut().filter(|_| plan.source != Source::Mutant);
+        let drawn = combinations.and_then(|sampler| draw_combination(sampler, executor, archive));
         let draws = self.boot_seeds.as_ref().map(BootSeeds::current).or(executor.settings.draws(self.fresh));
         self.fresh += u64::from(plan.source != Source::Mutant);
         let fresh = |recipe, picker| Candidate {

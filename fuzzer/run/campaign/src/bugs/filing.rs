@@ -85,22 +85,19 @@ impl Filing {
         let asked: Vec<Bug> = asked.map(BugFile::as_bug).collect();
         let excuse = case.as_ref().map(|case| bench(loaded).excuse(&asked, case)).unwrap_or_default();
         let unexcused = case.as_ref().filter(|_| excuse.bug().is_none());
-        let proposal = unexcused.map(|case| Proposal::of(loaded, case, depth));
-        let resembled = unexcused
-            .zip(proposal.as_ref())
-            .filter(|_| may_join)
-            .and_then(|(case, proposal)| resembled(session, &all, &case.violation, &proposal.rules));
+        let proposal = match unexcused {
+            Some(case) => Some(Proposal::of(loaded, case, depth)),
+            None if case.is_none() => Proposal::untested(loaded),
+            None => None,
+        };
+        let resembled = proposal.as_ref().filter(|_| may_join).and_then(|it| resembled(session, &all, it));
         let name = excuse.bug().or(resembled.as_deref()).unwrap_or(&self.bug);
         let mut bug = match all.iter().position(|bug| bug.name == name) {
             Some(at) => all.swap_remove(at),
             None => BugFile::new(directory, name, &self.since)?,
         };
         let rules_before = bug.rules.len();
-        match proposal {
-            _ if excuse.bug().is_some() => {}
-            Some(proposal) => proposal.add_to(&mut bug)?,
-            None => untested(loaded).map_or(Ok(()), |rule| bug.add_rule(&rule))?,
-        }
+        proposal.map_or(Ok(()), |proposal| proposal.add_to(&mut bug))?;
         if !starts_programs && runs {
             self.cover_as_found(session, loaded, &mut bug, depth)?;
         }
@@ -159,6 +156,7 @@ fn recorded_case(loaded: &mut Loaded<'_>) -> Option<Case> {
 
 /// The rules for a case.
 struct Proposal {
+    violation: Violation,
     rules: Vec<Rule>,
     /// How many neighbors of the schedule they describe, if those have run.
     failing_neighbors: Option<u32>,
@@ -174,7 +172,16 @@ impl Proposal {
         let comments = loaded.file.comments.iter().map(|comment| comment.text.as_str());
         let as_found = shrunk::as_found(loaded.target, &loaded.setup.settings, comments);
         let rules = bench(loaded).propose(case, near.iter().chain(&branches), &as_found);
-        Self { failing_neighbors: near.map(|near| near.covered_by(&rules).0), rules }
+        let failing_neighbors = near.map(|near| near.covered_by(&rules).0);
+        Self { violation: case.violation.clone(), rules, failing_neighbors }
+    }
+
+    /// The rule for a schedule that cannot be replayed here, from its text alone.
+    fn untested(loaded: &Loaded<'_>) -> Option<Self> {
+        let Expectation::Fail { property, .. } = &loaded.file.header.expect else { return None };
+        let case = Case::new(Violation::new("", property.clone(), ""), loaded.file.schedule.choices.clone());
+        let rules = vec![Rule::untested(&case, loaded.run.vocabulary())];
+        Some(Self { violation: case.violation, rules, failing_neighbors: None })
     }
 
     fn add_to(self, bug: &mut BugFile) -> Result<(), Error> {
@@ -185,13 +192,9 @@ impl Proposal {
     }
 }
 
-/// The name of the open bug that a failure with these rules resembles most.
-fn resembled(
-    session: &Session<'_>,
-    all: &[BugFile],
-    violation: &Violation,
-    rules: &[Rule],
-) -> Option<String> {
+/// The name of the open bug that a failure resembles most.
+fn resembled(session: &Session<'_>, all: &[BugFile], proposal: &Proposal) -> Option<String> {
+    let Proposal { violation, rules, .. } = proposal;
     let own = Fingerprint::of(violation).to_string();
     let score = |bug: &BugFile| {
         let is_own = |path: PathBuf| match expectation(session, &path) {
@@ -213,11 +216,4 @@ fn resembled(
 
 fn explored(loaded: &mut Loaded<'_>, case: &Case, depth: Depth) -> Option<Neighborhood> {
     (depth == Depth::Symptoms).then(|| bench(loaded).branches(&case.choices))
-}
-
-/// The rule for a schedule that cannot be replayed here, from its text alone.
-fn untested(loaded: &Loaded<'_>) -> Option<Rule> {
-    let Expectation::Fail { property, .. } = &loaded.file.header.expect else { return None };
-    let case = Case::new(Violation::new("", property.clone(), ""), loaded.file.schedule.choices.clone());
-    Some(Rule::untested(&case, loaded.run.vocabulary()))
 }

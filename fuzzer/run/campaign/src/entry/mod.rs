@@ -15,7 +15,7 @@ mod states;
 pub(crate) use guard::{drop_states, make_guard};
 pub use repair::Repairing;
 pub use scenario::name_in as scenario_in;
-pub use server::{Ran, ServerTest};
+pub use server::{Ran, Replaces, ServerTest};
 
 use crate::coverage::file::is_seed;
 use guard::guard;

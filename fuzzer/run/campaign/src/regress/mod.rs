@@ -3,7 +3,7 @@
 
 mod junit;
 
-pub use crate::entry::{Outcome, Ran, Repairing, ServerTest, Tested, scenario_in};
+pub use crate::entry::{Outcome, Ran, Repairing, Replaces, ServerTest, Tested, scenario_in};
 pub use junit::junit;
 
 use crate::entry;

@@ -39,8 +39,19 @@ pub struct ServerTest {
     pub known: Vec<String>,
     /// How many neighbors to run, if not the usual number.
     pub neighbors: Option<u32>,
-    /// Whether a neighbor may replace a guard that has drifted.
-    pub repairs: bool,
+    /// Which schedules a passing neighbor may replace if they have drifted.
+    pub replaces: Replaces,
+}
+
+/// The schedules that a neighbor may replace, if it passes and gets its requests served.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Replaces {
+    /// None.
+    Nothing,
+    /// Guards, as a repair. A failure that has only drifted may still be there.
+    Guards,
+    /// Failures too, because the user says that their bug is fixed.
+    All,
 }
 
 impl ServerTest {
@@ -170,16 +181,25 @@ impl Testing<'_, '_> {
                 service.served.put(&mut self.loaded.file);
             }
         }
+        let is_guard = self.loaded.wanted().is_none();
+        let may_replace = match self.how.replaces {
+            Replaces::Nothing => false,
+            Replaces::Guards => is_guard,
+            Replaces::All => true,
+        };
         match (outcome, substitute) {
             (Outcome::Passes, _) => self.conclude(outcome, "passes"),
             (Outcome::PassesNow, _) if self.update => {
                 self.loaded.file.header.expect = Expectation::Pass;
                 self.conclude(Outcome::Updated, "passes now, and is rewritten as a guard")
             }
-            (Outcome::Drifted, Some(trial)) if self.how.repairs && self.loaded.wanted().is_none() => {
+            (Outcome::Drifted, Some(trial)) if may_replace => {
                 self.adopt(trial.seed, &trial.execution.choices);
                 trial.service.served.put(&mut self.loaded.file);
-                let (outcome, next) = if self.update {
+                let (outcome, next) = if !is_guard {
+                    self.loaded.file.header.expect = Expectation::Pass;
+                    (Outcome::Updated, "it replaces the drifted schedule, as a guard")
+                } else if self.update {
                     (Outcome::Repaired, "the file has it now")
                 } else {
                     (Outcome::Repairable, "--update writes it")
