@@ -29,13 +29,21 @@ SETUPS = {
     "omnipaxos": ["--set=trim=off", "--contract=fifo"],
     "redb": ["--contract=posix-min,block=512"],
     "raft": ["--set=pre-vote=on"],
+    "raft/sync": ["--set=sync=must-sync"],
     "openraft": ["--vary=nodes=3/5/7"],
     "openraft/joint": ["--set=membership=joint"],
 }
 # A second setup of a crate has only the change that concerns it.
-SERIES = {**RELEASES, "openraft/joint": ["0.9.25", "0.9.26"]}
+SERIES = {
+    **RELEASES,
+    "raft": ["0.3.0", "0.4.3"],
+    "raft/sync": ["0.4.3", "0.7.0"],
+    "openraft/joint": ["0.9.25", "0.9.26"],
+}
 NIGHT_SECONDS = 15
 SECONDS = 15
+# The rows have hundredths of a second.
+RESOLUTION = 0.01
 ARMS = ("rounds", "replay")
 
 Summary = dict[str, Any]
@@ -48,7 +56,8 @@ def program(crate: str, release: str) -> str:
 
 
 def fuzz(crate: str, release: str, project: Path, *flags: str) -> Summary:
-    command = [program(crate, release), "fuzz", *SETUPS[crate], *flags, "--workers=1", "--json", "--quiet"]
+    target = crate.partition("/")[0]
+    command = [program(crate, release), "fuzz", target, *SETUPS[crate], *flags, "--workers=1", "--json", "--quiet"]
     ran = subprocess.run([*command, "--no-explain"], cwd=project, capture_output=True, text=True, check=False)
     if ran.returncode not in (0, 1, 2):
         raise SystemExit(f"{command}: {ran.stderr}")
@@ -114,7 +123,7 @@ def table() -> None:
     for row in csv.DictReader(sys.stdin):
         own = by_change[row["change"]][row["arm"]]
         own[0] += int(row["found"])
-        own[1] += float(row["seconds"])
+        own[1] += max(float(row["seconds"]), RESOLUTION)
     changes = list(by_change.values())
     draw = random.Random(1)
     print(f"{len(changes)} changes; finds:", *(f"{arm} {sum(it[arm][0] for it in changes)}" for arm in ARMS))

@@ -15,10 +15,10 @@ OUT = ROOT / "target/releases"
 RELEASES = {
     "omnipaxos": ["0.2.3", "0.2.4"],
     "redb": ["4.0.0", "4.1.0", "4.2.0", "4.3.0", "4.4.0", "4.5.0", "4.6.0", "5.0.0", "5.0.1"],
-    "raft": ["0.3.0", "0.4.3"],
+    "raft": ["0.3.0", "0.4.3", "0.7.0"],
     "openraft": [f"0.9.{patch}" for patch in range(19, 27)],
 }
-# The package in adapters/CRATE/history that is the pattern. Each release of raft has its own.
+# The package in adapters/CRATE/history that is the pattern. The older releases of raft have their own.
 PATTERNS = {"omnipaxos": "0.2.3", "redb": "4.2.0", "openraft": "0.9.24"}
 
 
@@ -41,6 +41,11 @@ def manifest(crate: str, release: str) -> str:
 
 
 def build(crate: str, release: str) -> None:
+    if not pattern_of(crate, release).exists():
+        # This is the release that the workspace has.
+        subprocess.run(["cargo", "build", "--release"], cwd=ROOT, check=True)
+        shutil.copy(ROOT / "target/release/misrule", program_of(crate, release))
+        return
     package = OUT / "packages" / crate
     package.mkdir(parents=True, exist_ok=True)
     (package / "Cargo.toml").write_text(manifest(crate, release))
