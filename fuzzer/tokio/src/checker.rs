@@ -1,5 +1,6 @@
 //! The checker of every service.
 
+use crate::nodes::ServiceNodes;
 use crate::system::Cluster;
 use crate::view::{Failure, View};
 use misrule_history::specifications::Cell as Specification;
@@ -7,10 +8,11 @@ use misrule_models::{Key, stable_hash};
 use misrule_world::histories::Linearizable;
 use misrule_world::observe::error_of;
 use misrule_world::{
-    Checker, Choice, Duty, ExtraCounts, NodeId, Recovering, Recovers, Recovery, Report, Seen, System, Tally,
+    Checker, Choice, Duty, ExtraCounts, NodeId, Recovering, Recovers, Recovery, Report, Seen, Tally,
     Violation,
 };
 use std::cell::Cell;
+use std::fmt::Debug;
 use std::rc::Rc;
 
 /// Checks that the service keeps running, that its clients' history is linearizable, and that clients get
@@ -26,28 +28,35 @@ pub(crate) struct ServiceChecker {
 }
 
 impl ServiceChecker {
-    pub(crate) fn new(cluster: &Cluster, may_stay_down: u8, lens: Option<u8>) -> Self {
-        let vocabulary = cluster.vocabulary();
-        let has_clients = cluster.clients.is_some();
+    pub(crate) fn new(cluster: &Cluster) -> Self {
+        let clients = cluster.parts.clients.as_ref();
+        let usual = if cluster.rules.allows_background_writes {
+            u64::MAX
+        } else {
+            Recovery::default().disk_bytes_max
+        };
         Self {
-            clients: has_clients.then(|| Linearizable::new(vocabulary, Specification::key_value())),
+            clients: clients
+                .filter(|clients| clients.are_keyed)
+                .map(|_| Linearizable::new(&cluster.vocabulary, Specification::key_value())),
             policy: Recovery {
-                may_stay_down,
-                operation: has_clients.then(|| vocabulary.operations.len() as u8 - 1),
+                may_stay_down: cluster.parts.may_stay_down,
+                operation: clients.map(|clients| clients.probe),
+                disk_bytes_max: cluster.parts.disk_growth_max.unwrap_or(usual),
                 timers: vec![1],
                 rounds_max: 4_000,
                 steps_max: 200_000,
                 ..Recovery::default()
             },
-            lens,
+            lens: cluster.lens,
             recovers: Rc::clone(&cluster.recovers),
             has_written: Rc::clone(&cluster.has_written),
         }
     }
 
-    fn add_key(&self, seen: &Seen<'_, Cluster>, report: &mut Report) {
+    fn add_key<V: Debug + Default + 'static>(&self, seen: &Seen<'_, ServiceNodes<V>>, report: &mut Report) {
         if let Some(lens) = self.lens.filter(|_| seen.watch.keys) {
-            let reported: Vec<_> = seen.views.iter().map(|view| &view.reported).collect();
+            let reported: Vec<_> = seen.views.iter().map(|view| &view.status.reported).collect();
             report.keys.push(Key { lens, facet: 0, code: stable_hash(&reported) });
         }
     }
@@ -62,6 +71,7 @@ fn violation(node: NodeId, view: &View) -> Option<Violation> {
             detail: place.clone(),
         }),
         Failure::Unsupported(text) => Some(misrule_world::unsupported(format!("n{} calls {text}", node + 1))),
+        Failure::Broken(property, text) => Some(Violation::new("service", *property, text.clone())),
         Failure::Ended(error) => {
             let text = format!("the service on n{} ended with an error: {error}", node + 1);
             Some(Violation::new("service", "service-runs", text))
@@ -77,18 +87,18 @@ fn add(failed: Option<Violation>, report: &mut Report) {
     }
 }
 
-impl Checker<Cluster> for ServiceChecker {
-    fn reset(&mut self, seen: &Seen<'_, Cluster>, report: &mut Report) {
+impl<V: Debug + Default + 'static> Checker<ServiceNodes<V>> for ServiceChecker {
+    fn reset(&mut self, seen: &Seen<'_, ServiceNodes<V>>, report: &mut Report) {
         self.add_key(seen, report);
         self.recovers.set(None);
         if let Some(clients) = &mut self.clients {
             clients.reset();
         }
-        let failed = (0..).zip(seen.views).find_map(|(node, view)| violation(node, view));
+        let failed = (0..).zip(seen.views).find_map(|(node, view)| violation(node, &view.status));
         add(failed, report);
     }
 
-    fn after(&mut self, seen: &Seen<'_, Cluster>, report: &mut Report) {
+    fn after(&mut self, seen: &Seen<'_, ServiceNodes<V>>, report: &mut Report) {
         self.add_key(seen, report);
         if let Choice::Recover { core } = seen.choice {
             self.recovers.set(Some(core));
@@ -97,12 +107,12 @@ impl Checker<Cluster> for ServiceChecker {
             clients.after(seen.clients, report);
         }
         let node = seen.node.filter(|node| seen.up >> node & 1 == 1);
-        let failed = node.and_then(|node| violation(node, &seen.views[usize::from(node)]));
+        let failed = node.and_then(|node| violation(node, &seen.views[usize::from(node)].status));
         add(failed, report);
     }
 
-    fn recovers(&self) -> Option<&dyn Recovers<Cluster>> {
-        if self.clients.is_some() { Some(self) } else { None }
+    fn recovers(&self) -> Option<&dyn Recovers<ServiceNodes<V>>> {
+        if self.policy.operation.is_some() { Some(self) } else { None }
     }
 
     fn reads_input(&self) -> bool {
@@ -123,18 +133,18 @@ impl Checker<Cluster> for ServiceChecker {
     }
 }
 
-impl Recovers<Cluster> for ServiceChecker {
+impl<V: Debug + Default + 'static> Recovers<ServiceNodes<V>> for ServiceChecker {
     fn policy(&self) -> Recovery {
         self.policy.clone()
     }
 
-    fn progressed(&self, now: &Recovering<'_, Cluster>) -> bool {
-        now.core_views().any(|view| view.recovered > 0)
+    fn progressed(&self, now: &Recovering<'_, ServiceNodes<V>>) -> bool {
+        now.core_views().any(|view| view.status.recovered > 0)
     }
 
-    fn waits_for(&self, now: &Recovering<'_, Cluster>, node: NodeId) -> String {
-        let has_ended = now.views[usize::from(node)].has_ended;
-        if has_ended { "a start: its service has ended".to_owned() } else { now.system.waits(node) }
+    fn waits_for(&self, now: &Recovering<'_, ServiceNodes<V>>, node: NodeId) -> String {
+        let has_ended = now.views[usize::from(node)].status.has_ended;
+        if has_ended { "a start: its service has ended".to_owned() } else { now.system.cluster.waits(node) }
     }
 
     /// A tick advances the clock in proportion to the rounds that it took.
@@ -144,11 +154,11 @@ impl Recovers<Cluster> for ServiceChecker {
 
     /// A client that got an error has finished, though it has no answer. The error may be a failed
     /// comparison.
-    fn duty(&self, now: &Recovering<'_, Cluster>, _: u8, node: NodeId) -> Duty {
-        if now.system.has_erred(node) { Duty::Erred } else { Duty::Usual }
+    fn duty(&self, now: &Recovering<'_, ServiceNodes<V>>, _: u8, node: NodeId) -> Duty {
+        if now.system.cluster.has_erred(node) { Duty::Erred } else { Duty::Usual }
     }
 
-    fn stopped(&self, now: &Recovering<'_, Cluster>, node: NodeId) -> bool {
-        now.views[usize::from(node)].has_ended
+    fn stopped(&self, now: &Recovering<'_, ServiceNodes<V>>, node: NodeId) -> bool {
+        now.views[usize::from(node)].status.has_ended
     }
 }

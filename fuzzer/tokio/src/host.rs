@@ -19,7 +19,11 @@ pub(crate) type PollHook = fn(&Host, Option<Duration>);
 pub(crate) struct Host {
     pub(crate) machine: Arc<Machine>,
     process: Mutex<Process>,
+    memory: Arc<Memory>,
 }
+
+/// The values of [`per_execution`], each in a mutex of its own.
+pub(crate) type Memory = Mutex<Vec<Arc<dyn Any + Send + Sync>>>;
 
 /// The adapter's state for the service on one node.
 #[derive(Default)]
@@ -36,6 +40,8 @@ pub(crate) struct Process {
     pub(crate) reported: Vec<(&'static str, String)>,
     /// How the service ended, if it has: with an error, or without one.
     pub(crate) ended: Option<Result<(), String>>,
+    /// The first property of an [`Engine`](crate::Engine) that is broken, and how.
+    pub(crate) broken: Option<(&'static str, String)>,
     /// The values of [`per_node`].
     pub(crate) kept: Vec<Arc<dyn Any + Send + Sync>>,
     /// Whether the node has crashed. A thread that never ends keeps its host alive.
@@ -49,11 +55,12 @@ thread_local! {
 }
 
 impl Host {
-    pub(crate) fn new(setup: Setup, polls: PollHook) -> Arc<Self> {
+    pub(crate) fn new(setup: Setup, memory: Arc<Memory>, polls: PollHook) -> Arc<Self> {
         let process = Process { park: Park::new(setup.now), ..Process::default() };
         Arc::new_cyclic(|host| Self {
             machine: Machine::new(setup, Box::new(KernelHooks { host: host.clone(), polls })),
             process: Mutex::new(process),
+            memory,
         })
     }
 
@@ -149,4 +156,30 @@ pub fn per_node<T: Clone + Send + Sync + 'static>(make: impl FnOnce() -> T) -> T
         value
     });
     T::clone(&value)
+}
+
+/// Calls `act` with the execution's value of this type. Keep what your checks remember here, such as the
+/// writes that were acknowledged: the value is new in each execution, all nodes share it, and it outlives
+/// their crashes.
+///
+/// Returns `None` outside of nodes, and in a node that has crashed. So the destructors and the threads that
+/// misrule still has to end change nothing.
+///
+/// ```
+/// #[derive(Default)]
+/// struct Synced(u64);
+///
+/// misrule_tokio::per_execution(|synced: &mut Synced| synced.0 += 1);
+/// ```
+pub fn per_execution<T: Default + Send + 'static, R>(act: impl FnOnce(&mut T) -> R) -> Option<R> {
+    let host = current().filter(|host| !host.machine.with(|state| state.is_dead()))?;
+    let all = || host.memory.lock().unwrap_or_else(PoisonError::into_inner);
+    let known = all().iter().find_map(|known| Arc::clone(known).downcast::<Mutex<T>>().ok());
+    let value = known.unwrap_or_else(|| {
+        let value = Arc::new(Mutex::new(T::default()));
+        all().push(value.clone());
+        value
+    });
+    let mut value = value.lock().unwrap_or_else(PoisonError::into_inner);
+    Some(act(&mut value))
 }

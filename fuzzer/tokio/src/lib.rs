@@ -1,7 +1,7 @@
 //! Runs tokio services in the world of misrule.
 //!
 //! Describe a service with [`Service`]. On Linux with glibc it runs as it is: inside a node, libc's sockets,
-//! files and threads are simulated.
+//! files and threads are simulated. A storage engine without tokio is an [`Engine`].
 //!
 //! Elsewhere a service uses this crate in the place of tokio. It is tokio, except for [`net`], [`fs`],
 //! [`task::spawn`], [`task::spawn_blocking`] and [`select!`], which call the same simulation directly.
@@ -9,12 +9,14 @@
 mod checker;
 mod clients;
 mod clock;
+mod engine;
 mod event;
 pub mod fs;
 mod host;
 mod log;
 pub mod net;
 mod node;
+mod nodes;
 mod park;
 mod service;
 mod system;
@@ -28,10 +30,12 @@ pub use tokio as __tokio;
 pub use tokio::*;
 
 pub use clients::Request;
+pub use engine::{Engine, EngineError};
 pub use event::event;
-pub use host::{per_node, report};
+pub use host::{per_execution, per_node, report};
 pub use misrule_world::Answer;
 pub use node::Node;
+pub use nodes::{NodeView, ServiceNodes};
 pub use service::{Ending, Service};
 pub use task::spawn;
 

@@ -3,14 +3,23 @@
 use crate::checker::ServiceChecker;
 use crate::clients::{Clients, Request};
 use crate::node::Node;
-use crate::system::{Cluster, Main};
+use crate::nodes::ServiceNodes;
+use crate::system::{Cluster, Main, Parts, REPORTED};
 use misrule_history::specifications::Named;
 use misrule_kernel::files::Shared;
-use misrule_world::{Answer, Control, NodeId, Setting, SetupError, TOKIO_RULES, Target, outside, target};
-use std::fmt::Display;
+use misrule_world::{
+    Answer, Checker, Control, NodeId, Setting, Setup, SetupError, TOKIO_RULES, Target, TargetBuilder, outside,
+};
+use serde::de::DeserializeOwned;
+use std::any::Any;
+use std::fmt::{Debug, Display};
 use std::io;
+use std::marker::PhantomData;
 use std::path::PathBuf;
+use std::pin::pin;
+use std::rc::Rc;
 use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, UNIX_EPOCH};
 
 /// A tokio service under test.
@@ -19,22 +28,19 @@ use std::time::{Duration, UNIX_EPOCH};
 /// error.
 pub struct Service {
     name: &'static str,
-    nodes: NodeId,
-    main: Main,
-    clients: Option<Clients>,
+    pub(crate) parts: Parts,
+    /// The properties that misrule checks, with their meaning.
+    pub(crate) properties: Vec<(&'static str, &'static str)>,
     ask_again: bool,
-    may_stay_down: u8,
     is_guided: bool,
     reads: Vec<PathBuf>,
-    /// How long after the usual date the clocks start.
-    delay: Duration,
 }
 
 /// A hundred years: clocks count nanoseconds in 64 bits.
 const DELAY_MAX: Duration = Duration::from_hours(100 * 365 * 24);
 
-/// The lens over what services report.
-const REPORTED: &str = "reported@impl";
+/// How long an eventual property may take by default: as long as clients wait for their first answer.
+const WITHIN: Duration = Duration::from_secs(40);
 
 /// The return type of a service's `main`.
 pub trait Ending {
@@ -83,17 +89,18 @@ impl Service {
             let main = main(node);
             Box::pin(async { main.await.error() })
         });
-        Self {
-            name,
+        let parts = Parts {
             nodes,
             main,
             clients: None,
-            ask_again: false,
+            look: None,
             may_stay_down: 0,
-            is_guided: false,
-            reads: Vec::new(),
-            delay: Duration::ZERO,
-        }
+            disk_growth_max: None,
+            first: Duration::ZERO,
+        };
+        let properties =
+            vec![("service-runs", "The service does not end with an error unless its disk fails.")];
+        Self { name, parts, properties, ask_again: false, is_guided: false, reads: Vec::new() }
     }
 
     /// Adds `count` clients, which send `operations`: any of `get`, `put`, `cas` and `delete`. Their history
@@ -108,7 +115,29 @@ impl Service {
         A: Future<Output = io::Result<Answer>> + 'static,
     {
         assert!(count == 0 || !operations.is_empty(), "clients need at least one operation");
-        self.clients = Some(Clients::new(count, operations, ask));
+        self.parts.clients = Some(Clients::keyed(count, operations, ask));
+        self
+    }
+
+    /// Adds `count` clients with requests of your own, in place of [`clients`](Self::clients). `R` is an enum
+    /// as for a [cluster](TargetBuilder::on_request). `ask` runs on the node that is asked.
+    ///
+    /// Once faults stop, the first variant must get an answer other than `Failed`, and each other one an
+    /// answer or an error. misrule does not know what the answers mean, so check them with `assert!` and
+    /// [`per_execution`](crate::per_execution), or with a [checker](TargetBuilder::checker).
+    ///
+    /// # Panics
+    /// If there are no clients, or misrule cannot generate the type.
+    #[must_use]
+    #[track_caller]
+    pub fn on_request<R, F, A>(mut self, count: u8, ask: F) -> Self
+    where
+        R: DeserializeOwned,
+        F: Fn(Node, R) -> A + Send + Sync + 'static,
+        A: Future<Output = io::Result<Answer>> + 'static,
+    {
+        assert!(count > 0, "requests need at least one client");
+        self.parts.clients = Some(Clients::typed(count, ask));
         self
     }
 
@@ -124,7 +153,7 @@ impl Service {
     /// only while all nodes run.
     #[must_use]
     pub fn may_stay_down(mut self, nodes: u8) -> Self {
-        self.may_stay_down = nodes;
+        self.parts.may_stay_down = nodes;
         self
     }
 
@@ -154,41 +183,100 @@ impl Service {
         let usual = UNIX_EPOCH + Duration::from_secs(misrule_interpose::DATE);
         let time = humantime::parse_rfc3339(&format!("{day}T00:00:00Z")).ok();
         let delay = time.and_then(|time| time.duration_since(usual).ok()).filter(|delay| *delay < DELAY_MAX);
-        self.delay = delay.unwrap_or_else(|| panic!("`{day}` is no day from 2026-01-01 to 2125-01-01"));
+        self.parts.first = delay.unwrap_or_else(|| panic!("`{day}` is no day from 2026-01-01 to 2125-01-01"));
         self
+    }
+
+    /// Fails `disk-bounded` if the nodes' files grow by more than this many bytes in the quiet part of a
+    /// liveness phase. By default there is no limit, since a flush or a compaction may write any amount.
+    #[must_use]
+    pub fn disk_growth_max(mut self, bytes: u64) -> Self {
+        self.parts.disk_growth_max = Some(bytes);
+        self
+    }
+
+    /// Gives each node a typed view, and continues with the builder of a [`cluster`](misrule_world::cluster):
+    /// `invariant`, `eventually`, `converges`, `cover`, `maximize`, `model`, `scenario` and `checker`.
+    ///
+    /// `look` runs inside the node after each of its steps, and finds the service's state through
+    /// [`per_node`](crate::per_node). If it would have to wait, as for a lock or for the service to start,
+    /// the node keeps its last view. After a start, that is the default value.
+    ///
+    /// ```
+    /// use misrule_tokio::{Service, per_node};
+    /// use std::sync::Arc;
+    /// use tokio::sync::Mutex;
+    ///
+    /// type Count = Arc<Mutex<u32>>;
+    ///
+    /// let target = Service::new("counter", 2, |_| async { *per_node(Count::default).lock().await += 1 })
+    ///     .view(|| async { *per_node(Count::default).lock().await })
+    ///     .invariant("counts-once", |counts| counts.iter().all(|count| **count <= 1))
+    ///     .cover("count", |count| **count)
+    ///     .target();
+    /// assert_eq!(target.properties[0].0, "counts-once");
+    /// ```
+    pub fn view<V, F, L>(mut self, look: F) -> TargetBuilder<ServiceNodes<V>>
+    where
+        V: Debug + Default + 'static,
+        F: Fn() -> L + Send + Sync + 'static,
+        L: Future<Output = V>,
+    {
+        self.parts.look =
+            Some(Arc::new(move || match pin!(look()).poll(&mut Context::from_waker(Waker::noop())) {
+                Poll::Ready(view) => Some(Rc::new(view) as Rc<dyn Any>),
+                Poll::Pending => None,
+            }));
+        self.builder()
     }
 
     /// The target, for [`misrule::main`](https://docs.rs/misrule). Settings and bugs can be added to it.
     pub fn target(self) -> Target {
-        let Self { name, nodes, main, clients, ask_again, may_stay_down, is_guided, reads, delay } = self;
-        let clients = clients.map(|mut clients| {
+        self.builder::<()>().target()
+    }
+
+    fn builder<V: Debug + Default + 'static>(self) -> TargetBuilder<ServiceNodes<V>> {
+        let Self { name, mut parts, properties, ask_again, is_guided, reads } = self;
+        if let Some(clients) = &mut parts.clients {
             clients.ask_again = ask_again;
-            clients
-        });
-        let specification = clients.is_some().then_some(Named::KeyValue);
-        let mut target = target(name, move |setup| {
+        }
+        let is_keyed = parts.clients.as_ref().is_some_and(|clients| clients.are_keyed);
+        let may_stay_down = parts.may_stay_down;
+        let make = move |setup: &Setup| {
             if !setup.contract.connections {
-                let text = "a tokio service needs connections: leave out what changes the contract `tcp`";
+                let text = "a service needs connections: add `tcp` to its contract, as in `tcp,posix-min`";
                 return Err(SetupError(text.to_owned()));
             }
             let shared = Arc::new(outside(|| shared(&reads))?);
-            let cluster = Cluster::new(nodes, Arc::clone(&main), clients.clone(), shared, delay, setup);
-            let lens = setup.lenses.iter().position(|lens| lens == REPORTED);
-            let checker = ServiceChecker::new(&cluster, may_stay_down, lens.map(|lens| lens as u8));
-            Ok((cluster, checker))
-        })
-        .contract("tcp")
-        .setting(Setting::integer(TOKIO_RULES, 1, 3, 3, "1 and 2 replay the schedules of earlier releases"))
-        .lenses(if is_guided { &[REPORTED] } else { &[] })
-        .properties(&[("service-runs", "The service does not end with an error unless its disk fails.")])
-        .controls(&[Control::Disk, Control::Draws]);
-        // A service needs the contract `tcp`, under which no choice drops or duplicates a message.
-        target.controls.retain(|control| !matches!(control, Control::Drop | Control::Duplicate));
-        match specification {
-            Some(specification) => target.specification(specification),
-            None => target,
-        }
+            Ok(ServiceNodes { cluster: Cluster::new(parts.clone(), shared, setup), view: PhantomData })
+        };
+        let checker = |nodes: &ServiceNodes<V>, has_eventual_properties| {
+            nodes.cluster.has_even_ticks.set(has_eventual_properties);
+            Box::new(ServiceChecker::new(&nodes.cluster)) as Box<dyn Checker<_>>
+        };
+        TargetBuilder::attached(name, Box::new(make), Box::new(checker), Duration::from_millis(1))
+            .within(WITHIN)
+            .may_stay_down(may_stay_down)
+            .with_target(move |target| described(target.properties(&properties), is_guided, is_keyed))
     }
+}
+
+/// Adds what all services have to a target of the builder.
+fn described(target: Target, is_guided: bool, is_keyed: bool) -> Target {
+    let mut target = target
+        .contract("tcp")
+        .setting(Setting::integer(TOKIO_RULES, 1, 4, 4, "1 to 3 replay the schedules of earlier releases"))
+        .lenses(if is_guided { &[REPORTED] } else { &[] })
+        .controls(&[Control::Disk, Control::Draws]);
+    // Without a list of its own, a target is guided by all its lenses.
+    if is_guided && !target.default_lenses.is_empty() {
+        target.default_lenses.push(REPORTED);
+    }
+    // A service needs the contract `tcp`, under which no choice drops or duplicates a message.
+    target.controls.retain(|control| !matches!(control, Control::Drop | Control::Duplicate));
+    target.must_talk = false;
+    target.has_no_checker = false;
+    if is_keyed { target.specification(Named::KeyValue) } else { target }
 }
 
 /// Each path as it was given, and as `canonicalize` returns it.

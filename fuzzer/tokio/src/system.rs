@@ -1,8 +1,8 @@
 //! The nodes of a service in a world.
 
-use crate::clients::Clients;
+use crate::clients::{Asked, Clients};
 use crate::clock;
-use crate::host::{self, Host};
+use crate::host::{self, Host, Memory};
 use crate::node::Node;
 use crate::park::Run;
 use crate::view::View;
@@ -12,9 +12,10 @@ use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_kernel::{Disorder, Rules, State};
 use misrule_protocols::Labels;
 use misrule_world::{
-    BootError, Context, DrawName, Input, NodeId, Recovery, Settings, Setup, System, TOKIO_RULES, Vocabulary,
-    caught_panic, log,
+    BootError, Context, DrawName, Input, NodeId, Recovery, Settings, Setup, TOKIO_RULES, Vocabulary,
+    caught_panic, first_caught_panic, has_caught_panic, log,
 };
+use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::pin::Pin;
 use std::rc::Rc;
@@ -34,17 +35,41 @@ const DISORDER: u8 = 1;
 /// equally fast there.
 const TICK: Duration = Duration::from_millis(10);
 
+/// The lens over what services report.
+pub(crate) const REPORTED: &str = "reported@impl";
+
 /// The service's `main`. Its future returns the error with which the service ends, if any.
 pub(crate) type Main = Arc<dyn Fn(Node) -> Pin<Box<dyn Future<Output = Option<String>>>> + Send + Sync>;
 
+/// The user's view of the running node, unless that would have to wait.
+pub(crate) type Look = Arc<dyn Fn() -> Option<Rc<dyn Any>> + Send + Sync>;
+
+/// What a [`Service`](crate::Service) says about its nodes.
+#[derive(Clone)]
+pub(crate) struct Parts {
+    pub(crate) nodes: NodeId,
+    pub(crate) main: Main,
+    pub(crate) clients: Option<Clients>,
+    pub(crate) look: Option<Look>,
+    pub(crate) may_stay_down: u8,
+    pub(crate) disk_growth_max: Option<u64>,
+    /// The time at the start of an execution, after the usual date.
+    pub(crate) first: Duration,
+}
+
 /// All nodes of a service.
 pub(crate) struct Cluster {
-    vocabulary: Vocabulary,
-    main: Main,
-    pub(crate) clients: Option<Clients>,
+    pub(crate) vocabulary: Vocabulary,
+    pub(crate) parts: Parts,
     settings: Arc<Settings>,
     shared: Arc<Shared>,
-    rules: Rules,
+    pub(crate) rules: Rules,
+    /// The position of the lens over the nodes' reported values, if it is used.
+    pub(crate) lens: Option<u8>,
+    /// Whether the liveness phase checks eventual properties. It then counts each tick as the same time.
+    pub(crate) has_even_ticks: Cell<bool>,
+    /// The values of [`per_execution`](crate::per_execution).
+    memory: RefCell<Arc<Memory>>,
     /// Whether the contract has a clock.
     has_clock: bool,
     /// The nodes that take part in a recovery, while one goes on.
@@ -53,14 +78,12 @@ pub(crate) struct Cluster {
     pub(crate) has_written: Rc<Cell<bool>>,
     running: RefCell<Vec<Weak<Host>>>,
     labels: RefCell<Labels>,
-    /// The time at the start of an execution.
-    first: Duration,
     /// The latest time that a clock has shown in this execution.
     latest: Cell<Duration>,
 }
 
 /// A running node.
-pub(crate) struct Server {
+pub struct Server {
     /// `None` once the service has ended.
     runtime: Option<Runtime>,
     host: Arc<Host>,
@@ -69,18 +92,14 @@ pub(crate) struct Server {
     /// Steps of its clock in a recovery.
     ticks: u32,
     pub(crate) view: View,
+    /// The last result of [`Parts::look`].
+    pub(crate) seen: Option<Rc<dyn Any>>,
 }
 
 impl Cluster {
-    pub(crate) fn new(
-        nodes: NodeId,
-        main: Main,
-        clients: Option<Clients>,
-        shared: Arc<Shared>,
-        first: Duration,
-        setup: &Setup,
-    ) -> Self {
+    pub(crate) fn new(parts: Parts, shared: Arc<Shared>, setup: &Setup) -> Self {
         clock::prepare();
+        let nodes = parts.nodes;
         let mut vocabulary = Vocabulary {
             nodes,
             kinds: KINDS.to_vec(),
@@ -93,26 +112,28 @@ impl Cluster {
             ],
             ..Vocabulary::default()
         };
-        if let Some(clients) = &clients {
+        if let Some(clients) = &parts.clients {
             clients.describe(&mut vocabulary);
         }
         Self {
             vocabulary,
-            main,
-            clients,
+            parts,
             settings: Arc::new(setup.settings.clone()),
             shared,
             rules: match setup.settings.integer(TOKIO_RULES) {
                 1 => Rules::V1,
                 2 => Rules::V2,
-                _ => Rules::V3,
+                3 => Rules::V3,
+                _ => Rules::V4,
             },
+            lens: setup.lenses.iter().position(|lens| lens == REPORTED).map(|lens| lens as u8),
+            has_even_ticks: Cell::default(),
+            memory: RefCell::default(),
             labels: RefCell::default(),
             has_clock: setup.contract.clock.within.is_some(),
             recovers: Rc::default(),
             has_written: Rc::default(),
             running: RefCell::new((0..nodes).map(|_| Weak::new()).collect()),
-            first,
             latest: Cell::default(),
         }
     }
@@ -178,12 +199,18 @@ impl Cluster {
             // The service has ended. Its machine still refuses connections.
             None => act(host),
         });
+        if let Some((look, runtime)) = self.parts.look.as_ref().zip(server.runtime.as_ref())
+            && !has_caught_panic()
+            && !host.machine.with(|state| state.is_dead())
+        {
+            server.seen = host.enter(|| runtime.block_on(async { look() })).or(server.seen.take());
+        }
         // Stores to mapped files are in the page cache before anything leaves the node.
         host.machine.with(State::write_back);
         if let Some(trouble) = host.machine.with(State::take_shortage) {
             misrule_world::machine::fails(trouble);
         }
-        let caught = caught_panic();
+        let caught = if self.rules.judges_first_panic { first_caught_panic() } else { caught_panic() };
         let panic = host.machine.with(State::take_panic).or(caught);
         let has_returned = host.process().ended.is_some();
         let ends = panic.is_some() || has_returned;
@@ -240,7 +267,7 @@ impl Server {
         if let Some(runtime) = self.runtime.take() {
             let kept = std::mem::take(&mut self.host.process().kept);
             self.host.enter(|| {
-                self.host.machine.kill(|| {
+                self.host.machine.kill(move || {
                     runtime.shutdown_background();
                     drop(kept);
                 });
@@ -256,31 +283,24 @@ impl Drop for Server {
     }
 }
 
-impl System for Cluster {
-    type Node = Server;
-    type Message = Packet;
-    type View = View;
-
-    fn vocabulary(&self) -> &Vocabulary {
-        &self.vocabulary
-    }
-
-    fn boot(&self, cx: &mut Context<Packet>) -> Result<Server, BootError> {
+impl Cluster {
+    pub(crate) fn boot(&self, restarts: bool, cx: &mut Context<Packet>) -> Result<Server, BootError> {
         let number = cx.me();
         let nodes = cx.nodes();
         self.reset_stale_connections(cx);
         // A clock does not go back because its node starts again.
-        let now = if cx.restarts() { self.latest.get() } else { self.first };
+        let now = if restarts { self.latest.get() } else { self.parts.first };
         self.latest.set(now);
-        if number == 0 && !cx.restarts() {
+        if number == 0 && !restarts {
             self.labels.take();
+            self.memory.take();
         }
         let seed = cx.draw(SEED);
         let shared = Arc::clone(&self.shared);
         let rules = self.rules;
         let disk = cx.disk();
         let setup = misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now };
-        let host = Host::new(setup, clock::on_poll);
+        let host = Host::new(setup, self.memory.borrow().clone(), clock::on_poll);
         self.running.borrow_mut()[usize::from(number)] = Arc::downgrade(&host);
         // Tokio reads the clock when it makes a runtime.
         if self.rules.sets_clock_at_boot {
@@ -288,9 +308,10 @@ impl System for Cluster {
         }
         let runtime = host.enter(|| clock::runtime(&host, seed));
         let runtime = runtime.map_err(|error| BootError(format!("no tokio runtime: {error}")))?;
-        let mut server = Server { runtime: Some(runtime), host, idle: 0, ticks: 0, view: View::default() };
-        let main = Arc::clone(&self.main);
-        let node = Node { number, nodes, settings: Arc::clone(&self.settings) };
+        let mut server =
+            Server { runtime: Some(runtime), host, idle: 0, ticks: 0, view: View::default(), seen: None };
+        let main = Arc::clone(&self.parts.main);
+        let node = self.node(number);
         cx.set_timer(CLOCK);
         self.step(&mut server, Run::Still, cx, |_| {
             crate::task::spawn_local(async move {
@@ -301,7 +322,19 @@ impl System for Cluster {
         Ok(server)
     }
 
-    fn handle(&self, server: &mut Server, input: Input<Packet>, cx: &mut Context<Packet>) {
+    fn node(&self, number: NodeId) -> Node {
+        Node { number, nodes: self.parts.nodes, settings: Arc::clone(&self.settings) }
+    }
+
+    /// Whether the service has given up after a disk fault, and a supervisor would now start it again.
+    fn awaits_restart(&self, server: &Server) -> bool {
+        self.rules.restarts_after_disk_faults
+            && self.recovers.get().is_some()
+            && server.runtime.is_none()
+            && server.host.machine.with(|state| state.has_disk_failed())
+    }
+
+    pub(crate) fn handle(&self, server: &mut Server, input: Input<Packet>, cx: &mut Context<Packet>) {
         match input {
             Input::Message { from, message } => {
                 if let Some(sender) = self.host(from) {
@@ -311,6 +344,13 @@ impl System for Cluster {
                     host.machine.with(|state| state.arrive(from, message));
                 });
             }
+            Input::Timer(_) if self.awaits_restart(server) => {
+                server.host.process().has_crashed = true;
+                match self.boot(true, cx) {
+                    Ok(restarted) => *server = restarted,
+                    Err(BootError(why)) => misrule_world::machine::fails(why),
+                }
+            }
             Input::Timer(_) => {
                 cx.set_timer(CLOCK);
                 if self.rules.crashes_break_connections {
@@ -318,7 +358,10 @@ impl System for Cluster {
                     let is_silent = |node| self.is_gone(node) || is_cut_off(node);
                     server.host.machine.with(|state| state.set_silent_peers(is_silent));
                 }
-                let run = if self.recovers.get().is_some() {
+                let run = if self.recovers.get().is_some() && self.has_even_ticks.get() {
+                    // The phase adds up to a millisecond to each tick, and a node must not get less time.
+                    Run::For(TICK + Duration::from_millis(1))
+                } else if self.recovers.get().is_some() {
                     // In the liveness phase, a timer takes more rounds the more often it has fired. The tick
                     // grows too, so that the time per round does not shrink.
                     server.ticks += 1;
@@ -340,28 +383,15 @@ impl System for Cluster {
             }
             Input::Local(_) => self.step(server, Run::Still, cx, |host| host.machine.with(State::catch_up)),
             Input::Request { operation, argument, call, .. } => {
-                let node = cx.me();
-                let clients = self.clients.as_ref().filter(|_| server.runtime.is_some());
+                let node = self.node(cx.me());
+                let is_recovering = self.recovers.get().is_some();
+                let clients = self.parts.clients.as_ref().filter(|_| server.runtime.is_some());
                 self.step(server, Run::Still, cx, |_| {
                     if let Some(clients) = clients {
-                        clients.spawn(node, operation, argument, call);
+                        clients.spawn(&Asked { node, operation, argument, call }, is_recovering);
                     }
                 });
             }
         }
-    }
-
-    fn view(&self, server: &Server, out: &mut View) {
-        if server.view != *out {
-            out.clone_from(&server.view);
-        }
-    }
-
-    fn has_long_calls(&self) -> bool {
-        true
-    }
-
-    fn kind(&self, packet: &Packet) -> u8 {
-        packet.kind()
     }
 }

@@ -13,6 +13,30 @@ const NEEDS_WORKERS: [&str; 2] = [
     "cannot call `block_in_place` from a `current_thread` runtime",
 ];
 
+/// Words of a panic that passes on a disk's error, or an error that the service has made of it.
+const QUOTES_ERROR: [&str; 7] = [
+    "on an `Err` value",
+    "Input/output error",
+    "No space left",
+    "StorageFull",
+    "os error",
+    "Poison",
+    "poison",
+];
+
+/// Words of the panics of `assert!`, `assert_eq!` and Rust's checks at run time.
+const OF_A_CHECK: [&str; 7] = [
+    "assertion failed",
+    "assertion `left",
+    "on a `None` value",
+    "out of bounds",
+    "out of range",
+    "with overflow",
+    "entered unreachable code",
+];
+
+const NOT_EXCUSED: &str = "a disk fault came earlier, and excuses a panic that quotes its error";
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct View {
     /// What the service has reported.
@@ -31,6 +55,8 @@ pub(crate) enum Failure {
     Panicked(String, String),
     /// The service ended with an error.
     Ended(String),
+    /// A property of an [`Engine`](crate::Engine) is broken: which, and how.
+    Broken(&'static str, String),
     /// The service made a call that misrule does not simulate. This is not a bug of the service.
     Unsupported(String),
 }
@@ -44,6 +70,7 @@ impl View {
         }
         self.recovered = process.recovered;
         self.has_ended |= panic.is_some() || process.ended.is_some();
+        let broken = process.broken.clone().map(|(property, text)| Failure::Broken(property, text));
         let failure = host.machine.with(|state| match (state.refused(), panic, &process.ended) {
             (Some(text), ..) => Some(Failure::Unsupported(text.to_owned())),
             (_, Some((place, message)), _)
@@ -56,14 +83,30 @@ impl View {
                 let advice = "misrule simulates them only on Linux with glibc; use `misrule_tokio::net`";
                 Some(Failure::Unsupported(format!("tokio's sockets in {place}: {advice}")))
             }
+            (_, Some((place, message)), _) if !state.has_disk_failed() => {
+                Some(Failure::Panicked(place, with_hint(&message, state)))
+            }
+            (_, Some((place, message)), _) if !is_caused_by_disk(&message, state) => {
+                Some(Failure::Panicked(place, format!("{message} ({NOT_EXCUSED})")))
+            }
             // A node may give up after a disk fault.
             _ if state.has_disk_failed() => None,
-            (_, Some((place, message)), _) => Some(Failure::Panicked(place, with_hint(&message, state))),
             (_, None, Some(Err(error))) => Some(Failure::Ended(with_hint(error, state))),
             _ => None,
         });
-        self.failure = self.failure.take().or(failure);
+        self.failure = self.failure.take().or(failure).or(broken);
     }
+}
+
+/// Whether a panic with this message is the node's way to stop after a disk fault.
+///
+/// A panic has only its text. One that quotes an error counts, and one of Rust's own checks does not. Any
+/// other counts if the failed operation was the node's last.
+fn is_caused_by_disk(message: &str, state: &State) -> bool {
+    let has = |all: &[&str]| all.iter().any(|words| message.contains(words));
+    !state.rules().judges_first_panic
+        || has(&QUOTES_ERROR)
+        || (!has(&OF_A_CHECK) && state.has_disk_just_failed())
 }
 
 /// Explains an error that may come from the adapter.

@@ -27,8 +27,8 @@ const LINE_EVERY: Duration = Duration::from_secs(5);
 ///
 /// The workload is a schedule that passes. After each restart the rest of it runs and the target's checkers
 /// look for failures. A server's workload always ends with a liveness phase, which reads the data back. Exits
-/// with 0 if every state recovered, 1 if a checker failed, 2 if there were too many states to try all or a
-/// liveness phase was inconclusive.
+/// with 0 if every state recovered, 1 if a checker failed, 2 if there were too many states to try all, a
+/// liveness phase was inconclusive, or some choices of the workload did not fit.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule crash-states kv --schedule put-put.schedule --contract posix-min\n  \
@@ -87,6 +87,7 @@ fn load<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Loaded<'
     };
     let mut recorded = loaded.file.header.settings.clone();
     recorded.retain(|(name, _)| arguments.set.iter().all(|(given, _)| given != name));
+    misrule_files::commands::warn_of_first_rules(session, &loaded)?;
     misrule_files::commands::announce_of(session, loaded.target, &recorded, loaded.path.as_ref())?;
     if arguments.contract.is_some() || !arguments.set.is_empty() {
         let reset =
@@ -108,6 +109,12 @@ fn load<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Loaded<'
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let mut loaded = load(arguments, session)?;
+    // The states of a workload whose steps are skipped say nothing about the one that was meant.
+    let replay = loaded.replay(false, &mut |_, _| {}).replay;
+    if let Some(drift) = loaded.first_drift(&replay).filter(|_| replay.violation.is_none()) {
+        session
+            .warn(&format!("{drift}; the other choices are tested, so the result is at best inconclusive"))?;
+    }
     if session.program.is_some() {
         interrupt::install();
     }
@@ -131,7 +138,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         ("interrupted", INTERRUPTED)
     } else if !failures.is_empty() {
         ("fail", FOUND)
-    } else if explored.counts.complete && explored.counts.inconclusive == 0 {
+    } else if explored.counts.complete && explored.counts.inconclusive == 0 && replay.drift.is_empty() {
         ("pass", OK)
     } else {
         ("unknown", UNKNOWN)

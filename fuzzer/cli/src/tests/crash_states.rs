@@ -29,6 +29,15 @@ fn every_call_of_a_workload_is_crashed() {
 }
 
 #[test]
+fn a_workload_that_has_drifted_is_no_pass() {
+    let sandbox = Sandbox::new();
+    let failing = workloads(&sandbox);
+    sandbox.write("drifts.schedule", &format!("{failing}restart 1\nrestart 1\n"));
+    let ran = sandbox.run("crash-states toy --schedule drifts.schedule --set safe=on");
+    assert!(ran.code == 2 && ran.err.contains("drift: `restart 1`"), "{ran:?}");
+}
+
+#[test]
 fn a_workload_must_exist_belong_to_the_target_and_pass() {
     let sandbox = Sandbox::new();
     let failing = workloads(&sandbox);

@@ -99,3 +99,16 @@ fn a_migrated_file_still_implies_a_former_default() {
     let result = Campaign::new(target()).regressions(sandbox.0.join("saved")).executions(1).run();
     assert_eq!((result.executions(), result.failures().len()), (0, 1));
 }
+
+#[test]
+fn a_schedule_that_was_written_by_hand_is_told_of_the_rules() {
+    let sandbox = Sandbox::new();
+    let recorded = sandbox.read(&sandbox.found());
+    let by_hand: String = recorded.split_inclusive('\n').filter(|line| !line.starts_with("trace")).collect();
+    let stated = by_hand.replace("\ncontract", "\nset tokio-rules=2\ncontract");
+    for (text, warns) in [(recorded, false), (by_hand, true), (stated, false)] {
+        sandbox.write("a.schedule", &text);
+        let ran = sandbox.run_with(&[ruled()], "replay a.schedule");
+        assert_eq!(ran.err.contains("write `set tokio-rules=2`"), warns, "{ran:?}");
+    }
+}

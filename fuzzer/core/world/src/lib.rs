@@ -52,11 +52,11 @@ pub use adapter::settings::TOKIO_RULES;
 pub use adapter::settings::{Setting, SettingError, SettingKind, Settings};
 pub use adapter::setup::{Setup, SetupError};
 pub use adapter::system::{BootError, Input, System};
-#[doc(hidden)]
-pub use builder::debug_kind;
 pub use builder::{
     Actor, ActorView, Actors, Hidden, Kinds, TargetBuilder, Timers, Transition, Updates, cluster, system,
 };
+#[doc(hidden)]
+pub use builder::{BuiltIn, debug_kind, operations_for, request_of, tagged_datum, visit_debug};
 pub use checker::follow::{CRASH_POINT, Followed, Follower, Mapping, differ};
 #[doc(hidden)]
 pub use checker::quantity::quantity_level;
@@ -127,6 +127,8 @@ pub use support::budget::SENDS_MAX;
 #[doc(hidden)]
 pub use support::names::kept;
 pub use support::panics::caught_panic;
+#[doc(hidden)]
+pub use support::panics::{ABORTS_AFTER, first_caught_panic, has_caught_panic};
 pub use support::rng::{Rng, mix};
 pub use target::batches::Batches;
 pub use target::{Control, MakeModel, Target, target};

@@ -112,6 +112,11 @@ pub enum OnSocket<'a> {
     Send { bytes: &'a [u8], to: Option<SocketAddr>, flags: i32 },
     /// `recvfrom`.
     Receive { out: &'a mut [u8], from: &'a mut Option<SocketAddr>, flags: i32 },
+    /// `sendmsg`, with the bytes of its control messages.
+    SendMessage { bytes: &'a [u8], to: Option<SocketAddr>, flags: i32, control: &'a [u8] },
+    /// The control messages of the `recvmsg` that follows, in at most `room` bytes. It waits as that call
+    /// would, and returns 1 if some did not fit.
+    NextControl { out: &'a mut Vec<u8>, room: usize, flags: i32 },
 }
 
 /// A path, relative to an open directory or else to the working directory.
@@ -130,6 +135,14 @@ pub enum OnPath<'a> {
     Open(i32),
     /// `stat`.
     Status(&'a mut Status),
+    /// `lstat`.
+    LinkStatus(&'a mut Status),
+    /// `readlink`.
+    ReadLink(&'a mut Vec<u8>),
+    /// `linkat`.
+    Link { to: Place<'a>, follows: bool },
+    /// `symlink`, with this target.
+    Symlink(&'a [u8]),
     /// `realpath`.
     Absolute(&'a mut Vec<u8>),
     /// `mkdir`.

@@ -1,12 +1,12 @@
 //! Calls on sockets, other than transfers. Those on TCP and UDP sockets are answered here.
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
-use crate::control::is_report;
 use crate::layout::{self, field, record};
 use crate::state::{Kind, SimulatedSyscalls};
 use crate::{netlink, option_names};
 use libc::{EAGAIN, EALREADY, EINPROGRESS, EOPNOTSUPP, SOCK_NONBLOCK, c_int};
 use misrule_abi::{self as abi, Fd, OnSocket};
+use misrule_kernel::net::control::{IGNORED, is_report};
 use misrule_kernel::net::{Listed, TcpState};
 use misrule_tracer::{OnSignal, Outcome};
 use std::net::SocketAddr;
@@ -14,15 +14,6 @@ use std::time::Duration;
 
 /// No address or option is longer.
 const VALUE_MAX: usize = 256;
-/// These options ask for control messages, which the kernel lacks, and so it refuses them. But a server's
-/// user cannot take the call out, and a server can do without the messages: a node has only one address to
-/// reply from, and a connected socket gets its errors anyway.
-const IGNORED: [(c_int, c_int); 4] = [
-    (libc::IPPROTO_IP, libc::IP_PKTINFO),
-    (libc::IPPROTO_IPV6, libc::IPV6_RECVPKTINFO),
-    (libc::IPPROTO_IP, libc::IP_RECVERR),
-    (libc::IPPROTO_IPV6, libc::IPV6_RECVERR),
-];
 /// The payload of a packet on Ethernet.
 const SEGMENT_BYTES: u32 = 1_448;
 

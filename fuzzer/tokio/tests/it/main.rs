@@ -17,4 +17,5 @@ mod spec;
 mod supervisor_log;
 #[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
 mod unmodified;
+mod views;
 mod world;

@@ -54,7 +54,7 @@ pub trait Actor: Clone + Debug + 'static {
     /// To show fewer, call `field("term", &self.term)` for each, or
     /// `field("vote", &format_args!("{:?}", self.vote))`.
     fn show(&self, field: &mut dyn FnMut(&str, &dyn Display)) {
-        debug_fields::visit(&format!("{self:?}"), type_name::<Self>(), field);
+        debug_fields::visit_debug(self, field);
     }
 }
 
@@ -261,7 +261,7 @@ impl<A: Actor> System for Actors<A> {
     }
 
     fn view_datum(&self, view: &ActorView<A>) -> Datum {
-        Datum::fields(&debug_fields::Tagged(view))
+        debug_fields::tagged_datum(view)
     }
 
     fn kind(&self, message: &A::Message) -> u8 {

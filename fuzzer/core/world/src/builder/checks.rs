@@ -44,6 +44,10 @@ impl<V> Declared<V> {
     }
 }
 
+/// Makes the checker that a way to attach brings along, and that the user's own does not replace. It also
+/// learns whether the target has eventual properties, which then take over the liveness phase.
+pub type BuiltIn<S> = dyn Fn(&S, bool) -> Box<dyn Checker<S>> + Send + Sync;
+
 pub(super) struct Checks<S: System, C> {
     declared: Declared<S::View>,
     /// The abstractions that the campaign uses, each with its position among the lenses.
@@ -51,6 +55,7 @@ pub(super) struct Checks<S: System, C> {
     /// For each convergence, a goal and the executions that reached it. It shows that replicas were compared.
     compared: Vec<(&'static str, u64)>,
     execution: Execution<S::View>,
+    built_in: Option<Box<dyn Checker<S>>>,
     own: C,
 }
 
@@ -72,11 +77,23 @@ impl<V> Clone for Execution<V> {
 }
 
 impl<S: System, C> Checks<S, C> {
-    pub(super) fn new(declared: Declared<S::View>, own: C, setup: &Setup) -> Self {
+    pub(super) fn new(
+        declared: Declared<S::View>,
+        built_in: Option<Box<dyn Checker<S>>>,
+        own: C,
+        setup: &Setup,
+    ) -> Self {
         let named = |name: &String| declared.abstractions.iter().find(|it| it.name == name).cloned();
         let lenses = (0..).zip(&setup.lenses).filter_map(|(at, name)| Some((at, named(name)?))).collect();
         let compared = declared.converges.iter().map(|(name, _)| (goal_of_convergence(name), 0));
-        Self { lenses, compared: compared.collect(), declared, execution: Execution::default(), own }
+        Self {
+            lenses,
+            compared: compared.collect(),
+            declared,
+            execution: Execution::default(),
+            built_in,
+            own,
+        }
     }
 
     fn check(&self, views: &[S::View], report: &mut Report) {
@@ -127,12 +144,18 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
         let histories = self.declared.converges.iter().map(|(_, new)| (new(), false)).collect();
         let recent = vec![Recent::default(); self.lenses.len()];
         self.execution = Execution { recent, histories, ..Execution::default() };
+        if let Some(built_in) = &mut self.built_in {
+            built_in.reset(seen, report);
+        }
         self.check(seen.views, report);
         bits(seen.up).for_each(|node| self.observe(node, seen, report));
         self.own.reset(seen, report);
     }
 
     fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
+        if let Some(built_in) = &mut self.built_in {
+            built_in.after(seen, report);
+        }
         // Only a step of a node changes a view.
         if let Some(node) = seen.node {
             if !self.execution.stale.any_after(seen) {
@@ -144,7 +167,8 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<S>> {
-        self.eventually().map(|eventually| eventually as &dyn Recovers<S>).or_else(|| self.own.recovers())
+        let eventually = self.eventually().map(|eventually| eventually as &dyn Recovers<S>);
+        eventually.or_else(|| self.own.recovers()).or_else(|| self.built_in.as_ref()?.recovers())
     }
 
     fn eventually(&self) -> Option<&Eventually<S::View>> {
@@ -160,6 +184,9 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
     }
 
     fn save(&self) -> Option<Box<dyn Any>> {
+        if self.built_in.is_some() {
+            return None;
+        }
         // Prefer the checker's own `save`. Restoring a clone would also roll back its counts over all
         // executions.
         let saved = self.own.save().map_or_else(|| Saved::Whole(self.own.clone()), Saved::Own);
@@ -179,12 +206,15 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
 
     fn tally(&self) -> Tally {
         let mut tally = self.own.tally();
+        if let Some(built_in) = &self.built_in {
+            tally = built_in.tally().joined(tally);
+        }
         tally.sometimes.extend(&self.compared);
         tally
     }
 
     fn extra_counts(&self) -> ExtraCounts {
-        self.own.extra_counts()
+        self.built_in.as_ref().map_or_else(|| self.own.extra_counts(), |built_in| built_in.extra_counts())
     }
 
     fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {

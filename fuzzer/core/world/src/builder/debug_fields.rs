@@ -1,13 +1,24 @@
 //! The fields of a value, taken from its `Debug` text.
 
 use super::hidden::HIDDEN;
-use crate::adapter::observe::split_struct;
+use crate::adapter::observe::{Datum, split_struct};
 use misrule_models::Fields;
-use std::fmt::Display;
+use std::any::type_name;
+use std::fmt::{Debug, Display};
+
+/// Visits the fields of a value's `Debug` text, nested ones too.
+pub fn visit_debug<T: Debug>(value: &T, field: &mut dyn FnMut(&str, &dyn Display)) {
+    visit(&format!("{value:?}"), type_name::<T>(), field);
+}
+
+/// Fields from [`visit_debug`] as a specification reads them.
+pub fn tagged_datum(fields: &impl Fields) -> Datum {
+    Datum::fields(&Tagged(fields))
+}
 
 /// Visits `a` and `b.c` of `Name { a: 1, b: Inner { c: 2 } }`, which a value of the type `type_name` has
 /// printed. Any other text is one field, `state`.
-pub(super) fn visit(text: &str, type_name: &str, field: &mut dyn FnMut(&str, &dyn Display)) {
+fn visit(text: &str, type_name: &str, field: &mut dyn FnMut(&str, &dyn Display)) {
     let Some((name, fields)) = split_struct(text) else { return field("state", &text) };
     // An enum prints the name of its variant.
     if type_name.split('<').next().and_then(|path| path.rsplit("::").next()) != Some(name) {
@@ -35,7 +46,7 @@ fn visit_nested(path: &str, text: &str, field: &mut dyn FnMut(&str, &dyn Display
 
 /// Adapts fields for a specification. If `raft.term` follows `raft`, the specification sees `raft` as a
 /// record, so the value of `raft` itself moves to `raft.tag`.
-pub(super) struct Tagged<'a, F>(pub(super) &'a F);
+struct Tagged<'a, F>(&'a F);
 
 impl<F: Fields> Fields for Tagged<'_, F> {
     fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
@@ -55,7 +66,6 @@ impl<F: Fields> Fields for Tagged<'_, F> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::adapter::observe::Datum;
 
     #[test]
     fn other_text_stays_whole() {

@@ -2,17 +2,17 @@
 
 use super::actor::{Actor, Actors, Request, handler};
 use super::enums::Kinds;
-use super::target_builder::{TargetBuilder, assert_word};
+use super::requests::{operations_for, request_of};
+use super::target_builder::TargetBuilder;
 use crate::adapter::context::Context;
 use crate::adapter::settings::Setting;
 use crate::adapter::setup::SetupError;
 use crate::checker::Checker;
-use crate::schedule::vocabulary::shape::operations_of;
 use crate::schedule::vocabulary::{Argument, DrawName, Operation, TIMERS_MAX};
 use crate::target::Control;
 use misrule_models::NodeId;
 use serde::de::DeserializeOwned;
-use std::any::{Any, TypeId, type_name};
+use std::any::{Any, TypeId};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
@@ -30,17 +30,11 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
         mut self,
         handle: impl Fn(&mut A, R, &mut Context<A::Message>) + Send + Sync + 'static,
     ) -> Self {
-        let operations = match operations_of::<R>() {
-            Ok(operations) => operations,
-            Err(why) => panic!("misrule cannot generate `{}`: {why}", type_name::<R>()),
-        };
         let handle = Arc::new(handle);
-        for (name, shape) in operations {
-            assert_word(name);
-            let operation = Operation::new(name, Argument::Below(shape.register()));
+        for operation in operations_for::<R>() {
             let handle = Arc::clone(&handle);
             let request = Request::Typed(handler(move |node, value, cx| {
-                if let Some(request) = shape.decode(name, *value) {
+                if let Some(request) = request_of(operation, *value) {
                     handle(node, request, cx);
                 }
             }));

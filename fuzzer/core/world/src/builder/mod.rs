@@ -11,14 +11,18 @@ mod debug_kind;
 mod enums;
 mod handlers;
 mod hidden;
+mod requests;
 mod target_builder;
 mod transition;
 mod updates;
 
 pub use actor::{Actor, ActorView, Actors, cluster};
+pub use checks::BuiltIn;
+pub use debug_fields::{tagged_datum, visit_debug};
 pub use debug_kind::debug_kind;
 pub use enums::{Kinds, Timers};
 pub use hidden::Hidden;
+pub use requests::{operations_for, request_of};
 pub use target_builder::{TargetBuilder, system};
 pub use transition::Transition;
 pub use updates::Updates;

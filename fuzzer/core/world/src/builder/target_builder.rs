@@ -1,7 +1,7 @@
 //! A target from a system and closures.
 
 use super::abstraction::{Abstraction, Output};
-use super::checks::{Checks, Declared, goal_of_convergence};
+use super::checks::{BuiltIn, Checks, Declared, goal_of_convergence};
 use super::converges::histories;
 use super::hidden::whole_clone;
 use super::transition::{ClosureMapping, Transition};
@@ -80,9 +80,7 @@ pub fn system<S: System>(
     make: impl Fn(&Setup) -> S + Send + Sync + 'static,
 ) -> TargetBuilder<S> {
     assert_word(name);
-    let make = Box::new(move |setup: &Setup| Ok(make(setup)));
-    let parts = Parts { name, make, declared: Declared::default(), clone_node: None, changes: Vec::new() };
-    TargetBuilder { parts, checker: (), nodes: 0 }
+    TargetBuilder::new(name, Box::new(move |setup: &Setup| Ok(make(setup))))
 }
 
 /// Schedules, flags and file names carry the names of targets and properties.
@@ -106,11 +104,33 @@ struct Parts<S: System> {
     name: &'static str,
     make: Box<Make<S>>,
     declared: Declared<S::View>,
+    built_in: Option<Box<BuiltIn<S>>>,
     clone_node: Option<CloneNode<S>>,
     changes: Vec<Box<dyn FnOnce(Target) -> Target + Send + Sync>>,
 }
 
 impl<S: System> TargetBuilder<S> {
+    fn new(name: &'static str, make: Box<Make<S>>) -> Self {
+        let declared = Declared::default();
+        let parts = Parts { name, make, declared, built_in: None, clone_node: None, changes: Vec::new() };
+        Self { parts, checker: (), nodes: 0 }
+    }
+
+    /// Starts a target of another way to attach. `tick` is how long a tick of its timers lasts. For misrule's
+    /// other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn attached(
+        name: &'static str,
+        make: Box<Make<S>>,
+        built_in: Box<BuiltIn<S>>,
+        tick: Duration,
+    ) -> Self {
+        let mut builder = Self::new(name, make);
+        builder.parts.built_in = Some(built_in);
+        builder.parts.declared.eventually.tick = Some(tick);
+        builder
+    }
+
     /// Adds a checker, for a property that needs memory or more than the nodes' states. Snapshots clone it.
     /// If it counts over all executions in [`Checker::tally`], it needs its own `save` and `load`.
     pub fn checker<C: Checker<S> + Clone + Send + Sync>(self, checker: C) -> TargetBuilder<S, C> {
@@ -242,11 +262,9 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self
     }
 
-    /// Changes the target once it is built.
-    pub(super) fn with_target(
-        mut self,
-        change: impl FnOnce(Target) -> Target + Send + Sync + 'static,
-    ) -> Self {
+    /// Changes the target once it is built. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn with_target(mut self, change: impl FnOnce(Target) -> Target + Send + Sync + 'static) -> Self {
         self.parts.changes.push(Box::new(change));
         self
     }
@@ -258,7 +276,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     /// If it has [`eventually`](Self::eventually), and its checker has a liveness property too.
     #[track_caller]
     pub fn target(self) -> Target {
-        let Parts { name, make, declared, clone_node, changes } = self.parts;
+        let Parts { name, make, declared, built_in, clone_node, changes } = self.parts;
         let checker = self.checker;
         assert!(
             declared.eventually.properties.is_empty() || checker.recovers().is_none(),
@@ -269,8 +287,12 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         let eventual = declared.eventually.properties.iter().map(|(name, _)| *name).collect();
         let with_facet = |facet| declared.abstractions.iter().filter(move |it| it.facet == facet);
         let guiding = with_facet(STATE).take(1).chain(with_facet(Key::QUANTITY)).map(|it| it.name).collect();
-        let make =
-            move |setup: &Setup| Ok((make(setup)?, Checks::new(declared.clone(), checker.clone(), setup)));
+        let make = move |setup: &Setup| {
+            let system = make(setup)?;
+            let built_in =
+                built_in.as_ref().map(|it| it(&system, !declared.eventually.properties.is_empty()));
+            Ok((system, Checks::new(declared.clone(), built_in, checker.clone(), setup)))
+        };
         let mut target = target_with(name, make, clone_node).properties(&properties).lenses(&lenses);
         target.default_lenses = guiding;
         target.eventual_properties = eventual;

@@ -26,6 +26,8 @@ pub struct Eventually<V> {
     pub(crate) within: Option<Duration>,
     pub(crate) within_per_node: Option<Duration>,
     pub(crate) stays_for: Duration,
+    /// How long a tick of a timer lasts, if the nodes keep their own time.
+    pub(crate) tick: Option<Duration>,
     pub(crate) may_stay_down: u8,
     /// Bit set of the nodes that never stay down.
     pub(crate) needed: u32,
@@ -40,6 +42,8 @@ pub(crate) trait Pending {
     fn within(&self, nodes: NodeId) -> Option<Duration>;
 
     fn stays_for(&self) -> Duration;
+
+    fn tick(&self) -> Option<Duration>;
 
     /// The failure of the first property that has not held. `waited` is `None` if no step is left.
     fn violation(&self, held: u64, waited: Option<Duration>) -> Violation;
@@ -61,6 +65,10 @@ impl<V: Fields> Pending for (&Eventually<V>, LiveNodes<'_, V>) {
 
     fn stays_for(&self) -> Duration {
         self.0.stays_for
+    }
+
+    fn tick(&self) -> Option<Duration> {
+        self.0.tick
     }
 
     fn violation(&self, held: u64, waited: Option<Duration>) -> Violation {

@@ -1,10 +1,11 @@
 //! Catches panics of a target, keeps them off the terminal, and records where they happened.
 
 use crate::support::budget::Budget;
-use misrule_interpose::{inside, normalized};
+use misrule_interpose::{inside, normalized, outside};
 use misrule_models::NodeId;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
+use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -47,7 +48,15 @@ pub(crate) struct CaughtPanic {
     pub(crate) place: String,
     /// The panic's message.
     pub(crate) message: String,
+    /// The places and messages of the panics since the last one that was taken: the first, and the last two.
+    earlier: Vec<(String, String)>,
 }
+
+/// Rust's message for a panic in a destructor that another panic runs. The process then aborts.
+const IN_CLEANUP: &str = "panic in a destructor during cleanup";
+
+/// How a line on standard error begins that names the panic behind an abort.
+pub const ABORTS_AFTER: &str = "a destructor has panicked after the panic at ";
 
 /// Why a guarded call did not return.
 #[derive(Debug)]
@@ -137,13 +146,34 @@ pub(crate) fn exceed(budget: Budget) -> ! {
 }
 
 fn record(place: &str, message: &str) {
-    LAST.set(Some(CaughtPanic { place: place.to_owned(), message: message.to_owned() }));
+    let mut earlier = LAST.take().map_or_else(Vec::new, |mut last| {
+        last.earlier.push((last.place, last.message));
+        last.earlier
+    });
+    if earlier.len() > 3 {
+        earlier.remove(1);
+    }
+    if let (IN_CLEANUP, [.., (place, cause), _]) = (message, &earlier[..]) {
+        let cause = cause.lines().next().unwrap_or_default();
+        let _ = outside(|| writeln!(std::io::stderr(), "{ABORTS_AFTER}{place}: {cause}"));
+    }
+    LAST.set(Some(CaughtPanic { place: place.to_owned(), message: message.to_owned(), earlier }));
 }
 
 /// The place and message of a panic that the target has caught itself in this step, as tokio does for its
 /// tasks. Each panic is returned once.
 pub fn caught_panic() -> Option<(String, String)> {
-    LAST.take().map(|CaughtPanic { place, message }| (place, message))
+    LAST.take().map(|CaughtPanic { place, message, .. }| (place, message))
+}
+
+/// Like [`caught_panic`], but of several panics it returns the first, which has mostly caused the others.
+pub fn first_caught_panic() -> Option<(String, String)> {
+    LAST.take().map(|last| last.earlier.into_iter().next().unwrap_or((last.place, last.message)))
+}
+
+/// Whether [`caught_panic`] would return one.
+pub fn has_caught_panic() -> bool {
+    LAST.with_borrow(Option::is_some)
 }
 
 /// Forgets a panic that an earlier execution on this thread has caught.

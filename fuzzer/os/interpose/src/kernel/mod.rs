@@ -1,11 +1,14 @@
 //! Hands the system calls of a node to a simulated kernel.
 
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), path = "no_abandon.rs")]
+mod abandon;
 mod holes;
 pub(crate) mod threads;
 #[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
 mod trap;
 
 use crate::context::{CONTEXT, ThreadContext};
+pub use abandon::{abandon, abandonable};
 pub use holes::{next_data, punch_hole};
 use misrule_abi::{Call, Error};
 use std::cell::Cell;

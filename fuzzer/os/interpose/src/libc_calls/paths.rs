@@ -5,7 +5,10 @@ use super::refused::STREAMS;
 use super::{Returned, ask, is_simulated, room};
 use crate::DATE;
 use crate::kernel;
-use libc::{AT_FDCWD, DIR, c_char, c_int, c_uint, c_void, dirent64, mode_t, off_t, size_t, ssize_t};
+use libc::{
+    AT_FDCWD, AT_SYMLINK_NOFOLLOW, DIR, c_char, c_int, c_uint, c_void, dirent64, mode_t, off_t, size_t,
+    ssize_t,
+};
 use misrule_abi::{Call, Error, OnDescriptor, OnPath, Place, Status};
 use std::ffi::CStr;
 use std::ptr;
@@ -21,20 +24,20 @@ simulate! {
     statx: (folder: c_int, path: *const c_char, flags: c_int, mask: c_uint, out: *mut libc::statx) -> c_int, {
         reads path as "fs::metadata",
         else libc::syscall(libc::SYS_statx, folder, path, flags, mask, out) as c_int,
-        if kernel::is_present() && !path.is_null() => put_statx(status_at(folder, path)?, out)
+        if kernel::is_present() && !path.is_null() => put_statx(status_with(folder, path, flags)?, out)
     }
     fstatat | fstatat64: (folder: c_int, path: *const c_char, out: *mut libc::stat, flags: c_int) -> c_int, {
         reads path as "fs::metadata",
         else libc::syscall(libc::SYS_newfstatat, folder, path, out, flags) as c_int,
-        if kernel::is_present() => put_stat(status_at(folder, path)?, out)
+        if kernel::is_present() => put_stat(status_with(folder, path, flags)?, out)
     }
     stat | stat64: (path: *const c_char, out: *mut libc::stat) -> c_int, {
         reads path as "fs::metadata", else fstatat(AT_FDCWD, path, out, 0),
         if kernel::is_present() => put_stat(status_at(AT_FDCWD, path)?, out)
     }
     lstat | lstat64: (path: *const c_char, out: *mut libc::stat) -> c_int, {
-        reads path as "fs::metadata", else fstatat(AT_FDCWD, path, out, libc::AT_SYMLINK_NOFOLLOW),
-        if kernel::is_present() => put_stat(status_at(AT_FDCWD, path)?, out)
+        reads path as "fs::metadata", else fstatat(AT_FDCWD, path, out, AT_SYMLINK_NOFOLLOW),
+        if kernel::is_present() => put_stat(status_with(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW)?, out)
     }
     fstat | fstat64: (fd: c_int, out: *mut libc::stat) -> c_int, {
         else libc::syscall(libc::SYS_fstat, fd, out) as c_int,
@@ -48,14 +51,14 @@ simulate! {
     }
     readlink: (path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
         reads path as "fs::read_link",
-        if kernel::is_present() => status_at(AT_FDCWD, path).and(Err(Error::Code(libc::EINVAL)))
+        if kernel::is_present() => read_link(AT_FDCWD, path, out, count)
     }
     faccessat: (folder: c_int, path: *const c_char, mode: c_int, flags: c_int) -> c_int, {
         reads path as "access", if kernel::has_whole_libc() => status_at(folder, path).map(|_| 0)
     }
     readlinkat: (folder: c_int, path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
         reads path as "fs::read_link",
-        if kernel::has_whole_libc() => status_at(folder, path).and(Err(Error::Code(libc::EINVAL)))
+        if kernel::has_whole_libc() => read_link(folder, path, out, count)
     }
     // Before libc 2.36, `dlsym` finds an old `realpath` that takes no null.
     realpath: (path: *const c_char, out: *mut c_char) -> *mut c_char, {
@@ -91,6 +94,23 @@ simulate! {
     }
     renameat2: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char, flags: c_uint) -> c_int, {
         if kernel::is_present() => rename_at(folder, path, into, to, flags)
+    }
+    link: (path: *const c_char, to: *const c_char) -> c_int, {
+        if kernel::is_present() => {
+            at(AT_FDCWD, path, OnPath::Link { to: place(AT_FDCWD, to), follows: false })
+        }
+    }
+    linkat: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char, flags: c_int) -> c_int, {
+        if kernel::is_present() => {
+            let follows = flags & libc::AT_SYMLINK_FOLLOW != 0;
+            at(folder, path, OnPath::Link { to: place(into, to), follows })
+        }
+    }
+    symlink: (target: *const c_char, path: *const c_char) -> c_int, {
+        if kernel::is_present() => at(AT_FDCWD, path, OnPath::Symlink(CStr::from_ptr(target).to_bytes()))
+    }
+    symlinkat: (target: *const c_char, folder: c_int, path: *const c_char) -> c_int, {
+        if kernel::is_present() => at(folder, path, OnPath::Symlink(CStr::from_ptr(target).to_bytes()))
     }
     chmod: (path: *const c_char, mode: mode_t) -> c_int, {
         if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)
@@ -185,18 +205,44 @@ unsafe fn rename_at(
     unsafe { at(folder, path, OnPath::Rename { to: place(into, to), replaces: flags == 0 }) }
 }
 
+/// # Safety
+/// The path must be a string, and `out` this large.
+unsafe fn read_link(
+    folder: c_int,
+    path: *const c_char,
+    out: *mut c_char,
+    count: usize,
+) -> Result<usize, Error> {
+    let mut target = Vec::new();
+    // SAFETY: as the caller says.
+    unsafe {
+        at(folder, path, OnPath::ReadLink(&mut target))?;
+        target.truncate(count);
+        room(out.cast(), target.len()).write_copy_of_slice(&target);
+    }
+    Ok(target.len())
+}
+
+/// # Safety
+/// The path must be a string.
+unsafe fn status_at(folder: c_int, path: *const c_char) -> Result<Status, Error> {
+    // SAFETY: as the caller says.
+    unsafe { status_with(folder, path, 0) }
+}
+
 /// An empty path stands for the descriptor itself.
 ///
 /// # Safety
 /// The path must be a string.
-unsafe fn status_at(folder: c_int, path: *const c_char) -> Result<Status, Error> {
+unsafe fn status_with(folder: c_int, path: *const c_char, flags: c_int) -> Result<Status, Error> {
     // SAFETY: as the caller says.
     let place = unsafe { place(folder, path) };
     if let (Some(fd), []) = (place.at, place.path) {
         return if is_simulated(fd) { status(fd) } else { Err(Error::Real(None)) };
     }
     let mut status = Status::default();
-    ask(Call::Path(place, OnPath::Status(&mut status)))?;
+    let call = if flags & AT_SYMLINK_NOFOLLOW == 0 { OnPath::Status } else { OnPath::LinkStatus };
+    ask(Call::Path(place, call(&mut status)))?;
     Ok(status)
 }
 

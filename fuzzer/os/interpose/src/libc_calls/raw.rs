@@ -80,6 +80,8 @@ unsafe fn by_number(here: &ThreadContext, number: c_long, all: [c_long; 6]) -> O
             SYS_getsockname => getsockname(0 1 2), SYS_getpeername => getpeername(0 1 2),
             SYS_setsockopt => setsockopt(0 1 2 3 4), SYS_getsockopt => getsockopt(0 1 2 3 4),
             SYS_shutdown => shutdown(0 1), SYS_sendto => sendto(0 1 2 3 4 5),
+            SYS_sendmsg => sendmsg(0 1 2), SYS_recvmsg => recvmsg(0 1 2),
+            SYS_sendmmsg => sendmmsg(0 1 2 3), SYS_recvmmsg => recvmmsg(0 1 2 3 4),
             SYS_recvfrom => recvfrom(0 1 2 3 4 5), SYS_socketpair => socketpair(0 1 2 3),
             SYS_eventfd2 => eventfd(0 1), SYS_epoll_create1 => epoll_create1(0),
             SYS_epoll_ctl => epoll_ctl(0 1 2 3), SYS_epoll_pwait => epoll_pwait(0 1 2 3 4),

@@ -20,7 +20,6 @@ macro_rules! refuse {
 }
 
 refuse! {
-    link | linkat | symlink | symlinkat -> c_int, Error::Unsupported("links");
     chdir | fchdir -> c_int, Error::Unsupported("another working directory");
     statfs | statfs64 | statvfs | statvfs64 -> c_int, Error::Unsupported("the size of a file system");
     setxattr | lsetxattr | fsetxattr -> c_int, Error::Unsupported("extended attributes");

@@ -6,7 +6,8 @@ use crate::context::{CONTEXT, ThreadContext};
 use crate::kernel;
 use crate::record::Kind;
 use libc::{
-    addrinfo, c_char, c_int, c_uint, c_void, msghdr, size_t, sockaddr_in, sockaddr_in6, socklen_t, ssize_t,
+    addrinfo, c_char, c_int, c_uint, c_void, mmsghdr, msghdr, size_t, sockaddr_in, sockaddr_in6, socklen_t,
+    ssize_t,
 };
 use misrule_abi::{Call, Error, OnSocket};
 use std::ffi::CStr;
@@ -59,14 +60,7 @@ simulate! {
         if is_intercepted(fd) => send_to(fd, bytes(from, count), bytes(to, length as usize), flags)
     }
     sendmsg: (fd: c_int, message: *const msghdr, flags: c_int) -> ssize_t, {
-        if is_intercepted(fd) => {
-            let message = &*message;
-            if message.msg_controllen > 0 {
-                return Err(Error::Unsupported("control messages"));
-            }
-            let to = bytes(message.msg_name, message.msg_namelen as usize);
-            send_to(fd, &gather(message.msg_iov, message.msg_iovlen as u64), to, flags)
-        }
+        if is_intercepted(fd) => send_message(fd, &*message, flags)
     }
     recv: (fd: c_int, out: *mut c_void, count: size_t, flags: c_int) -> ssize_t, {
         if is_intercepted(fd) => {
@@ -83,27 +77,16 @@ simulate! {
         }
     }
     recvmsg: (fd: c_int, message: *mut msghdr, flags: c_int) -> ssize_t, {
-        if is_intercepted(fd) => {
-            let message = &mut *message;
-            message.msg_controllen = 0;
-            message.msg_flags = 0;
-            scatter(message.msg_iov, message.msg_iovlen as u64, |out| {
-                let count = out.len();
-                let whole = with_address(message.msg_name, &raw mut message.msg_namelen, |from| {
-                    on(fd, OnSocket::Receive { out, from, flags: flags | libc::MSG_TRUNC })
-                })?;
-                message.msg_flags = if whole > count { libc::MSG_TRUNC } else { 0 };
-                Ok(if flags & libc::MSG_TRUNC == 0 { whole.min(count) } else { whole })
-            })
-        }
+        if is_intercepted(fd) => receive_message(fd, &mut *message, flags)
     }
-    sendmmsg: (fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int) -> c_int, {
-        if is_intercepted(fd) => Err(Error::Unsupported("batches of datagrams"))
+    // These may transfer fewer messages than they are given, so one is enough.
+    sendmmsg: (fd: c_int, messages: *mut mmsghdr, count: c_uint, flags: c_int) -> c_int, {
+        if is_intercepted(fd) => first_of(messages, count, |message| send_message(fd, message, flags))
     }
     recvmmsg: (
-        fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int, timeout: *mut c_void
+        fd: c_int, messages: *mut mmsghdr, count: c_uint, flags: c_int, timeout: *mut c_void
     ) -> c_int, {
-        if is_intercepted(fd) => Err(Error::Unsupported("batches of datagrams"))
+        if is_intercepted(fd) => first_of(messages, count, |message| receive_message(fd, message, flags))
     }
 
     // Libc opens sockets of its own for these.
@@ -198,6 +181,62 @@ fn on(fd: c_int, call: OnSocket<'_>) -> Result<usize, Error> {
 fn send_to(fd: c_int, bytes: &[u8], to: &[u8], flags: c_int) -> Result<usize, Error> {
     let to = if to.is_empty() { None } else { Some(address(to)?) };
     on(fd, OnSocket::Send { bytes, to, flags })
+}
+
+/// # Safety
+/// As for `sendmsg`.
+unsafe fn send_message(fd: c_int, message: &msghdr, flags: c_int) -> Result<usize, Error> {
+    // SAFETY: as the caller says.
+    let (to, control, parts) = unsafe {
+        let to = bytes(message.msg_name, message.msg_namelen as usize);
+        let control = bytes(message.msg_control, message.msg_controllen);
+        (to, control, gather(message.msg_iov, message.msg_iovlen as u64))
+    };
+    if control.is_empty() {
+        return send_to(fd, &parts, to, flags);
+    }
+    let to = if to.is_empty() { None } else { Some(address(to)?) };
+    on(fd, OnSocket::SendMessage { bytes: &parts, to, flags, control })
+}
+
+/// # Safety
+/// As for `recvmsg`.
+unsafe fn receive_message(fd: c_int, message: &mut msghdr, flags: c_int) -> Result<usize, Error> {
+    let mut control = Vec::new();
+    let size = if message.msg_control.is_null() { 0 } else { message.msg_controllen };
+    let is_cut = on(fd, OnSocket::NextControl { out: &mut control, room: size, flags })? != 0;
+    // SAFETY: as the caller says, and the kernel has kept to the size.
+    unsafe {
+        room(message.msg_control, control.len()).write_copy_of_slice(&control);
+        message.msg_controllen = control.len();
+        message.msg_flags = if is_cut { libc::MSG_CTRUNC } else { 0 };
+        scatter(message.msg_iov, message.msg_iovlen as u64, |out| {
+            let count = out.len();
+            let whole = with_address(message.msg_name, &raw mut message.msg_namelen, |from| {
+                on(fd, OnSocket::Receive { out, from, flags: flags | libc::MSG_TRUNC })
+            })?;
+            message.msg_flags |= if whole > count { libc::MSG_TRUNC } else { 0 };
+            Ok(if flags & libc::MSG_TRUNC == 0 { whole.min(count) } else { whole })
+        })
+    }
+}
+
+/// Transfers the first message of a batch, and returns how many that makes.
+///
+/// # Safety
+/// There must be this many messages.
+unsafe fn first_of(
+    messages: *mut mmsghdr,
+    count: c_uint,
+    transfer: impl FnOnce(&mut msghdr) -> Result<usize, Error>,
+) -> Result<usize, Error> {
+    if count == 0 {
+        return Ok(0);
+    }
+    // SAFETY: as the caller says.
+    let first = unsafe { &mut *messages };
+    first.msg_len = transfer(&mut first.msg_hdr)? as c_uint;
+    Ok(1)
 }
 
 /// The addresses of a name in one family. If any family will do, IPv6 comes up only for a name without IPv4.

@@ -193,7 +193,8 @@ pub(crate) fn was_silent(death: &Violation) -> bool {
 /// Converts a worker's death into a violation of the target.
 fn violation(death: &Death) -> Violation {
     let lines = || death.errors.lines().filter(|line| !line.starts_with("note: "));
-    let last_line = lines().find(|line| line.contains(NO_MEMORY)).or_else(|| lines().next_back());
+    let is_cause = |line: &&str| line.contains(NO_MEMORY) || line.starts_with(misrule_world::ABORTS_AFTER);
+    let last_line = lines().find(is_cause).or_else(|| lines().next_back());
     let last_line = last_line.map(|line| format!(": {line}")).unwrap_or_default();
     let (property, what) = match death.how {
         _ if death.errors.contains("has overflowed its stack") => {

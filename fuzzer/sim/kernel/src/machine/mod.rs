@@ -13,7 +13,6 @@ use misrule_abi::{Call, Error, OnThread};
 use misrule_interpose::kernel::{self, Kernel, Thread};
 use misrule_interpose::without_advancing_time;
 use misrule_world::{Locals, caught_panic};
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 use std::task::Waker;
 use std::time::Duration;
@@ -22,6 +21,9 @@ use std::time::Duration;
 /// thread may be about to see a stop flag.
 const LAST_TURNS: usize = 500;
 const LAST_SLEEPS: u32 = 50;
+
+/// A destructor of a dead node that has waited this often is abandoned.
+const LAST_WAITS: u32 = 2_000;
 
 /// The most turns that other threads get during one wait of the main thread.
 const TURNS_MAX: u32 = 100_000;
@@ -135,11 +137,16 @@ impl Machine {
 
     /// Ends the process: `drop` drops its tasks, and then its threads get to end. Inside
     /// [`enter`](Self::enter) only.
-    pub fn kill(&self, drop: impl FnOnce()) {
+    pub fn kill(&self, drop: impl FnOnce() + 'static) {
         self.with(|state| state.is_dead = true);
         without_advancing_time(|| {
             // A real crash runs no destructors, so a panic in one is not a failure.
-            let _ = catch_unwind(AssertUnwindSafe(drop));
+            kernel::abandonable(Box::new(drop));
+            self.with(|state| state.threads.main_unwinds = false);
+            if self.with(|state| state.threads.last_waits > 0) {
+                // Code that was abandoned in `park` has left this thread marked as parked.
+                std::thread::current().unpark();
+            }
             self.finish();
         });
         let left = self.with(|state| std::mem::take(&mut state.threads.waiting));
@@ -203,6 +210,9 @@ impl Machine {
     }
 
     fn on_thread_call(&self, call: OnThread) -> Result<usize, Error> {
+        if !matches!(call, OnThread::Wake { .. }) && self.with(State::has_waited_enough) {
+            kernel::abandon();
+        }
         let (until, timeout) = match call {
             OnThread::Wake { word, count } => {
                 let woken = self.with(|state| state.threads.wake(word, count));
@@ -220,9 +230,9 @@ impl Machine {
             }
             OnThread::Yield => (Until::Now, None),
             OnThread::Sleep(time) => {
-                let is_stuck = self.wait(Until::Deadline, Some(time)) == Waited::Stuck;
+                self.wait(Until::Deadline, Some(time));
                 // The error ends a thread that sleeps in a loop: the standard library panics.
-                let ends = !is_stuck && self.with(State::has_slept_enough) && !std::thread::panicking();
+                let ends = self.with(State::has_slept_enough) && !std::thread::panicking();
                 return Err(Error::Code(if ends { libc::EINVAL } else { libc::ETIMEDOUT }));
             }
             OnThread::Join(id) => (Until::Ended(id), None),
@@ -235,9 +245,14 @@ impl Machine {
             Waited::Met => Ok(0),
             Waited::Expired => Err(Error::Code(libc::ETIMEDOUT)),
             Waited::Stuck if timeout.is_some() => Err(Error::Code(libc::ETIMEDOUT)),
-            // A destructor waits for a thread that waits for a later destructor. The error makes it panic.
-            Waited::Stuck if matches!(until, Until::Ended(_)) && self.with(|state| state.is_dead) => {
-                Err(Error::Code(libc::EDEADLK))
+            // A destructor waits for a thread that has given up, or that waits for a later destructor.
+            Waited::Stuck if self.with(|state| state.is_dead) => {
+                // Only a join can fail. The error makes it panic, which frees more than abandoning it would.
+                let is_join = matches!(until, Until::Ended(_));
+                if !is_join || std::thread::panicking() {
+                    kernel::abandon();
+                }
+                Err(if is_join { Error::Code(libc::EDEADLK) } else { Error::Real(None) })
             }
             Waited::Stuck if self.with(State::give_up_for_network) => {
                 self.wait(until, timeout);
@@ -272,6 +287,16 @@ impl State {
         self.threads.pass(time);
         *left = left.map(|left| left.saturating_sub(time));
         first == Some(time)
+    }
+
+    /// Counts a wait of the main thread in a dead process.
+    fn has_waited_enough(&mut self) -> bool {
+        if !self.is_dead || self.threads.running.is_some() {
+            return false;
+        }
+        self.threads.main_unwinds = std::thread::panicking();
+        self.threads.last_waits += 1;
+        self.threads.last_waits > LAST_WAITS
     }
 
     fn has_slept_enough(&mut self) -> bool {

@@ -180,6 +180,12 @@ impl State {
         self.is_dead
     }
 
+    /// Whether the calls of a dead process appear to succeed. While a thread unwinds, an error could make a
+    /// destructor panic, or a thread that a destructor joins, and that would abort all nodes.
+    pub(crate) fn pretends(&self) -> bool {
+        !self.rules.crashes_fail_calls || self.threads.main_unwinds || std::thread::panicking()
+    }
+
     /// Whether a file was used or bytes were sent since the last call.
     pub fn take_work(&mut self) -> bool {
         std::mem::take(&mut self.has_worked)

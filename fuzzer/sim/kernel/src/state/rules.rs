@@ -21,6 +21,8 @@ pub struct Rules {
     pub defers_write_errors: bool,
     /// Other tasks may run during a call of `tokio::fs`.
     pub file_calls_yield: bool,
+    /// A tokio node has the sparse files and the links of a server.
+    pub has_links_and_holes: bool,
 
     /// Loopback addresses differ from the node's own. Otherwise other nodes reach a socket at any address.
     pub has_loopback: bool,
@@ -40,6 +42,8 @@ pub struct Rules {
     pub crashes_break_connections: bool,
     /// So does one across a partition, unless the peer is heard again in time.
     pub partitions_break_connections: bool,
+    /// A tokio node has the control messages of a server's UDP sockets.
+    pub has_control_messages: bool,
 
     /// The seed picks the order of tokio's tasks. Otherwise its queue keeps its own order.
     pub shuffles_tasks: bool,
@@ -52,6 +56,15 @@ pub struct Rules {
     /// An idle clock jumps about a minute at most.
     pub has_short_idle_jumps: bool,
 
+    /// The calls of a node that has crashed fail. Otherwise its writes and syncs appear to succeed.
+    pub crashes_fail_calls: bool,
+    /// Of several panics in a step, the first counts, and a disk fault excuses it only if it is the cause.
+    pub judges_first_panic: bool,
+    /// A service that has given up after a disk fault is started again whenever a liveness phase finds that.
+    pub restarts_after_disk_faults: bool,
+    /// Files may grow after the last request, unless the service states a limit.
+    pub allows_background_writes: bool,
+
     /// A trace names the request or reply in a packet.
     pub labels_packets: bool,
     /// The report of a stall has the last error of the node's client.
@@ -60,7 +73,13 @@ pub struct Rules {
 
 impl Rules {
     /// The behavior of Linux.
-    pub const V3: Self = Self {
+    pub const V4: Self = Self {
+        has_links_and_holes: true,
+        has_control_messages: true,
+        crashes_fail_calls: true,
+        judges_first_panic: true,
+        restarts_after_disk_faults: true,
+        allows_background_writes: true,
         has_directories: true,
         has_tmp: true,
         hides_real_files: true,
@@ -85,6 +104,17 @@ impl Rules {
         has_short_idle_jumps: true,
         labels_packets: true,
         reports_client_errors: true,
+    };
+
+    /// For servers, which none of the later rules concerns, and for schedules with `tokio-rules=3`.
+    pub const V3: Self = Self {
+        has_links_and_holes: false,
+        has_control_messages: false,
+        crashes_fail_calls: false,
+        judges_first_panic: false,
+        restarts_after_disk_faults: false,
+        allows_background_writes: false,
+        ..Self::V4
     };
 
     /// For schedules with `tokio-rules=2`.

@@ -47,6 +47,10 @@ pub(crate) struct Threads {
     pub(crate) main_futex: Option<usize>,
     /// Sleeps since the process has gone.
     pub(crate) last_sleeps: u32,
+    /// Waits of the main thread since then.
+    pub(crate) last_waits: u32,
+    /// Whether the main thread was unwinding at its last wait since then.
+    pub(crate) main_unwinds: bool,
 }
 
 impl Threads {

@@ -2,10 +2,15 @@
 
 #![expect(clippy::disallowed_methods, reason = "services have clocks and threads")]
 
+mod crashes;
+mod engines;
 mod files;
+mod links;
 mod machine;
 mod mappings;
+mod panics;
 mod partitions;
+mod quic;
 mod sockets;
 mod tasks;
 
@@ -31,9 +36,8 @@ fn a_call_that_is_not_simulated_is_an_error_with_its_name_and_caller() {
         }};
     }
     type Call = fn() -> bool;
-    let calls: [(Call, &str, &str); 5] = [
+    let calls: [(Call, &str, &str); 4] = [
         (call!(std::os::unix::net::UnixStream::connect("socket")), "`socket`", "Unix sockets"),
-        (call!(std::fs::hard_link("a", "b")), "`linkat`", "links"),
         (call!(std::io::pipe()), "`pipe2`", "pipes"),
         (call!(std::process::Command::new("true").spawn()), "`posix_spawnp`", "processes"),
         (call!(std::net::TcpStream::connect("n2:7")), "`connect`", "`spawn_blocking`"),

@@ -175,6 +175,7 @@ impl Rounds<'_> {
         let fastest = self.clocks.and_then(Clocks::periods).map_or(USUAL_PERIOD, |(fastest, _)| fastest);
         // A network that takes a large part of the limit would cause the failure itself.
         let period = fastest.min(within.unwrap_or(u64::MAX) / ROUNDS_PER_PERIOD).max(ROUNDS_PER_PERIOD);
+        let period = pending.tick().map_or(period, nanoseconds);
         self.schedule_undelayed(period);
         let limit = within.unwrap_or_else(|| self.usual_limit(period));
         if self.state.settled.is_none() {

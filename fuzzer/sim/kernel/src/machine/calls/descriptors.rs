@@ -99,7 +99,7 @@ impl Machine {
             }
             OnDescriptor::Sync { with_metadata } => self.sync(id, with_metadata)?,
             OnDescriptor::SetLen(len) | OnDescriptor::Extend(len)
-                if len >= DISK_BYTES_MAX as u64 && !self.with(|state| state.files.is_for_processes) =>
+                if len >= DISK_BYTES_MAX as u64 && !self.with(|state| state.has_links_and_holes()) =>
             {
                 return Err(Error::Unsupported("files that are set to 64 MiB or more"));
             }
@@ -128,12 +128,12 @@ impl Machine {
         }
         let ticket = self.with(|state| state.ask_for_sync(id, with_metadata))?;
         self.wait(Until::Synced(ticket), None);
-        // Without a result the process is gone.
-        if let Poll::Ready(result) = self.with(|state| state.poll_sync(ticket, Waker::noop())) {
-            result
-        } else {
-            Ok(())
-        }
+        self.with(|state| match state.poll_sync(ticket, Waker::noop()) {
+            Poll::Ready(result) => result,
+            // The process is gone.
+            Poll::Pending if state.pretends() => Ok(()),
+            Poll::Pending => Err(Errno(libc::EIO)),
+        })
     }
 
     fn lock(&self, id: FileId, operation: i32) -> Result<(), Error> {

@@ -1,13 +1,11 @@
 //! Socket options.
 
+use crate::state::net::control::{IGNORED, Name, is_report};
 use crate::state::net::{Family, Options, Protocol, SEND_BUFFER, SocketId};
 use crate::state::{Errno, State};
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 use misrule_abi::Error;
 use std::time::Duration;
-
-/// A level and a name.
-type Name = (i32, i32);
 
 const UNKNOWN: Error = Error::Unsupported("this socket option");
 
@@ -32,6 +30,21 @@ const INERT: [(Name, i32); 17] = [
     ((IPPROTO_IPV6, libc::IPV6_MTU_DISCOVER), 1),
 ];
 
+/// Options that a program must be ready to do without, since only some kernels have them.
+const ABSENT: [Name; 3] =
+    [(libc::SOL_UDP, libc::UDP_SEGMENT), (libc::SOL_UDP, libc::UDP_GRO), (SOL_SOCKET, libc::SO_TIMESTAMPNS)];
+
+/// Whether it is one of the switches of UDP that earlier rules lack. No datagram is ever fragmented.
+fn is_udp_switch(state: &State, name: Name) -> Result<bool, Errno> {
+    if !state.rules.has_control_messages {
+        return Ok(false);
+    }
+    if ABSENT.contains(&name) {
+        return Err(Errno(libc::ENOPROTOOPT));
+    }
+    Ok(is_report(name) || IGNORED.contains(&name) || name == (IPPROTO_IPV6, libc::IPV6_DONTFRAG))
+}
+
 fn flag(options: &mut Options, name: Name) -> Option<&mut bool> {
     Some(match name {
         (SOL_SOCKET, libc::SO_REUSEADDR) => &mut options.reuses_address,
@@ -53,6 +66,10 @@ fn check_level(state: &mut State, id: SocketId, level: i32) -> Result<(), Errno>
 
 pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> Result<(), Error> {
     check_level(state, id, name.0)?;
+    if is_udp_switch(state, name)? {
+        state.options(id)?.others.insert(name, value.iter().take(4).any(|byte| *byte != 0).into());
+        return Ok(());
+    }
     let options = state.options(id)?;
     let short = Errno(libc::EINVAL);
     let int = |at: usize| value.as_chunks().0.get(at).map(|bytes| i32::from_ne_bytes(*bytes)).ok_or(short);
@@ -84,6 +101,9 @@ pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> 
 
 pub(super) fn get(state: &mut State, id: SocketId, name: Name) -> Result<Vec<u8>, Error> {
     check_level(state, id, name.0).map_err(|_| Errno(libc::EOPNOTSUPP))?;
+    if is_udp_switch(state, name)? {
+        return Ok(state.options(id)?.others.get(&name).unwrap_or(&0).to_ne_bytes().to_vec());
+    }
     let (protocol, family) = state.kind_of(id)?;
     let by_protocol = |tcp: i32, udp: i32| if protocol == Protocol::Tcp { tcp } else { udp };
     let time = |time: Option<Duration>| {

@@ -3,7 +3,7 @@
 use super::Answer;
 use crate::machine::Machine;
 use crate::state::descriptors::Object;
-use crate::state::files::{Mode, Place};
+use crate::state::files::{Follow, Mode, Place};
 use crate::state::{Errno, State};
 use misrule_abi::{self as abi, Error, FIRST_FD, OnPath};
 use std::ffi::{CString, OsStr};
@@ -13,7 +13,7 @@ impl Machine {
     pub(super) fn on_path(&self, given: abi::Place<'_>, call: OnPath<'_>) -> Answer {
         let only_reads = match call {
             OnPath::Open(flags) => flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) == 0,
-            OnPath::Status(_) | OnPath::Absolute(_) => true,
+            OnPath::Status(_) | OnPath::LinkStatus(_) | OnPath::ReadLink(_) | OnPath::Absolute(_) => true,
             _ => false,
         };
         match (given.at, given.path, &call) {
@@ -60,10 +60,20 @@ fn on_own_path(state: &mut State, given: abi::Place<'_>, call: OnPath<'_>) -> An
             return Err(Error::Code(libc::EOPNOTSUPP));
         }
         OnPath::Open(flags) => {
-            let id = state.open(at, Mode::of(flags))?;
+            let mode = Mode::of(flags);
+            let follows = flags & libc::O_NOFOLLOW == 0 && !(mode.creates && mode.is_exclusive);
+            let id =
+                state.open_following(at, mode, if follows { Follow::Always } else { Follow::BeforeSlash })?;
             return Ok(state.descriptors.add(Object::File(id), flags & libc::O_NONBLOCK != 0));
         }
         OnPath::Status(out) => *out = state.status(at)?,
+        OnPath::LinkStatus(out) => *out = state.link_status(at)?,
+        OnPath::ReadLink(out) => *out = state.read_link(at)?,
+        OnPath::Link { .. } | OnPath::Symlink(_) if !state.has_links_and_holes() => {
+            return Err(Error::Unsupported("links"));
+        }
+        OnPath::Link { to, follows } => state.link(at, place(state, to)?, follows)?,
+        OnPath::Symlink(target) => state.symlink(target, at)?,
         OnPath::Absolute(out) => *out = state.absolute(at)?,
         OnPath::MakeDirectory => state.make_directory(at)?,
         OnPath::Remove { is_directory: true } => state.remove_directory(at)?,

@@ -4,7 +4,7 @@ use super::{Answer, options};
 use crate::machine::Machine;
 use crate::state::Errno;
 use crate::state::descriptors::Object;
-use crate::state::net::{Family, Protocol, SocketId};
+use crate::state::net::{Family, Protocol, SocketId, control};
 use libc::{
     EALREADY, EINPROGRESS, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, POLLIN, POLLOUT, SOCK_NONBLOCK,
 };
@@ -58,7 +58,10 @@ impl Machine {
         })?;
         let id = used.id;
         match call {
-            OnSocket::Bind(to) | OnSocket::Connect(to) | OnSocket::Send { to: Some(to), .. }
+            OnSocket::Bind(to)
+            | OnSocket::Connect(to)
+            | OnSocket::Send { to: Some(to), .. }
+            | OnSocket::SendMessage { to: Some(to), .. }
                 if to.ip().is_multicast() =>
             {
                 return Err(MULTICAST);
@@ -96,8 +99,39 @@ impl Machine {
             }
             OnSocket::Send { bytes, to, flags } => return self.send(used, bytes, to, flags),
             OnSocket::Receive { out, from, flags } => return self.receive(used, out, from, flags),
+            OnSocket::SendMessage { bytes, to, flags, control } => {
+                return self.with_control(used, control, || self.send(used, bytes, to, flags));
+            }
+            OnSocket::NextControl { out, room, flags } => return self.next_control(used, out, room, flags),
         }
         Ok(0)
+    }
+
+    /// Calls `send` while the socket has the options that these control messages ask for.
+    fn with_control(&self, used: Used, messages: &[u8], send: impl FnOnce() -> Answer) -> Answer {
+        if used.protocol != Protocol::Udp || !self.with(|state| state.rules.has_control_messages) {
+            return Err(Error::Unsupported("control messages"));
+        }
+        let replaced = control::replaced_options(control::parse(messages))?;
+        let own = self.with(|state| {
+            let options = state.options(used.id)?;
+            let own = options.others.clone();
+            options.others.extend(replaced);
+            Ok::<_, Errno>(own)
+        })?;
+        let sent = send();
+        self.with(|state| state.options(used.id).map(|options| options.others = own))?;
+        sent
+    }
+
+    fn next_control(&self, used: Used, out: &mut Vec<u8>, room: usize, flags: i32) -> Answer {
+        if used.protocol != Protocol::Udp || !self.with(|state| state.wants_reports(used.id)) {
+            return Ok(0);
+        }
+        self.receive(used, &mut [0], &mut None, flags | MSG_PEEK)?;
+        let (bytes, fits) = control::print(&self.with(|state| state.reports_on_next(used.id)), room);
+        *out = bytes;
+        Ok(usize::from(!fits))
     }
 
     fn connect(&self, Used { fd, id, write_timeout, .. }: Used, to: SocketAddr) -> Result<(), Error> {
@@ -118,6 +152,9 @@ impl Machine {
         to: Option<SocketAddr>,
         flags: i32,
     ) -> Answer {
+        if self.with(|state| state.is_dead && !state.pretends()) {
+            return Err(Error::Code(libc::ENETDOWN));
+        }
         let timeout = if flags & MSG_DONTWAIT == 0 { write_timeout } else { Some(Duration::ZERO) };
         let mut sent = self.retry((fd, POLLOUT), timeout, |state| state.send(id, bytes, to))?;
         while sent < bytes.len() {

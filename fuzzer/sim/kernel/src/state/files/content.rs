@@ -74,6 +74,7 @@ impl State {
                     Ok(())
                 })?;
                 self.files.has_failed |= count < bytes.len();
+                self.files.has_just_failed |= count < bytes.len();
                 self.files.has_written = true;
                 self.on_mirror(inode, |mirror| mirror.write(start, &bytes[..count]))?;
             }

@@ -57,7 +57,7 @@ impl State {
         self.initialize(inode, device, FileType::Regular, permissions, &[]).map(|()| inode)
     }
 
-    /// Gives a server's new file its attributes.
+    /// Gives a new file its attributes.
     fn initialize(
         &mut self,
         inode: Inode,
@@ -66,7 +66,7 @@ impl State {
         permissions: u32,
         target: &[u8],
     ) -> Result<()> {
-        if !self.files.is_for_processes {
+        if !self.has_links_and_holes() {
             return Ok(());
         }
         let has_memory = device == Device::Memory && file_type == FileType::Regular;

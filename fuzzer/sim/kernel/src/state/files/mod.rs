@@ -1,4 +1,4 @@
-//! Files and directories on the node's disk. Those of a server also have links, permissions and times.
+//! Files and directories on the node's disk. Those of a server also have permissions and times.
 
 mod attributes;
 mod content;
@@ -26,7 +26,7 @@ pub use lookup::{Follow, Location, Lookup};
 use mirror::Mirror;
 use misrule_abi::Status;
 pub use misrule_interpose::kernel::{memory_file, memory_files_at};
-use misrule_world::{DiskError, DiskHandle, FileContent, StoredFile};
+use misrule_world::{DiskError, DiskHandle, FileContent, StoredFile, has_caught_panic};
 use open::Open;
 pub use open::{FileId, Lock, Mode};
 pub use paths::Place;
@@ -41,8 +41,7 @@ pub use touched::{Mapper, Region};
 use tree::Tree;
 pub use tree::{Device, FileType, Inode};
 
-/// How many changes appear to succeed once the process is dead. An error could make a destructor panic while
-/// its thread unwinds.
+/// How many changes appear to succeed while a dead process [pretends](State::pretends).
 const PRETENDED_MAX: u32 = 1_000;
 
 /// Whether `stat` describes a directory.
@@ -51,6 +50,7 @@ pub fn is_directory(status: Status) -> bool {
 }
 
 #[derive(Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "each may hold with any other")]
 pub(crate) struct Files {
     disk: DiskHandle,
     device: u32,
@@ -70,6 +70,8 @@ pub(crate) struct Files {
     count: u32,
     syncs: Syncs,
     has_failed: bool,
+    /// Whether the last operation has failed, or the last one before a panic.
+    has_just_failed: bool,
     has_written: bool,
     pub(crate) is_for_processes: bool,
     pretended: u32,
@@ -83,6 +85,9 @@ impl Files {
         // inode. So each start of a node gets a device of its own. As on Linux, the number itself means
         // nothing.
         static DEVICES: AtomicU32 = AtomicU32::new(1);
+        if rules.has_links_and_holes {
+            disk.keep_holes();
+        }
         Self {
             disk: disk.with_any_name(),
             device: if rules.has_own_device { DEVICES.fetch_add(1, Ordering::Relaxed) } else { 0 },
@@ -97,6 +102,7 @@ impl Files {
             count: 0,
             syncs: Syncs::default(),
             has_failed: false,
+            has_just_failed: false,
             has_written: false,
             is_for_processes: false,
             pretended: 0,
@@ -128,6 +134,16 @@ impl State {
         self.files.has_failed
     }
 
+    /// Whether the last file operation has failed. Those that follow a panic in its step do not count.
+    pub fn has_disk_just_failed(&self) -> bool {
+        self.files.has_just_failed
+    }
+
+    /// Whether files may be large and sparse, and have several names.
+    pub(crate) fn has_links_and_holes(&self) -> bool {
+        self.files.is_for_processes || self.rules.has_links_and_holes
+    }
+
     /// Whether the node has written to a file since it started.
     pub fn has_written(&self) -> bool {
         self.files.has_written
@@ -143,7 +159,11 @@ impl State {
             return fail(libc::EIO);
         }
         self.has_worked = true;
-        act(self.files.disk).map_err(|error| {
+        let result = act(self.files.disk);
+        if !(self.files.has_failed && has_caught_panic()) {
+            self.files.has_just_failed = result.is_err();
+        }
+        result.map_err(|error| {
             self.is_dead = matches!(error, DiskError::Crashed | DiskError::OutsideStep(_));
             self.files.has_failed = true;
             Errno(if matches!(error, DiskError::NoSpace | DiskError::Short { .. }) {
@@ -158,7 +178,7 @@ impl State {
     fn change(&mut self, act: impl FnOnce(DiskHandle) -> std::result::Result<(), DiskError>) -> Result<()> {
         let result = self.on_disk(act);
         self.files.pretended += u32::from(self.is_dead);
-        if self.is_dead && self.files.pretended <= PRETENDED_MAX { Ok(()) } else { result }
+        if self.is_dead && self.pretends() && self.files.pretended <= PRETENDED_MAX { Ok(()) } else { result }
     }
 
     /// An error of a file in memory is the real machine's, and must not look like a fault of the node's disk.
@@ -172,8 +192,10 @@ impl State {
     fn tree(&mut self) -> Result<&mut Tree> {
         if self.files.tree.is_none() {
             let mut tree = Tree::new(self.rules);
-            let files = if self.files.is_for_processes {
+            if self.files.is_for_processes {
                 tree.mount_for_processes(self.date());
+            }
+            let files = if self.has_links_and_holes() {
                 // Listing fails unless the node runs.
                 self.on_disk(|disk| disk.list(|_| {}).map(|()| disk.stored_files()))?
             } else {

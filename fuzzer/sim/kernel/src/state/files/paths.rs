@@ -6,10 +6,6 @@ use super::tree::{FileType, ROOT};
 use crate::state::{Result, State, fail};
 use misrule_abi::Status;
 
-/// The permissions of what misrule puts on a server's disk. Some servers insist that only the owner has any.
-const PRIVATE_FILE: u32 = 0o600;
-const PRIVATE_DIRECTORY: u32 = 0o700;
-
 /// A path, relative to an open directory or else to the working directory, which is the root.
 #[derive(Clone, Copy, Debug)]
 pub struct Place<'a> {
@@ -41,6 +37,43 @@ impl State {
         self.status_of(inode)
     }
 
+    /// `lstat`.
+    pub fn link_status(&mut self, place: Place<'_>) -> Result<Status> {
+        let found = self.walk(place, Follow::BeforeSlash, false)?;
+        let inode = self.existing(&found)?;
+        self.status_of(inode)
+    }
+
+    /// `readlink`.
+    pub fn read_link(&mut self, place: Place<'_>) -> Result<Vec<u8>> {
+        // Stored schedules count the operation of the disk that this takes.
+        self.link_status(place)?;
+        let found = self.walk(place, Follow::BeforeSlash, false)?;
+        self.link_target(&found)
+    }
+
+    /// `linkat`.
+    pub fn link(&mut self, from: Place<'_>, to: Place<'_>, follows: bool) -> Result<()> {
+        let from = self.walk(from, if follows { Follow::Always } else { Follow::BeforeSlash }, false)?;
+        let inode = self.existing(&from)?;
+        let to = self.walk(to, Follow::Never, true)?;
+        self.link_at(inode, &to)
+    }
+
+    /// `symlink`.
+    pub fn symlink(&mut self, target: &[u8], place: Place<'_>) -> Result<()> {
+        if target.is_empty() {
+            return fail(libc::ENOENT);
+        }
+        let found = self.walk(place, Follow::Never, true)?;
+        self.make_at(&found, FileType::Link, 0o777, target).map(drop)
+    }
+
+    /// The permissions of a new file or directory. Some servers insist that only the owner has any.
+    fn usual(&self, permissions: u32) -> u32 {
+        if self.files.is_for_processes { permissions & 0o700 } else { permissions }
+    }
+
     /// `realpath`.
     pub fn absolute(&mut self, place: Place<'_>) -> Result<Vec<u8>> {
         let found = self.walk(place, Follow::Always, false)?;
@@ -50,14 +83,19 @@ impl State {
 
     /// `open`.
     pub fn open(&mut self, place: Place<'_>, mode: Mode) -> Result<FileId> {
-        let found = self.walk(place, Follow::Always, mode.creates)?;
-        self.open_at(&found, mode, PRIVATE_FILE)
+        self.open_following(place, mode, Follow::Always)
+    }
+
+    /// `open`, which may refuse a symbolic link.
+    pub fn open_following(&mut self, place: Place<'_>, mode: Mode, follow: Follow) -> Result<FileId> {
+        let found = self.walk(place, follow, mode.creates)?;
+        self.open_at(&found, mode, self.usual(0o644))
     }
 
     /// `mkdir`.
     pub fn make_directory(&mut self, place: Place<'_>) -> Result<()> {
         let found = self.walk(place, Follow::Never, true)?;
-        self.make_at(&found, FileType::Directory, PRIVATE_DIRECTORY, &[]).map(drop)
+        self.make_at(&found, FileType::Directory, self.usual(0o755), &[]).map(drop)
     }
 
     /// `unlink`.

@@ -2,6 +2,8 @@
 
 mod address;
 mod arrive;
+#[cfg(target_os = "linux")]
+pub mod control;
 mod datagrams;
 mod keepalive;
 mod listing;

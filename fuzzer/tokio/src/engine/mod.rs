@@ -1,0 +1,158 @@
+//! A storage engine as a service of one node, compared with a reference.
+
+mod history;
+
+use crate::host::{self, per_execution, per_node};
+use crate::node::Node;
+use crate::service::Service;
+use history::History;
+use misrule_world::Answer;
+use serde::de::DeserializeOwned;
+use std::fmt::{Debug, Display};
+use std::io;
+use std::sync::{Arc, Mutex, PoisonError};
+
+const ANSWERS: (&str, &str) = ("answers-match", "The engine answers as its reference does.");
+const RECOVERS: (&str, &str) = (
+    "recovers-synced-state",
+    "After a start, the engine has the contents of some point since its last sync.",
+);
+const SUCCEEDS: (&str, &str) = ("operations-succeed", "No operation fails unless the disk has.");
+
+/// A message quotes at most this many characters of a value.
+const QUOTED_MAX: usize = 200;
+
+/// Any error of an engine.
+pub type EngineError = Box<dyn std::error::Error>;
+
+/// A storage engine with its own files and threads. [`Service::engine`] makes a target of it.
+///
+/// One client runs operations on the engine and on a reference, such as a `BTreeMap`, and misrule compares
+/// their answers. After a crash, the engine must open with the contents that the reference had at some point
+/// since the last operation that [syncs](Self::syncs).
+pub trait Engine: Sized + Send + 'static {
+    /// An enum with a variant for each operation, as for a
+    /// [cluster](misrule_world::TargetBuilder::on_request).
+    type Operation: DeserializeOwned + Debug;
+    /// What operations return. An error that is a normal result, such as a missing table, belongs here.
+    type Answer: PartialEq + Debug;
+    /// The contents of the engine. The default value is those of a new one.
+    type Reference: Clone + Default + PartialEq + Debug + Send;
+
+    /// Creates or opens the engine on the node's disk, at the start and after each crash.
+    ///
+    /// # Errors
+    /// An error is a failure, unless the disk has just failed.
+    fn open(node: &Node) -> Result<Self, EngineError>;
+
+    /// Runs an operation.
+    ///
+    /// # Errors
+    /// An error is a failure, unless the disk has failed. The operation then may or may not have taken
+    /// effect.
+    fn run(&mut self, operation: &Self::Operation) -> Result<Self::Answer, EngineError>;
+
+    /// Runs an operation on the reference.
+    fn expect(reference: &mut Self::Reference, operation: &Self::Operation) -> Self::Answer;
+
+    /// Whether the operation, and all before it, are durable once it has succeeded.
+    fn syncs(operation: &Self::Operation) -> bool;
+
+    /// Reads everything. It runs after each start, and as the operation `contents`.
+    ///
+    /// # Errors
+    /// As for [`run`](Self::run).
+    fn contents(&mut self) -> Result<Self::Reference, EngineError>;
+}
+
+impl Service {
+    /// A service of one node that tests a storage engine. Each operation runs in one step, so a list of
+    /// requests is a workload for `crash-states`.
+    ///
+    /// # Panics
+    /// If misrule cannot generate the operations, or one is called `contents`.
+    #[track_caller]
+    pub fn engine<E: Engine>(name: &'static str) -> Self {
+        let main = |node| async move {
+            start::<E>(&node)?;
+            std::future::pending::<Result<(), EngineError>>().await
+        };
+        let mut service =
+            Self::new(name, 1, main).on_request(1, |_, operation| async move { run::<E>(&operation) });
+        service.parts.clients = service.parts.clients.map(|it| it.with_probe("contents", compare::<E>));
+        service.properties.extend([ANSWERS, RECOVERS, SUCCEEDS]);
+        service
+    }
+}
+
+/// Calls `act` with the place of the node's engine, which is empty until that is open.
+fn with_slot<E: Engine, R>(act: impl FnOnce(&mut Option<E>) -> R) -> R {
+    let slot = per_node(Arc::<Mutex<Option<E>>>::default);
+    let mut engine = slot.lock().unwrap_or_else(PoisonError::into_inner);
+    act(&mut engine)
+}
+
+fn with_engine<E: Engine, R>(act: impl FnOnce(&mut E) -> Result<R, EngineError>) -> Result<R, EngineError> {
+    with_slot(|slot| act(slot.as_mut().expect("a node gets requests only after it has started")))
+}
+
+/// `None` after a crash.
+fn with_history<E: Engine, R>(act: impl FnOnce(&mut History<E::Reference>) -> Option<R>) -> Option<R> {
+    per_execution(act).flatten()
+}
+
+fn quoted(value: &impl Debug) -> String {
+    let text = format!("{value:?}");
+    match text.char_indices().nth(QUOTED_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}
+
+fn fail((property, _): (&'static str, &str), text: Option<String>) {
+    host::with(|process| process.broken = process.broken.take().or(text.map(|text| (property, text))));
+}
+
+/// Judges an error of the engine. Unless it `goes_on`, the service ends, as an application would.
+fn erred(what: impl Display, error: &EngineError, goes_on: bool) -> io::Error {
+    let is_excused = host::kernel(|state| state.has_disk_failed()) == Some(true);
+    fail(SUCCEEDS, (!is_excused).then(|| format!("{what} fails without a disk fault: {error}")));
+    if is_excused && !goes_on {
+        host::with(|process| process.ended = Some(Err(error.to_string())));
+    }
+    io::Error::other(error.to_string())
+}
+
+fn start<E: Engine>(node: &Node) -> Result<(), EngineError> {
+    let engine = E::open(node)?;
+    let found = with_slot(|slot| slot.insert(engine).contents())?;
+    let synced = with_history::<E, _>(|history| history.recover(&found).map(quoted));
+    let text =
+        |synced| format!("the engine starts with {}, but had {synced} at its last sync", quoted(&found));
+    fail(RECOVERS, synced.map(text));
+    Ok(())
+}
+
+fn run<E: Engine>(operation: &E::Operation) -> io::Result<Answer> {
+    let begun = with_history::<E, _>(|history| Some(history.begin(|state| E::expect(state, operation))));
+    match with_engine(|engine: &mut E| engine.run(operation)) {
+        Ok(got) => {
+            let wanted = with_history::<E, _>(|history| history.answer(begun?, &got, E::syncs(operation)));
+            let text =
+                |wanted| format!("{operation:?} returns {}, and not {}", quoted(&got), quoted(&wanted));
+            fail(ANSWERS, wanted.map(text));
+            Ok(Answer::Nothing)
+        }
+        Err(error) => {
+            let goes_on = with_history::<E, _>(|history| Some(history.fail(begun?)));
+            Err(erred(format_args!("{operation:?}"), &error, goes_on == Some(true)))
+        }
+    }
+}
+
+fn compare<E: Engine>() -> io::Result<Answer> {
+    let found = with_engine(E::contents).map_err(|error| erred("reading the contents", &error, false))?;
+    let wanted = with_history::<E, _>(|history| history.unlike_now(&found).map(quoted));
+    fail(ANSWERS, wanted.map(|wanted| format!("the engine has {}, and not {wanted}", quoted(&found))));
+    Ok(Answer::Nothing)
+}

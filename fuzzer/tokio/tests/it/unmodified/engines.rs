@@ -1,0 +1,110 @@
+//! A storage engine with a journal and a thread, against a `BTreeMap`.
+
+use crate::views::first_failure;
+use misrule_test::Campaign;
+use misrule_tokio::{Engine, EngineError, Node, Service};
+use misrule_world::Below;
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::os::unix::fs::FileExt;
+
+#[derive(Debug, serde::Deserialize)]
+enum Operation {
+    Put(Below<3>, u8),
+    Get(Below<3>),
+    Sync,
+}
+
+type Map = BTreeMap<u8, u8>;
+
+struct Journal {
+    file: File,
+    len: u64,
+    map: Map,
+    bug: String,
+    has_failed: bool,
+}
+
+impl Engine for Journal {
+    type Operation = Operation;
+    type Answer = Option<u8>;
+    type Reference = Map;
+
+    fn open(node: &Node) -> Result<Self, EngineError> {
+        let bug = node.setting("bug").to_owned();
+        let file = File::options().write(true).create(true).truncate(false).open("journal")?;
+        if bug != "no-directory-sync" {
+            File::open("/")?.sync_all()?;
+        }
+        let bytes = fs::read("journal")?;
+        let records = bytes.as_chunks().0;
+        let map = records.iter().map(|[key, value]| (*key, *value)).collect();
+        Ok(Self { file, len: 2 * records.len() as u64, map, bug, has_failed: false })
+    }
+
+    fn run(&mut self, operation: &Operation) -> Result<Option<u8>, EngineError> {
+        match *operation {
+            Operation::Get(Below(2)) if self.bug == "refuses" => return Err("no such key".into()),
+            Operation::Get(key) => return Ok(self.map.get(&(key.0 as u8)).copied()),
+            _ if self.has_failed => return Err("the journal is closed".into()),
+            Operation::Put(key, value) => {
+                let written = self.file.write_all_at(&[key.0 as u8, value], self.len);
+                if self.bug != "ignores-errors" {
+                    written.inspect_err(|_| self.has_failed = true)?;
+                }
+                self.len += 2;
+                let known = self.map.entry(key.0 as u8).or_insert(value);
+                *known = if self.bug == "keeps-first" { *known } else { value };
+            }
+            Operation::Sync => {
+                let synced = std::thread::scope(|scope| scope.spawn(|| self.file.sync_all()).join());
+                synced.unwrap().inspect_err(|_| self.has_failed = true)?;
+            }
+        }
+        Ok(None)
+    }
+
+    fn expect(map: &mut Map, operation: &Operation) -> Option<u8> {
+        match *operation {
+            Operation::Put(key, value) => map.insert(key.0 as u8, value).and(None),
+            Operation::Get(key) => map.get(&(key.0 as u8)).copied(),
+            Operation::Sync => None,
+        }
+    }
+
+    fn syncs(operation: &Operation) -> bool {
+        matches!(operation, Operation::Sync)
+    }
+
+    fn contents(&mut self) -> Result<Map, EngineError> {
+        Ok(self.map.clone())
+    }
+}
+
+/// Each bug, with the property that it breaks.
+const BUGS: [(&str, &str); 4] = [
+    ("no-directory-sync", "recovers-synced-state"),
+    ("ignores-errors", "recovers-synced-state"),
+    ("keeps-first", "answers-match"),
+    ("refuses", "operations-succeed"),
+];
+
+fn campaign() -> Campaign {
+    let target = Service::engine::<Journal>("journal").target().bugs(&BUGS).steps_max(60);
+    Campaign::new(target.contract("tcp,media=write-error"))
+        .faults("disk=400,crash=200")
+        .seed(1)
+        .executions(400)
+}
+
+#[test]
+fn a_sound_engine_passes_with_crashes_and_disk_errors() {
+    campaign().run().assert_ok();
+}
+
+#[test]
+fn each_bug_of_an_engine_breaks_its_property() {
+    for (bug, property) in BUGS {
+        assert_eq!(first_failure(campaign().set("bug", bug)), property, "{bug}");
+    }
+}

@@ -1,0 +1,107 @@
+//! The properties, lenses and requests of a cluster, on a service.
+
+use misrule_test::{Campaign, RecoveryWhen};
+use misrule_tokio::net::UdpSocket;
+use misrule_tokio::{Answer, Node, Service, ServiceNodes, per_node};
+use misrule_world::{Below, Checker, Report, Seen, TargetBuilder, Violation};
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Mutex;
+
+pub(crate) fn first_failure(campaign: Campaign) -> String {
+    let result = campaign.minimize(false).run();
+    result.failures().first().map_or("none", |failure| &failure.property).to_owned()
+}
+
+#[derive(serde::Deserialize)]
+enum Request {
+    Raise(Below<4>),
+    Read,
+}
+
+#[derive(Clone, Debug, Default)]
+struct State {
+    highest: u8,
+}
+
+type Shared = Arc<Mutex<State>>;
+
+/// Nodes tell each other their highest number every `period`.
+async fn gossip(node: Node, period: Duration) -> io::Result<()> {
+    let socket = UdpSocket::bind("0.0.0.0:7").await?;
+    let state = per_node(Shared::default);
+    let mut ticks = tokio::time::interval(period);
+    let mut heard = [0];
+    loop {
+        misrule_tokio::select! {
+            _ = ticks.tick() => for peer in node.peers() {
+                let highest = state.lock().await.highest;
+                socket.send_to(&[highest], (peer.as_str(), 7)).await?;
+            },
+            Ok(_) = socket.recv_from(&mut heard) => raise(heard[0]).await,
+        }
+    }
+}
+
+async fn raise(to: u8) {
+    let state = per_node(Shared::default);
+    let highest = &mut state.lock().await.highest;
+    *highest = to.max(*highest);
+}
+
+fn service(seconds: u64) -> TargetBuilder<ServiceNodes<State>> {
+    let ask = |_, request| async move {
+        if let Request::Raise(to) = request {
+            raise(to.0 as u8).await;
+        }
+        Ok(Answer::Number(per_node(Shared::default).lock().await.highest.into()))
+    };
+    Service::new("gossip", 2, move |node| gossip(node, Duration::from_secs(seconds)))
+        .on_request(2, ask)
+        .view(|| async { per_node(Shared::default).lock().await.clone() })
+}
+
+fn campaign(target: misrule_world::Target) -> Campaign {
+    Campaign::new(target.steps_max(40)).seed(1).executions(20).recovery(RecoveryWhen::Always)
+}
+
+#[test]
+fn an_invariant_sees_all_nodes_and_a_lens_guides() {
+    let target = |most| {
+        let bounded = service(1).invariant("bounded", move |all| all.iter().any(|it| it.highest <= most));
+        bounded.cover_pairs("lag", |one, other| one.highest.cmp(&other.highest)).target()
+    };
+    assert_eq!(target(3).default_lenses, ["lag@impl"]);
+    campaign(target(3)).run().assert_ok();
+    let result = campaign(target(0)).run();
+    assert!(result.failures()[0].message.contains("n1 (highest="), "{}", result.failures()[0].message);
+}
+
+#[test]
+fn an_eventual_property_gets_as_much_time_as_it_states() {
+    let target = |period, within| {
+        let agrees = service(period).eventually("agree", |all| all.agree(|node| node.highest));
+        agrees.within(Duration::from_secs(within)).target()
+    };
+    campaign(target(2, 7)).run().assert_ok();
+    assert_eq!(first_failure(campaign(target(1_000, 7))), "agree");
+}
+
+#[test]
+fn a_checker_of_the_user_adds_to_that_of_the_service() {
+    #[derive(Clone)]
+    struct Never(u8);
+    impl Checker<ServiceNodes<State>> for Never {
+        fn reset(&mut self, _: &Seen<'_, ServiceNodes<State>>, _: &mut Report) {}
+
+        fn after(&mut self, seen: &Seen<'_, ServiceNodes<State>>, report: &mut Report) {
+            if seen.views[0].highest == self.0 {
+                report.violation = Some(Violation::new("own", "never", "it has come"));
+            }
+        }
+    }
+    assert_eq!(first_failure(campaign(service(1).checker(Never(3)).target())), "never");
+    // An interval of no length panics.
+    assert_eq!(first_failure(campaign(service(0).checker(Never(9)).target())), "no-panic");
+}
