@@ -94,6 +94,7 @@ impl Service {
             main,
             clients: None,
             look: None,
+            needs_libc: false,
             may_stay_down: 0,
             disk_growth_max: None,
             first: Duration::ZERO,
@@ -199,8 +200,11 @@ impl Service {
     /// `invariant`, `eventually`, `converges`, `cover`, `maximize`, `model`, `scenario` and `checker`.
     ///
     /// `look` runs inside the node after each of its steps, and finds the service's state through
-    /// [`per_node`](crate::per_node). If it would have to wait, as for a lock or for the service to start,
-    /// the node keeps its last view. After a start, that is the default value.
+    /// [`per_node`](crate::per_node). If its future is pending, as for tokio's `Mutex`, the node keeps its
+    /// last view. After a start, that is the default value. It must not block, so take other locks with
+    /// `try_lock`.
+    ///
+    /// With `eventually`, the liveness phase checks those properties, and sends no requests.
     ///
     /// ```
     /// use misrule_tokio::{Service, per_node};
@@ -242,10 +246,16 @@ impl Service {
         }
         let is_keyed = parts.clients.as_ref().is_some_and(|clients| clients.are_keyed);
         let may_stay_down = parts.may_stay_down;
+        let limits_disks = parts.disk_growth_max.is_some();
         let make = move |setup: &Setup| {
             if !setup.contract.connections {
                 let text = "a service needs connections: add `tcp` to its contract, as in `tcp,posix-min`";
                 return Err(SetupError(text.to_owned()));
+            }
+            if parts.needs_libc && !misrule_interpose::IS_ACTIVE {
+                return Err(SetupError(
+                    "misrule simulates an engine's files only on Linux with glibc".to_owned(),
+                ));
             }
             let shared = Arc::new(outside(|| shared(&reads))?);
             Ok(ServiceNodes { cluster: Cluster::new(parts.clone(), shared, setup), view: PhantomData })
@@ -257,7 +267,14 @@ impl Service {
         TargetBuilder::attached(name, Box::new(make), Box::new(checker), Duration::from_millis(1))
             .within(WITHIN)
             .may_stay_down(may_stay_down)
-            .with_target(move |target| described(target.properties(&properties), is_guided, is_keyed))
+            .with_target(move |target| {
+                let is_checked = !limits_disks || target.eventual_properties.is_empty();
+                assert!(
+                    is_checked,
+                    "target {name} has both `eventually` and `disk_growth_max`; a liveness phase checks one"
+                );
+                described(target.properties(&properties), is_guided, is_keyed)
+            })
     }
 }
 

@@ -51,6 +51,8 @@ pub(crate) struct Parts {
     pub(crate) main: Main,
     pub(crate) clients: Option<Clients>,
     pub(crate) look: Option<Look>,
+    /// Whether the nodes can only use the standard library's files, and not this crate's.
+    pub(crate) needs_libc: bool,
     pub(crate) may_stay_down: u8,
     pub(crate) disk_growth_max: Option<u64>,
     /// The time at the start of an execution, after the usual date.
@@ -192,6 +194,7 @@ impl Cluster {
         // Destructors that panicked when a process died say nothing about this step.
         let _ = caught_panic();
         let host = &server.host;
+        host.machine.check_remains();
         let disorder = cx.draw(DISORDER);
         host.machine.with(|state| state.begin(disorder));
         host.enter(|| match &server.runtime {
@@ -203,7 +206,14 @@ impl Cluster {
             && !has_caught_panic()
             && !host.machine.with(|state| state.is_dead())
         {
+            let waits = host.machine.with(|state| state.main_waits());
             server.seen = host.enter(|| runtime.block_on(async { look() })).or(server.seen.take());
+            // Threads and syncs have gone on meanwhile, so no crash would find them halfway.
+            if host.machine.with(|state| state.main_waits()) != waits {
+                host.machine.refuse(
+                    "a blocking lock in its view, while a thread holds it: use `try_lock`".to_owned(),
+                );
+            }
         }
         // Stores to mapped files are in the page cache before anything leaves the node.
         host.machine.with(State::write_back);

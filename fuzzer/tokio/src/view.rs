@@ -14,7 +14,7 @@ const NEEDS_WORKERS: [&str; 2] = [
 ];
 
 /// Words of a panic that passes on a disk's error, or an error that the service has made of it.
-const QUOTES_ERROR: [&str; 7] = [
+const QUOTES_ERROR: [&str; 12] = [
     "on an `Err` value",
     "Input/output error",
     "No space left",
@@ -22,6 +22,11 @@ const QUOTES_ERROR: [&str; 7] = [
     "os error",
     "Poison",
     "poison",
+    "is_ok()",
+    "SendError",
+    "RecvError",
+    "Disconnected",
+    "JoinError",
 ];
 
 /// Words of the panics of `assert!`, `assert_eq!` and Rust's checks at run time.

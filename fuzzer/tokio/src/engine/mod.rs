@@ -8,8 +8,10 @@ use crate::service::Service;
 use history::History;
 use misrule_world::Answer;
 use serde::de::DeserializeOwned;
+use std::cell::Cell;
 use std::fmt::{Debug, Display};
 use std::io;
+use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
 
 const ANSWERS: (&str, &str) = ("answers-match", "The engine answers as its reference does.");
@@ -30,6 +32,53 @@ pub type EngineError = Box<dyn std::error::Error>;
 /// One client runs operations on the engine and on a reference, such as a `BTreeMap`, and misrule compares
 /// their answers. After a crash, the engine must open with the contents that the reference had at some point
 /// since the last operation that [syncs](Self::syncs).
+///
+/// ```
+/// use misrule_tokio::{Engine, EngineError, Node, Service};
+/// use std::fs::{self, File};
+/// use std::io::Write;
+///
+/// #[derive(Debug, serde::Deserialize)]
+/// enum Operation {
+///     Append(u8),
+///     Sync,
+/// }
+///
+/// struct Log(File);
+///
+/// impl Engine for Log {
+///     type Operation = Operation;
+///     type Answer = ();
+///     type Reference = Vec<u8>;
+///
+///     fn open(_: &Node) -> Result<Self, EngineError> {
+///         // The bug: nobody syncs the directory.
+///         Ok(Self(File::options().append(true).create(true).open("log")?))
+///     }
+///     fn run(&mut self, operation: &Operation) -> Result<(), EngineError> {
+///         match operation {
+///             Operation::Append(byte) => Ok(self.0.write_all(&[*byte])?),
+///             Operation::Sync => Ok(self.0.sync_data()?),
+///         }
+///     }
+///     fn expect(bytes: &mut Vec<u8>, operation: &Operation) {
+///         if let Operation::Append(byte) = operation {
+///             bytes.push(*byte);
+///         }
+///     }
+///     fn syncs(operation: &Operation) -> bool {
+///         matches!(operation, Operation::Sync)
+///     }
+///     fn contents(&mut self) -> Result<Vec<u8>, EngineError> {
+///         Ok(fs::read("log")?)
+///     }
+/// }
+///
+/// # if !misrule_interpose::IS_ACTIVE { return; }
+/// let target = Service::engine::<Log>("log").target().steps_max(60);
+/// let result = misrule_test::Campaign::new(target).seed(1).executions(200).run();
+/// assert_eq!(result.failures()[0].property, "recovers-synced-state");
+/// ```
 pub trait Engine: Sized + Send + 'static {
     /// An enum with a variant for each operation, as for a
     /// [cluster](misrule_world::TargetBuilder::on_request).
@@ -74,26 +123,39 @@ impl Service {
     #[track_caller]
     pub fn engine<E: Engine>(name: &'static str) -> Self {
         let main = |node| async move {
-            start::<E>(&node)?;
+            start::<E>(node)?;
             std::future::pending::<Result<(), EngineError>>().await
         };
         let mut service =
-            Self::new(name, 1, main).on_request(1, |_, operation| async move { run::<E>(&operation) });
+            Self::new(name, 1, main).on_request(1, |_, operation| async move { run::<E>(operation) });
         service.parts.clients = service.parts.clients.map(|it| it.with_probe("contents", compare::<E>));
+        service.parts.needs_libc = true;
         service.properties.extend([ANSWERS, RECOVERS, SUCCEEDS]);
         service
     }
 }
 
-/// Calls `act` with the place of the node's engine, which is empty until that is open.
-fn with_slot<E: Engine, R>(act: impl FnOnce(&mut Option<E>) -> R) -> R {
+/// Runs code of the engine, which is `None` until it is open. Returns `None` if that code has panicked, or
+/// has not come back after a crash.
+fn with_slot<E: Engine, R: 'static>(act: impl FnOnce(&mut Option<E>) -> R + 'static) -> Option<R> {
     let slot = per_node(Arc::<Mutex<Option<E>>>::default);
-    let mut engine = slot.lock().unwrap_or_else(PoisonError::into_inner);
-    act(&mut engine)
+    let lock = || slot.lock().unwrap_or_else(PoisonError::into_inner);
+    // Code that is abandoned keeps the engine, so that nobody drops it halfway through a change.
+    let mut engine = lock().take();
+    let returned = Rc::new(Cell::new(None));
+    let out = Rc::clone(&returned);
+    host::current()?.machine.run_until_dead(move || {
+        let result = act(&mut engine);
+        out.set(Some((engine, result)));
+    });
+    let (engine, result) = returned.take()?;
+    *lock() = engine;
+    Some(result)
 }
 
-fn with_engine<E: Engine, R>(act: impl FnOnce(&mut E) -> Result<R, EngineError>) -> Result<R, EngineError> {
-    with_slot(|slot| act(slot.as_mut().expect("a node gets requests only after it has started")))
+fn with_engine<E: Engine, R: 'static>(act: impl FnOnce(&mut E) -> R + 'static) -> io::Result<R> {
+    let result = with_slot(|slot: &mut Option<E>| slot.as_mut().map(act));
+    result.flatten().ok_or_else(|| io::Error::other("the engine has stopped"))
 }
 
 /// `None` after a crash.
@@ -123,9 +185,9 @@ fn erred(what: impl Display, error: &EngineError, goes_on: bool) -> io::Error {
     io::Error::other(error.to_string())
 }
 
-fn start<E: Engine>(node: &Node) -> Result<(), EngineError> {
-    let engine = E::open(node)?;
-    let found = with_slot(|slot| slot.insert(engine).contents())?;
+fn start<E: Engine>(node: Node) -> Result<(), EngineError> {
+    let opened = with_slot(move |slot: &mut Option<E>| slot.insert(E::open(&node)?).contents());
+    let Some(found) = opened.transpose()? else { return Ok(()) };
     let synced = with_history::<E, _>(|history| history.recover(&found).map(quoted));
     let text =
         |synced| format!("the engine starts with {}, but had {synced} at its last sync", quoted(&found));
@@ -133,11 +195,12 @@ fn start<E: Engine>(node: &Node) -> Result<(), EngineError> {
     Ok(())
 }
 
-fn run<E: Engine>(operation: &E::Operation) -> io::Result<Answer> {
-    let begun = with_history::<E, _>(|history| Some(history.begin(|state| E::expect(state, operation))));
-    match with_engine(|engine: &mut E| engine.run(operation)) {
+fn run<E: Engine>(operation: E::Operation) -> io::Result<Answer> {
+    let begun = with_history::<E, _>(|history| Some(history.begin(|state| E::expect(state, &operation))));
+    let (result, operation) = with_engine(|engine: &mut E| (engine.run(&operation), operation))?;
+    match result {
         Ok(got) => {
-            let wanted = with_history::<E, _>(|history| history.answer(begun?, &got, E::syncs(operation)));
+            let wanted = with_history::<E, _>(|history| history.answer(begun?, &got, E::syncs(&operation)));
             let text =
                 |wanted| format!("{operation:?} returns {}, and not {}", quoted(&got), quoted(&wanted));
             fail(ANSWERS, wanted.map(text));
@@ -151,7 +214,7 @@ fn run<E: Engine>(operation: &E::Operation) -> io::Result<Answer> {
 }
 
 fn compare<E: Engine>() -> io::Result<Answer> {
-    let found = with_engine(E::contents).map_err(|error| erred("reading the contents", &error, false))?;
+    let found = with_engine(E::contents)?.map_err(|error| erred("reading the contents", &error, false))?;
     let wanted = with_history::<E, _>(|history| history.unlike_now(&found).map(quoted));
     fail(ANSWERS, wanted.map(|wanted| format!("the engine has {}, and not {wanted}", quoted(&found))));
     Ok(Answer::Nothing)

@@ -1,6 +1,7 @@
 //! The properties, lenses and requests of a cluster, on a service.
 
-use misrule_test::{Campaign, RecoveryWhen};
+use misrule_models::{Model, Refusal, Step};
+use misrule_test::{Campaign, Conformance, RecoveryWhen};
 use misrule_tokio::net::UdpSocket;
 use misrule_tokio::{Answer, Node, Service, ServiceNodes, per_node};
 use misrule_world::{Below, Checker, Report, Seen, TargetBuilder, Violation};
@@ -104,4 +105,35 @@ fn a_checker_of_the_user_adds_to_that_of_the_service() {
     assert_eq!(first_failure(campaign(service(1).checker(Never(3)).target())), "never");
     // An interval of no length panics.
     assert_eq!(first_failure(campaign(service(0).checker(Never(9)).target())), "no-panic");
+}
+
+#[test]
+fn a_model_follows_the_views() {
+    /// The highest number that any node has had. A step raises it by at most this much.
+    #[derive(Clone)]
+    struct Highest(u8);
+    #[derive(Clone, PartialEq, Eq, Hash)]
+    struct Known {
+        highest: u8,
+    }
+    misrule_models::fields!(Known { highest });
+    impl Model for Highest {
+        type State = Known;
+        type Action = u8;
+
+        fn initial(&self, out: &mut Vec<Known>) {
+            out.push(Known { highest: 0 });
+        }
+
+        fn step(&self, state: &mut Known, to: &u8) -> Step<Known> {
+            if *to > state.highest + self.0 {
+                return Step::Refused(Refusal("too far"));
+            }
+            state.highest = state.highest.max(*to);
+            Step::Taken
+        }
+    }
+    let target = |most| service(1).model(Highest(most), |step, take| take(step.after.highest)).target();
+    assert_eq!(first_failure(campaign(target(3))), "none");
+    assert_eq!(first_failure(campaign(target(1)).conformance(Conformance::Always)), "too-far");
 }

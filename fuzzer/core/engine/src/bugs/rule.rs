@@ -36,8 +36,15 @@ impl Rule {
     /// Whether it names the violation's property and detail.
     pub fn covers(&self, violation: &Violation) -> bool {
         let is_any = violation.detail.is_empty() || self.details.is_empty();
-        self.properties.contains(&violation.property)
-            && (is_any || self.details.iter().any(|pattern| fits(pattern, &violation.detail)))
+        self.properties.contains(&violation.property) && (is_any || self.has_detail(violation))
+    }
+
+    /// Whether a pattern fits the detail, alone or with the message that follows it.
+    fn has_detail(&self, violation: &Violation) -> bool {
+        let whole = violation.message.find(&violation.detail).map(|at| &violation.message[at..]);
+        self.details
+            .iter()
+            .any(|it| fits(it, &violation.detail) || whole.is_some_and(|whole| fits(it, whole)))
     }
 
     /// Whether an execution has all the needs, and fails in a fitting step. It may still fail without a need.
@@ -57,8 +64,8 @@ impl Rule {
         if !self.properties.contains(&violation.property) {
             self.properties.push(violation.property.clone());
         }
-        if !violation.detail.is_empty() && !self.details.iter().any(|it| fits(it, &violation.detail)) {
-            self.details.push(without_line(&violation.detail));
+        if !violation.detail.is_empty() && !self.has_detail(violation) {
+            self.details.push(pattern_of(violation));
         }
     }
 }
@@ -70,11 +77,23 @@ impl Bug {
     }
 }
 
-/// A pattern for a detail. A place in a file loses its line, because any edit above it would change that.
-fn without_line(detail: &str) -> String {
+/// A pattern for the detail. A place in a file loses its line, because any edit above it would change that.
+/// The first words of the message then tell the panics of one file apart.
+fn pattern_of(Violation { detail, message, .. }: &Violation) -> String {
+    const WORDS: usize = 6;
     let file = detail.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == ':');
-    let is_place = file.len() < detail.len() && detail[file.len()..].starts_with(':') && file.contains('.');
-    if is_place { format!("{file}:*") } else { detail.to_owned() }
+    if !(detail[file.len()..].starts_with(':') && file.contains('.')) {
+        return detail.clone();
+    }
+    let text = message.split_once(&format!("{detail}: ")).map_or("", |(_, text)| text);
+    // Values differ between the failures of one bug.
+    let text = text.split(": ").next().unwrap_or_default();
+    let text = text.split(|sign: char| sign.is_ascii_digit() || "[{\"\n".contains(sign)).next();
+    let words: Vec<&str> = text.unwrap_or_default().split(' ').take(WORDS).collect();
+    match words.join(" ").trim_end() {
+        "" => format!("{file}:*"),
+        words => format!("{file}:*: {words}*"),
+    }
 }
 
 #[cfg(test)]
@@ -84,6 +103,21 @@ mod tests {
 
     fn violation(property: &str, detail: &str) -> Violation {
         Violation { detail: detail.to_owned(), ..Violation::new("checker", property, "") }
+    }
+
+    #[test]
+    fn another_panic_in_the_same_file_is_not_covered() {
+        let panic = |line: u32, text: &str| Violation {
+            message: format!("panicked at src/log.rs:{line}: {text}"),
+            ..violation("no-panic", &format!("src/log.rs:{line}"))
+        };
+        let mut rule = Rule::default();
+        rule.cover(&panic(12, "entry 7 is gone"));
+        rule.cover(&panic(30, "called `Result::unwrap()` on an `Err` value: Gone"));
+        let unwraps = "src/log.rs:*: called `Result::unwrap()` on an `Err` value*";
+        assert_eq!(rule.details, ["src/log.rs:*: entry*", unwraps]);
+        assert!(rule.covers(&panic(14, "entry 9 is gone")));
+        assert!(!rule.covers(&panic(40, "assertion failed: is_leader")));
     }
 
     #[test]

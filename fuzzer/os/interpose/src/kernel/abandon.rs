@@ -23,8 +23,8 @@ extern "C" fn begin() {
     let _ = RUN.take().map(|run| catch_unwind(AssertUnwindSafe(run)));
 }
 
-/// Calls `run`, and returns when that has returned, panicked or called [`abandon`].
-pub fn abandonable(run: Box<dyn FnOnce()>) {
+/// Calls `run`, and ignores its panic. Returns whether it has called [`abandon`].
+pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
     RUN.set(Some(run));
     let access = libc::PROT_READ | libc::PROT_WRITE;
     let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE | libc::MAP_STACK;
@@ -34,7 +34,8 @@ pub fn abandonable(run: Box<dyn FnOnce()>) {
     unsafe {
         let stack = outside(|| libc::mmap(null_mut(), STACK, access, flags, -1, 0));
         if stack == libc::MAP_FAILED {
-            return begin();
+            begin();
+            return false;
         }
         libc::mprotect(stack, GUARD, libc::PROT_NONE);
         let mut own: ucontext_t = std::mem::zeroed();
@@ -45,9 +46,11 @@ pub fn abandonable(run: Box<dyn FnOnce()>) {
         libc::makecontext(&raw mut own, begin, 0);
         let outer = EXIT.replace(&raw mut exit);
         libc::swapcontext(&raw mut exit, &raw const own);
-        if !EXIT.replace(outer).is_null() {
+        let is_abandoned = EXIT.replace(outer).is_null();
+        if !is_abandoned {
             libc::munmap(stack, STACK);
         }
+        is_abandoned
     }
 }
 

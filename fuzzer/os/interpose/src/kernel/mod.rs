@@ -42,6 +42,10 @@ pub trait Kernel: Send + Sync {
     /// A call has unwound, which a C function must not. It fails with `EIO` instead.
     fn unwound(&self);
 
+    /// The node is about to end the process. If it has crashed, and its code `may_stay` here, this may never
+    /// return.
+    fn before_exit(&self, may_stay: bool);
+
     /// Runs a new thread of the node, from its start to its end.
     fn on_thread(self: Arc<Self>, run: &mut dyn FnMut());
 

@@ -1,8 +1,9 @@
 //! Without libc's calls, nobody learns that code waits.
 
-/// Calls `run`, and ignores its panic.
-pub fn abandonable(run: Box<dyn FnOnce()>) {
+/// Calls `run`, and ignores its panic. Returns false.
+pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
     let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(run));
+    false
 }
 
 /// Does nothing.

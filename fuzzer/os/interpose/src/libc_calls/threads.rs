@@ -72,7 +72,13 @@ replace! {
     ) -> c_int, |here, next| {
         if here.is_inside() { refused("posix_spawnp", "Command::spawn", "processes") } else { next() }
     };
+    fn abort() -> c_int, |_here, next| {
+        kernel::current(|kernel| kernel.before_exit(true));
+        next()
+    };
     fn exit(code: c_int) -> c_int, |_here, next| {
+        // Rust lets only one thread exit, and would block the process's own exit behind this one.
+        kernel::current(|kernel| kernel.before_exit(false));
         if kernel::is_present() {
             let place = caller("exit");
             let text = format!("misrule: a node calls `exit({code})` in {place}, which ends all nodes");

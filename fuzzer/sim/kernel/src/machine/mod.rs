@@ -5,37 +5,21 @@
 
 #[cfg(target_os = "linux")]
 mod calls;
+mod ending;
 
 use crate::state::files::CopyFile;
 use crate::state::threads::{Until, Waiting};
 use crate::state::{Setup, State};
+use ending::{LEAKED_MAX, OUTLIVES, with_leaked};
 use misrule_abi::{Call, Error, OnThread};
 use misrule_interpose::kernel::{self, Kernel, Thread};
-use misrule_interpose::without_advancing_time;
 use misrule_world::{Locals, caught_panic};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
+use std::sync::{Arc, Mutex, MutexGuard, TryLockError};
 use std::task::Waker;
 use std::time::Duration;
 
-/// How many turns the threads of a dead node get to exit. Their first `LAST_SLEEPS` sleeps succeed, since a
-/// thread may be about to see a stop flag.
-const LAST_TURNS: usize = 500;
-const LAST_SLEEPS: u32 = 50;
-
-/// A destructor of a dead node that has waited this often is abandoned.
-const LAST_WAITS: u32 = 2_000;
-
 /// The most turns that other threads get during one wait of the main thread.
 const TURNS_MAX: u32 = 100_000;
-
-/// How many threads may outlive their nodes in one process. They are never resumed, and keep their memory.
-const LEAKED_MAX: usize = 1_000;
-
-/// For each leaked thread, the futex that it waits for.
-static LEAKED: Mutex<Vec<Option<usize>>> = Mutex::new(Vec::new());
-
-const OUTLIVES: Error =
-    Error::Unsupported("threads that outlive their node: each must end once the node's tasks are dropped");
 
 /// The runtime on a node's main thread.
 pub trait Hooks: Send + Sync {
@@ -125,38 +109,6 @@ impl Machine {
         true
     }
 
-    /// Lets the threads finish what they can, as a runtime does when `main` returns.
-    pub fn finish(&self) {
-        for _ in 0..LAST_TURNS {
-            let has_threads = self.with(|state| !state.threads.waiting.is_empty());
-            if !has_threads || !self.run_thread() && !self.with(State::finish_pending) {
-                break;
-            }
-        }
-    }
-
-    /// Ends the process: `drop` drops its tasks, and then its threads get to end. Inside
-    /// [`enter`](Self::enter) only.
-    pub fn kill(&self, drop: impl FnOnce() + 'static) {
-        self.with(|state| state.is_dead = true);
-        without_advancing_time(|| {
-            // A real crash runs no destructors, so a panic in one is not a failure.
-            kernel::abandonable(Box::new(drop));
-            self.with(|state| state.threads.main_unwinds = false);
-            if self.with(|state| state.threads.last_waits > 0) {
-                // Code that was abandoned in `park` has left this thread marked as parked.
-                std::thread::current().unpark();
-            }
-            self.finish();
-        });
-        let left = self.with(|state| std::mem::take(&mut state.threads.waiting));
-        if !left.is_empty() {
-            let word =
-                |waiting: &Waiting| if let Until::Futex(word) = waiting.until { Some(word) } else { None };
-            with_leaked(|all| all.extend(left.iter().map(word)));
-        }
-    }
-
     fn is_on_main_thread(&self) -> bool {
         self.with(|state| state.threads.running.is_none())
     }
@@ -181,7 +133,10 @@ impl Machine {
     /// it.
     fn wait_in_step(&self, until: &Until, mut left: Option<Duration>) -> Waited {
         let word = if let Until::Futex(word) = until { Some(*word) } else { None };
-        self.with(|state| state.threads.main_futex = word);
+        self.with(|state| {
+            state.threads.main_futex = word;
+            state.threads.main_waits += 1;
+        });
         let is_over = |state: &mut State| state.threads.main_futex != word || state.has_happened(until);
         let mut turns = 0;
         while !self.with(is_over) {
@@ -230,9 +185,10 @@ impl Machine {
             }
             OnThread::Yield => (Until::Now, None),
             OnThread::Sleep(time) => {
-                self.wait(Until::Deadline, Some(time));
+                let is_stuck = self.wait(Until::Deadline, Some(time)) == Waited::Stuck;
+                let counts = !is_stuck || self.with(|state| state.rules.crashes_fail_calls);
                 // The error ends a thread that sleeps in a loop: the standard library panics.
-                let ends = self.with(State::has_slept_enough) && !std::thread::panicking();
+                let ends = counts && self.with(State::has_slept_enough) && !std::thread::panicking();
                 return Err(Error::Code(if ends { libc::EINVAL } else { libc::ETIMEDOUT }));
             }
             OnThread::Join(id) => (Until::Ended(id), None),
@@ -266,10 +222,6 @@ impl Machine {
     }
 }
 
-fn with_leaked<R>(act: impl FnOnce(&mut Vec<Option<usize>>) -> R) -> R {
-    misrule_world::outside(|| act(&mut LEAKED.lock().unwrap_or_else(PoisonError::into_inner)))
-}
-
 impl State {
     /// Releases delayed work, or else finishes one sync; either normally takes a step of its own. Returns
     /// whether there was anything to do.
@@ -287,21 +239,6 @@ impl State {
         self.threads.pass(time);
         *left = left.map(|left| left.saturating_sub(time));
         first == Some(time)
-    }
-
-    /// Counts a wait of the main thread in a dead process.
-    fn has_waited_enough(&mut self) -> bool {
-        if !self.is_dead || self.threads.running.is_some() {
-            return false;
-        }
-        self.threads.main_unwinds = std::thread::panicking();
-        self.threads.last_waits += 1;
-        self.threads.last_waits > LAST_WAITS
-    }
-
-    fn has_slept_enough(&mut self) -> bool {
-        self.threads.last_sleeps += u32::from(self.is_dead);
-        self.threads.last_sleeps > LAST_SLEEPS
     }
 
     /// Ends the process if one of its threads waits for a descriptor, so that the main thread gets free.
@@ -345,6 +282,10 @@ impl Kernel for Machine {
             state.is_dead = true;
             state.panic = state.panic.take().or(panic);
         });
+    }
+
+    fn before_exit(&self, may_stay: bool) {
+        self.stop_instead_of_exit(may_stay);
     }
 
     fn on_thread(self: Arc<Self>, run: &mut dyn FnMut()) {

@@ -180,10 +180,17 @@ impl State {
         self.is_dead
     }
 
-    /// Whether the calls of a dead process appear to succeed. While a thread unwinds, an error could make a
-    /// destructor panic, or a thread that a destructor joins, and that would abort all nodes.
+    /// Whether the calls of a dead process appear to succeed, because an error would stop all nodes.
+    ///
+    /// While a thread unwinds, a panic of a destructor aborts the process, and so may one of a thread that
+    /// the destructor joins. And a step cannot end while its main thread waits for a thread that has given
+    /// up.
     pub(crate) fn pretends(&self) -> bool {
-        !self.rules.crashes_fail_calls || self.threads.main_unwinds || std::thread::panicking()
+        let holds_up_step = self.threads.main_futex.is_some() && !self.threads.are_ending;
+        !self.rules.crashes_fail_calls
+            || holds_up_step
+            || self.threads.main_unwinds
+            || std::thread::panicking()
     }
 
     /// Whether a file was used or bytes were sent since the last call.

@@ -45,6 +45,10 @@ pub(crate) struct Threads {
     pub(crate) is_met: bool,
     /// The futex that the main thread waits for.
     pub(crate) main_futex: Option<usize>,
+    /// How often the main thread has waited.
+    pub(crate) main_waits: u64,
+    /// Whether the step in which the process has died is over.
+    pub(crate) are_ending: bool,
     /// Sleeps since the process has gone.
     pub(crate) last_sleeps: u32,
     /// Waits of the main thread since then.
@@ -88,6 +92,11 @@ impl Threads {
 }
 
 impl State {
+    /// How often the main thread has waited.
+    pub fn main_waits(&self) -> u64 {
+        self.threads.main_waits
+    }
+
     /// Whether a thread's condition is met. It is false for a futex, whose waiters are woken explicitly.
     pub(crate) fn has_happened(&self, until: &Until) -> bool {
         match until {

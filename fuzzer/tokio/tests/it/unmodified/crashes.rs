@@ -97,6 +97,42 @@ fn workers_that_panic_at_their_last_write_do_not_abort_the_process() {
 }
 
 #[test]
+fn a_thread_that_aborts_when_its_sync_fails_does_not_end_the_other_nodes() {
+    let (mut world, seen) = watched(1, |_, seen| async move {
+        let file = File::create("a").unwrap();
+        thread::spawn(move || {
+            if file.sync_all().is_err() {
+                seen.add("aborts");
+                std::process::abort();
+            }
+        });
+        pending::<()>().await;
+    });
+    world.restart(0);
+    assert_eq!((world.said(), seen.take()), ("nothing", vec!["aborts".to_owned()]));
+}
+
+#[test]
+fn a_view_that_blocks_is_refused() {
+    let lock = || misrule_tokio::per_node(std::sync::Arc::<Mutex<u8>>::default);
+    let main = move |_| async move {
+        thread::spawn(move || {
+            let lock = lock();
+            let _held = lock.lock();
+            File::create("a")?.sync_all()
+        });
+        pending::<()>().await;
+    };
+    let target = Service::new("test", 1, main).view(move || async move { *lock().lock().unwrap() }).target();
+    let mut world = crate::world::World {
+        run: misrule_testing::open(&target, &[], "", &[]),
+        report: misrule_world::Report::default(),
+    };
+    world.reset(1);
+    assert!(super::error(&world).contains("try_lock"), "{}", super::error(&world));
+}
+
+#[test]
 fn the_memory_of_an_execution_outlives_crashes_and_ignores_dead_nodes() {
     let (mut world, seen) = watched(2, |_, seen| async move {
         let _late = OnDrop(|| _ = per_execution(|starts: &mut u32| *starts += 100));

@@ -108,3 +108,42 @@ fn each_bug_of_an_engine_breaks_its_property() {
         assert_eq!(first_failure(campaign().set("bug", bug)), property, "{bug}");
     }
 }
+
+/// Its thread panics if it cannot read a file back, and then never tells the caller.
+struct Flusher;
+
+impl Engine for Flusher {
+    type Operation = Operation;
+    type Answer = ();
+    type Reference = ();
+
+    fn open(_: &Node) -> Result<Self, EngineError> {
+        Ok(Self)
+    }
+
+    fn run(&mut self, _: &Operation) -> Result<(), EngineError> {
+        let (done, is_done) = std::sync::mpsc::channel();
+        let own = done.clone();
+        std::thread::spawn(move || {
+            fs::write("table", "x").and_then(|()| fs::read("table")).unwrap();
+            own.send(())
+        });
+        Ok(is_done.recv()?)
+    }
+
+    fn expect((): &mut (), _: &Operation) {}
+
+    fn syncs(_: &Operation) -> bool {
+        false
+    }
+
+    fn contents(&mut self) -> Result<(), EngineError> {
+        Ok(())
+    }
+}
+
+#[test]
+fn an_operation_that_waits_for_a_thread_ends_with_a_crash_point() {
+    let target = Service::engine::<Flusher>("flusher").target().steps_max(30);
+    Campaign::new(target).faults("crash=400").seed(1).executions(40).run().assert_ok();
+}

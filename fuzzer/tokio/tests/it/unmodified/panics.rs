@@ -35,6 +35,7 @@ fn fails(react: fn(io::Result<()>)) -> bool {
 fn a_disk_fault_excuses_only_the_panic_that_it_has_caused() {
     assert!(!fails(|written| written.unwrap()));
     assert!(!fails(|written| fs::remove_file("a").and(written).expect("cannot write the log")));
+    assert!(!fails(|written| assert!(written.is_ok())));
     assert!(!fails(|_| panic!("cannot write the log")));
     assert!(fails(|_| assert!(fs::read("a").unwrap() == b"data")));
     assert!(fails(|_| assert!(fs::read("a").unwrap() == b"data", "the data is lost")));
