@@ -10,8 +10,8 @@ const CHECKER: &str = "machine";
 const PROPERTY: &str = "machine-works";
 
 /// The line on standard error of a process that the remains of a crashed node end. That is no failure.
-pub const EXITS_AFTER_CRASH: &str = "a node ends the process because its calls fail after a crash, which misrule \
-    cannot simulate; with `--set tokio-rules=3`, those calls appear to succeed";
+pub const EXITS_AFTER_CRASH: &str = "a node ends the process because its calls fail after a crash, which \
+    misrule cannot simulate; with `--set tokio-rules=3`, those calls appear to succeed";
 
 /// The payload with which a node's call unwinds after an error of the host.
 pub(crate) struct HostError(String);

@@ -71,7 +71,7 @@ impl Machine {
     }
 
     /// Runs code on the main thread, and catches its panic. If the node is dead, and the code waits forever
-    /// or exits, it is abandoned.
+    /// or aborts, it is abandoned.
     pub fn run_until_dead(&self, code: impl FnOnce() + 'static) {
         if kernel::abandonable(Box::new(code)) {
             ABANDONED.fetch_add(1, Ordering::Relaxed);
