@@ -14,7 +14,7 @@ const NEEDS_WORKERS: [&str; 2] = [
 ];
 
 /// Words of a panic that passes on a disk's error, or an error that the service has made of it.
-const QUOTES_ERROR: [&str; 12] = [
+const QUOTES_ERROR: [&str; 11] = [
     "on an `Err` value",
     "Input/output error",
     "No space left",
@@ -22,7 +22,6 @@ const QUOTES_ERROR: [&str; 12] = [
     "os error",
     "Poison",
     "poison",
-    "is_ok()",
     "SendError",
     "RecvError",
     "Disconnected",
@@ -109,9 +108,9 @@ impl View {
 /// other counts if the failed operation was the node's last.
 fn is_caused_by_disk(message: &str, state: &State) -> bool {
     let has = |all: &[&str]| all.iter().any(|words| message.contains(words));
-    !state.rules().judges_first_panic
-        || has(&QUOTES_ERROR)
-        || (!has(&OF_A_CHECK) && state.has_disk_just_failed())
+    // `assert!(result.is_ok())` may be about the failed operation itself.
+    let is_check = has(&OF_A_CHECK) && !message.contains("is_ok()");
+    !state.rules().judges_first_panic || has(&QUOTES_ERROR) || (!is_check && state.has_disk_just_failed())
 }
 
 /// Explains an error that may come from the adapter.

@@ -137,3 +137,11 @@ fn a_model_follows_the_views() {
     assert_eq!(first_failure(campaign(target(3))), "none");
     assert_eq!(first_failure(campaign(target(1)).conformance(Conformance::Always)), "too-far");
 }
+
+#[test]
+fn a_scenario_and_a_convergence_read_the_views() {
+    let target = service(1).scenario("forgets", &["highest = 3 at a", "crash at a"]).target();
+    assert!(campaign(target).executions(200).goal("forgets").run().goal_schedule().is_some());
+    let target = service(1).converges("same", |_| Some(0), |node| node.highest).target();
+    assert_eq!(first_failure(campaign(target)), "same");
+}
