@@ -35,7 +35,7 @@ impl<S: System> Transition<'_, S> {
     pub fn request<R: DeserializeOwned>(&self) -> Option<R> {
         let Choice::Request { operation, argument, .. } = self.seen.choice else { return None };
         let operation = self.seen.system.vocabulary().operations[usize::from(operation)];
-        super::request_of(operation, argument).filter(|_| !self.seen.died)
+        operation.argument.shape()?.decode(operation.name, argument).filter(|_| !self.seen.died)
     }
 
     /// The peer whose [connection has ended](crate::TargetBuilder::on_disconnect), or was replaced.
