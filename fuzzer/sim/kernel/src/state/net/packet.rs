@@ -12,7 +12,8 @@ pub struct IpHeader {
     pub class: u8,
 }
 
-/// A packet between two sockets.
+/// A packet between two sockets. For misrule's other crates; it may change in any release.
+#[doc(hidden)]
 #[derive(Clone)]
 pub struct Packet {
     /// Its source.
