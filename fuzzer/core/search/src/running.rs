@@ -457,7 +457,8 @@ impl TaskRunner<'_> {
         Some(Found { captured, ..found })
     }
 
-    /// Whether open bugs name the property that the last execution has broken, and it lacks a need of each.
+    /// Whether open bugs name the property that the last execution has broken, and it lacks a need of each or
+    /// has a fault under its `unless`.
     fn lacks_need(&self, violation: &Violation, choices: &[Choice]) -> bool {
         let mut rules = self.campaign.options.bugs.iter().flat_map(|bug| bug.covering(violation)).peekable();
         let setup = rules.peek().and_then(|_| self.campaign.setup_of(self.fuzz.observed().combination).ok());
@@ -466,7 +467,8 @@ impl TaskRunner<'_> {
         let weaker: Vec<Vec<Choice>> = weakenings(tactics_of(run.enabled()), choices).collect();
         !rules.any(|rule| {
             let has_needs = |it: &[Choice]| rule.is_in(self.campaign.target, &setup, run.vocabulary(), it);
-            has_needs(choices) || weaker.iter().any(|it| has_needs(it))
+            (has_needs(choices) || weaker.iter().any(|it| has_needs(it)))
+                && !rule.has_further_fault(run.vocabulary(), choices)
         })
     }
 

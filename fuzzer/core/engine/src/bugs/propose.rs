@@ -1,6 +1,6 @@
 //! Proposes the rules of a bug from one of its failures.
 
-use super::case::{Bench, Case};
+use super::case::{Bench, Case, weakenings};
 use super::need::{Need, setup_with};
 use super::rule::Rule;
 use crate::execute::{Chooser, IfDisabled, Mode, TailChooser, execute};
@@ -9,10 +9,11 @@ use crate::fingerprint::Fingerprint;
 use crate::fit::Script;
 use crate::minimize::Budget;
 use crate::repair::{Drifted, neighbors};
+use crate::tactics_of;
 use crate::watch::{FULL, MODEL, PLAIN};
 use misrule_world::{
-    Choice, FaultProfile, LinkOrder, Report, Rng, Schedule, Setting, SettingKind, Settings, Tail, Vocabulary,
-    Watch,
+    Choice, ChoiceKind, FaultProfile, Keep, LinkOrder, Report, Rng, Schedule, Setting, SettingKind, Settings,
+    Tail, Vocabulary, Watch,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -100,7 +101,12 @@ impl Bench<'_> {
             // steps.
             let steps = case.choices.iter().filter_map(|choice| Need::of(*choice, self.run.vocabulary()));
             let steps: BTreeSet<Need> = steps.filter(Need::is_protocol_step).chain(rule.fails_in).collect();
-            rule.fails_in = if self.is_slow() { Vec::new() } else { steps.into_iter().collect() };
+            if self.is_slow() {
+                rule.fails_in = Vec::new();
+                rule.unless = self.further(case, &rule.needs);
+            } else {
+                rule.fails_in = steps.into_iter().collect();
+            }
             rules.push(rule);
         }
         for neighbor in near.into_iter().flat_map(Neighborhood::examples) {
@@ -129,19 +135,40 @@ impl Bench<'_> {
         needs.extend(case.choices.iter().filter_map(|it| Need::of(it.ending()?, names)));
         needs.retain(|need| !need.may_be_unlisted(&case.choices));
         if self.is_slow() {
-            // One try cannot tell whether another request would do as well. But a rule without any need would
-            // excuse every failure of its property.
+            // The first request mostly prepares the bug and the last one shows it, and one try cannot tell
+            // whether others would do as well. But a rule without any need would excuse every failure.
+            let asked = case.choices.iter().filter(|it| matches!(it, Choice::Request { .. }));
+            let outer = [asked.clone().next(), asked.clone().next_back()].map(|it| Need::of(*it?, names));
             needs.retain(|need| !need.is_protocol_step());
             let (mut faults, mut requests): (Vec<_>, Vec<_>) =
                 needs.into_iter().partition(|need| matches!(need, Need::Fault(_)));
             faults.retain(|need| !self.fails_without(case, need, 1));
-            requests.retain(|need| faults.is_empty() && !self.fails_without(case, need, 1));
+            requests.retain(|need| faults.is_empty() || !outer.iter().flatten().any(|it| it == need));
+            requests.retain(|need| !self.fails_without(case, need, 1));
             return [faults, requests].concat();
         }
         needs.extend((self.setup.contract.order == LinkOrder::Reorder).then_some(Need::Reorder));
         needs.extend(self.unusual_settings(as_found));
         needs.retain(|need| !self.fails_without(case, need, TRIES));
         needs.into_iter().map(|need| self.widened(case, need)).collect()
+    }
+
+    /// What marks another bug of a slow target: a restart or an operation that the case does without. Such a
+    /// target has few kinds of steps, so a deeper bug often has all the needs of a shallow one.
+    fn further(&self, case: &Case, needs: &[Need]) -> Vec<Need> {
+        let names = self.run.vocabulary();
+        let mut further = Vec::new();
+        if !needs.iter().any(|need| matches!(need, Need::Fault(_))) {
+            let crash = Choice::Crash { node: 0, keep: Keep::NONE };
+            let weaker: Vec<_> = weakenings(tactics_of(self.run.enabled()), &[crash]).flatten().collect();
+            let faults = [crash].into_iter().chain(weaker).filter_map(|it| Need::of(it, names));
+            further.extend(faults.filter(|need| matches!(need, Need::Fault(_))));
+        }
+        let word = ChoiceKind::Request.word();
+        let asked = names.operations.iter().filter(|operation| operation.weight > 0);
+        further.extend(asked.map(|it| Need::Step { word: word.to_owned(), name: it.name.to_owned() }));
+        further.retain(|need| !need.is_in(self.target, self.setup, names, &case.choices));
+        further
     }
 
     /// The need for any value of a setting but its default, if the case fails with each of those.

@@ -53,6 +53,12 @@ impl Rule {
             && self.other_end(names, choices).is_none()
     }
 
+    /// Whether an execution has a fault that marks another bug, if its failure needs that.
+    pub fn has_further_fault(&self, names: &Vocabulary, choices: &[Choice]) -> bool {
+        let mut faults = self.unless.iter().filter(|need| matches!(need, Need::Fault(_)));
+        faults.any(|need| choices.iter().any(|choice| need.is_met_by(*choice, names)))
+    }
+
     /// The last step, if the rule's failures are not known to show in such a one.
     pub(super) fn other_end(&self, names: &Vocabulary, choices: &[Choice]) -> Option<Need> {
         let last = Need::of(*choices.last()?, names).filter(Need::is_protocol_step)?;
