@@ -11,7 +11,7 @@ use misrule_world::{
     Checker, Choice, Duty, ExtraCounts, NodeId, Recovering, Recovers, Recovery, Report, Seen, Tally,
     Violation,
 };
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::fmt::Debug;
 use std::rc::Rc;
 
@@ -24,7 +24,7 @@ pub(crate) struct ServiceChecker {
     lens: Option<u8>,
     /// Shared with the cluster: the nodes that take part in the liveness phase, once it has begun.
     recovers: Rc<Cell<Option<u32>>>,
-    has_written: Rc<Cell<bool>>,
+    counts: Rc<RefCell<ExtraCounts>>,
 }
 
 impl ServiceChecker {
@@ -50,7 +50,7 @@ impl ServiceChecker {
             },
             lens: cluster.lens,
             recovers: Rc::clone(&cluster.recovers),
-            has_written: Rc::clone(&cluster.has_written),
+            counts: Rc::clone(&cluster.counts),
         }
     }
 
@@ -129,7 +129,7 @@ impl<V: Debug + Default + 'static> Checker<ServiceNodes<V>> for ServiceChecker {
     }
 
     fn extra_counts(&self) -> ExtraCounts {
-        ExtraCounts { has_file_write: self.has_written.get(), ..ExtraCounts::default() }
+        self.counts.borrow().clone()
     }
 }
 

@@ -6,7 +6,7 @@
 use crate::host::{self, Host};
 use crate::park::{BUSY_POLLS, Run};
 use misrule_interpose::runtime::{self, Runtime};
-use misrule_interpose::{IS_ACTIVE, on_scratch_thread};
+use misrule_interpose::{IS_ACTIVE, kernel, on_scratch_thread};
 use misrule_kernel::State;
 use misrule_world::{mix, outside};
 use std::future::poll_fn;
@@ -18,8 +18,26 @@ use std::time::Duration;
 use tokio::runtime::Builder;
 use tokio::time::{Instant, sleep, sleep_until};
 
-const UNCONTROLLED: &str = "misrule cannot seed this tokio or reorder its tasks, or cannot read \
-    /proc/self/mem; schedules may replay differently";
+/// What misrule cannot control in this program, as warnings.
+fn uncontrolled() -> Vec<String> {
+    let tasks = "it does not vary the order of tasks, `block_in_place` is refused, and tokio's `select!` and \
+        `watch` may replay differently unless you build with `--cfg tokio_unstable`";
+    let tokio = match runtime::untested_tokio() {
+        Some(release) => Some(format!("misrule has not been tested with {release}, so {tasks}")),
+        None if runtime::is_controlled() => None,
+        None => Some(format!("misrule cannot find the queues of this tokio in /proc/self/mem, so {tasks}")),
+    };
+    let futures = runtime::untested_futures().map(|release| {
+        format!(
+            "misrule has not been tested with {release}, so that crate's `select!` may replay differently"
+        )
+    });
+    let ids = "misrule cannot set the IDs of threads, so `fastrand` and `tempfile` may replay differently";
+    [tokio, futures, (!kernel::can_repeat_thread_ids()).then(|| ids.to_owned())]
+        .into_iter()
+        .flatten()
+        .collect()
+}
 
 /// Initializes tokio's global state once per process, outside of nodes.
 pub(crate) fn prepare() {
@@ -29,8 +47,9 @@ pub(crate) fn prepare() {
     outside(|| {
         ONCE.call_once(|| {
             on_scratch_thread(first_runtime);
-            if IS_ACTIVE && !runtime::is_controlled() {
-                let _ = writeln!(std::io::stderr(), "warning: {UNCONTROLLED}");
+            runtime::prepare_block_in_place();
+            for warning in if IS_ACTIVE { uncontrolled() } else { Vec::new() } {
+                let _ = writeln!(std::io::stderr(), "warning: {warning}");
             }
         });
     });
@@ -188,6 +207,7 @@ pub(crate) fn run(host: &Host, runtime: &Runtime, run: Run, act: impl FnOnce()) 
     // another node's time.
     misrule_world::set_time(host.machine.with(|state| state.now()));
     runtime.block_on(async {
+        runtime::allow_block_in_place();
         let now = Instant::now();
         host.process().park.begin(now, run);
         sync_clocks(host);

@@ -4,13 +4,21 @@
 use crate::log;
 use crate::park::Park;
 use crate::turns::Turns;
+use misrule_interpose::kernel::points::Unpreempted;
+use misrule_interpose::runtime;
 use misrule_kernel::{Errno, Hooks, Machine, Setup, State};
-use misrule_world::{Answer, Call};
+use misrule_world::machine::WAITS_IN_PLACE;
+use misrule_world::{Answer, Call, NodeId};
 use std::any::Any;
 use std::cell::RefCell;
-use std::io;
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
+
+/// misrule's exit code for a target that it cannot run.
+const EXIT_UNSUPPORTED: i32 = 65;
 
 /// A hook for tokio's calls to epoll. It gets the time for which tokio would wait.
 pub(crate) type PollHook = fn(&Host, Option<Duration>);
@@ -19,11 +27,67 @@ pub(crate) type PollHook = fn(&Host, Option<Duration>);
 pub(crate) struct Host {
     pub(crate) machine: Arc<Machine>,
     process: Mutex<Process>,
-    memory: Arc<Memory>,
+    execution: Arc<Execution>,
 }
 
-/// The values of [`per_execution`], each in a mutex of its own.
-pub(crate) type Memory = Mutex<Vec<Arc<dyn Any + Send + Sync>>>;
+/// What the nodes of an execution share.
+#[derive(Default)]
+pub(crate) struct Execution {
+    /// The values of [`per_execution`], each in a mutex of its own.
+    values: Mutex<Values>,
+    /// The latest host of each node.
+    hosts: Mutex<BTreeMap<NodeId, Weak<Host>>>,
+}
+
+impl Execution {
+    /// The host of a node that is up.
+    pub(crate) fn host(&self, node: NodeId) -> Option<Arc<Host>> {
+        lock(&self.hosts).get(&node)?.upgrade().filter(|host| !host.process().has_crashed)
+    }
+}
+
+/// At most one value of each type.
+#[derive(Default)]
+pub(crate) struct Values(Vec<Arc<dyn Any + Send + Sync>>);
+
+impl Values {
+    fn get<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
+        self.0.iter().find_map(|known| Arc::clone(known).downcast().ok())
+    }
+
+    /// Keeps the value, unless another thread has added one of its type meanwhile. Returns the kept one.
+    fn add<T: Send + Sync + 'static>(&mut self, value: &Arc<T>) -> Arc<T> {
+        self.get().unwrap_or_else(|| {
+            self.0.push(value.clone());
+            Arc::clone(value)
+        })
+    }
+}
+
+/// A lock on state of the adapter. No thread is preempted while it holds one.
+pub(crate) struct Locked<'a, T> {
+    guard: MutexGuard<'a, T>,
+    _unpreempted: Unpreempted,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> Locked<'_, T> {
+    let unpreempted = Unpreempted::begin();
+    Locked { guard: mutex.lock().unwrap_or_else(PoisonError::into_inner), _unpreempted: unpreempted }
+}
+
+impl<T> Deref for Locked<'_, T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.guard
+    }
+}
+
+impl<T> DerefMut for Locked<'_, T> {
+    fn deref_mut(&mut self) -> &mut T {
+        &mut self.guard
+    }
+}
 
 /// The adapter's state for the service on one node.
 #[derive(Default)]
@@ -43,7 +107,7 @@ pub(crate) struct Process {
     /// The first property of an [`Engine`](crate::Engine) that is broken, and how.
     pub(crate) broken: Option<(&'static str, String)>,
     /// The values of [`per_node`].
-    pub(crate) kept: Vec<Arc<dyn Any + Send + Sync>>,
+    pub(crate) kept: Values,
     /// Whether the node has crashed. A thread that never ends keeps its host alive.
     pub(crate) has_crashed: bool,
     pub(crate) park: Park,
@@ -55,13 +119,16 @@ thread_local! {
 }
 
 impl Host {
-    pub(crate) fn new(setup: Setup, memory: Arc<Memory>, polls: PollHook) -> Arc<Self> {
+    pub(crate) fn new(setup: Setup, execution: Arc<Execution>, polls: PollHook) -> Arc<Self> {
+        let node = setup.me;
         let process = Process { park: Park::new(setup.now), ..Process::default() };
-        Arc::new_cyclic(|host| Self {
+        let host = Arc::new_cyclic(|host| Self {
             machine: Machine::new(setup, Box::new(KernelHooks { host: host.clone(), polls })),
             process: Mutex::new(process),
-            memory,
-        })
+            execution,
+        });
+        lock(&host.execution.hosts).insert(node, Arc::downgrade(&host));
+        host
     }
 
     /// Runs `code` as this node: the only place where code of a service runs.
@@ -78,8 +145,8 @@ impl Host {
     }
 
     /// Locks the state. While you hold the guard, run no code of the service and wake no task.
-    pub(crate) fn process(&self) -> MutexGuard<'_, Process> {
-        self.process.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn process(&self) -> Locked<'_, Process> {
+        lock(&self.process)
     }
 }
 
@@ -96,6 +163,23 @@ impl Hooks for KernelHooks {
 
     fn on_thread(&self, run: &mut dyn FnMut()) {
         self.host.upgrade().inspect(|host| host.enter(run));
+    }
+
+    fn other_nodes(&self) -> Vec<Arc<Machine>> {
+        let Some(own) = self.host.upgrade() else { return Vec::new() };
+        let nodes = own.machine.with(|state| state.nodes());
+        let others = (0..nodes).filter_map(|node| own.execution.host(node));
+        others.filter(|host| !Arc::ptr_eq(host, &own)).map(|host| Arc::clone(&host.machine)).collect()
+    }
+
+    /// With several workers, the task would go on. So its hang would be a false failure.
+    fn is_stuck(&self) {
+        if runtime::blocks_in_place() {
+            misrule_world::outside(|| {
+                let _ = writeln!(io::stderr(), "{WAITS_IN_PLACE}");
+                std::process::exit(EXIT_UNSUPPORTED)
+            });
+        }
     }
 }
 
@@ -149,11 +233,9 @@ pub fn report(name: &'static str, value: impl ToString) {
 /// here, since a `static` would outlive the node: `per_node(reqwest::Client::new)`. Outside of misrule it
 /// makes a new value each time.
 pub fn per_node<T: Clone + Send + Sync + 'static>(make: impl FnOnce() -> T) -> T {
-    let known = with(|process| process.kept.iter().find_map(|kept| Arc::clone(kept).downcast::<T>().ok()));
-    let value = known.flatten().unwrap_or_else(|| {
+    let value = with(|process| process.kept.get()).flatten().unwrap_or_else(|| {
         let value = Arc::new(make());
-        with(|process| process.kept.push(value.clone()));
-        value
+        with(|process| process.kept.add(&value)).unwrap_or(value)
     });
     T::clone(&value)
 }
@@ -173,13 +255,11 @@ pub fn per_node<T: Clone + Send + Sync + 'static>(make: impl FnOnce() -> T) -> T
 /// ```
 pub fn per_execution<T: Default + Send + 'static, R>(act: impl FnOnce(&mut T) -> R) -> Option<R> {
     let host = current().filter(|host| !host.machine.with(|state| state.is_dead()))?;
-    let all = || host.memory.lock().unwrap_or_else(PoisonError::into_inner);
-    let known = all().iter().find_map(|known| Arc::clone(known).downcast::<Mutex<T>>().ok());
+    let _unpreempted = Unpreempted::begin();
+    let known = lock(&host.execution.values).get();
     let value = known.unwrap_or_else(|| {
         let value = Arc::new(Mutex::new(T::default()));
-        all().push(value.clone());
-        value
+        lock(&host.execution.values).add(&value)
     });
-    let mut value = value.lock().unwrap_or_else(PoisonError::into_inner);
-    Some(act(&mut value))
+    Some(act(&mut lock(&value)))
 }

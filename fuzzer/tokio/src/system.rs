@@ -2,24 +2,25 @@
 
 use crate::clients::{Asked, Clients};
 use crate::clock;
-use crate::host::{self, Host, Memory};
+use crate::host::{self, Execution, Host};
 use crate::node::Node;
 use crate::park::Run;
 use crate::view::View;
+use misrule_interpose::kernel::points::{self, Unpreempted};
 use misrule_interpose::runtime::Runtime;
 use misrule_kernel::files::Shared;
 use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_kernel::{Disorder, Rules, State};
 use misrule_protocols::Labels;
 use misrule_world::{
-    BootError, Context, DrawName, Input, NodeId, Recovery, Settings, Setup, TOKIO_RULES, Vocabulary,
-    caught_panic, first_caught_panic, has_caught_panic, log,
+    BootError, Context, DrawName, ExtraCounts, Input, NodeId, Recovery, Settings, Setup, TOKIO_RULES,
+    Vocabulary, caught_panic, first_caught_panic, has_caught_panic, log,
 };
 use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::pin::Pin;
 use std::rc::Rc;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The timer that advances a node's clock.
@@ -30,6 +31,7 @@ const LATE: u8 = 0;
 const SYNC: u8 = 1;
 const SEED: u8 = 0;
 const DISORDER: u8 = 1;
+const PREEMPT: u8 = 2;
 
 /// How far a clock runs in a step of a recovery, and under a contract that orders timers: all clocks must run
 /// equally fast there.
@@ -70,15 +72,13 @@ pub(crate) struct Cluster {
     pub(crate) lens: Option<u8>,
     /// Whether the liveness phase checks eventual properties. It then counts each tick as the same time.
     pub(crate) has_even_ticks: Cell<bool>,
-    /// The values of [`per_execution`](crate::per_execution).
-    memory: RefCell<Arc<Memory>>,
+    execution: RefCell<Arc<Execution>>,
     /// Whether the contract has a clock.
     has_clock: bool,
     /// The nodes that take part in a recovery, while one goes on.
     pub(crate) recovers: Rc<Cell<Option<u32>>>,
-    /// Whether a node has written to a file, in any execution.
-    pub(crate) has_written: Rc<Cell<bool>>,
-    running: RefCell<Vec<Weak<Host>>>,
+    /// What nodes have done in any execution.
+    pub(crate) counts: Rc<RefCell<ExtraCounts>>,
     labels: RefCell<Labels>,
     /// The latest time that a clock has shown in this execution.
     latest: Cell<Duration>,
@@ -117,32 +117,35 @@ impl Cluster {
         if let Some(clients) = &parts.clients {
             clients.describe(&mut vocabulary);
         }
+        let rules = match setup.settings.integer(TOKIO_RULES) {
+            1 => Rules::V1,
+            2 => Rules::V2,
+            3 => Rules::V3,
+            _ => Rules::V4,
+        };
+        if rules.preempts_threads && points::is_instrumented() {
+            vocabulary.draws.push(DrawName::PREEMPT);
+        }
         Self {
             vocabulary,
             parts,
             settings: Arc::new(setup.settings.clone()),
             shared,
-            rules: match setup.settings.integer(TOKIO_RULES) {
-                1 => Rules::V1,
-                2 => Rules::V2,
-                3 => Rules::V3,
-                _ => Rules::V4,
-            },
+            rules,
             lens: setup.lenses.iter().position(|lens| lens == REPORTED).map(|lens| lens as u8),
             has_even_ticks: Cell::default(),
-            memory: RefCell::default(),
+            execution: RefCell::default(),
             labels: RefCell::default(),
             has_clock: setup.contract.clock.within.is_some(),
             recovers: Rc::default(),
-            has_written: Rc::default(),
-            running: RefCell::new((0..nodes).map(|_| Weak::new()).collect()),
+            counts: Rc::default(),
             latest: Cell::default(),
         }
     }
 
     /// The host of a node that is up.
     fn host(&self, node: NodeId) -> Option<Arc<Host>> {
-        self.running.borrow().get(usize::from(node))?.upgrade().filter(|host| !host.process().has_crashed)
+        self.execution.borrow().host(node)
     }
 
     /// When a node starts, resets the connections on which other nodes are still sending to its previous
@@ -197,6 +200,7 @@ impl Cluster {
         host.machine.check_remains();
         let disorder = cx.draw(DISORDER);
         host.machine.with(|state| state.begin(disorder));
+        host.machine.plan_preemptions(cx.fixed_draw(PREEMPT));
         host.enter(|| match &server.runtime {
             Some(runtime) => clock::run(host, runtime, run, || act(host)),
             // The service has ended. Its machine still refuses connections.
@@ -206,6 +210,7 @@ impl Cluster {
             && !has_caught_panic()
             && !host.machine.with(|state| state.is_dead())
         {
+            let _unpreempted = Unpreempted::begin();
             let waits = host.machine.with(|state| state.main_waits());
             server.seen = host.enter(|| runtime.block_on(async { look() })).or(server.seen.take());
             // Threads and syncs have gone on meanwhile, so no crash would find them halfway.
@@ -241,7 +246,9 @@ impl Cluster {
                 if is_enabled { cx.enable_local(step) } else { cx.disable_local(step) }
             }
             self.latest.set(self.latest.get().max(state.now()));
-            self.has_written.set(self.has_written.get() || state.has_written());
+            let mut counts = self.counts.borrow_mut();
+            counts.has_file_write |= state.has_written();
+            counts.lacks_preemption |= state.has_spawned() && !points::is_instrumented();
         });
         self.answer_probes(&server.host, cx);
     }
@@ -303,15 +310,14 @@ impl Cluster {
         self.latest.set(now);
         if number == 0 && !restarts {
             self.labels.take();
-            self.memory.take();
+            self.execution.take();
         }
         let seed = cx.draw(SEED);
         let shared = Arc::clone(&self.shared);
         let rules = self.rules;
         let disk = cx.disk();
         let setup = misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now };
-        let host = Host::new(setup, self.memory.borrow().clone(), clock::on_poll);
-        self.running.borrow_mut()[usize::from(number)] = Arc::downgrade(&host);
+        let host = Host::new(setup, self.execution.borrow().clone(), clock::on_poll);
         // Tokio reads the clock when it makes a runtime.
         if self.rules.sets_clock_at_boot {
             misrule_world::set_time(now);

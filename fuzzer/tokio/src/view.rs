@@ -80,7 +80,7 @@ impl View {
             (_, Some((place, message)), _)
                 if NEEDS_WORKERS.iter().any(|words| message.starts_with(words)) =>
             {
-                let advice = "misrule does not simulate a runtime with several workers; use `spawn_blocking`";
+                let advice = "misrule cannot allow it with this tokio; use `spawn_blocking`";
                 Some(Failure::Unsupported(format!("`block_in_place` in {place}: {advice}")))
             }
             (_, Some((place, message)), _) if !IS_ACTIVE && message.contains("IO is disabled") => {

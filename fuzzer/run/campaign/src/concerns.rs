@@ -15,6 +15,9 @@ use misrule_files::failures::Saved;
 use misrule_search::Outcome;
 use misrule_world::{ServerCounts, Traffic};
 
+const UNPREEMPTED: &str = "the service starts threads, but this build cannot preempt them, so races between \
+    locks or atomic operations were not tested; see docs/guides/threads.md in misrule's manual";
+
 /// How a concern affects the verdict. The worst one decides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Severity {
@@ -161,6 +164,7 @@ impl Evidence<'_> {
             advice.extend(self.skipped_seeds());
             advice.extend(problems::unchecked(&self.plan.attached));
             advice.extend(problems::lenient_disk(self.plan).filter(|_| self.writes_files));
+            advice.extend(summary.extra.lacks_preemption.then(|| UNPREEMPTED.to_owned()));
         }
         advice
     }

@@ -387,7 +387,7 @@ fn conclude<'a>(
     purpose: Purpose,
 ) -> Finished<'a> {
     let Ended { mut outcome, mut saved, witness, moment, growth, can_resume, error, missing, .. } = ended;
-    let ExtraCounts { traffic, servers, has_file_write: writes_files } = outcome.summary.extra.clone();
+    let ExtraCounts { traffic, servers, has_file_write: writes_files, .. } = outcome.summary.extra.clone();
     let servers = plan.target.is_of_servers().then_some(servers);
     let followed = Followed::take(&mut outcome.summary, &plan);
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);

@@ -146,6 +146,9 @@ pub struct Step {
     pub model: Vec<Field>,
     /// Lines that the target logged.
     pub log: Vec<String>,
+    /// The lines of the log that tell of a preemption.
+    #[serde(skip)]
+    pub preemptions: Vec<String>,
     /// The messages that it put onto links, in order.
     pub sent: Vec<Message>,
     /// The kind of each of those.

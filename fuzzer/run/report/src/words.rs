@@ -4,6 +4,9 @@ use crate::choice::{Choice, Link, Sent};
 use crate::contrast::{contrast, window};
 use crate::values::{Field, Step};
 
+/// The name of the draw that preempts threads. Its value says nothing to a reader.
+const PREEMPT: &str = "preempt";
+
 /// Longer values are cut.
 const VALUE_CHARS_MAX: usize = 24;
 const EXCHANGE_CHARS_MAX: usize = 80;
@@ -48,6 +51,7 @@ pub fn event(step: &Step) -> String {
         Choice::Clog(link) => format!("{} stands still", arrow(link)),
         Choice::Unclog(link) => format!("{} moves again", arrow(link)),
         Choice::Disk { outcome, at, .. } => format!("disk: {}", disk(outcome, *at)),
+        Choice::Draw { name, .. } if name == PREEMPT => "will preempt threads".to_owned(),
         Choice::Draw { name, value, .. } => format!("will draw {name} {value}"),
         Choice::Jump { ticks, .. } => format!("clock jumps by {ticks:+}"),
         Choice::Recover { core } => format!("faults stop, {} must make progress", nodes(step, core)),
@@ -92,6 +96,9 @@ pub fn sentence(step: &Step) -> String {
         Choice::Unclog(link) => format!("{} delivers again", the(link)),
         Choice::Disk { node: of, outcome, at } => {
             format!("Disk fault at {}: `{}`", node(*of), disk(outcome, *at))
+        }
+        Choice::Draw { node: at, name, .. } if name == PREEMPT => {
+            format!("{} will preempt threads in its next call", node(*at))
         }
         Choice::Draw { node: at, name, value } => format!("{} will draw `{name} = {value}`", node(*at)),
         Choice::Jump { node: at, ticks } => format!("The clock of {} jumps by {ticks:+} ticks", node(*at)),

@@ -7,6 +7,7 @@
 
 mod disorder;
 mod machine;
+mod preemptions;
 mod state;
 
 pub use disorder::Disorder;

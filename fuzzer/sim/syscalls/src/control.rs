@@ -47,11 +47,7 @@ impl SimulatedSyscalls {
     ) -> Result<R> {
         let replaced =
             control::replaced_options(messages_in(call, header)?).or_else(|error| fail(error.0))?;
-        let own = self.with_options(fd, |options| {
-            let own = options.others.clone();
-            options.others.extend(replaced);
-            own
-        });
+        let own = self.with_options(fd, |options| options.overridden(replaced));
         let result = send(self, call);
         self.with_options(fd, |options| options.others = own.unwrap_or_default());
         result

@@ -20,7 +20,7 @@ use template::Template;
 /// The project depends on misrule the way this program was installed: on the same commit of the git URL, on
 /// the same version of the packages, or on the path of the clone. In the last case it builds in the clone's
 /// `target/`, even if `CARGO_TARGET_DIR` is set. To build elsewhere, delete the project's
-/// `.cargo/config.toml`.
+/// `.cargo/local.toml`, or its `.cargo/config.toml` if it has only that.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule new ../my-protocol\n  misrule new ../my-log --kind replicated-log\n  \

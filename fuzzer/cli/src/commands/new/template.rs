@@ -5,6 +5,8 @@ use super::source::Source;
 use super::write;
 use crate::exit::Error;
 use serde_json::json;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 const WORKSPACE: &str = include_str!("../../../templates/workspace.toml");
@@ -21,6 +23,15 @@ debug = "line-tables-only"
 overflow-checks = true
 "#;
 
+/// The configuration of Cargo for a project with threads. Unlike `local.toml`, it belongs in version control.
+const PREEMPTING_CONFIG: &str = r#"include = [{ path = "local.toml", optional = true }]
+
+[build]
+# Lets misrule preempt the threads of this project's code, which makes its locks a little slower.
+# Build for production without it: RUSTC_WORKSPACE_WRAPPER= cargo build --release
+rustc-workspace-wrapper = ".cargo/preempting-rustc"
+"#;
+
 /// A package to start from.
 pub(super) struct Template {
     /// The name of the package and of its target.
@@ -28,6 +39,8 @@ pub(super) struct Template {
     manifest: &'static str,
     /// Paths and texts.
     files: &'static [(&'static str, &'static str)],
+    /// Whether its code may start threads.
+    has_threads: bool,
 }
 
 macro_rules! template {
@@ -36,6 +49,7 @@ macro_rules! template {
             name: $name,
             manifest: include_str!(concat!("../../../templates/", $name, "/manifest.toml")),
             files: &[$(($path, include_str!(concat!("../../../templates/", $name, "/", $path)))),+],
+            has_threads: false,
         }
     };
 }
@@ -50,25 +64,31 @@ pub(super) const REPLICATED_LOG: Template = template!(
 );
 pub(super) const MODEL: Template =
     template!("token-lock": "src/main.rs", "tests/corpus.rs", "corpus/token-lock/one-round.schedule");
-pub(super) const TOKIO: Template = template!(
-    "tokio-register":
-    "src/main.rs",
-    "src/service.rs",
-    "tests/corpus.rs",
-    "corpus/tokio-register/write-is-read.schedule"
-);
-pub(super) const TONIC: Template = template!(
-    "tonic-register":
-    "build.rs",
-    "proto/register.proto",
-    "src/lib.rs",
-    "src/store.rs",
-    "src/bin/tonic-register-server.rs",
-    "src/main.rs",
-    "tests/corpus.rs",
-    "tests/it/main.rs",
-    "corpus/tonic-register/read-after-restart.schedule"
-);
+pub(super) const TOKIO: Template = Template {
+    has_threads: true,
+    ..template!(
+        "tokio-register":
+        "src/main.rs",
+        "src/service.rs",
+        "tests/corpus.rs",
+        "corpus/tokio-register/write-is-read.schedule"
+    )
+};
+pub(super) const TONIC: Template = Template {
+    has_threads: true,
+    ..template!(
+        "tonic-register":
+        "build.rs",
+        "proto/register.proto",
+        "src/lib.rs",
+        "src/store.rs",
+        "src/bin/tonic-register-server.rs",
+        "src/main.rs",
+        "tests/corpus.rs",
+        "tests/it/main.rs",
+        "corpus/tonic-register/read-after-restart.schedule"
+    )
+};
 
 impl Template {
     /// Writes the project `name` into an empty directory.
@@ -81,14 +101,23 @@ impl Template {
         }
         let workflow = include_str!("misrule.yml").replace("@name@", name);
         let mut ignored = "/coverage-corpus\n/runs\n/target\n".to_owned();
+        if self.has_threads {
+            write(&folder.join(".cargo/config.toml"), PREEMPTING_CONFIG)?;
+            let wrapper = folder.join(".cargo/preempting-rustc");
+            write(&wrapper, include_str!("../../../templates/preempting-rustc"))?;
+            fs::set_permissions(&wrapper, Permissions::from_mode(0o755)).map_err(|error| {
+                Error::Write(format!("cannot make {} executable: {error}", wrapper.display()))
+            })?;
+        }
         if let Source::Clone(clone) = source {
+            let path = if self.has_threads { ".cargo/local.toml" } else { ".cargo/config.toml" };
             let config = format!(
                 "# For this machine only. Projects of one clone share what they compile.\n[build]\n\
                  build-dir = {}\n",
                 json!(clone.join("target").to_string_lossy())
             );
-            write(&folder.join(".cargo/config.toml"), &config)?;
-            ignored.insert_str(0, "/.cargo/config.toml\n");
+            write(&folder.join(path), &config)?;
+            ignored.insert_str(0, &format!("/{path}\n"));
         }
         let files = [
             ("Cargo.toml", &*self.manifest(name, source, folder)?),

@@ -12,8 +12,8 @@ use crate::repair::{Drifted, neighbors};
 use crate::tactics_of;
 use crate::watch::{FULL, MODEL, PLAIN};
 use misrule_world::{
-    Choice, ChoiceKind, FaultProfile, Keep, LinkOrder, Report, Rng, Schedule, Setting, SettingKind, Settings,
-    Tail, Vocabulary, Watch,
+    Choice, FaultProfile, Keep, LinkOrder, Report, Rng, Schedule, Setting, SettingKind, Settings, Tail,
+    Vocabulary, Watch,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -103,7 +103,7 @@ impl Bench<'_> {
             let steps: BTreeSet<Need> = steps.filter(Need::is_protocol_step).chain(rule.fails_in).collect();
             if self.is_slow() {
                 rule.fails_in = Vec::new();
-                rule.unless = self.further(case, &rule.needs);
+                rule.unless = self.further(&rule.needs);
             } else {
                 rule.fails_in = steps.into_iter().collect();
             }
@@ -153,22 +153,18 @@ impl Bench<'_> {
         needs.into_iter().map(|need| self.widened(case, need)).collect()
     }
 
-    /// What marks another bug of a slow target: a restart or an operation that the case does without. Such a
-    /// target has few kinds of steps, so a deeper bug often has all the needs of a shallow one.
-    fn further(&self, case: &Case, needs: &[Need]) -> Vec<Need> {
-        let names = self.run.vocabulary();
-        let mut further = Vec::new();
-        if !needs.iter().any(|need| matches!(need, Need::Fault(_))) {
-            let crash = Choice::Crash { node: 0, keep: Keep::NONE };
-            let weaker: Vec<_> = weakenings(tactics_of(self.run.enabled()), &[crash]).flatten().collect();
-            let faults = [crash].into_iter().chain(weaker).filter_map(|it| Need::of(it, names));
-            further.extend(faults.filter(|need| matches!(need, Need::Fault(_))));
+    /// The `unless` of a slow target: the kinds of restarts, if the bug needs no fault. Such a target has few
+    /// kinds of steps, so a bug of recovery often has all the needs of one that is shallower. Requests would
+    /// not do here, since one try seldom finds a substitute for them.
+    fn further(&self, needs: &[Need]) -> Vec<Need> {
+        let is_fault = |need: &Need| matches!(need, Need::Fault(_));
+        if needs.iter().any(is_fault) {
+            return Vec::new();
         }
-        let word = ChoiceKind::Request.word();
-        let asked = names.operations.iter().filter(|operation| operation.weight > 0);
-        further.extend(asked.map(|it| Need::Step { word: word.to_owned(), name: it.name.to_owned() }));
-        further.retain(|need| !need.is_in(self.target, self.setup, names, &case.choices));
-        further
+        let crash = Choice::Crash { node: 0, keep: Keep::NONE };
+        let weaker = weakenings(tactics_of(self.run.enabled()), &[crash]).flatten();
+        let restarts = std::iter::once(crash).chain(weaker);
+        restarts.filter_map(|it| Need::of(it, self.run.vocabulary())).filter(is_fault).collect()
     }
 
     /// The need for any value of a setting but its default, if the case fails with each of those.

@@ -42,6 +42,13 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     for (phrase, node) in hidden {
         places.entry(phrase).or_default().insert(numbering.name(node));
     }
+    for choice in &replay.choices {
+        if let Decoded::Draw { node, name, .. } = choice.decode()
+            && enabled.preempting_draw() == Some(name)
+        {
+            places.entry("a preemption").or_default().insert(numbering.name(node));
+        }
+    }
     if let Some(Choice::Recover { core }) = replay.choices.last() {
         for node in bits(run.enabled().all_nodes() & u64::from(!*core)) {
             places.entry("a node that stays away").or_default().insert(numbering.name(node));

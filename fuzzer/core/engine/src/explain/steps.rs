@@ -4,7 +4,7 @@ use super::fields::{is_digest, is_role};
 use super::{FieldOf, Late};
 use crate::replay::{Step, Trace};
 use crate::source::Source;
-use misrule_world::{Choice, Decoded, NodeId, Timing, Violation};
+use misrule_world::{Choice, Decoded, NodeId, Timing, Violation, log};
 use std::collections::BTreeSet;
 
 /// If the violation names no field, this many of the node's last state changes are shown.
@@ -103,6 +103,12 @@ pub(super) fn of_races(trace: &Trace) -> Vec<usize> {
     };
     let all: Vec<usize> = trace.steps.iter().enumerate().flat_map(races).flatten().collect();
     all[all.len().saturating_sub(RACES_MAX)..].to_vec()
+}
+
+/// The last steps in which a thread was preempted.
+pub(super) fn of_preemptions(trace: &Trace) -> impl Iterator<Item = usize> {
+    let preempts = |at: &usize| trace.steps[*at].details.log.iter().any(|it| it.starts_with(log::PREEMPTED));
+    (0..trace.steps.len()).rev().filter(preempts).take(RACES_MAX)
 }
 
 fn is_fault(step: &Step) -> bool {

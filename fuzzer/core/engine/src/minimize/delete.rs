@@ -4,7 +4,7 @@ use super::Minimizer;
 use super::cone::cone;
 use super::item::Item;
 use super::pins::{fewer_steps, without_orphaned_pins};
-use super::simpler::{FIRST, is_simpler, on_one_key, renamed, simpler};
+use super::simpler::{FIRST, fewer_preemptions, is_simpler, on_one_key, renamed, simpler};
 use misrule_world::{Choice, NodeId, Role, whole_core};
 use std::collections::BTreeSet;
 
@@ -196,7 +196,10 @@ impl Minimizer<'_> {
 
     /// Makes the choice at `at` simpler by one step, if that fails the same way.
     fn simplify_at(&mut self, at: usize) -> bool {
-        simpler(&self.current, at, &self.run.enabled().operations).into_iter().any(|choice| {
+        let enabled = self.run.enabled();
+        let mut forms = simpler(&self.current, at, &enabled.operations);
+        forms.extend(fewer_preemptions(self.current[at].choice, enabled));
+        forms.into_iter().any(|choice| {
             let mut candidate = self.current.clone();
             candidate[at].choice = choice;
             // Forget the sender, or the item would resolve to the same message again.

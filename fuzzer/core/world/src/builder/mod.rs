@@ -15,6 +15,7 @@ mod requests;
 mod target_builder;
 mod transition;
 mod updates;
+mod word;
 
 pub use actor::{Actor, ActorView, Actors, cluster};
 pub use checks::BuiltIn;

@@ -1,6 +1,6 @@
 //! The operations of a type of requests. For misrule's other crates too; it may change in any release.
 
-use super::target_builder::assert_word;
+use super::word::assert_word;
 use crate::schedule::vocabulary::shape::operations_of;
 use crate::schedule::vocabulary::{Argument, Operation};
 use serde::de::DeserializeOwned;

@@ -5,6 +5,7 @@ use super::checks::{BuiltIn, Checks, Declared, goal_of_convergence};
 use super::converges::histories;
 use super::hidden::whole_clone;
 use super::transition::{ClosureMapping, Transition};
+use super::word::assert_word;
 use crate::adapter::live_nodes::LiveNodes;
 use crate::adapter::setup::{Setup, SetupError};
 use crate::adapter::system::System;
@@ -81,14 +82,6 @@ pub fn system<S: System>(
 ) -> TargetBuilder<S> {
     assert_word(name);
     TargetBuilder::new(name, Box::new(move |setup: &Setup| Ok(make(setup))))
-}
-
-/// Schedules, flags and file names carry the names of targets and properties.
-#[track_caller]
-pub(super) fn assert_word(name: &str) {
-    let is_plain = |sign: char| sign.is_ascii_alphanumeric() || sign == '-' || sign == '_';
-    let is_word = name.starts_with(|sign: char| sign.is_ascii_alphanumeric()) && name.chars().all(is_plain);
-    assert!(is_word, "`{name}` is not one word of letters, digits, `-` and `_`, such as `one-leader`");
 }
 
 /// Builds a [`Target`]. Get one from [`system`] or [`cluster`](crate::cluster).

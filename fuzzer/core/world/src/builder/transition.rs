@@ -1,5 +1,6 @@
 //! A refinement mapping from a closure.
 
+use super::requests::request_of;
 use crate::adapter::system::{Input, System};
 use crate::checker::Seen;
 use crate::checker::follow::Mapping;
@@ -35,7 +36,7 @@ impl<S: System> Transition<'_, S> {
     pub fn request<R: DeserializeOwned>(&self) -> Option<R> {
         let Choice::Request { operation, argument, .. } = self.seen.choice else { return None };
         let operation = self.seen.system.vocabulary().operations[usize::from(operation)];
-        operation.argument.shape()?.decode(operation.name, argument).filter(|_| !self.seen.died)
+        request_of(operation, argument).filter(|_| !self.seen.died)
     }
 
     /// The peer whose [connection has ended](crate::TargetBuilder::on_disconnect), or was replaced.

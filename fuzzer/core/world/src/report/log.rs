@@ -3,6 +3,11 @@
 use std::cell::RefCell;
 use std::fmt;
 
+/// How a line begins that tells of a preemption. Reports show those. For misrule's other crates; it may
+/// change in any release.
+#[doc(hidden)]
+pub const PREEMPTED: &str = "a thread is preempted";
+
 thread_local! {
     static LINES: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
 }

@@ -13,6 +13,15 @@ const PROPERTY: &str = "machine-works";
 pub const EXITS_AFTER_CRASH: &str = "a node ends the process because its calls fail after a crash, which \
     misrule cannot simulate; with `--set tokio-rules=3`, those calls appear to succeed";
 
+/// The same, for a task that would otherwise hang.
+pub const WAITS_IN_PLACE: &str = "a task waits inside `block_in_place` for another task, a timer or a \
+    socket, but a node has no second thread to run those; use `spawn_blocking` there";
+
+/// The limit of misrule that has ended a process with this standard error, if one has.
+pub fn limit_in(errors: &str) -> Option<&'static str> {
+    [EXITS_AFTER_CRASH, WAITS_IN_PLACE].into_iter().find(|line| errors.contains(line))
+}
+
 /// The payload with which a node's call unwinds after an error of the host.
 pub(crate) struct HostError(String);
 

@@ -182,6 +182,13 @@ impl Enabled {
         self.links.extras.has_long_calls
     }
 
+    /// The number of the draw that preempts threads, if the target has that. For misrule's other crates; it
+    /// may change in any release.
+    #[doc(hidden)]
+    pub fn preempting_draw(&self) -> Option<u8> {
+        self.links.extras.preempt
+    }
+
     /// How the target runs its nodes. For misrule's other crates; it may change in any release.
     #[doc(hidden)]
     #[inline]

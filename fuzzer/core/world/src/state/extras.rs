@@ -13,6 +13,8 @@ use crate::schedule::vocabulary::Argument;
 pub(crate) struct Extras {
     pub(crate) capabilities: Capabilities,
     pub(crate) has_long_calls: bool,
+    /// The position of [`DrawName::PREEMPT`](crate::DrawName::PREEMPT) among the draws.
+    pub(crate) preempt: Option<u8>,
     pub(crate) last: LastStep,
     pub(crate) last_call: LastCall,
     /// The kind and the value of the last request's argument.
@@ -29,6 +31,7 @@ impl Extras {
         Self {
             capabilities: Capabilities::IN_PROCESS,
             has_long_calls: false,
+            preempt: None,
             last: LastStep::default(),
             last_call: LastCall::default(),
             last_argument: None,

@@ -3,6 +3,8 @@
 #[cfg_attr(not(all(target_os = "linux", target_env = "gnu")), path = "no_abandon.rs")]
 mod abandon;
 mod holes;
+pub(crate) mod ids;
+pub mod points;
 pub(crate) mod threads;
 #[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
 mod trap;
@@ -10,6 +12,7 @@ mod trap;
 use crate::context::{CONTEXT, ThreadContext};
 pub use abandon::{abandon, abandonable};
 pub use holes::{next_data, punch_hole};
+pub use ids::can_repeat_thread_ids;
 use misrule_abi::{Call, Error};
 use std::cell::Cell;
 use std::ptr::NonNull;
@@ -29,6 +32,15 @@ pub trait Kernel: Send + Sync {
     /// # Errors
     /// Too many threads have outlived their nodes.
     fn add_thread(&self, thread: Thread) -> Result<(), Error>;
+
+    /// Whether the node's threads get IDs that repeat with the schedule.
+    fn repeats_thread_ids(&self) -> bool;
+
+    /// The running thread has reached the point that [`points::stop_at`] has named.
+    fn preempt(&self, may_switch: bool);
+
+    /// The running thread has used up its time slice.
+    fn end_slice(&self);
 
     /// The node has made a call that is not simulated. The text names it and its caller.
     fn refuse(&self, text: String);

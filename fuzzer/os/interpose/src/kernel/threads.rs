@@ -1,7 +1,7 @@
 //! The threads of a node. Each has its own stack and thread-locals, but only one runs at a time. They are
 //! real threads, except in the snapshot process, where they are fibers.
 
-use super::Kernel;
+use super::{Kernel, points};
 use crate::context::{CONTEXT, ThreadContext, outside};
 use crate::{generators, record};
 use std::cell::RefCell;
@@ -42,6 +42,7 @@ struct MovedLocals {
     here: ThreadContext,
     recording: Option<record::Recording>,
     maps: usize,
+    points: points::Count,
 }
 
 impl MovedLocals {
@@ -51,6 +52,7 @@ impl MovedLocals {
             here: CONTEXT.with(ThreadContext::clone),
             recording: record::swap(None),
             maps: generators::swap_maps(0),
+            points: points::swap(points::Count::default()),
         }
     }
 
@@ -58,6 +60,7 @@ impl MovedLocals {
         CONTEXT.with(|here| here.swap(&self.here));
         record::swap(self.recording);
         generators::swap_maps(self.maps);
+        points::swap(self.points);
         kernel.swap_locals();
     }
 }

@@ -31,10 +31,16 @@ replace! {
         if !here.is_inside() {
             crate::snapshots::refuse_thread();
             LAST_START.set(start as usize);
+            // SAFETY: this is the caller's argument.
+            unsafe { kernel::ids::observe(argument) };
             return next();
         }
         match kernel::current(Arc::clone) {
             Some(kernel) if is_rust_thread(start) => {
+                if kernel.repeats_thread_ids() {
+                    // SAFETY: the standard library is about to start this thread.
+                    unsafe { kernel::ids::assign(argument, here.entropy()) };
+                }
                 // SAFETY: these are the caller's arguments.
                 unsafe { spawn(&kernel, id, attributes, start, argument) }
             }

@@ -1,18 +1,15 @@
-//! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong address cannot
-//! crash the process.
+//! Finds where tokio keeps its seed and its queues.
 
-use super::{Closure, Runtime, Task, pick_task};
+use super::local::{self, Local};
+use super::{Closure, Runtime, Task, pick_task, untested_tokio};
+use crate::memory::{Memory, WORD};
 use crate::{IS_ACTIVE, on_scratch_thread, outside};
 use std::collections::VecDeque;
-use std::fs::File;
-use std::hint::black_box;
 use std::mem::MaybeUninit;
-use std::os::unix::fs::FileExt;
 use std::sync::{Arc, Barrier, Mutex, OnceLock};
-use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
+use tokio::runtime::Builder;
 use tokio::task::JoinHandle;
 
-pub(super) const WORD: usize = size_of::<usize>();
 /// How many tasks are put in a queue in order to recognize it.
 const ENTRIES: usize = 5;
 /// How far past a pointer's target to search for a queue, in words.
@@ -35,7 +32,11 @@ pub(super) struct Path {
 
 pub(super) fn found() -> Option<Layout> {
     static FOUND: OnceLock<Option<Layout>> = OnceLock::new();
-    outside(|| *FOUND.get_or_init(|| if IS_ACTIVE { on_scratch_thread(find)? } else { None }))
+    outside(|| {
+        *FOUND.get_or_init(|| {
+            if IS_ACTIVE && untested_tokio().is_none() { on_scratch_thread(find)? } else { None }
+        })
+    })
 }
 
 fn find() -> Option<Layout> {
@@ -76,25 +77,7 @@ fn tried(layout: Layout, seed: u64) -> Option<Trial> {
     Some(Trial { draws, order })
 }
 
-/// The memory of this process.
-pub(super) struct Memory(File);
-
 impl Memory {
-    pub(super) fn open() -> Option<Self> {
-        File::open("/proc/self/mem").ok().map(Self)
-    }
-
-    /// At most this many words; fewer where the memory ends.
-    pub(super) fn words(&self, address: usize, count: usize) -> Vec<usize> {
-        let mut bytes = vec![0; count * WORD];
-        let read = self.0.read_at(&mut bytes, address as u64).unwrap_or(0);
-        bytes[..read].as_chunks().0.iter().map(|word| usize::from_ne_bytes(*word)).collect()
-    }
-
-    fn of<T>(&self, value: &T) -> Vec<usize> {
-        self.words(black_box(std::ptr::from_ref(value)).expose_provenance(), size_of::<T>() / WORD)
-    }
-
     /// Building a runtime draws from the builder's generator, and changes nothing else in it.
     fn seed(&self) -> Option<usize> {
         let mut builder = Builder::new_current_thread();
@@ -102,7 +85,7 @@ impl Memory {
         for _ in 0..4 {
             let bytes = |builder: &Builder| self.of(builder).into_iter().flat_map(usize::to_ne_bytes);
             let before = bytes(&builder);
-            builder.build_local(LocalOptions::default()).ok()?;
+            local::build(&mut builder).ok()?;
             changed.extend(
                 before
                     .zip(bytes(&builder))
@@ -117,9 +100,9 @@ impl Memory {
     }
 
     fn tasks(&self) -> Option<Path> {
-        let runtime = Builder::new_current_thread().build_local(LocalOptions::default()).ok()?;
+        let runtime = local::build(&mut Builder::new_current_thread()).ok()?;
         // Read before `block_on`, which takes the pointer out of the runtime.
-        let pointers = self.of::<LocalRuntime>(&runtime);
+        let pointers = self.of::<Local>(&runtime);
         runtime.block_on(async {
             self.queue::<{ size_of::<Task>() / WORD }>(
                 &pointers,
@@ -133,10 +116,10 @@ impl Memory {
         let waits = Arc::clone(&searched);
         let mut builder = Builder::new_current_thread();
         builder.max_blocking_threads(1).on_thread_start(move || _ = waits.wait());
-        let runtime = builder.build_local(LocalOptions::default()).ok()?;
+        let runtime = local::build(&mut builder).ok()?;
         let path = self.queue::<{ size_of::<Closure>() / WORD }>(
             &self.of(&runtime),
-            &[(); ENTRIES].map(|()| runtime.spawn_blocking(|| ())),
+            &[(); ENTRIES].map(|()| runtime.handle().spawn_blocking(|| ())),
         );
         searched.wait();
         path

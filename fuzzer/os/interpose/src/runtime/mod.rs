@@ -2,11 +2,15 @@
 //!
 //! Tokio takes a seed only with `tokio_unstable`, and cannot reorder tasks, so this module writes to its
 //! memory. It assumes no layout: `layout` locates the seed and the two queues by experiment, once per
-//! process, and tests the result. If that fails, for example because tokio has changed, the runtime is an
-//! ordinary one.
+//! process, and tests the result. If that fails, or if the release of tokio is one that we have not tested,
+//! the runtime is an ordinary one.
 
 mod futures;
+mod in_place;
 mod layout;
+mod local;
+mod locals;
+mod release;
 
 use crate::context::{CONTEXT, ThreadContext};
 use layout::{Layout, Path};
@@ -15,7 +19,9 @@ use std::collections::VecDeque;
 use std::io;
 use std::mem::MaybeUninit;
 use std::ptr;
-use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
+use tokio::runtime::Builder;
+
+pub use release::{untested_futures, untested_tokio};
 
 /// An entry of the run queue: a pointer to the task.
 type Task = [MaybeUninit<usize>; 1];
@@ -36,13 +42,31 @@ thread_local! {
 
 /// A runtime on the current thread.
 pub struct Runtime {
-    runtime: LocalRuntime,
+    runtime: local::Local,
     queues: Option<Queues>,
 }
 
 /// Whether runtimes can be seeded and reordered. The first call runs a few trial runtimes on another thread.
 pub fn is_controlled() -> bool {
     layout::found().is_some()
+}
+
+/// Runs the experiments for [`allow_block_in_place`]. Call it once, outside of nodes.
+pub fn prepare_block_in_place() {
+    in_place::prepare();
+}
+
+/// Lets tasks call `block_in_place` until the running [`Runtime::block_on`] returns, if the runtime
+/// [is controlled](is_controlled).
+pub fn allow_block_in_place() {
+    if RUNNING.get().is_some() {
+        in_place::allow();
+    }
+}
+
+/// Whether a task on this thread is inside `block_in_place`.
+pub fn blocks_in_place() -> bool {
+    RUNNING.get().is_some() && in_place::is_inside()
 }
 
 /// Seeds the generators that would look at this thread's id. Call it first on a new thread, once Rust has set
@@ -70,7 +94,7 @@ impl Runtime {
             // anything.
             unsafe { (&raw mut builder).byte_add(layout.seed).cast::<u64>().write_unaligned(seed | 1) };
         }
-        let runtime = builder.build_local(LocalOptions::default())?;
+        let runtime = local::build(&mut builder)?;
         // SAFETY: this word of every runtime that is not running is a pointer.
         let address = |path: Path| unsafe {
             (&raw const runtime).byte_add(path.pointer).cast::<*const u8>().read().expose_provenance()
@@ -112,8 +136,8 @@ pub fn pick_task(pick: impl FnOnce(usize) -> usize) {
 pub fn shuffle_closures(mut pick: impl FnMut(usize) -> usize) {
     if let Some(queues) = RUNNING.get().filter(|_| crate::kernel::is_present()) {
         let mut at = 0;
-        // SAFETY: the node's other threads are suspended in system calls, which tokio does not make while it
-        // borrows the queue.
+        // SAFETY: the node's other threads are suspended in system calls or before atomic operations, and
+        // tokio makes neither while it changes the queue.
         while unsafe { swap::<Closure>(queues.closures, at, &mut pick) } {
             at += 1;
         }

@@ -171,8 +171,8 @@ impl Pool {
                     return self.send(worker, PendingOrder { kills: open.kills + 1, ..open }).map(|()| None);
                 } else if let Some(cause) = self.shortages.cause(&death) {
                     return Err(Error::Write(format!("{CANNOT_WORK}{cause}")));
-                } else if death.errors.contains(misrule_world::machine::EXITS_AFTER_CRASH) {
-                    return Err(Error::Input(misrule_world::machine::EXITS_AFTER_CRASH.to_owned()));
+                } else if let Some(limit) = misrule_world::machine::limit_in(&death.errors) {
+                    return Err(Error::Input(limit.to_owned()));
                 } else if death.was_ready {
                     Event::Died(violation(&death))
                 } else {

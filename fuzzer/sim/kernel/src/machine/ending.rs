@@ -57,6 +57,7 @@ impl Machine {
             state.is_dead = true;
             state.threads.are_ending = true;
         });
+        kernel::points::begin_step();
         without_advancing_time(|| {
             // A real crash runs no destructors, so a panic in one is not a failure.
             self.run_until_dead(drop);

@@ -6,12 +6,14 @@
 #[cfg(target_os = "linux")]
 mod calls;
 mod ending;
+mod preemption;
 
 use crate::state::files::CopyFile;
 use crate::state::threads::{Until, Waiting};
 use crate::state::{Setup, State};
 use ending::{LEAKED_MAX, OUTLIVES, with_leaked};
 use misrule_abi::{Call, Error, OnThread};
+use misrule_interpose::kernel::points::Unpreempted;
 use misrule_interpose::kernel::{self, Kernel, Thread};
 use misrule_world::{Locals, caught_panic};
 use std::sync::{Arc, Mutex, MutexGuard, TryLockError};
@@ -28,6 +30,14 @@ pub trait Hooks: Send + Sync {
 
     /// Runs a new thread of the node, from its start to its end.
     fn on_thread(&self, run: &mut dyn FnMut());
+
+    /// The kernels of the other running nodes that share this process.
+    fn other_nodes(&self) -> Vec<Arc<Machine>> {
+        Vec::new()
+    }
+
+    /// Called when the main thread begins a wait that nothing in the simulation can end.
+    fn is_stuck(&self) {}
 }
 
 /// The kernel of a running node.
@@ -80,6 +90,7 @@ impl Machine {
 
     /// Reads or changes the state. `act` must run no code of the node.
     pub fn with<R>(&self, act: impl FnOnce(&mut State) -> R) -> R {
+        let _unpreempted = Unpreempted::begin();
         let mut state = lock(&self.state);
         let result = act(&mut state);
         let wakes = std::mem::take(&mut state.wakes);
@@ -105,7 +116,7 @@ impl Machine {
     pub fn run_thread(&self) -> bool {
         let Some(thread) = self.with(State::pick_thread) else { return false };
         thread.resume(self);
-        self.with(|state| state.threads.running = None);
+        self.with(|state| state.threads.end_turn());
         true
     }
 
@@ -152,8 +163,8 @@ impl Machine {
         Waited::Met
     }
 
-    /// Lets the schedule run something else before the current thread continues.
-    fn preempt(&self) {
+    /// Lets the schedule run something else before the current thread makes a file call.
+    fn before_file_call(&self) {
         if self.must_keep_turn() {
             return;
         }
@@ -171,6 +182,7 @@ impl Machine {
         let (until, timeout) = match call {
             OnThread::Wake { word, count } => {
                 let woken = self.with(|state| state.threads.wake(word, count));
+                let woken = if woken == 0 { self.wake_other_nodes(word, count) } else { woken };
                 return if woken == 0 && with_leaked(|all| all.contains(&Some(word))) {
                     Err(OUTLIVES)
                 } else {
@@ -210,6 +222,8 @@ impl Machine {
                 }
                 Err(if is_join { Error::Code(libc::EDEADLK) } else { Error::Real(None) })
             }
+            // The caller looks at its futex again.
+            Waited::Stuck if matches!(until, Until::Futex(_)) && self.borrow_thread() => Ok(0),
             Waited::Stuck if self.with(State::give_up_for_network) => {
                 self.wait(until, timeout);
                 Err(Error::Unsupported(
@@ -217,7 +231,10 @@ impl Machine {
                 ))
             }
             // Only a thread outside the node can end this wait.
-            Waited::Stuck => Err(Error::Real(None)),
+            Waited::Stuck => {
+                self.hooks.is_stuck();
+                Err(Error::Real(None))
+            }
         }
     }
 }
@@ -252,6 +269,10 @@ impl State {
 impl Kernel for Machine {
     #[cfg_attr(not(target_os = "linux"), expect(unused_variables, reason = "nobody calls it there"))]
     fn call(&self, call: Call<'_>) -> Result<usize, Error> {
+        let _unpreempted = Unpreempted::begin();
+        if !matches!(call, Call::Thread(_)) {
+            self.wait_for_own_step();
+        }
         #[cfg(target_os = "linux")]
         return self.answer(call);
         #[cfg(not(target_os = "linux"))]
@@ -260,8 +281,25 @@ impl Kernel for Machine {
 
     fn add_thread(&self, thread: Thread) -> Result<(), Error> {
         let waiting = Waiting { thread, until: Until::Now, deadline: None };
-        self.with(|state| state.threads.waiting.push_back(waiting));
+        self.with(|state| {
+            state.threads.waiting.push_back(waiting);
+            state.threads.has_spawned = true;
+        });
         if with_leaked(|all| all.len() > LEAKED_MAX) { Err(OUTLIVES) } else { Ok(()) }
+    }
+
+    fn repeats_thread_ids(&self) -> bool {
+        self.with(|state| state.rules.repeats_thread_ids)
+    }
+
+    fn preempt(&self, may_switch: bool) {
+        let _unpreempted = Unpreempted::begin();
+        self.preempt_at_point(may_switch);
+    }
+
+    fn end_slice(&self) {
+        let _unpreempted = Unpreempted::begin();
+        self.end_slice_of_thread();
     }
 
     fn refuse(&self, text: String) {

@@ -49,6 +49,10 @@ pub struct Rules {
     pub shuffles_tasks: bool,
     /// No other thread runs while one holds a mutex of C code.
     pub keeps_turn_in_c_mutex: bool,
+    /// The threads of instrumented code have time slices, and a schedule may preempt them.
+    pub preempts_threads: bool,
+    /// A thread's ID depends only on the schedule.
+    pub repeats_thread_ids: bool,
     /// The rarer functions of libc are simulated or refused. Otherwise they are real.
     pub diverts_rare_libc_calls: bool,
     /// The clock has the node's time before its runtime is made.
@@ -74,6 +78,8 @@ pub struct Rules {
 impl Rules {
     /// The behavior of Linux.
     pub const V4: Self = Self {
+        preempts_threads: true,
+        repeats_thread_ids: true,
         has_links_and_holes: true,
         has_control_messages: true,
         crashes_fail_calls: true,
@@ -108,6 +114,8 @@ impl Rules {
 
     /// For servers, which none of the later rules concerns, and for schedules with `tokio-rules=3`.
     pub const V3: Self = Self {
+        preempts_threads: false,
+        repeats_thread_ids: false,
         has_links_and_holes: false,
         has_control_messages: false,
         crashes_fail_calls: false,

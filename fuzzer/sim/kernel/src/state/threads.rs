@@ -2,6 +2,7 @@
 
 #![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "nodes have no threads there"))]
 
+use crate::preemptions::Planned;
 use crate::state::State;
 use crate::state::files::SyncId;
 use misrule_abi::Polled;
@@ -16,6 +17,8 @@ pub(crate) enum Until {
     Now,
     /// The next [`State::catch_up`].
     Late,
+    /// The same, for a thread that may be inside a critical section.
+    Preempted,
     /// A wake of the futex at this address.
     Futex(usize),
     /// The end of the thread with this id.
@@ -35,7 +38,14 @@ pub(crate) struct Waiting {
     pub(crate) deadline: Option<Duration>,
 }
 
+impl Waiting {
+    fn is_late(&self) -> bool {
+        matches!(self.until, Until::Late | Until::Preempted)
+    }
+}
+
 #[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each may hold with any other")]
 pub(crate) struct Threads {
     /// In the order in which they stopped.
     pub(crate) waiting: VecDeque<Waiting>,
@@ -43,6 +53,11 @@ pub(crate) struct Threads {
     pub(crate) running: Option<Thread>,
     /// Whether the running thread was resumed because its condition was met.
     pub(crate) is_met: bool,
+    /// Whether the running thread runs in a step of another node.
+    pub(crate) is_lent: bool,
+    pub(crate) planned: Planned,
+    /// Whether the node has started a thread.
+    pub(crate) has_spawned: bool,
     /// The futex that the main thread waits for.
     pub(crate) main_futex: Option<usize>,
     /// How often the main thread has waited.
@@ -63,12 +78,30 @@ impl Threads {
     }
 
     pub(crate) fn has_late(&self) -> bool {
-        self.waiting.iter().any(|waiting| matches!(waiting.until, Until::Late))
+        self.waiting.iter().any(Waiting::is_late)
     }
 
     pub(crate) fn release_late(&mut self) {
-        let late = self.waiting.iter_mut().filter(|waiting| matches!(waiting.until, Until::Late));
+        let late = self.waiting.iter_mut().filter(|waiting| waiting.is_late());
         late.for_each(|waiting| waiting.until = Until::Now);
+    }
+
+    /// Changes which thread runs next.
+    pub(crate) fn rotate(&mut self, by: usize) {
+        self.waiting.rotate_left(by % self.waiting.len().max(1));
+    }
+
+    /// Makes a preempted thread the running one, although this node does no step.
+    pub(crate) fn lend(&mut self) -> Option<Thread> {
+        let at = self.waiting.iter().position(|waiting| matches!(waiting.until, Until::Preempted))?;
+        self.running = Some(self.waiting.remove(at)?.thread);
+        self.is_lent = true;
+        self.running.clone()
+    }
+
+    pub(crate) fn end_turn(&mut self) {
+        self.running = None;
+        self.is_lent = false;
     }
 
     /// Wakes at most `count` waiters of a futex, and returns how many.
@@ -97,11 +130,16 @@ impl State {
         self.threads.main_waits
     }
 
+    /// Whether the node has started a thread.
+    pub fn has_spawned(&self) -> bool {
+        self.threads.has_spawned
+    }
+
     /// Whether a thread's condition is met. It is false for a futex, whose waiters are woken explicitly.
     pub(crate) fn has_happened(&self, until: &Until) -> bool {
         match until {
             Until::Now => true,
-            Until::Late | Until::Futex(_) | Until::Deadline => false,
+            Until::Late | Until::Preempted | Until::Futex(_) | Until::Deadline => false,
             Until::Ended(id) => self.threads.waiting.iter().all(|waiting| waiting.thread.id() != *id),
             Until::Synced(ticket) => self.files.is_synced(*ticket),
             #[cfg(target_os = "linux")]
@@ -111,22 +149,24 @@ impl State {
         }
     }
 
+    fn can_run(&self, Waiting { until, deadline, .. }: &Waiting) -> bool {
+        // In a process that is gone, only other threads are still worth waiting for.
+        let gives_up =
+            self.is_dead && (deadline.is_some() || !matches!(until, Until::Futex(_) | Until::Ended(_)));
+        gives_up || deadline.is_some_and(|deadline| deadline <= self.now) || self.has_happened(until)
+    }
+
+    pub(crate) fn can_run_thread(&self) -> bool {
+        self.threads.waiting.iter().any(|waiting| self.can_run(waiting))
+    }
+
     /// Makes one of the threads that can run the running one, and returns it.
     pub(crate) fn pick_thread(&mut self) -> Option<Thread> {
-        let mut able = Vec::new();
-        for (at, Waiting { until, deadline, .. }) in self.threads.waiting.iter().enumerate() {
-            // In a process that is gone, only other threads are still worth waiting for.
-            let gives_up =
-                self.is_dead && (deadline.is_some() || !matches!(until, Until::Futex(_) | Until::Ended(_)));
-            let is_met = self.has_happened(until);
-            if is_met || gives_up || deadline.is_some_and(|deadline| deadline <= self.now) {
-                able.push((at, is_met));
-            }
-        }
-        let (at, is_met) = *able.get(self.disorder.position(able.len()))?;
-        let thread = self.threads.waiting.remove(at)?.thread;
-        self.threads.running = Some(thread.clone());
-        self.threads.is_met = is_met;
-        Some(thread)
+        let waiting = self.threads.waiting.iter().enumerate();
+        let able: Vec<usize> = waiting.filter(|(_, it)| self.can_run(it)).map(|(at, _)| at).collect();
+        let at = *able.get(self.disorder.position(able.len()))?;
+        self.threads.is_met = self.has_happened(&self.threads.waiting[at].until);
+        self.threads.running = Some(self.threads.waiting.remove(at)?.thread);
+        self.threads.running.clone()
     }
 }

@@ -1,7 +1,9 @@
 //! Simpler forms of choices, and what simpler means.
 
 use super::item::Item;
-use misrule_world::{Argument, Choice, Decoded, Keep, KeepShape, Keyed, MessageId, NO_CLIENT};
+use misrule_world::{
+    Argument, Choice, Decoded, DrawName, Enabled, Keep, KeepShape, Keyed, MessageId, NO_CLIENT, bits,
+};
 use std::collections::BTreeSet;
 
 /// Whether `candidate` is simpler than `best`: shorter, or with fewer failpoints, or cheaper at the first
@@ -89,6 +91,14 @@ pub(super) fn simpler(items: &[Item], at: usize, operations: &Operations) -> Vec
         }
         _ => Vec::new(),
     }
+}
+
+/// A draw that preempts threads, without each of its preemptions in turn.
+pub(super) fn fewer_preemptions(choice: Choice, enabled: &Enabled) -> Vec<Choice> {
+    let Decoded::Draw { node, name, value } = choice.decode() else { return Vec::new() };
+    let on = bits(value % (1 << DrawName::PREEMPTIONS));
+    let on = on.filter(|_| enabled.preempting_draw() == Some(name));
+    on.map(|bit| Choice::Draw { node, name, value: value ^ 1 << bit }).collect()
 }
 
 /// No message has this count, so [a choice with it](misrule_world::Enabled::fitted) means the first waiting

@@ -87,6 +87,8 @@ pub(super) struct Rounds {
     stable: Stable,
     /// A node that is to crash inside its next call that writes.
     crash_in_write: Option<NodeId>,
+    /// The chance that threads are preempted in a call.
+    preempt: Chance,
 }
 
 impl Sampler for Rounds {
@@ -172,6 +174,7 @@ impl Rounds {
             left: if enabled.waiting > 0 { few(rng) } else { 0 },
             stable: Stable::default(),
             crash_in_write: None,
+            preempt: preemption_chance(enabled, rng),
         };
         rounds.connections.open(false, enabled);
         rounds.disks.begin();
@@ -449,9 +452,21 @@ impl Rounds {
             self.follow_up = Some(choice);
             return fault;
         }
+        if let Some(name) = enabled.preempting_draw()
+            && generator.faults().draws(ChoiceKind::Draw)
+            && self.preempt.hits(rng)
+        {
+            self.follow_up = Some(choice);
+            return Choice::Draw { node, name, value: rng.below(enabled.draws[usize::from(name)]) };
+        }
         self.disks.watch(choice, enabled);
         choice
     }
+}
+
+/// Each preempted call takes two steps, and gets no disk fault. So half of the executions have few or none.
+fn preemption_chance(enabled: &Enabled, rng: &mut Rng) -> Chance {
+    Chance(enabled.preempting_draw().map_or(0, |_| [0, 4, 24, 56][rng.below(4) as usize]))
 }
 
 /// Bit set of the nodes that have a timer that may fire.

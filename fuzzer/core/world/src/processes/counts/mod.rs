@@ -20,6 +20,8 @@ pub struct ExtraCounts {
     pub servers: ServerCounts,
     /// Whether a service has written to a file.
     pub has_file_write: bool,
+    /// Whether a service has started a thread, and cannot be preempted.
+    pub lacks_preemption: bool,
 }
 
 impl ExtraCounts {
@@ -28,6 +30,7 @@ impl ExtraCounts {
         self.traffic.add(&other.traffic);
         self.servers.add(&other.servers);
         self.has_file_write |= other.has_file_write;
+        self.lacks_preemption |= other.lacks_preemption;
     }
 
     /// The increase of each count since `earlier`, which must come from the same checker. The lists keep only
@@ -37,7 +40,7 @@ impl ExtraCounts {
         Self {
             traffic: self.traffic.since(&earlier.traffic),
             servers: self.servers.since(&earlier.servers),
-            has_file_write: self.has_file_write,
+            ..self
         }
     }
 }

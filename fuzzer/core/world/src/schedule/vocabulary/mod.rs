@@ -185,6 +185,15 @@ pub struct DrawName {
     pub below: u32,
 }
 
+/// For misrule's other crates; these may change in any release.
+#[doc(hidden)]
+impl DrawName {
+    /// The draw that preempts threads in a node's next step. Unless a choice fixes it, none is preempted.
+    pub const PREEMPT: Self = Self { name: "preempt", below: 1 << 30 };
+    /// This many low bits of that draw turn one preemption on each.
+    pub const PREEMPTIONS: u32 = 6;
+}
+
 /// The word among `words` with the smallest edit distance to `word`, if it is close enough to suggest.
 pub fn nearest<'a>(word: &str, words: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let scored = words.into_iter().map(|candidate| (distance(word, candidate), candidate));

@@ -197,6 +197,8 @@ impl Environment {
         assert!(vocabulary.clients <= CLIENTS_MAX, "a world has at most 64 clients");
         let mut enabled = Enabled::new(vocabulary, contract);
         enabled.links.extras.has_long_calls = has_long_calls;
+        let preempt = vocabulary.draws.iter().position(|draw| *draw == crate::DrawName::PREEMPT);
+        enabled.links.extras.preempt = preempt.map(|at| at as u8);
         Self {
             vocabulary: vocabulary.clone(),
             enabled,

@@ -77,11 +77,11 @@ impl Machine {
     fn on_file(&self, id: FileId, call: OnDescriptor<'_>) -> Answer {
         match call {
             OnDescriptor::Read { out, at } => {
-                self.preempt();
+                self.before_file_call();
                 return Ok(self.with(|state| state.read(id, out, at))?);
             }
             OnDescriptor::Write { bytes, at } => {
-                self.preempt();
+                self.before_file_call();
                 let count = self.with(|state| state.write(id, bytes, at))?;
                 if self.with(|state| state.mode(id).is_ok_and(|mode| mode.syncs)) {
                     self.sync(id, false)?;

@@ -27,7 +27,7 @@ impl Machine {
             (_, b"/dev/urandom" | b"/dev/random", OnPath::Open(_)) => {
                 return Ok(self.with(|state| state.descriptors.add(Object::Random, false)));
             }
-            _ => self.preempt(),
+            _ => self.before_file_call(),
         }
         self.with(|state| match on_own_path(state, given, call) {
             Err(Error::Code(libc::ENOENT)) if only_reads && !state.rules.hides_real_files => {

@@ -113,12 +113,7 @@ impl Machine {
             return Err(Error::Unsupported("control messages"));
         }
         let replaced = control::replaced_options(control::parse(messages))?;
-        let own = self.with(|state| {
-            let options = state.options(used.id)?;
-            let own = options.others.clone();
-            options.others.extend(replaced);
-            Ok::<_, Errno>(own)
-        })?;
+        let own = self.with(|state| state.options(used.id).map(|options| options.overridden(replaced)))?;
         let sent = send();
         self.with(|state| state.options(used.id).map(|options| options.others = own))?;
         sent

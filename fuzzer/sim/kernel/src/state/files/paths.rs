@@ -46,9 +46,10 @@ impl State {
 
     /// `readlink`.
     pub fn read_link(&mut self, place: Place<'_>) -> Result<Vec<u8>> {
-        // Stored schedules count the operation of the disk that this takes.
-        self.link_status(place)?;
         let found = self.walk(place, Follow::BeforeSlash, false)?;
+        // Stored schedules count the operation of the disk that this takes.
+        let inode = self.existing(&found)?;
+        self.status_of(inode)?;
         self.link_target(&found)
     }
 

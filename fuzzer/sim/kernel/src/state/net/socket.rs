@@ -52,6 +52,17 @@ pub struct Options {
 }
 
 impl Options {
+    /// Applies the control messages of one send. Returns the options to put back after it.
+    #[must_use]
+    pub fn overridden(
+        &mut self,
+        by: impl IntoIterator<Item = ((i32, i32), i32)>,
+    ) -> BTreeMap<(i32, i32), i32> {
+        let own = self.others.clone();
+        self.others.extend(by);
+        own
+    }
+
     /// The defaults of Linux for [`keepalive`](Self::keepalive).
     pub const KEEPALIVE: [u32; 3] = [7_200, 75, 9];
 

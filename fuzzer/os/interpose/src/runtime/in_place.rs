@@ -1,0 +1,61 @@
+//! Allows `block_in_place` on a runtime without workers, where it just runs its closure.
+//!
+//! Tokio keeps one byte for each thread, which says whether the thread drives a runtime, and whether it may
+//! block there. This module finds the byte by watching it change.
+
+use super::locals;
+use crate::memory::Memory;
+use crate::{on_scratch_thread, outside};
+use std::sync::OnceLock;
+use tokio::runtime::Builder;
+
+const FORBIDS: u8 = 0;
+const ALLOWS: u8 = 1;
+/// The value outside of a runtime, and also inside the closure of `block_in_place`.
+const OUTSIDE: u8 = 2;
+
+fn byte() -> Option<*mut u8> {
+    static DISTANCE: OnceLock<Option<isize>> = OnceLock::new();
+    let twice = || on_scratch_thread(find)?.filter(|found| on_scratch_thread(find) == Some(Some(*found)));
+    outside(|| *DISTANCE.get_or_init(|| super::is_controlled().then(twice)?)).map(locals::at)
+}
+
+/// The distance of the only byte that is `FORBIDS` inside each `block_on`, and `OUTSIDE` around it.
+fn find() -> Option<isize> {
+    let memory = Memory::open()?;
+    let runtime = Builder::new_current_thread().build().ok()?;
+    let with_value = |wanted: u8| -> Vec<isize> {
+        let words = locals::words(&memory).into_iter();
+        let bytes = words.flat_map(|(distance, word)| (distance..).zip(word.to_ne_bytes()));
+        bytes.filter(|(_, value)| *value == wanted).map(|(distance, _)| distance).collect()
+    };
+    runtime.block_on(async {});
+    let mut found = with_value(OUTSIDE);
+    for _ in 0..3 {
+        let inside = runtime.block_on(async { with_value(FORBIDS) });
+        let after = with_value(OUTSIDE);
+        found.retain(|distance| inside.binary_search(distance).is_ok() && after.contains(distance));
+    }
+    (found.len() == 1).then(|| found[0])
+}
+
+/// Looks for the byte. Call it outside of nodes, before [`allow`].
+pub(super) fn prepare() {
+    byte();
+}
+
+/// Allows it until the running `block_on` returns.
+pub(super) fn allow() {
+    // SAFETY: it is a `Cell` of this thread, for which both values are valid.
+    byte().inspect(|byte| unsafe {
+        if byte.read_volatile() == FORBIDS {
+            byte.write_volatile(ALLOWS);
+        }
+    });
+}
+
+/// Whether this thread, which is in a `block_on`, runs the closure of a `block_in_place`.
+pub(super) fn is_inside() -> bool {
+    // SAFETY: it is a `Cell` of this thread.
+    byte().is_some_and(|byte| unsafe { byte.read_volatile() } == OUTSIDE)
+}
