@@ -41,6 +41,7 @@ impl ServiceChecker {
                 .map(|_| Linearizable::new(&cluster.vocabulary, Specification::key_value())),
             policy: Recovery {
                 may_stay_down: cluster.parts.may_stay_down,
+                needed: cluster.hosts.nodes as u32,
                 operation: clients.map(|clients| clients.probe),
                 disk_bytes_max: cluster.parts.disk_growth_max.unwrap_or(usual),
                 timers: vec![1],

@@ -1,7 +1,7 @@
 //! Clients: tasks that connect to the service as real ones do.
 
-use crate::host;
 use crate::node::Node;
+use crate::running;
 use misrule_world::{
     Answer, Argument, Call, Keyed, KeyedValues, Operation, Vocabulary, log, operations_for, request_of,
 };
@@ -153,7 +153,7 @@ impl Clients {
         let is_probe = if self.are_keyed { call.is_none() } else { is_recovering };
         let Some((operation, asking)) = (self.ask)(asked) else { return };
         let number = call.and_then(|_| {
-            host::with(|process| {
+            running::with(|process| {
                 process.calls += 1;
                 process.calls
             })
@@ -161,7 +161,7 @@ impl Clients {
         crate::task::spawn_local(async move {
             // After an error, the client does not know whether its request took effect.
             let answer = asking.await.map_err(|error| with_causes(&error));
-            host::with(|process| {
+            running::with(|process| {
                 process.client_error = answer.as_ref().err().cloned();
                 process.erred_call = process.erred_call.max(number.filter(|_| answer.is_err()));
             });
@@ -169,7 +169,7 @@ impl Clients {
                 Ok(answer) => answer,
                 Err(error) => return log::line(format_args!("a client's `{operation}` fails: {error}")),
             };
-            host::with(|process| {
+            running::with(|process| {
                 process.answers.extend(call.map(|call| (call, answer)));
                 process.recovered += u32::from(is_probe && answer != Answer::Failed);
             });

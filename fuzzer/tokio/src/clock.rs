@@ -3,8 +3,8 @@
 //! Tokio's clock is paused, so tokio would advance it to the next timer whenever all tasks are blocked. A
 //! hook that tokio calls just before that ends the step instead, unless the step is meant to advance time.
 
-use crate::host::{self, Host};
 use crate::park::{BUSY_POLLS, Run};
+use crate::running::{self, Running};
 use misrule_interpose::runtime::{self, Runtime};
 use misrule_interpose::{IS_ACTIVE, kernel, on_scratch_thread};
 use misrule_kernel::State;
@@ -48,6 +48,7 @@ pub(crate) fn prepare() {
         ONCE.call_once(|| {
             on_scratch_thread(first_runtime);
             runtime::prepare_block_in_place();
+            kernel::prepare_abandoning();
             for warning in if IS_ACTIVE { uncontrolled() } else { Vec::new() } {
                 let _ = writeln!(std::io::stderr(), "warning: {warning}");
             }
@@ -55,13 +56,13 @@ pub(crate) fn prepare() {
     });
 }
 
-/// A runtime for one node. Inside [`Host::enter`] only.
+/// A runtime for one node. Inside [`Running::enter`] only.
 #[expect(unexpected_cfgs, reason = "users pass `tokio_unstable` to the compiler, not to Cargo")]
-pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
+pub(crate) fn runtime(running: &Running, seed: u32) -> std::io::Result<Runtime> {
     let mut builder = Builder::new_current_thread();
     builder.enable_time().start_paused(true);
-    builder.on_thread_park(|| _ = host::current().inspect(|host| on_park(host)));
-    builder.on_thread_unpark(|| _ = host::current().inspect(|host| sync_clocks(host)));
+    builder.on_thread_park(|| _ = running::current().inspect(|running| on_park(running)));
+    builder.on_thread_unpark(|| _ = running::current().inspect(|running| sync_clocks(running)));
     if IS_ACTIVE {
         // Each blocking closure gets a new thread, so none is ever idle. With `parking_lot`, how an idle
         // thread is woken depends on a `static`.
@@ -69,36 +70,36 @@ pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
     }
     #[cfg(tokio_unstable)]
     builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
-    let shuffles_tasks = host.machine.with(|state| state.rules().shuffles_tasks);
+    let shuffles_tasks = running.machine.with(|state| state.rules().shuffles_tasks);
     if shuffles_tasks && runtime::is_controlled() {
         // This makes tokio call `on_poll` between any two tasks.
         builder.event_interval(1);
-        host.process().turns.are_skipped = true;
+        running.process().turns.are_skipped = true;
     }
     Runtime::new(builder, (shuffles_tasks || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
 }
 
 /// Sets the kernel's and the standard library's clocks to the node's time.
-fn sync_clocks(host: &Host) {
+fn sync_clocks(running: &Running) {
     let now = {
-        let park = &host.process().park;
+        let park = &running.process().park;
         park.started + park.origin.map_or(Duration::ZERO, |origin| origin.elapsed())
     };
-    host.machine.with(|state| state.set_now(now));
+    running.machine.with(|state| state.set_now(now));
     misrule_world::set_time(now);
 }
 
 /// Advances tokio's clock, for the cases in which tokio does not.
-fn advance(host: &Host, time: Duration) {
+fn advance(running: &Running, time: Duration) {
     let _ = pin!(tokio::time::advance(time)).poll(&mut Context::from_waker(Waker::noop()));
-    sync_clocks(host);
+    sync_clocks(running);
 }
 
 /// Wakes the step's future, so that tokio polls again before it advances its clock. If `ends` is true, the
 /// step is over.
-fn interrupt(host: &Host, ends: bool) {
+fn interrupt(running: &Running, ends: bool) {
     let waker = {
-        let park = &mut host.process().park;
+        let park = &mut running.process().park;
         park.is_over |= ends;
         park.waker.clone()
     };
@@ -106,29 +107,29 @@ fn interrupt(host: &Host, ends: bool) {
 }
 
 /// Gives a task its turn, or runs a thread. Returns whether there was one.
-fn run_next(host: &Host) -> bool {
-    let position = |count| host.machine.with(|state| state.disorder.position(count));
-    let task = host.process().turns.pick(position);
+fn run_next(running: &Running) -> bool {
+    let position = |count| running.machine.with(|state| state.disorder.position(count));
+    let task = running.process().turns.pick(position);
     let has_run = task.map(Waker::wake).is_some() || {
         runtime::shuffle_closures(position);
-        host.machine.run_thread()
+        running.machine.run_thread()
     };
-    host.process().park.has_run |= has_run;
+    running.process().park.has_run |= has_run;
     has_run
 }
 
 /// The hook that tokio calls when it has no task to run.
-fn on_park(host: &Host) {
-    host.process().park.is_idle = true;
+fn on_park(running: &Running) {
+    running.process().park.is_idle = true;
     if !IS_ACTIVE {
-        count_poll(host);
+        count_poll(running);
     }
-    if host.machine.with(State::has_events) || run_next(host) {
-        return interrupt(host, false);
+    if running.machine.with(State::has_events) || run_next(running) {
+        return interrupt(running, false);
     }
-    let deadline = host.machine.with(|state| state.deadline());
+    let deadline = running.machine.with(|state| state.deadline());
     let should_end = {
-        let park = &mut host.process().park;
+        let park = &mut running.process().park;
         let at = deadline
             .zip(park.origin)
             .and_then(|(deadline, origin)| origin.checked_add(deadline.saturating_sub(park.started)));
@@ -142,75 +143,75 @@ fn on_park(host: &Host) {
         park.should_end()
     };
     if should_end {
-        interrupt(host, true);
+        interrupt(running, true);
     }
 }
 
 /// The hook for tokio's calls to epoll. `idle` is how long tokio would wait for events.
-pub(crate) fn on_poll(host: &Host, idle: Option<Duration>) {
+pub(crate) fn on_poll(running: &Running, idle: Option<Duration>) {
     // Tokio does not move its clock while a blocking closure runs, but that closure may be asleep.
     if let Some(time) = idle.filter(|time| !time.is_zero()) {
-        advance(host, time);
+        advance(running, time);
     }
     let is_reordered = {
-        let process = &mut *host.process();
+        let process = &mut *running.process();
         process.park.has_run |= !std::mem::take(&mut process.park.is_idle) && process.turns.are_skipped;
         process.turns.are_skipped
     };
-    count_poll(host);
-    if is_reordered && !host.machine.with(|state| state.disorder.is_calm()) {
+    count_poll(running);
+    if is_reordered && !running.machine.with(|state| state.disorder.is_calm()) {
         // Threads interleave with the tasks, and do not only run when all tasks are blocked.
-        if host.machine.with(|state| state.disorder.below(4)) == 1 && run_next(host) {
-            interrupt(host, false);
+        if running.machine.with(|state| state.disorder.below(4)) == 1 && run_next(running) {
+            interrupt(running, false);
         }
-        runtime::pick_task(|count| host.machine.with(|state| state.disorder.position(count)));
+        runtime::pick_task(|count| running.machine.with(|state| state.disorder.position(count)));
     }
 }
 
 /// Counts a poll, and ends a step whose tasks never block. Such a node is not stuck: time passes, and
 /// messages reach it.
-fn count_poll(host: &Host) {
-    if host.machine.with(|state| state.is_dead()) {
-        return interrupt(host, true);
+fn count_poll(running: &Running) {
+    if running.machine.with(|state| state.is_dead()) {
+        return interrupt(running, true);
     }
     let (beyond, run, stops_at_timer) = {
-        let park = &mut host.process().park;
+        let park = &mut running.process().park;
         park.polls += 1;
         (park.polls.saturating_sub(park.poll_limit), park.run, park.stops_at_timer)
     };
     if beyond == 0 {
         // Forget earlier I/O: only I/O near the end of the step shows that work remains.
-        host.machine.with(State::take_work);
+        running.machine.with(State::take_work);
         return;
     }
-    let has_worked = host.machine.with(State::take_work);
-    host.process().park.is_unfinished |= has_worked;
+    let has_worked = running.machine.with(State::take_work);
+    running.process().park.is_unfinished |= has_worked;
     // Without libc interposition, the caller is `on_park`, which gives a task its turn itself. A second turn
     // would replace the first.
     if IS_ACTIVE {
-        run_next(host);
+        run_next(running);
     }
     let mut ends = beyond >= BUSY_POLLS;
     if let Some((from, until)) = run {
         let slice =
             if stops_at_timer { 1 } else { (until - from).as_millis().div_ceil(BUSY_POLLS.into()) as u64 };
-        advance(host, Duration::from_millis(slice).min(until - Instant::now()));
+        advance(running, Duration::from_millis(slice).min(until - Instant::now()));
         ends |= Instant::now() >= until;
     }
-    interrupt(host, ends);
+    interrupt(running, ends);
 }
 
 /// Calls `act`, then runs tasks until all are blocked, while the clock advances as `run` says. Inside
-/// [`Host::enter`] only.
-pub(crate) fn run(host: &Host, runtime: &Runtime, run: Run, act: impl FnOnce()) {
+/// [`Running::enter`] only.
+pub(crate) fn run(running: &Running, runtime: &Runtime, run: Run, act: impl FnOnce()) {
     // Tokio measures how long tasks run, and reads the clock before the block below sets it. It must not see
     // another node's time.
-    misrule_world::set_time(host.machine.with(|state| state.now()));
+    misrule_world::set_time(running.machine.with(|state| state.now()));
     runtime.block_on(async {
         runtime::allow_block_in_place();
         let now = Instant::now();
-        host.process().park.begin(now, run);
-        sync_clocks(host);
+        running.process().park.begin(now, run);
+        sync_clocks(running);
         act();
         // Without any timer the thread would wait forever.
         let mut limit = pin!(run.length().map(sleep));
@@ -220,7 +221,7 @@ pub(crate) fn run(host: &Host, runtime: &Runtime, run: Run, act: impl FnOnce()) 
             {
                 let _ = limit.poll(cx);
             }
-            let park = &mut host.process().park;
+            let park = &mut running.process().park;
             if park.is_over {
                 // The waker and the alarm would keep the runtime alive.
                 park.waker = None;

@@ -1,6 +1,6 @@
 //! Events for a TLA+ specification.
 
-use crate::host;
+use crate::running;
 use misrule_world::observe::{self, Datum};
 use std::fmt::Debug;
 
@@ -17,7 +17,7 @@ use std::fmt::Debug;
 /// ```
 pub fn event(name: &str, args: impl Debug) {
     // Code outside of nodes takes no actions.
-    if observe::is_followed() && host::current().is_some() {
+    if observe::is_followed() && running::current().is_some() {
         observe::event(name, || match Datum::debug(&args) {
             Datum::Sequence(args) => args,
             only => vec![only],

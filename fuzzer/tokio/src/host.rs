@@ -1,265 +1,128 @@
-//! The running node, which a service's code reaches through a thread-local. So sockets and files hold only
-//! their IDs.
+//! A machine that a service depends on, with faults of its own.
 
-use crate::log;
-use crate::park::Park;
-use crate::turns::Turns;
-use misrule_interpose::kernel::points::Unpreempted;
-use misrule_interpose::runtime;
-use misrule_kernel::{Errno, Hooks, Machine, Setup, State};
-use misrule_world::machine::WAITS_IN_PLACE;
-use misrule_world::{Answer, Call, NodeId};
-use std::any::Any;
-use std::cell::RefCell;
-use std::collections::BTreeMap;
-use std::io::{self, Write};
-use std::ops::{Deref, DerefMut};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::time::Duration;
+use crate::node::Node;
+use crate::running;
+use crate::service::{Ending, boxed};
+use crate::system::Main;
+use misrule_world::{DrawName, Hosts, NodeFault, NodeId, Vocabulary, assert_word, log};
 
-/// misrule's exit code for a target that it cannot run.
-const EXIT_UNSUPPORTED: i32 = 65;
+/// The faults of the world that a host may have.
+const GENERAL: [NodeFault; 3] = [NodeFault::Partition, NodeFault::Crash, NodeFault::Disk];
 
-/// A hook for tokio's calls to epoll. It gets the time for which tokio would wait.
-pub(crate) type PollHook = fn(&Host, Option<Duration>);
+/// A fault of a host's own strikes at one of its next this many chances.
+const CHANCES: u32 = 4;
 
-/// All state of a running node except its tasks.
-pub(crate) struct Host {
-    pub(crate) machine: Arc<Machine>,
-    process: Mutex<Process>,
-    execution: Arc<Execution>,
-}
-
-/// What the nodes of an execution share.
-#[derive(Default)]
-pub(crate) struct Execution {
-    /// The values of [`per_execution`], each in a mutex of its own.
-    values: Mutex<Values>,
-    /// The latest host of each node.
-    hosts: Mutex<BTreeMap<NodeId, Weak<Host>>>,
-}
-
-impl Execution {
-    /// The host of a node that is up.
-    pub(crate) fn host(&self, node: NodeId) -> Option<Arc<Host>> {
-        lock(&self.hosts).get(&node)?.upgrade().filter(|host| !host.process().has_crashed)
-    }
-}
-
-/// At most one value of each type.
-#[derive(Default)]
-pub(crate) struct Values(Vec<Arc<dyn Any + Send + Sync>>);
-
-impl Values {
-    fn get<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
-        self.0.iter().find_map(|known| Arc::clone(known).downcast().ok())
-    }
-
-    /// Keeps the value, unless another thread has added one of its type meanwhile. Returns the kept one.
-    fn add<T: Send + Sync + 'static>(&mut self, value: &Arc<T>) -> Arc<T> {
-        self.get().unwrap_or_else(|| {
-            self.0.push(value.clone());
-            Arc::clone(value)
-        })
-    }
-}
-
-/// A lock on state of the adapter. No thread is preempted while it holds one.
-pub(crate) struct Locked<'a, T> {
-    guard: MutexGuard<'a, T>,
-    _unpreempted: Unpreempted,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> Locked<'_, T> {
-    let unpreempted = Unpreempted::begin();
-    Locked { guard: mutex.lock().unwrap_or_else(PoisonError::into_inner), _unpreempted: unpreempted }
-}
-
-impl<T> Deref for Locked<'_, T> {
-    type Target = T;
-
-    fn deref(&self) -> &T {
-        &self.guard
-    }
-}
-
-impl<T> DerefMut for Locked<'_, T> {
-    fn deref_mut(&mut self) -> &mut T {
-        &mut self.guard
-    }
-}
-
-/// The adapter's state for the service on one node.
-#[derive(Default)]
-pub(crate) struct Process {
-    pub(crate) answers: Vec<(Call, Answer)>,
-    /// The number of answered probes of the liveness phase.
-    pub(crate) recovered: u32,
-    /// The error of the last request, if it had one.
-    pub(crate) client_error: Option<String>,
-    /// The number of client calls that have begun on this node, and the number of the latest one that got an
-    /// error.
-    pub(crate) calls: u64,
-    pub(crate) erred_call: Option<u64>,
-    pub(crate) reported: Vec<(&'static str, String)>,
-    /// How the service ended, if it has: with an error, or without one.
-    pub(crate) ended: Option<Result<(), String>>,
-    /// The first property of an [`Engine`](crate::Engine) that is broken, and how.
-    pub(crate) broken: Option<(&'static str, String)>,
-    /// The values of [`per_node`].
-    pub(crate) kept: Values,
-    /// Whether the node has crashed. A thread that never ends keeps its host alive.
-    pub(crate) has_crashed: bool,
-    pub(crate) park: Park,
-    pub(crate) turns: Turns,
-}
-
-thread_local! {
-    static CURRENT: RefCell<Option<Arc<Host>>> = const { RefCell::new(None) };
+/// A machine that the service depends on, such as a database that you trust. Add it with
+/// [`Service::host`](crate::Service::host).
+///
+/// Nodes reach it by its name. It takes no requests of clients, has no view, and runs in each liveness phase.
+/// By default it never crashes and its disk never fails, but it can be cut off.
+///
+/// ```
+/// use misrule_tokio::{Host, Service, fault_strikes};
+/// use tokio::io::AsyncWriteExt;
+/// use tokio::net::{TcpListener, TcpStream};
+///
+/// async fn serve() -> std::io::Result<()> {
+///     let listener = TcpListener::bind("0.0.0.0:80").await?;
+///     loop {
+///         let reply = if fault_strikes("busy") { "busy" } else { "done" };
+///         let _ = listener.accept().await?.0.write_all(reply.as_bytes()).await;
+///     }
+/// }
+///
+/// let registry = Host::new("registry", |_| serve()).own_faults(&["busy"]);
+/// let service = Service::new("worker", 2, |_| async { drop(TcpStream::connect("registry:80").await) });
+/// assert_eq!(service.host(registry).target().name, "worker");
+/// ```
+#[derive(Clone)]
+pub struct Host {
+    pub(crate) name: &'static str,
+    pub(crate) main: Main,
+    faults: Vec<NodeFault>,
+    pub(crate) own_faults: Vec<&'static str>,
 }
 
 impl Host {
-    pub(crate) fn new(setup: Setup, execution: Arc<Execution>, polls: PollHook) -> Arc<Self> {
-        let node = setup.me;
-        let process = Process { park: Park::new(setup.now), ..Process::default() };
-        let host = Arc::new_cyclic(|host| Self {
-            machine: Machine::new(setup, Box::new(KernelHooks { host: host.clone(), polls })),
-            process: Mutex::new(process),
-            execution,
-        });
-        lock(&host.execution.hosts).insert(node, Arc::downgrade(&host));
-        host
+    /// A host that runs `main`, as a node does.
+    ///
+    /// # Panics
+    /// If the name is no host name in lowercase, or is one that nodes have.
+    #[track_caller]
+    pub fn new<F, M>(name: &'static str, main: F) -> Self
+    where
+        F: Fn(Node) -> M + Send + Sync + 'static,
+        M: Future<Output: Ending> + 'static,
+    {
+        let is_plain = |sign: char| sign.is_ascii_lowercase() || sign.is_ascii_digit() || "-.".contains(sign);
+        let is_name = name.starts_with(|sign: char| sign.is_ascii_lowercase()) && name.chars().all(is_plain);
+        assert!(is_name, "`{name}` is no host name in lowercase, such as `db` or `store.internal`");
+        let is_of_node = name.strip_prefix('n').is_some_and(|number| number.parse::<u32>().is_ok());
+        assert!(!is_of_node && name != "localhost", "nodes have the name `{name}`");
+        Self { name, main: boxed(main), faults: vec![NodeFault::Partition], own_faults: Vec::new() }
     }
 
-    /// Runs `code` as this node: the only place where code of a service runs.
-    pub(crate) fn enter<R>(self: &Arc<Self>, code: impl FnOnce() -> R) -> R {
-        /// Restores the previous node, after a panic too.
-        struct Leave(Option<Arc<Host>>);
-        impl Drop for Leave {
-            fn drop(&mut self) {
-                CURRENT.set(self.0.take());
-            }
+    /// Sets which of `partition`, `crash` and `disk` may hit the host, as far as the contract allows them.
+    ///
+    /// # Panics
+    /// On any other word.
+    #[must_use]
+    #[track_caller]
+    pub fn faults(mut self, words: &[&str]) -> Self {
+        let unknown = words.iter().find(|word| GENERAL.iter().all(|fault| fault.word() != **word));
+        if let Some(word) = unknown {
+            panic!("a host's faults are partition, crash and disk; name `{word}` with `own_faults`");
         }
-        let _leave = Leave(CURRENT.replace(Some(Arc::clone(self))));
-        log::collect(|| self.machine.enter(code))
+        self.faults = GENERAL.into_iter().filter(|fault| words.contains(&fault.word())).collect();
+        self
     }
 
-    /// Locks the state. While you hold the guard, run no code of the service and wake no task.
-    pub(crate) fn process(&self) -> Locked<'_, Process> {
-        lock(&self.process)
-    }
-}
-
-/// The callbacks from a node's kernel to its host.
-struct KernelHooks {
-    host: Weak<Host>,
-    polls: PollHook,
-}
-
-impl Hooks for KernelHooks {
-    fn polls(&self, idle: Option<Duration>) {
-        self.host.upgrade().inspect(|host| (self.polls)(host, idle));
-    }
-
-    fn on_thread(&self, run: &mut dyn FnMut()) {
-        self.host.upgrade().inspect(|host| host.enter(run));
-    }
-
-    fn other_nodes(&self) -> Vec<Arc<Machine>> {
-        let Some(own) = self.host.upgrade() else { return Vec::new() };
-        let nodes = own.machine.with(|state| state.nodes());
-        let others = (0..nodes).filter_map(|node| own.execution.host(node));
-        others.filter(|host| !Arc::ptr_eq(host, &own)).map(|host| Arc::clone(&host.machine)).collect()
-    }
-
-    /// With several workers, the task would go on. So its hang would be a false failure.
-    fn is_stuck(&self) {
-        if runtime::blocks_in_place() {
-            misrule_world::outside(|| {
-                let _ = writeln!(io::stderr(), "{WAITS_IN_PLACE}");
-                std::process::exit(EXIT_UNSUPPORTED)
-            });
+    /// Sets the faults that the host's code carries out itself, when [`fault_strikes`] says so. Each is a
+    /// choice of the schedule, and none strikes in a liveness phase.
+    ///
+    /// # Panics
+    /// If a name is not one word, or is that of one of misrule's draws.
+    #[must_use]
+    #[track_caller]
+    pub fn own_faults(mut self, names: &[&'static str]) -> Self {
+        for name in names {
+            assert_word(name);
+            assert!(!["seed", "disorder", DrawName::PREEMPT.name].contains(name), "misrule draws `{name}`");
         }
+        self.own_faults = names.to_vec();
+        self
     }
 }
 
-/// The node that runs; `None` outside of nodes.
-pub(crate) fn current() -> Option<Arc<Host>> {
-    // A socket in a thread-local of the service may be dropped after `CURRENT`.
-    CURRENT.try_with(|current| current.borrow().clone()).ok()?
-}
-
-/// Calls `act` with the adapter's state for the running node; `None` outside of nodes.
-pub(crate) fn with<R>(act: impl FnOnce(&mut Process) -> R) -> Option<R> {
-    current().map(|host| act(&mut host.process()))
-}
-
-/// Calls `act` with the kernel of the running node; `None` outside of nodes.
-pub(crate) fn kernel<R>(act: impl FnOnce(&mut State) -> R) -> Option<R> {
-    current().map(|host| host.machine.with(act))
-}
-
-/// Like [`kernel`], for a system call that can fail.
-pub(crate) fn call<R>(act: impl FnOnce(&mut State) -> Result<R, Errno>) -> io::Result<R> {
-    let outside = || {
-        let text = "sockets and files of misrule-tokio exist only inside a node that misrule runs";
-        io::Error::new(io::ErrorKind::Unsupported, text)
+/// Adds hosts after the nodes of a vocabulary, and a draw for each fault of their own.
+pub(crate) fn describe(all: &[Host], vocabulary: &mut Vocabulary) -> Hosts {
+    let first = vocabulary.nodes;
+    vocabulary.nodes += all.len() as NodeId;
+    let set = |is_in: &dyn Fn(&Host) -> bool| -> u64 {
+        (first..).zip(all).map(|(node, host)| u64::from(is_in(host)) << node).sum()
     };
-    kernel(act).ok_or_else(outside)?.map_err(|number| match number.0 {
-        // These errors must not show their number: their text may be in a message, and so in a recorded trace
-        // hash.
-        libc::ECONNREFUSED | libc::ECONNRESET | libc::EPIPE | libc::EADDRINUSE => {
-            io::Error::from(number).kind().into()
+    let mut draws = Vec::new();
+    for &name in all.iter().flat_map(|host| &host.own_faults) {
+        if vocabulary.draws.iter().all(|known| known.name != name) {
+            draws.push((vocabulary.draws.len() as u8, set(&|host| host.own_faults.contains(&name))));
+            vocabulary.draws.push(DrawName { name, below: CHANCES });
         }
-        _ => number.into(),
-    })
-}
-
-/// Shows a value of this node in reports: `report("role", "leader")`. The last value of a name counts until
-/// the node stops. [`Service::guided_by_reports`](crate::Service::guided_by_reports) lets it guide the
-/// search, and a TLA+ specification finds it in `s.now`. Outside of misrule it does nothing.
-#[expect(clippy::needless_pass_by_value, reason = "callers have values, not references")]
-pub fn report(name: &'static str, value: impl ToString) {
-    let Some(host) = current() else { return };
-    let value = value.to_string();
-    let reported = &mut host.process().reported;
-    match reported.iter_mut().find(|(known, _)| *known == name) {
-        Some((_, last)) => *last = value,
-        None => reported.push((name, value)),
     }
+    let spared = GENERAL.map(|fault| (fault, set(&|host| !host.faults.contains(&fault))));
+    Hosts { nodes: set(&|_| true), spared: spared.into(), draws }
 }
 
-/// The node's value of this type, made at its first use after each start. Keep a client's connection pool
-/// here, since a `static` would outlive the node: `per_node(reqwest::Client::new)`. Outside of misrule it
-/// makes a new value each time.
-pub fn per_node<T: Clone + Send + Sync + 'static>(make: impl FnOnce() -> T) -> T {
-    let value = with(|process| process.kept.get()).flatten().unwrap_or_else(|| {
-        let value = Arc::new(make());
-        with(|process| process.kept.add(&value)).unwrap_or(value)
+/// Whether one of this host's [own faults](Host::own_faults) strikes now. Ask wherever it could, such as once
+/// for each request. It is false anywhere but on a host with that fault.
+pub fn fault_strikes(name: &str) -> bool {
+    let strikes = running::with(|process| {
+        let chances_left = process.armed.get_mut(name)?;
+        *chances_left = chances_left.wrapping_sub(1);
+        (*chances_left == u32::MAX).then(|| process.armed.remove(name))
     });
-    T::clone(&value)
-}
-
-/// Calls `act` with the execution's value of this type. Keep what your checks remember here, such as the
-/// writes that were acknowledged: the value is new in each execution, all nodes share it, and it outlives
-/// their crashes.
-///
-/// Returns `None` outside of nodes, and in a node that has crashed. So the destructors and the threads that
-/// misrule still has to end change nothing.
-///
-/// ```
-/// #[derive(Default)]
-/// struct Synced(u64);
-///
-/// misrule_tokio::per_execution(|synced: &mut Synced| synced.0 += 1);
-/// ```
-pub fn per_execution<T: Default + Send + 'static, R>(act: impl FnOnce(&mut T) -> R) -> Option<R> {
-    let host = current().filter(|host| !host.machine.with(|state| state.is_dead()))?;
-    let _unpreempted = Unpreempted::begin();
-    let known = lock(&host.execution.values).get();
-    let value = known.unwrap_or_else(|| {
-        let value = Arc::new(Mutex::new(T::default()));
-        lock(&host.execution.values).add(&value)
-    });
-    Some(act(&mut lock(&value)))
+    let strikes = strikes.flatten().is_some();
+    if strikes {
+        log::line(format_args!("{} `{name}`", log::STRIKES));
+    }
+    strikes
 }

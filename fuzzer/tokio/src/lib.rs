@@ -18,6 +18,9 @@ pub mod net;
 mod node;
 mod nodes;
 mod park;
+mod running;
+#[cfg(feature = "s3")]
+pub mod s3;
 mod service;
 mod system;
 pub mod task;
@@ -32,10 +35,11 @@ pub use tokio::*;
 pub use clients::Request;
 pub use engine::{Engine, EngineError};
 pub use event::event;
-pub use host::{per_execution, per_node, report};
+pub use host::{Host, fault_strikes};
 pub use misrule_world::Answer;
 pub use node::Node;
 pub use nodes::{NodeView, ServiceNodes};
+pub use running::{per_execution, per_node, report};
 pub use service::{Ending, Service};
 pub use task::spawn;
 
@@ -53,5 +57,5 @@ macro_rules! select {
 /// Where [`select!`] begins: tokio takes it modulo the number of branches.
 #[doc(hidden)]
 pub fn __first_branch() -> u32 {
-    host::kernel(|state| state.disorder.below(64)).unwrap_or(0)
+    running::kernel(|state| state.disorder.below(64)).unwrap_or(0)
 }

@@ -1,8 +1,10 @@
-//! Puts the `tracing` events of a node into its log.
+//! Puts the `tracing` events and the `log` records of a node into its log.
 
+use misrule_interpose::kernel::points::Unpreempted;
+use misrule_interpose::without_advancing_time;
 use misrule_world::{log, outside};
 use std::fmt::{Debug, Write};
-use std::sync::OnceLock;
+use std::sync::LazyLock;
 use tracing::field::Field;
 use tracing::level_filters::LevelFilter;
 use tracing::span::{Attributes, Id, Record};
@@ -11,13 +13,55 @@ use tracing_subscriber::filter::Targets;
 
 /// Runs a node's code, and sends its events to the node's log instead of any other subscriber.
 pub(crate) fn collect<R>(code: impl FnOnce() -> R) -> R {
-    static DISPATCH: OnceLock<Dispatch> = OnceLock::new();
-    let make = || {
-        let given =
-            std::env::var("RUST_LOG").ok().filter(|text| !text.is_empty()).and_then(|text| text.parse().ok());
-        Dispatch::new(Lines(given.unwrap_or_else(|| Targets::new().with_default(Level::INFO))))
-    };
-    tracing::dispatcher::with_default(outside(|| DISPATCH.get_or_init(make)), code)
+    static DISPATCH: LazyLock<Dispatch> = LazyLock::new(|| Dispatch::new(Lines(WANTED.clone())));
+    tracing::dispatcher::with_default(outside(|| &*DISPATCH), code)
+}
+
+static WANTED: LazyLock<Targets> = LazyLock::new(|| {
+    let given =
+        std::env::var("RUST_LOG").ok().filter(|text| !text.is_empty()).and_then(|text| text.parse().ok());
+    given.unwrap_or_else(|| Targets::new().with_default(Level::INFO))
+});
+
+/// Becomes the logger of the crate `log`, unless the program has one.
+pub(crate) fn prepare() {
+    if ::log::set_logger(&Records).is_ok() {
+        let most = outside(|| Lines(WANTED.clone()).max_level_hint()).unwrap_or(LevelFilter::OFF);
+        let levels = ::log::Level::iter().filter(|level| level_of(*level) <= most);
+        ::log::set_max_level(levels.last().map_or(::log::LevelFilter::Off, |it| it.to_level_filter()));
+    }
+}
+
+fn level_of(level: ::log::Level) -> Level {
+    match level {
+        ::log::Level::Error => Level::ERROR,
+        ::log::Level::Warn => Level::WARN,
+        ::log::Level::Info => Level::INFO,
+        ::log::Level::Debug => Level::DEBUG,
+        ::log::Level::Trace => Level::TRACE,
+    }
+}
+
+struct Records;
+
+impl ::log::Log for Records {
+    fn enabled(&self, metadata: &::log::Metadata<'_>) -> bool {
+        WANTED.would_enable(metadata.target(), &level_of(metadata.level()))
+    }
+
+    /// Unlike an event, a record is formatted only for a trace. Schedules of earlier releases never ran that
+    /// code.
+    fn log(&self, record: &::log::Record<'_>) {
+        if log::wanted() && self.enabled(record.metadata()) {
+            let _unpreempted = Unpreempted::begin();
+            let text = without_advancing_time(|| {
+                format!("{} {}: {}", record.level(), record.target(), record.args())
+            });
+            text.lines().for_each(|line| log::line(format_args!("{line}")));
+        }
+    }
+
+    fn flush(&self) {}
 }
 
 /// Formats events whether or not a trace is recorded: that runs code of the service, which may panic or read
@@ -34,6 +78,7 @@ impl Subscriber for Lines {
     }
 
     fn event(&self, event: &Event<'_>) {
+        let _unpreempted = Unpreempted::begin();
         let mut text = format!("{} {}:", event.metadata().level(), event.metadata().target());
         event.record(&mut |field: &Field, value: &dyn Debug| {
             let _ = match field.name() {

@@ -5,7 +5,7 @@ use crate::view::View;
 use misrule_kernel::net::Packet;
 use misrule_models::Fields;
 use misrule_world::observe::Datum;
-use misrule_world::{BootError, Context, Input, System, Vocabulary, tagged_datum, visit_debug};
+use misrule_world::{BootError, Context, Hosts, Input, System, Vocabulary, tagged_datum, visit_debug};
 use std::any::TypeId;
 use std::fmt::{Debug, Display};
 use std::marker::PhantomData;
@@ -85,6 +85,10 @@ impl<V: Debug + Default + 'static> System for ServiceNodes<V> {
 
     fn has_long_calls(&self) -> bool {
         true
+    }
+
+    fn hosts(&self) -> Hosts {
+        self.cluster.hosts.clone()
     }
 
     fn kind(&self, packet: &Packet) -> u8 {

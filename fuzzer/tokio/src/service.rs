@@ -2,13 +2,15 @@
 
 use crate::checker::ServiceChecker;
 use crate::clients::{Clients, Request};
+use crate::host::Host;
 use crate::node::Node;
 use crate::nodes::ServiceNodes;
 use crate::system::{Cluster, Main, Parts, REPORTED};
 use misrule_history::specifications::Named;
 use misrule_kernel::files::Shared;
 use misrule_world::{
-    Answer, Checker, Control, NodeId, Setting, Setup, SetupError, TOKIO_RULES, Target, TargetBuilder, outside,
+    Answer, CORE_NODES_MAX, Checker, Control, NodeId, Setting, Setup, SetupError, TOKIO_RULES, Target,
+    TargetBuilder, outside,
 };
 use serde::de::DeserializeOwned;
 use std::any::Any;
@@ -78,6 +80,17 @@ impl<E: Display> Ending for Result<(), E> {
     }
 }
 
+pub(crate) fn boxed<F, M>(main: F) -> Main
+where
+    F: Fn(Node) -> M + Send + Sync + 'static,
+    M: Future<Output: Ending> + 'static,
+{
+    Arc::new(move |node| {
+        let main = main(node);
+        Box::pin(async { main.await.error() })
+    })
+}
+
 impl Service {
     /// A service on `nodes` nodes. `main` runs on each node at the start, and again after every crash.
     pub fn new<F, M>(name: &'static str, nodes: NodeId, main: F) -> Self
@@ -85,13 +98,11 @@ impl Service {
         F: Fn(Node) -> M + Send + Sync + 'static,
         M: Future<Output: Ending> + 'static,
     {
-        let main: Main = Arc::new(move |node| {
-            let main = main(node);
-            Box::pin(async { main.await.error() })
-        });
         let parts = Parts {
             nodes,
-            main,
+            main: boxed(main),
+            hosts: Vec::new(),
+            look_may_block: false,
             clients: None,
             look: None,
             needs_libc: false,
@@ -139,6 +150,21 @@ impl Service {
     {
         assert!(count > 0, "requests need at least one client");
         self.parts.clients = Some(Clients::typed(count, ask));
+        self
+    }
+
+    /// Adds a machine that the service depends on. Schedules number it after the nodes.
+    ///
+    /// # Panics
+    /// If another host has its name, or if nodes and hosts are more than 32.
+    #[must_use]
+    #[track_caller]
+    pub fn host(mut self, host: Host) -> Self {
+        let hosts = &mut self.parts.hosts;
+        assert!(hosts.iter().all(|known| known.name != host.name), "two hosts are called `{}`", host.name);
+        hosts.push(host);
+        let all = usize::from(self.parts.nodes) + hosts.len();
+        assert!(all <= CORE_NODES_MAX.into(), "a service with hosts has at most {CORE_NODES_MAX} machines");
         self
     }
 
@@ -239,13 +265,18 @@ impl Service {
         self.builder::<()>().target()
     }
 
-    fn builder<V: Debug + Default + 'static>(self) -> TargetBuilder<ServiceNodes<V>> {
+    pub(crate) fn builder<V: Debug + Default + 'static>(self) -> TargetBuilder<ServiceNodes<V>> {
         let Self { name, mut parts, properties, ask_again, is_guided, reads } = self;
         if let Some(clients) = &mut parts.clients {
             clients.ask_again = ask_again;
         }
         let is_keyed = parts.clients.as_ref().is_some_and(|clients| clients.are_keyed);
+        if !parts.hosts.is_empty() {
+            // Hosts alone could answer no client.
+            parts.may_stay_down = parts.may_stay_down.min(parts.nodes.saturating_sub(1));
+        }
         let may_stay_down = parts.may_stay_down;
+        let hosts = (parts.nodes..).zip(&parts.hosts).map(|(node, _)| 1 << node).sum();
         let limits_disks = parts.disk_growth_max.is_some();
         let make = move |setup: &Setup| {
             if !setup.contract.connections {
@@ -267,6 +298,7 @@ impl Service {
         TargetBuilder::attached(name, Box::new(make), Box::new(checker), Duration::from_millis(1))
             .within(WITHIN)
             .may_stay_down(may_stay_down)
+            .needing(hosts)
             .with_target(move |target| {
                 let is_checked = !limits_disks || target.eventual_properties.is_empty();
                 assert!(

@@ -2,9 +2,10 @@
 
 use crate::clients::{Asked, Clients};
 use crate::clock;
-use crate::host::{self, Execution, Host};
+use crate::host::{self, Host};
 use crate::node::Node;
 use crate::park::Run;
+use crate::running::{self, Execution, Running};
 use crate::view::View;
 use misrule_interpose::kernel::points::{self, Unpreempted};
 use misrule_interpose::runtime::Runtime;
@@ -13,7 +14,7 @@ use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_kernel::{Disorder, Rules, State};
 use misrule_protocols::Labels;
 use misrule_world::{
-    BootError, Context, DrawName, ExtraCounts, Input, NodeId, Recovery, Settings, Setup, TOKIO_RULES,
+    BootError, Context, DrawName, ExtraCounts, Hosts, Input, NodeId, Recovery, Settings, Setup, TOKIO_RULES,
     Vocabulary, caught_panic, first_caught_panic, has_caught_panic, log,
 };
 use std::any::Any;
@@ -31,7 +32,6 @@ const LATE: u8 = 0;
 const SYNC: u8 = 1;
 const SEED: u8 = 0;
 const DISORDER: u8 = 1;
-const PREEMPT: u8 = 2;
 
 /// How far a clock runs in a step of a recovery, and under a contract that orders timers: all clocks must run
 /// equally fast there.
@@ -52,7 +52,10 @@ pub(crate) struct Parts {
     pub(crate) nodes: NodeId,
     pub(crate) main: Main,
     pub(crate) clients: Option<Clients>,
+    pub(crate) hosts: Vec<Host>,
     pub(crate) look: Option<Look>,
+    /// Whether `look` may block, as an operation of an engine does.
+    pub(crate) look_may_block: bool,
     /// Whether the nodes can only use the standard library's files, and not this crate's.
     pub(crate) needs_libc: bool,
     pub(crate) may_stay_down: u8,
@@ -65,6 +68,9 @@ pub(crate) struct Parts {
 pub(crate) struct Cluster {
     pub(crate) vocabulary: Vocabulary,
     pub(crate) parts: Parts,
+    pub(crate) hosts: Hosts,
+    /// The number of the draw that preempts threads, if this build can.
+    preempt: Option<u8>,
     settings: Arc<Settings>,
     shared: Arc<Shared>,
     pub(crate) rules: Rules,
@@ -88,7 +94,7 @@ pub(crate) struct Cluster {
 pub struct Server {
     /// `None` once the service has ended.
     runtime: Option<Runtime>,
-    host: Arc<Host>,
+    running: Arc<Running>,
     /// The number of consecutive clock steps in which nothing ran.
     idle: u32,
     /// Steps of its clock in a recovery.
@@ -101,6 +107,7 @@ pub struct Server {
 impl Cluster {
     pub(crate) fn new(parts: Parts, shared: Arc<Shared>, setup: &Setup) -> Self {
         clock::prepare();
+        crate::log::prepare();
         let nodes = parts.nodes;
         let mut vocabulary = Vocabulary {
             nodes,
@@ -123,10 +130,13 @@ impl Cluster {
             3 => Rules::V3,
             _ => Rules::V4,
         };
-        if rules.preempts_threads && points::is_instrumented() {
-            vocabulary.draws.push(DrawName::PREEMPT);
-        }
+        let hosts = host::describe(&parts.hosts, &mut vocabulary);
+        let can_preempt = rules.preempts_threads && points::is_instrumented();
+        let preempt = can_preempt.then_some(vocabulary.draws.len() as u8);
+        vocabulary.draws.extend(preempt.map(|_| DrawName::PREEMPT));
         Self {
+            hosts,
+            preempt,
             vocabulary,
             parts,
             settings: Arc::new(setup.settings.clone()),
@@ -143,17 +153,17 @@ impl Cluster {
         }
     }
 
-    /// The host of a node that is up.
-    fn host(&self, node: NodeId) -> Option<Arc<Host>> {
-        self.execution.borrow().host(node)
+    /// A node that is up.
+    fn running(&self, node: NodeId) -> Option<Arc<Running>> {
+        self.execution.borrow().running(node)
     }
 
     /// When a node starts, resets the connections on which other nodes are still sending to its previous
     /// incarnation.
     fn reset_stale_connections(&self, cx: &mut Context<Packet>) {
         for node in 0..cx.nodes() {
-            let Some(host) = self.host(node) else { continue };
-            for packet in host.machine.with(|state| state.resets_from(cx.me())) {
+            let Some(running) = self.running(node) else { continue };
+            for packet in running.machine.with(|state| state.resets_from(cx.me())) {
                 cx.send(node, packet);
             }
         }
@@ -162,15 +172,15 @@ impl Cluster {
     /// Whether a node is down, or left out of a recovery.
     fn is_gone(&self, node: NodeId) -> bool {
         let is_left_out = |core: u32| core.checked_shr(node.into()).is_some_and(|rest| rest & 1 == 0);
-        self.host(node).is_none() || self.recovers.get().is_some_and(is_left_out)
+        self.running(node).is_none() || self.recovers.get().is_some_and(is_left_out)
     }
 
     /// What the tasks of a node wait for, besides clients and each other.
     pub(crate) fn waits(&self, node: NodeId) -> String {
-        let Some(host) = self.host(node) else {
+        let Some(running) = self.running(node) else {
             return "a start".to_owned();
         };
-        let (sockets, has_syncs) = host.machine.with(|state| (state.socket_waits(), state.has_syncs()));
+        let (sockets, has_syncs) = running.machine.with(|state| (state.socket_waits(), state.has_syncs()));
         let mut waits: Vec<String> =
             sockets.into_iter().map(|(what, times)| format!("{what} ({times} times)")).collect();
         if has_syncs {
@@ -178,7 +188,7 @@ impl Cluster {
         }
         let waits =
             if waits.is_empty() { "clients, timers or its own tasks".to_owned() } else { waits.join(", ") };
-        match host.process().client_error.as_ref().filter(|_| self.rules.reports_client_errors) {
+        match running.process().client_error.as_ref().filter(|_| self.rules.reports_client_errors) {
             Some(error) => format!("{waits}; its last client got: {error}"),
             None => waits,
         }
@@ -186,79 +196,97 @@ impl Cluster {
 
     /// Whether the node's latest call has ended with an error.
     pub(crate) fn has_erred(&self, node: NodeId) -> bool {
-        self.host(node).is_some_and(|host| {
-            let process = host.process();
+        self.running(node).is_some_and(|running| {
+            let process = running.process();
             process.erred_call == Some(process.calls)
         })
     }
 
     /// Does one step of a node.
-    fn step(&self, server: &mut Server, run: Run, cx: &mut Context<Packet>, act: impl FnOnce(&Host)) {
+    fn step(&self, server: &mut Server, run: Run, cx: &mut Context<Packet>, act: impl FnOnce(&Running)) {
         // Destructors that panicked when a process died say nothing about this step.
         let _ = caught_panic();
-        let host = &server.host;
-        host.machine.check_remains();
+        let running = &server.running;
+        running.machine.check_remains();
         let disorder = cx.draw(DISORDER);
-        host.machine.with(|state| state.begin(disorder));
-        host.machine.plan_preemptions(cx.fixed_draw(PREEMPT));
-        host.enter(|| match &server.runtime {
-            Some(runtime) => clock::run(host, runtime, run, || act(host)),
+        running.machine.with(|state| state.begin(disorder));
+        running.machine.plan_preemptions(self.preempt.and_then(|name| cx.fixed_draw(name)));
+        self.arm_faults(running, cx);
+        running.enter(|| match &server.runtime {
+            Some(runtime) => clock::run(running, runtime, run, || act(running)),
             // The service has ended. Its machine still refuses connections.
-            None => act(host),
+            None => act(running),
         });
         if let Some((look, runtime)) = self.parts.look.as_ref().zip(server.runtime.as_ref())
+            && cx.me() < self.parts.nodes
             && !has_caught_panic()
-            && !host.machine.with(|state| state.is_dead())
+            && !running.machine.with(|state| state.is_dead())
         {
             let _unpreempted = Unpreempted::begin();
-            let waits = host.machine.with(|state| state.main_waits());
-            server.seen = host.enter(|| runtime.block_on(async { look() })).or(server.seen.take());
+            let waits = running.machine.with(|state| state.main_waits());
+            server.seen = running.enter(|| runtime.block_on(async { look() })).or(server.seen.take());
             // Threads and syncs have gone on meanwhile, so no crash would find them halfway.
-            if host.machine.with(|state| state.main_waits()) != waits {
-                host.machine.refuse(
+            if running.machine.with(|state| state.main_waits()) != waits && !self.parts.look_may_block {
+                running.machine.refuse(
                     "a blocking lock in its view, while a thread holds it: use `try_lock`".to_owned(),
                 );
             }
         }
         // Stores to mapped files are in the page cache before anything leaves the node.
-        host.machine.with(State::write_back);
-        if let Some(trouble) = host.machine.with(State::take_shortage) {
+        running.machine.with(State::write_back);
+        if let Some(trouble) = running.machine.with(State::take_shortage) {
             misrule_world::machine::fails(trouble);
         }
         let caught = if self.rules.judges_first_panic { first_caught_panic() } else { caught_panic() };
-        let panic = host.machine.with(State::take_panic).or(caught);
-        let has_returned = host.process().ended.is_some();
+        let panic = running.machine.with(State::take_panic).or(caught);
+        let has_returned = running.process().ended.is_some();
         let ends = panic.is_some() || has_returned;
-        server.view.update(host, panic);
+        server.view.update(running, panic);
         if ends && server.runtime.is_some() {
-            host.enter(|| {
-                host.machine.finish();
+            running.enter(|| {
+                running.machine.finish();
                 // This wakes tasks, and their runtime then writes to a descriptor that only this node has.
-                host.machine.with(State::close_sockets);
+                running.machine.with(State::close_sockets);
             });
             server.kill();
         }
-        server.host.process().answers.drain(..).for_each(|(call, answer)| cx.answer(call, answer));
-        let is_unfinished = server.runtime.is_some() && server.host.process().park.is_unfinished;
-        server.host.machine.with(|state| {
+        server.running.process().answers.drain(..).for_each(|(call, answer)| cx.answer(call, answer));
+        let is_unfinished = server.runtime.is_some() && server.running.process().park.is_unfinished;
+        server.running.machine.with(|state| {
             state.sent().for_each(|(to, packet)| cx.send(to, self.labelled(packet)));
             for (step, is_enabled) in [(LATE, state.has_late() || is_unfinished), (SYNC, state.has_syncs())] {
                 if is_enabled { cx.enable_local(step) } else { cx.disable_local(step) }
             }
             self.latest.set(self.latest.get().max(state.now()));
-            let mut counts = self.counts.borrow_mut();
-            counts.has_file_write |= state.has_written();
-            counts.lacks_preemption |= state.has_spawned() && !points::is_instrumented();
+            self.counts.borrow_mut().add(&ExtraCounts {
+                has_file_write: state.has_written(),
+                lacks_preemption: state.has_spawned() && !points::is_instrumented(),
+                datagrams: state.take_disturbed_datagrams(),
+                ..ExtraCounts::default()
+            });
         });
-        self.answer_probes(&server.host, cx);
+        self.answer_probes(&server.running, cx);
+    }
+
+    /// Arms the own faults of a host that the schedule has chosen. A liveness phase has none.
+    fn arm_faults(&self, running: &Running, cx: &mut Context<Packet>) {
+        let armed = &mut running.process().armed;
+        for (draw, _) in &self.hosts.draws {
+            armed.extend(
+                cx.fixed_draw(*draw).map(|skips| (self.vocabulary.draws[usize::from(*draw)].name, skips)),
+            );
+        }
+        if self.recovers.get().is_some() {
+            armed.clear();
+        }
     }
 
     /// A node that abandons a connection sends nothing. Its peer finds out only if it probes the connection,
     /// so the reset that answers the probe is queued on the link until the partition ends.
-    fn answer_probes(&self, host: &Host, cx: &mut Context<Packet>) {
-        for (node, reset) in host.machine.with(State::take_timed_out) {
-            let probes = |peer: Arc<Host>| peer.machine.with(|state| state.would_get(&reset));
-            if self.host(node).is_some_and(probes) {
+    fn answer_probes(&self, running: &Running, cx: &mut Context<Packet>) {
+        for (node, reset) in running.machine.with(State::take_timed_out) {
+            let probes = |peer: Arc<Running>| peer.machine.with(|state| state.would_get(&reset));
+            if self.running(node).is_some_and(probes) {
                 cx.send(node, reset);
             }
         }
@@ -282,9 +310,9 @@ impl Server {
     /// Ends the process: its tasks are dropped, and its threads end.
     fn kill(&mut self) {
         if let Some(runtime) = self.runtime.take() {
-            let kept = std::mem::take(&mut self.host.process().kept);
-            self.host.enter(|| {
-                self.host.machine.kill(move || {
+            let kept = std::mem::take(&mut self.running.process().kept);
+            self.running.enter(|| {
+                self.running.machine.kill(move || {
                     runtime.shutdown_background();
                     drop(kept);
                 });
@@ -295,7 +323,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        self.host.process().has_crashed = true;
+        self.running.process().has_crashed = true;
         self.kill();
     }
 }
@@ -317,22 +345,27 @@ impl Cluster {
         let rules = self.rules;
         let disk = cx.disk();
         let setup = misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now };
-        let host = Host::new(setup, self.execution.borrow().clone(), clock::on_poll);
+        let running = Running::new(setup, self.execution.borrow().clone(), clock::on_poll);
+        for (node, host) in (self.parts.nodes..).zip(&self.parts.hosts) {
+            running.machine.with(|state| state.add_host_name(host.name, node));
+        }
+        let host = number.checked_sub(self.parts.nodes).map(|at| &self.parts.hosts[usize::from(at)]);
+        running.process().reported.extend(host.map(|host| ("host", host.name.to_owned())));
         // Tokio reads the clock when it makes a runtime.
         if self.rules.sets_clock_at_boot {
             misrule_world::set_time(now);
         }
-        let runtime = host.enter(|| clock::runtime(&host, seed));
+        let runtime = running.enter(|| clock::runtime(&running, seed));
         let runtime = runtime.map_err(|error| BootError(format!("no tokio runtime: {error}")))?;
         let mut server =
-            Server { runtime: Some(runtime), host, idle: 0, ticks: 0, view: View::default(), seen: None };
-        let main = Arc::clone(&self.parts.main);
+            Server { runtime: Some(runtime), running, idle: 0, ticks: 0, view: View::default(), seen: None };
+        let main = Arc::clone(host.map_or(&self.parts.main, |host| &host.main));
         let node = self.node(number);
         cx.set_timer(CLOCK);
         self.step(&mut server, Run::Still, cx, |_| {
             crate::task::spawn_local(async move {
                 let error = main(node).await;
-                host::with(|process| process.ended = Some(error.map_or(Ok(()), Err)));
+                running::with(|process| process.ended = Some(error.map_or(Ok(()), Err)));
             });
         });
         Ok(server)
@@ -347,21 +380,21 @@ impl Cluster {
         self.rules.restarts_after_disk_faults
             && self.recovers.get().is_some()
             && server.runtime.is_none()
-            && server.host.machine.with(|state| state.has_disk_failed())
+            && server.running.machine.with(|state| state.has_disk_failed())
     }
 
     pub(crate) fn handle(&self, server: &mut Server, input: Input<Packet>, cx: &mut Context<Packet>) {
         match input {
             Input::Message { from, message } => {
-                if let Some(sender) = self.host(from) {
+                if let Some(sender) = self.running(from) {
                     sender.machine.with(|state| state.acknowledge(&message));
                 }
-                self.step(server, Run::Still, cx, |host| {
-                    host.machine.with(|state| state.arrive(from, message));
+                self.step(server, Run::Still, cx, |running| {
+                    running.machine.with(|state| state.arrive(from, message));
                 });
             }
             Input::Timer(_) if self.awaits_restart(server) => {
-                server.host.process().has_crashed = true;
+                server.running.process().has_crashed = true;
                 match self.boot(true, cx) {
                     Ok(restarted) => *server = restarted,
                     Err(BootError(why)) => misrule_world::machine::fails(why),
@@ -372,7 +405,7 @@ impl Cluster {
                 if self.rules.crashes_break_connections {
                     let is_cut_off = |node| self.rules.partitions_break_connections && cx.is_cut_off(node);
                     let is_silent = |node| self.is_gone(node) || is_cut_off(node);
-                    server.host.machine.with(|state| state.set_silent_peers(is_silent));
+                    server.running.machine.with(|state| state.set_silent_peers(is_silent));
                 }
                 let run = if self.recovers.get().is_some() && self.has_even_ticks.get() {
                     // The phase adds up to a millisecond to each tick, and a node must not get less time.
@@ -388,16 +421,18 @@ impl Cluster {
                     Run::ToTimer(Duration::from_secs(1 << server.idle))
                 };
                 self.step(server, run, cx, |_| {});
-                let has_run = server.host.process().park.has_run;
+                let has_run = server.running.process().park.has_run;
                 // An `interval` fires once for each tick that it has missed, so an idle clock jumps about a
                 // minute at most.
                 let most = if self.rules.has_short_idle_jumps { 6 } else { 16 };
                 server.idle = if has_run { 0 } else { (server.idle + 1).min(most) };
             }
             Input::Local(SYNC) => {
-                self.step(server, Run::Still, cx, |host| _ = host.machine.with(State::sync_next));
+                self.step(server, Run::Still, cx, |running| _ = running.machine.with(State::sync_next));
             }
-            Input::Local(_) => self.step(server, Run::Still, cx, |host| host.machine.with(State::catch_up)),
+            Input::Local(_) => {
+                self.step(server, Run::Still, cx, |running| running.machine.with(State::catch_up))
+            }
             Input::Request { operation, argument, call, .. } => {
                 let node = self.node(cx.me());
                 let is_recovering = self.recovers.get().is_some();

@@ -1,6 +1,6 @@
 //! tokio's `task`, whose tasks run in an order that schedules choose.
 
-use crate::host;
+use crate::running;
 use std::future::poll_fn;
 use std::ops::{Deref, DerefMut};
 use std::pin::pin;
@@ -103,18 +103,19 @@ struct TurnId(u32);
 impl Drop for TurnId {
     /// An aborted task must not be picked: waking it would wake nobody.
     fn drop(&mut self) {
-        drop(host::with(|process| process.turns.remove(self.0)));
+        drop(running::with(|process| process.turns.remove(self.0)));
     }
 }
 
 /// Lets a task run only when it is its turn.
 fn in_turn<F: Future>(task: F) -> impl Future<Output = F::Output> {
-    let number = host::with(|process| process.turns.add().map(TurnId));
+    let number = running::with(|process| process.turns.add().map(TurnId));
     async move {
         let number = number.flatten();
         let mut task = pin!(task);
         poll_fn(|cx| {
-            let may_run = |number: &TurnId| host::with(|process| process.turns.may_run(number.0, cx.waker()));
+            let may_run =
+                |number: &TurnId| running::with(|process| process.turns.may_run(number.0, cx.waker()));
             if number.as_ref().and_then(may_run) == Some(false) {
                 Poll::Pending
             } else {

@@ -1,6 +1,6 @@
 //! What reports, lenses and checkers see of a node.
 
-use crate::host::Host;
+use crate::running::Running;
 use misrule_interpose::IS_ACTIVE;
 use misrule_kernel::State;
 use misrule_models::Fields;
@@ -67,15 +67,15 @@ pub(crate) enum Failure {
 
 impl View {
     /// Updates the view after a step.
-    pub(crate) fn update(&mut self, host: &Host, panic: Option<(String, String)>) {
-        let process = host.process();
+    pub(crate) fn update(&mut self, running: &Running, panic: Option<(String, String)>) {
+        let process = running.process();
         if self.reported != process.reported {
             self.reported.clone_from(&process.reported);
         }
         self.recovered = process.recovered;
         self.has_ended |= panic.is_some() || process.ended.is_some();
         let broken = process.broken.clone().map(|(property, text)| Failure::Broken(property, text));
-        let failure = host.machine.with(|state| match (state.refused(), panic, &process.ended) {
+        let failure = running.machine.with(|state| match (state.refused(), panic, &process.ended) {
             (Some(text), ..) => Some(Failure::Unsupported(text.to_owned())),
             (_, Some((place, message)), _)
                 if NEEDS_WORKERS.iter().any(|words| message.starts_with(words)) =>

@@ -112,7 +112,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         });
         let checked = evaluated(checked, arguments, &loaded, session)?;
         let goals = reached(&before, &loaded.run.about().tally.sometimes);
-        check_steps(arguments, &loaded.path, checked.replay.steps())?;
+        // Reports also number the steps of a liveness phase.
+        let shown = checked.replay.trace.steps.len().saturating_sub(1) as u32;
+        check_steps(arguments, &loaded.path, checked.replay.steps().max(shown))?;
         failed += u32::from(checked.code == FOUND);
         diverged += u32::from(checked.code == DIVERGED);
         unknown += u32::from(checked.code == UNKNOWN);

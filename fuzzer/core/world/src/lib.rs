@@ -52,6 +52,8 @@ pub use adapter::settings::TOKIO_RULES;
 pub use adapter::settings::{Setting, SettingError, SettingKind, Settings};
 pub use adapter::setup::{Setup, SetupError};
 pub use adapter::system::{BootError, Input, System};
+#[doc(hidden)]
+pub use builder::assert_word;
 pub use builder::{
     Actor, ActorView, Actors, Hidden, Kinds, TargetBuilder, Timers, Transition, Updates, cluster, system,
 };
@@ -114,11 +116,11 @@ pub use state::disk::{
 #[doc(hidden)]
 pub use state::disk::{FileAttributes, FileContent, StoredFile};
 pub use state::enabled::{Enabled, Totals};
+pub use state::hosts::Hosts;
 pub use state::last_step::LastStep;
 pub use state::links::{Blocked, Link, Links, Messages};
 #[doc(hidden)]
 pub use state::servers::Cluster;
-#[doc(hidden)]
 pub use state::servers::roles::{Exclusions, NodeFault};
 #[doc(hidden)]
 pub use state::timing::{Standstill, Timing};

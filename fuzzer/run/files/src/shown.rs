@@ -39,12 +39,7 @@ pub fn one(number: usize, step: &misrule_engine::Step, target: &Target, vocabula
         changes,
         model: told.model.iter().map(|change| field(None, change)).collect(),
         log: told.log.clone(),
-        preemptions: told
-            .log
-            .iter()
-            .filter(|it| it.starts_with(misrule_world::log::PREEMPTED))
-            .cloned()
-            .collect(),
+        struck: told.log.iter().filter(|it| misrule_world::log::is_of_choice(it)).cloned().collect(),
         sent: step.sent.iter().copied().map(message).collect(),
         sent_kinds: step.sent.iter().map_while(|id| vocabulary.kind_name(id.kind)).collect(),
         taken: step.choice.and_then(taken),

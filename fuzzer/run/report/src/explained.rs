@@ -155,7 +155,7 @@ fn effect(step: &Step, failure: &Failure, rows: &Rows<'_>) -> String {
     if parts.is_empty() && (!is_picked || sends(step, &rows.relevant, is_refused).is_empty()) {
         parts.extend(changes.iter().take(2).map(|field| change(field)));
     }
-    parts.extend(step.preemptions.iter().cloned());
+    parts.extend(step.struck.iter().cloned());
     parts.extend(sends(step, &rows.receivers, is_refused));
     // A steady load gets dozens of replies in one step, and a failure is at the last one.
     let earlier = answers(step).count().saturating_sub(ANSWERS_MAX);

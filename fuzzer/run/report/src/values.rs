@@ -146,9 +146,9 @@ pub struct Step {
     pub model: Vec<Field>,
     /// Lines that the target logged.
     pub log: Vec<String>,
-    /// The lines of the log that tell of a preemption.
+    /// The lines of the log that tell how an earlier choice, such as a preemption, has taken effect.
     #[serde(skip)]
-    pub preemptions: Vec<String>,
+    pub struck: Vec<String>,
     /// The messages that it put onto links, in order.
     pub sent: Vec<Message>,
     /// The kind of each of those.

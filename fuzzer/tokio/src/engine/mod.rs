@@ -2,12 +2,14 @@
 
 mod history;
 
-use crate::host::{self, per_execution, per_node};
 use crate::node::Node;
+use crate::nodes::ServiceNodes;
+use crate::running::{self, per_execution, per_node};
 use crate::service::Service;
 use history::History;
-use misrule_world::Answer;
+use misrule_world::{Answer, TargetBuilder};
 use serde::de::DeserializeOwned;
+use std::any::Any;
 use std::cell::Cell;
 use std::fmt::{Debug, Display};
 use std::io;
@@ -20,6 +22,8 @@ const RECOVERS: (&str, &str) = (
     "After a start, the engine has the contents of some point since its last sync.",
 );
 const SUCCEEDS: (&str, &str) = ("operations-succeed", "No operation fails unless the disk has.");
+
+const ENDS: (&str, &str) = ("operations-end", "No operation deadlocks unless the disk has failed.");
 
 /// A message quotes at most this many characters of a value.
 const QUOTED_MAX: usize = 200;
@@ -130,13 +134,31 @@ impl Service {
             Self::new(name, 1, main).on_request(1, |_, operation| async move { run::<E>(operation) });
         service.parts.clients = service.parts.clients.map(|it| it.with_probe("contents", compare::<E>));
         service.parts.needs_libc = true;
-        service.properties.extend([ANSWERS, RECOVERS, SUCCEEDS]);
+        service.properties.extend([ANSWERS, RECOVERS, SUCCEEDS, ENDS]);
         service
+    }
+
+    /// Like [`view`](Self::view), for an [engine](Self::engine). `look` runs after each start and each
+    /// operation, and may take the engine's locks. With another type of engine, the view never changes.
+    pub fn view_engine<E: Engine, V: Debug + Default + 'static>(
+        mut self,
+        look: impl Fn(&mut E) -> V + Send + Sync + 'static,
+    ) -> TargetBuilder<ServiceNodes<V>> {
+        let look = Arc::new(look);
+        self.parts.look_may_block = true;
+        self.parts.look = Some(Arc::new(move || {
+            running::with(|process| process.has_engine_run)?.then_some(())?;
+            let look = Arc::clone(&look);
+            let view = with_engine(move |engine| look(engine));
+            running::with(|process| process.has_engine_run = false);
+            Some(Rc::new(view.ok()?) as Rc<dyn Any>)
+        }));
+        self.builder()
     }
 }
 
 /// Runs code of the engine, which is `None` until it is open. Returns `None` if that code has panicked, or
-/// has not come back after a crash.
+/// has not come back after a crash or a deadlock.
 fn with_slot<E: Engine, R: 'static>(act: impl FnOnce(&mut Option<E>) -> R + 'static) -> Option<R> {
     let slot = per_node(Arc::<Mutex<Option<E>>>::default);
     let lock = || slot.lock().unwrap_or_else(PoisonError::into_inner);
@@ -144,12 +166,19 @@ fn with_slot<E: Engine, R: 'static>(act: impl FnOnce(&mut Option<E>) -> R + 'sta
     let mut engine = lock().take();
     let returned = Rc::new(Cell::new(None));
     let out = Rc::clone(&returned);
-    host::current()?.machine.run_until_dead(move || {
+    running::with(|process| process.is_in_engine = true);
+    running::current()?.machine.run_until_dead(move || {
         let result = act(&mut engine);
         out.set(Some((engine, result)));
     });
+    running::with(|process| process.is_in_engine = false);
+    if running::with(|process| std::mem::take(&mut process.has_deadlock))? {
+        let error = "the caller and all threads of the engine wait for each other".into();
+        judge(ENDS, "an operation never ends", &error, false);
+    }
     let (engine, result) = returned.take()?;
     *lock() = engine;
+    running::with(|process| process.has_engine_run = true);
     Some(result)
 }
 
@@ -172,17 +201,22 @@ fn quoted(value: &impl Debug) -> String {
 }
 
 fn fail((property, _): (&'static str, &str), text: Option<String>) {
-    host::with(|process| process.broken = process.broken.take().or(text.map(|text| (property, text))));
+    running::with(|process| process.broken = process.broken.take().or(text.map(|text| (property, text))));
 }
 
 /// Judges an error of the engine. Unless it `goes_on`, the service ends, as an application would.
 fn erred(what: impl Display, error: &EngineError, goes_on: bool) -> io::Error {
-    let is_excused = host::kernel(|state| state.has_disk_failed()) == Some(true);
-    fail(SUCCEEDS, (!is_excused).then(|| format!("{what} fails without a disk fault: {error}")));
-    if is_excused && !goes_on {
-        host::with(|process| process.ended = Some(Err(error.to_string())));
-    }
+    judge(SUCCEEDS, format_args!("{what} fails"), error, goes_on);
     io::Error::other(error.to_string())
+}
+
+/// Breaks the property, unless the disk has failed.
+fn judge(property: (&'static str, &str), what: impl Display, error: &EngineError, goes_on: bool) {
+    let is_excused = running::kernel(|state| state.has_disk_failed()) == Some(true);
+    fail(property, (!is_excused).then(|| format!("{what} without a disk fault: {error}")));
+    if is_excused && !goes_on {
+        running::with(|process| process.ended = Some(Err(error.to_string())));
+    }
 }
 
 fn start<E: Engine>(node: Node) -> Result<(), EngineError> {

@@ -1,7 +1,7 @@
 //! Open files.
 
 use super::{Metadata, call, place};
-use crate::host;
+use crate::running;
 use misrule_kernel::Errno;
 use misrule_kernel::files::{FileId, Mode};
 use std::future::poll_fn;
@@ -98,7 +98,7 @@ pub struct File {
 
 impl Drop for File {
     fn drop(&mut self) {
-        host::kernel(|state| state.close_file(self.id));
+        running::kernel(|state| state.close_file(self.id));
     }
 }
 
@@ -125,8 +125,8 @@ impl File {
     }
 
     async fn sync(&self, with_metadata: bool) -> io::Result<()> {
-        let ticket = host::call(|state| state.ask_for_sync(self.id, with_metadata))?;
-        poll_fn(|cx| host::call(|state| Ok(state.poll_sync(ticket, cx.waker())))?.map_err(io::Error::from))
+        let ticket = running::call(|state| state.ask_for_sync(self.id, with_metadata))?;
+        poll_fn(|cx| running::call(|state| Ok(state.poll_sync(ticket, cx.waker())))?.map_err(io::Error::from))
             .await
     }
 
@@ -165,7 +165,7 @@ impl File {
 
 impl AsyncRead for File {
     fn poll_read(self: Pin<&mut Self>, _: &mut Context<'_>, out: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let read = host::call(|state| state.read(self.id, out.initialize_unfilled(), None));
+        let read = running::call(|state| state.read(self.id, out.initialize_unfilled(), None));
         Poll::Ready(read.map(|count| out.advance(count)))
     }
 }
@@ -173,10 +173,10 @@ impl AsyncRead for File {
 impl AsyncWrite for File {
     fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         self.failed_write.take().map_or(Ok(()), Err)?;
-        let is_deferred = host::call(|state| Ok(state.rules().defers_write_errors))?;
+        let is_deferred = running::call(|state| Ok(state.rules().defers_write_errors))?;
         let mut rest = bytes;
         while !rest.is_empty() {
-            match host::call(|state| state.write(self.id, rest, None)) {
+            match running::call(|state| state.write(self.id, rest, None)) {
                 Ok(count) if is_deferred || count == rest.len() => rest = &rest[count..],
                 Ok(_) => return Poll::Ready(Err(ErrorKind::WriteZero.into())),
                 Err(error) if is_deferred => (self.failed_write, rest) = (Some(error), &[]),
@@ -197,10 +197,10 @@ impl AsyncWrite for File {
 
 impl AsyncSeek for File {
     fn start_seek(self: Pin<&mut Self>, to: SeekFrom) -> io::Result<()> {
-        host::call(|state| state.seek(self.id, to)).map(drop)
+        running::call(|state| state.seek(self.id, to)).map(drop)
     }
 
     fn poll_complete(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<u64>> {
-        Poll::Ready(host::call(|state| state.seek(self.id, SeekFrom::Current(0))))
+        Poll::Ready(running::call(|state| state.seek(self.id, SeekFrom::Current(0))))
     }
 }

@@ -1,6 +1,6 @@
 //! Names and addresses of nodes.
 
-use crate::host;
+use crate::running;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 
@@ -77,7 +77,7 @@ impl<T: ToSocketAddrs + ?Sized> ToSocketAddrs for &T {
 }
 
 fn address_of(name: &str) -> io::Result<IpAddr> {
-    let (found, nodes) = host::call(|state| Ok((state.addresses(name), state.nodes())))?;
+    let (found, nodes) = running::call(|state| Ok((state.addresses(name), state.nodes())))?;
     let unknown = || {
         io::Error::new(
             ErrorKind::NotFound,

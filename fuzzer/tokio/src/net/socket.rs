@@ -1,6 +1,6 @@
 //! A socket of the kernel, as tasks use it.
 
-use crate::host;
+use crate::running;
 use misrule_kernel::net::{Family, Protocol, SocketId};
 use misrule_kernel::{Errno, State};
 use std::io::{self, ErrorKind};
@@ -13,18 +13,18 @@ pub(super) struct Socket(pub(super) SocketId);
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        host::kernel(|state| state.close_socket(self.0));
+        running::kernel(|state| state.close_socket(self.0));
     }
 }
 
 impl Socket {
     /// A socket for the family of that address.
     pub(super) fn new(protocol: Protocol, address: SocketAddr) -> io::Result<Self> {
-        host::call(|state| Ok(state.new_socket(protocol, Family::of(address.ip())))).map(Self)
+        running::call(|state| Ok(state.new_socket(protocol, Family::of(address.ip())))).map(Self)
     }
 
     pub(super) fn bound(protocol: Protocol, mut address: SocketAddr) -> io::Result<Self> {
-        if !host::call(|state| Ok(state.rules().has_loopback))? {
+        if !running::call(|state| Ok(state.rules().has_loopback))? {
             address.set_ip(Ipv4Addr::UNSPECIFIED.into());
         }
         let socket = Self::new(protocol, address)?;
@@ -39,7 +39,7 @@ impl Socket {
         &self,
         act: impl FnOnce(&mut State, SocketId) -> Result<R, Errno>,
     ) -> io::Result<R> {
-        host::call(|state| act(state, self.0))
+        running::call(|state| act(state, self.0))
     }
 
     /// Makes a system call. If it would block, registers the task's waker with the socket.

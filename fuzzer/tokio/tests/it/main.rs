@@ -7,6 +7,7 @@ mod cases;
 mod controls;
 #[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
 mod differential;
+mod hosts;
 mod http;
 mod kind_disk;
 mod labels;

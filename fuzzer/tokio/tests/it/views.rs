@@ -90,6 +90,21 @@ fn an_eventual_property_gets_as_much_time_as_it_states() {
 }
 
 #[test]
+fn a_campaign_counts_the_datagrams_that_it_disturbs() {
+    let mut run = misrule_testing::open(&service(1).target(), &[], "", &[]);
+    let report = &mut Report::default();
+    run.reset(1, misrule_world::Watch::default(), report);
+    for _ in 0..400 {
+        run.step(misrule_world::Choice::Timer { node: 0, timer: 0 }, report);
+        while let Some(id) = run.enabled().links.message(0, 1, 0) {
+            run.step(misrule_world::Choice::Deliver(id), report);
+        }
+    }
+    let counts = run.extra_counts().datagrams;
+    assert!(counts.iter().all(|count| (1..40).contains(count)), "{counts:?}");
+}
+
+#[test]
 fn a_checker_of_the_user_adds_to_that_of_the_service() {
     #[derive(Clone)]
     struct Never(u8);

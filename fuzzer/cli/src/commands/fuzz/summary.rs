@@ -355,6 +355,10 @@ impl CampaignSummary<'_> {
         if !faults.is_empty() {
             let _ = writeln!(out, "faults     {}", faults.join(", "));
         }
+        if summary.extra.datagrams != [0; 3] {
+            let [lost, delayed, duplicated] = summary.extra.datagrams.map(grouped);
+            let _ = writeln!(out, "datagrams  lost {lost}, delayed {delayed}, duplicated {duplicated}");
+        }
         let untested = self.untested();
         // A failure ends a campaign early, and then the list says little.
         if !untested.is_empty() && self.0.saved.is_empty() {

@@ -8,7 +8,9 @@ mod links;
 use crate::tactics_of;
 use clients::Operations;
 use links::Pending;
-use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, MessageId, NodeId, Rng};
+use misrule_world::{
+    Choice, ChoiceKind, Decoded, Enabled, FaultProfile, FaultWeights, MessageId, NodeId, Rng,
+};
 
 /// Each execution multiplies the weights of these kinds by one of their factors. No fixed rate suits all
 /// systems and all bugs.
@@ -143,7 +145,9 @@ impl ChoiceGenerator {
     pub fn ask(&self, kind: ChoiceKind, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         match kind {
             _ if self.offered(enabled) & bit(kind) == 0 => None,
-            ChoiceKind::Retry => clients::retry(node, enabled, rng),
+            ChoiceKind::Retry => {
+                clients::retry(node, enabled, rng).filter(|it| enabled.exclusion_of(*it).is_none())
+            }
             _ => clients::request(Some(node), enabled, &self.operations, rng)
                 .filter(|choice| enabled.exclusion_of(*choice).is_none()),
         }
@@ -240,7 +244,15 @@ impl ChoiceGenerator {
             ChoiceKind::Heal => links::heal(enabled, rng, &mut self.pending),
             ChoiceKind::Clog => links::clog(&self.faults, enabled, rng, &mut self.pending),
             ChoiceKind::Unclog => links::unclog(enabled, rng, &mut self.pending),
-            ChoiceKind::Draw => tactics_of(enabled).draw(&self.faults, enabled, rng),
+            ChoiceKind::Draw => {
+                let draw = tactics_of(enabled).draw(&self.faults, enabled, rng);
+                // A host's own faults count as those of a disk, so a profile without faults has none.
+                let is_fault = |it: &Choice| match it.decode() {
+                    Decoded::Draw { name, .. } => enabled.hosts().owners_of(name).is_some(),
+                    _ => false,
+                };
+                draw.filter(|it| self.faults.draws(ChoiceKind::Disk) || !is_fault(it))
+            }
             ChoiceKind::Disk => disk::outcome(enabled, rng),
             ChoiceKind::Jump => {
                 let node = rng.bit_of(enabled.up)?;
@@ -267,7 +279,8 @@ impl ChoiceGenerator {
 /// A choice that fixes one of the vocabulary's draws.
 pub fn draw_value(enabled: &Enabled, rng: &mut Rng) -> Choice {
     let name = rng.below(enabled.draws.len() as u32) as u8;
-    let node = rng.below(u32::from(enabled.nodes)) as NodeId;
+    let owner = enabled.hosts().owners_of(name).and_then(|owners| rng.bit_of(owners));
+    let node = owner.unwrap_or_else(|| rng.below(u32::from(enabled.nodes)) as NodeId);
     let value = rng.below(enabled.draws[usize::from(name)]);
     Choice::Draw { node, name, value }
 }

@@ -62,7 +62,7 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let passing = passing::nearest(run, seed, replay, late.as_ref());
     let mut steps = steps::of_failure(trace, &fields, late.as_ref(), violation);
     steps.extend(passing.iter().flat_map(|passing| passing.change.steps()));
-    steps.extend(steps::of_preemptions(trace));
+    steps.extend(steps::of_delayed_choices(trace));
     if run.enabled().timing().is_some() {
         steps.extend(steps::of_races(trace));
     }

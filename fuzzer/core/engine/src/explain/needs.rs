@@ -43,10 +43,13 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
         places.entry(phrase).or_default().insert(numbering.name(node));
     }
     for choice in &replay.choices {
-        if let Decoded::Draw { node, name, .. } = choice.decode()
-            && enabled.preempting_draw() == Some(name)
-        {
+        let Decoded::Draw { node, name, .. } = choice.decode() else { continue };
+        if enabled.preempting_draw() == Some(name) {
             places.entry("a preemption").or_default().insert(numbering.name(node));
+        } else if enabled.hosts().owners_of(name).is_some() {
+            let fault =
+                format!("{} at {}", run.vocabulary().draws[usize::from(name)].name, numbering.name(node));
+            places.entry("a fault of a host").or_default().insert(fault);
         }
     }
     if let Some(Choice::Recover { core }) = replay.choices.last() {

@@ -105,10 +105,10 @@ pub(super) fn of_races(trace: &Trace) -> Vec<usize> {
     all[all.len().saturating_sub(RACES_MAX)..].to_vec()
 }
 
-/// The last steps in which a thread was preempted.
-pub(super) fn of_preemptions(trace: &Trace) -> impl Iterator<Item = usize> {
-    let preempts = |at: &usize| trace.steps[*at].details.log.iter().any(|it| it.starts_with(log::PREEMPTED));
-    (0..trace.steps.len()).rev().filter(preempts).take(RACES_MAX)
+/// The last steps in which a preemption or the fault of a host took effect.
+pub(super) fn of_delayed_choices(trace: &Trace) -> impl Iterator<Item = usize> {
+    let tells = |at: &usize| trace.steps[*at].details.log.iter().any(|it| log::is_of_choice(it));
+    (0..trace.steps.len()).rev().filter(tells).take(RACES_MAX)
 }
 
 fn is_fault(step: &Step) -> bool {

@@ -335,6 +335,11 @@ impl Driver<'_> {
         self.notify_watcher(self.first.saturating_add(self.steps))
     }
 
+    /// Bit set of the core's nodes that take requests.
+    fn serving(&self) -> u64 {
+        self.core & !self.run.enabled().hosts().nodes
+    }
+
     fn is_traced(&self) -> bool {
         self.grace_period.is_none() && !self.is_recheck()
     }

@@ -64,7 +64,7 @@ impl Driver<'_> {
         let mut unresponsive = 0_u64;
         for operation in of_clients {
             let mut is_answered = operation == usual;
-            for node in bits(self.core) {
+            for node in bits(self.serving()) {
                 let duty = self.duty(operation, node)?;
                 let is_known = operation == usual || (is_answered && unresponsive >> node & 1 != 0);
                 if duty == Duty::None || (duty != Duty::Answer && is_known) {
@@ -134,7 +134,7 @@ impl Driver<'_> {
         let mut node = first;
         let began = self.rounds;
         for rounds in self.waits() {
-            for _ in bits(self.core) {
+            for _ in bits(self.serving()) {
                 node = self.next_node(node);
                 if self.call(node, operation, rounds)? != Reply::Lost {
                     return Ok(());
@@ -204,7 +204,7 @@ impl Driver<'_> {
         let names_peer = self.run.enabled().operations[usize::from(operation)].1 == Argument::Peer;
         let began = self.rounds;
         for rounds in self.waits() {
-            for node in bits(self.core) {
+            for node in bits(self.serving()) {
                 if !names_peer || argument != u32::from(node) {
                     self.step(Choice::Request { node, operation, argument, client: NO_CLIENT })?;
                 }
@@ -243,7 +243,10 @@ impl Driver<'_> {
 
     /// The next node of the core, wrapping around.
     fn next_node(&self, node: NodeId) -> NodeId {
-        bits(self.core).find(|other| *other > node).or_else(|| bits(self.core).next()).unwrap_or(node)
+        bits(self.serving())
+            .find(|other| *other > node)
+            .or_else(|| bits(self.serving()).next())
+            .unwrap_or(node)
     }
 
     fn unfinished(&self, operation: u8, who: &str, began: u32) -> Stop {

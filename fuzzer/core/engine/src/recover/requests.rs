@@ -30,8 +30,9 @@ impl Driver<'_> {
         // Each client asks the nodes in turn, so it meets the leader at some point. The n-th client begins
         // with the n-th node.
         let at = client.map_or(turn, |client| u32::from(client) + self.asked[usize::from(client)]);
-        let size = self.core.count_ones().max(1);
-        let node_at = |number: u32| nth_bit(self.core, number % size);
+        let serving = self.serving();
+        let size = serving.count_ones().max(1);
+        let node_at = |number: u32| nth_bit(serving, number % size);
         let Some(node) = node_at(at) else { return Ok(()) };
         debug_assert!(self.core >> node & 1 != 0, "clients ask only the core");
 

@@ -77,6 +77,7 @@ fn describe(views: &mut dyn Iterator<Item = (NodeId, &dyn Fields)>) -> String {
     let mut nodes = Vec::new();
     let mut states = Vec::new();
     let mut names = BTreeSet::new();
+    let mut values = Vec::new();
     for (node, view) in views {
         let mut fields = Vec::new();
         view.fields(&mut |name, value| {
@@ -86,10 +87,53 @@ fn describe(views: &mut dyn Iterator<Item = (NodeId, &dyn Fields)>) -> String {
         });
         nodes.push(format!("n{}", node + 1));
         states.push(format!("n{} ({})", node + 1, fields.join(" ")));
+        values.push(fields);
     }
     let states = states.join(", ");
     if states.len() <= BYTES_MAX {
         return states;
     }
-    format!("the fields {} of {}", Vec::from_iter(names).join(", "), nodes.join(", "))
+    let all = format!("the fields {} of {}", Vec::from_iter(names).join(", "), nodes.join(", "));
+    let differing = (1..values.len()).find_map(|at| Some((at, first_difference(&values[0], &values[at])?)));
+    match differing {
+        Some((at, [one, other])) => format!("{all}; {} has {one}, and {} has {other}", nodes[0], nodes[at]),
+        None => all,
+    }
+}
+
+/// The first field in which two nodes differ, as `name=value`. Long values are cut around the difference.
+fn first_difference(one: &[String], other: &[String]) -> Option<[String; 2]> {
+    const CHARS_AROUND: usize = 30;
+    let (one, other) = one.iter().zip(other).find(|(one, other)| one != other)?;
+    let same = one.chars().zip(other.chars()).take_while(|(one, other)| one == other).count();
+    Some([one, other].map(|field| {
+        let name = field.chars().take_while(|sign| *sign != '=').count() + 1;
+        let from = same.saturating_sub(CHARS_AROUND).max(name);
+        let part = |from, count| field.chars().skip(from).take(count).collect::<String>();
+        let cut = |is_cut| if is_cut { "…" } else { "" };
+        let rest = cut(field.chars().count() > from + 2 * CHARS_AROUND);
+        format!("{}{}{}{rest}", part(0, name), cut(from > name), part(from, 2 * CHARS_AROUND))
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::describe;
+    use misrule_models::Fields;
+
+    struct Keys {
+        keys: String,
+    }
+    misrule_models::fields!(Keys { keys });
+
+    #[test]
+    fn long_states_are_shown_where_they_differ() {
+        let views = ["a", "a", "b"].map(|middle| Keys { keys: format!("{0}{middle}{0}", "é".repeat(99)) });
+        let text = describe(&mut (0..).zip(&views).map(|(node, view)| (node, view as &dyn Fields)));
+        let around = |middle| format!("keys=…{}{middle}{}…", "é".repeat(30), "é".repeat(29));
+        assert_eq!(
+            text,
+            format!("the fields keys of n1, n2, n3; n1 has {}, and n3 has {}", around("a"), around("b"))
+        );
+    }
 }

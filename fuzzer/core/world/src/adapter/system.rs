@@ -88,6 +88,12 @@ pub trait System: Sized + 'static {
         false
     }
 
+    /// The nodes that the system only depends on. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    fn hosts(&self) -> crate::Hosts {
+        crate::Hosts::default()
+    }
+
     /// The next choice that the system makes itself within the running step: a delivery, a timer or an
     /// abandoned call. The world calls this until it returns `None`. For misrule's other crates; it may
     /// change in any release.

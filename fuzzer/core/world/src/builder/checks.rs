@@ -96,7 +96,8 @@ impl<S: System, C> Checks<S, C> {
         }
     }
 
-    fn check(&self, views: &[S::View], report: &mut Report) {
+    fn check(&self, seen: &Seen<'_, S>, report: &mut Report) {
+        let views = seen.links.links.extras.hosts.without(seen.views);
         if let Some((name, _)) = self.declared.invariants.iter().find(|(_, holds)| !holds(views)) {
             let all = LiveNodes::new(views, u64::MAX >> (64 - views.len()));
             let text = format!("false for {}", all.describe());
@@ -122,6 +123,9 @@ impl<S: System, C> Checks<S, C> {
     /// Looks at the state of a node that has run, started or stopped.
     #[inline]
     fn observe(&mut self, node: NodeId, seen: &Seen<'_, S>, report: &mut Report) {
+        if seen.links.links.extras.hosts.nodes >> node & 1 == 1 {
+            return;
+        }
         let members = seen.members();
         if !self.compared.is_empty() && members.set >> node & 1 == 1 {
             self.compare(node, seen, report);
@@ -147,7 +151,7 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
         if let Some(built_in) = &mut self.built_in {
             built_in.reset(seen, report);
         }
-        self.check(seen.views, report);
+        self.check(seen, report);
         bits(seen.up).for_each(|node| self.observe(node, seen, report));
         self.own.reset(seen, report);
     }
@@ -159,7 +163,7 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
         // Only a step of a node changes a view.
         if let Some(node) = seen.node {
             if !self.execution.stale.any_after(seen) {
-                self.check(seen.views, report);
+                self.check(seen, report);
             }
             self.observe(node, seen, report);
         }

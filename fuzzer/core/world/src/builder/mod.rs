@@ -17,6 +17,8 @@ mod transition;
 mod updates;
 mod word;
 
+pub use word::assert_word;
+
 pub use actor::{Actor, ActorView, Actors, cluster};
 pub use checks::BuiltIn;
 pub use debug_fields::{tagged_datum, visit_debug};

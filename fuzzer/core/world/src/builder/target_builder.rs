@@ -235,8 +235,10 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self
     }
 
-    /// Keeps this bit set of nodes in each recovery.
-    pub(super) fn needing(mut self, nodes: u32) -> Self {
+    /// Keeps this bit set of nodes in each recovery. For misrule's other crates; it may change in any
+    /// release.
+    #[doc(hidden)]
+    pub fn needing(mut self, nodes: u32) -> Self {
         self.parts.declared.eventually.needed = nodes;
         self
     }

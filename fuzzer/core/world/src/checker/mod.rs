@@ -59,7 +59,7 @@ impl<'a, S: System> Seen<'a, S> {
     /// The nodes that run and belong to the cluster.
     #[inline]
     pub fn members(&self) -> LiveNodes<'a, S::View> {
-        LiveNodes::new(self.views, self.up & !self.links.links.extras.absent)
+        LiveNodes::new(self.views, self.up & !self.links.links.extras.outsiders())
     }
 }
 

@@ -5,6 +5,7 @@ use crate::report::Violation;
 pub use crate::support::panics::own_code;
 #[doc(hidden)]
 pub use misrule_interpose::NoThread;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 const CHECKER: &str = "machine";
 const PROPERTY: &str = "machine-works";
@@ -20,6 +21,18 @@ pub const WAITS_IN_PLACE: &str = "a task waits inside `block_in_place` for anoth
 /// The limit of misrule that has ended a process with this standard error, if one has.
 pub fn limit_in(errors: &str) -> Option<&'static str> {
     [EXITS_AFTER_CRASH, WAITS_IN_PLACE].into_iter().find(|line| errors.contains(line))
+}
+
+static LEFT_BEHIND: AtomicUsize = AtomicUsize::new(0);
+
+/// Notes a thread or a stack of a node that could not be freed, as after a deadlock.
+pub fn count_left_behind() {
+    LEFT_BEHIND.fetch_add(1, Relaxed);
+}
+
+/// How many of those this process has.
+pub fn left_behind() -> usize {
+    LEFT_BEHIND.load(Relaxed)
 }
 
 /// The payload with which a node's call unwinds after an error of the host.

@@ -1,5 +1,6 @@
 //! The enabled choices, as counts and bit sets. Each step updates them, because listing them would be slow.
 
+use super::hosts::Hosts;
 use crate::scenario::Matcher;
 use crate::schedule::choice::keep::Keep;
 use crate::schedule::choice::outcome::DiskOutcome;
@@ -233,12 +234,23 @@ impl Enabled {
         self.timing()?.cluster.as_ref()
     }
 
-    /// Why the roles of servers rule out the choice, if they do. For misrule's other crates; it may change in
-    /// any release.
+    /// Why the role of a server or a host rules out the choice, if it does. For misrule's other crates; it
+    /// may change in any release.
     #[doc(hidden)]
     #[inline]
     pub fn exclusion_of(&self, choice: Choice) -> Option<&'static str> {
-        self.cluster()?.exclusion_of(choice)
+        if self.hosts().nodes == 0 {
+            self.cluster()?.exclusion_of(choice)
+        } else {
+            self.hosts().exclusion_of(choice)
+        }
+    }
+
+    /// The nodes that the system only depends on. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    #[inline]
+    pub fn hosts(&self) -> &Hosts {
+        &self.links.extras.hosts
     }
 
     /// The system calls of all programs so far, or 0 if the target counts none. For misrule's other crates;
@@ -252,14 +264,16 @@ impl Enabled {
     /// release.
     #[doc(hidden)]
     pub fn exposed_to(&self, fault: NodeFault) -> u64 {
-        self.all_nodes() & !self.cluster().map_or(0, |cluster| cluster.exclusions.of_fault(fault))
+        let excluded = self.cluster().map_or(0, |cluster| cluster.exclusions.of_fault(fault));
+        self.all_nodes() & !excluded & !self.hosts().spared_from(fault)
     }
 
     /// Bit set of the nodes whose roles take the operation now. For misrule's other crates; it may change in
     /// any release.
     #[doc(hidden)]
     pub fn takers_of(&self, operation: u8) -> u64 {
-        self.all_nodes() & !self.cluster().map_or(0, |cluster| cluster.exclusions.of_operation(operation))
+        let excluded = self.cluster().map_or(0, |cluster| cluster.exclusions.of_operation(operation));
+        self.all_nodes() & !excluded & !self.hosts().nodes
     }
 
     /// The argument of the last request, if it had this type. For misrule's other crates; it may change in

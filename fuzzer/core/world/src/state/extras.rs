@@ -1,6 +1,7 @@
 //! The fields that [`Enabled`](crate::Enabled) cannot gain.
 
 use super::capabilities::Capabilities;
+use super::hosts::Hosts;
 use super::last_step::{LastCall, LastStep};
 use super::servers::ServerState;
 use super::timing::Timing;
@@ -15,6 +16,7 @@ pub(crate) struct Extras {
     pub(crate) has_long_calls: bool,
     /// The position of [`DrawName::PREEMPT`](crate::DrawName::PREEMPT) among the draws.
     pub(crate) preempt: Option<u8>,
+    pub(crate) hosts: Hosts,
     pub(crate) last: LastStep,
     pub(crate) last_call: LastCall,
     /// The kind and the value of the last request's argument.
@@ -32,6 +34,7 @@ impl Extras {
             capabilities: Capabilities::IN_PROCESS,
             has_long_calls: false,
             preempt: None,
+            hosts: Hosts::default(),
             last: LastStep::default(),
             last_call: LastCall::default(),
             last_argument: None,
@@ -40,6 +43,11 @@ impl Extras {
             servers: ServerState::default(),
             scenario: None,
         }
+    }
+
+    /// Bit set of the nodes that a target's properties do not concern.
+    pub(crate) fn outsiders(&self) -> u64 {
+        self.absent | self.hosts.nodes
     }
 
     /// Begins an execution.

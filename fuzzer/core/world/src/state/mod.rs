@@ -7,6 +7,7 @@ pub(crate) mod clock;
 pub(crate) mod disk;
 pub(crate) mod enabled;
 pub(crate) mod extras;
+pub(crate) mod hosts;
 pub(crate) mod last_step;
 pub(crate) mod links;
 pub(crate) mod servers;

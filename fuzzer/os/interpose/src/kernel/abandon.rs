@@ -5,39 +5,67 @@
 
 use crate::outside;
 use crate::thread::STACK;
-use libc::ucontext_t;
+use libc::{c_void, ucontext_t};
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr::null_mut;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicPtr, Ordering::AcqRel};
 
 /// The bytes at the bottom of the stack whose use ends the process.
 const GUARD: usize = 64 << 10;
+/// The bytes below its last frame that a stack keeps when it is left behind.
+const MARGIN: usize = 16 << 10;
 
 thread_local! {
     static RUN: Cell<Option<Box<dyn FnOnce()>>> = const { Cell::new(None) };
     /// Where [`abandon`] continues; null outside of [`abandonable`].
     static EXIT: Cell<*mut ucontext_t> = const { Cell::new(null_mut()) };
+    /// An address in the frame of the last [`abandon`].
+    static LAST_FRAME: Cell<usize> = const { Cell::new(0) };
 }
 
 extern "C" fn begin() {
     let _ = RUN.take().map(|run| catch_unwind(AssertUnwindSafe(run)));
 }
 
+fn map(bytes: usize) -> Option<*mut c_void> {
+    let access = libc::PROT_READ | libc::PROT_WRITE;
+    let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE | libc::MAP_STACK;
+    // SAFETY: a new mapping replaces nothing.
+    Some(outside(|| unsafe { libc::mmap(null_mut(), bytes, access, flags, -1, 0) })).filter(|it| *it != libc::MAP_FAILED)
+}
+
+/// A stack that is not in use, or null. Mapping one for each operation of an engine took a fifth of the time.
+/// The pointer has a page of its own, since a snapshot would bring back an old value of a `static`.
+fn spare() -> Option<&'static AtomicPtr<c_void>> {
+    static PAGE: OnceLock<Option<&'static AtomicPtr<c_void>>> = OnceLock::new();
+    // SAFETY: the page is aligned, zeroed, and never unmapped.
+    outside(|| *PAGE.get_or_init(|| map(1).map(|page| unsafe { AtomicPtr::from_ptr(page.cast()) })))
+}
+
+/// Makes what [`abandonable`] needs for the whole process. Call it before the first snapshot.
+pub fn prepare_abandoning() {
+    spare();
+}
+
+fn take_stack() -> Option<*mut c_void> {
+    let known = spare().map(|spare| spare.swap(null_mut(), AcqRel)).filter(|stack| !stack.is_null());
+    // SAFETY: the stack is new, so nothing uses its bottom.
+    known.or_else(|| map(STACK).inspect(|stack| _ = unsafe { libc::mprotect(*stack, GUARD, libc::PROT_NONE) }))
+}
+
 /// Calls `run`, and ignores its panic. Returns whether it has called [`abandon`].
 pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
     RUN.set(Some(run));
-    let access = libc::PROT_READ | libc::PROT_WRITE;
-    let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE | libc::MAP_STACK;
-    // SAFETY: zeros are a valid context, and neither moves while it is in use. The stack is new, and is freed
-    // only after `begin` has returned. Otherwise it stays, like that of a thread which waits forever, and
-    // `run` borrows nothing.
+    let Some(stack) = take_stack() else {
+        begin();
+        return false;
+    };
+    // SAFETY: zeros are a valid context, and neither moves while it is in use. The stack is ours, and is given
+    // away only after `begin` has returned. Otherwise its frames stay, like those of a thread which waits
+    // forever, and `run` borrows nothing.
     unsafe {
-        let stack = outside(|| libc::mmap(null_mut(), STACK, access, flags, -1, 0));
-        if stack == libc::MAP_FAILED {
-            begin();
-            return false;
-        }
-        libc::mprotect(stack, GUARD, libc::PROT_NONE);
         let mut own: ucontext_t = std::mem::zeroed();
         let mut exit: ucontext_t = std::mem::zeroed();
         libc::getcontext(&raw mut own);
@@ -47,8 +75,13 @@ pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
         let outer = EXIT.replace(&raw mut exit);
         libc::swapcontext(&raw mut exit, &raw const own);
         let is_abandoned = EXIT.replace(outer).is_null();
-        if !is_abandoned {
-            libc::munmap(stack, STACK);
+        if is_abandoned {
+            trim(stack, LAST_FRAME.get());
+        } else {
+            let unused = spare().map_or(stack, |spare| spare.swap(stack, AcqRel));
+            if !unused.is_null() {
+                libc::munmap(unused, STACK);
+            }
         }
         is_abandoned
     }
@@ -58,7 +91,44 @@ pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
 pub fn abandon() {
     let exit = EXIT.replace(null_mut());
     if !exit.is_null() {
+        LAST_FRAME.set((&raw const exit).addr());
         // SAFETY: `abandonable` has saved this context, and still waits in it.
         unsafe { libc::setcontext(exit) };
+    }
+}
+
+/// Unmaps a stack from its bottom to a little below a frame. A worker's limit on memory counts addresses.
+///
+/// # Safety
+/// The stack must never grow by more than [`MARGIN`] below that frame again.
+unsafe fn trim(bottom: *mut c_void, frame: usize) {
+    // SAFETY: it only reads a constant of the system.
+    let page = unsafe { libc::sysconf(libc::_SC_PAGESIZE) }.unsigned_abs() as usize;
+    let unused = frame.saturating_sub(bottom.addr() + MARGIN) / page * page;
+    // SAFETY: as the caller says.
+    unsafe { libc::munmap(bottom, unused) };
+}
+
+/// Calls `last`, and ends this real thread without unwinding it. Its frames and thread-locals stay mapped,
+/// since other code may point into them.
+pub(super) fn leave_thread(last: impl FnOnce()) -> ! {
+    let mut bottom = null_mut();
+    let mut size = 0;
+    // SAFETY: the attributes are initialized before they are read. Libc never frees or reuses the stack of a
+    // thread that ends without it. The rest of this function needs less stack than the margin.
+    unsafe {
+        let mut attributes = std::mem::zeroed();
+        if libc::pthread_getattr_np(libc::pthread_self(), &raw mut attributes) == 0 {
+            libc::pthread_attr_getstack(&raw const attributes, &raw mut bottom, &raw mut size);
+            libc::pthread_attr_destroy(&raw mut attributes);
+            let mut signals = std::mem::zeroed();
+            libc::sigfillset(&raw mut signals);
+            libc::pthread_sigmask(libc::SIG_BLOCK, &raw const signals, null_mut());
+            trim(bottom, (&raw const size).addr());
+        }
+        last();
+        loop {
+            outside(|| libc::syscall(libc::SYS_exit, 0));
+        }
     }
 }

@@ -10,7 +10,7 @@ pub(crate) mod threads;
 mod trap;
 
 use crate::context::{CONTEXT, ThreadContext};
-pub use abandon::{abandon, abandonable};
+pub use abandon::{abandon, abandonable, prepare_abandoning};
 pub use holes::{next_data, punch_hole};
 pub use ids::can_repeat_thread_ids;
 use misrule_abi::{Call, Error};
@@ -28,10 +28,7 @@ pub trait Kernel: Send + Sync {
     fn call(&self, call: Call<'_>) -> Result<usize, Error>;
 
     /// Takes a thread that `pthread_create` has created, and that has not run yet.
-    ///
-    /// # Errors
-    /// Too many threads have outlived their nodes.
-    fn add_thread(&self, thread: Thread) -> Result<(), Error>;
+    fn add_thread(&self, thread: Thread);
 
     /// Whether the node's threads get IDs that repeat with the schedule.
     fn repeats_thread_ids(&self) -> bool;

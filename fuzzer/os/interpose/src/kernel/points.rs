@@ -14,7 +14,7 @@ use std::marker::PhantomData;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// A thread's time slice: this many points, or this many other operations in a row.
-const SLICE: u32 = 10_000;
+const SLICE: u32 = 2_000;
 
 /// C's numbers for the orderings with which a lock is taken and released.
 const ACQUIRE: c_int = 2;

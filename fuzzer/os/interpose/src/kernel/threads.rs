@@ -5,6 +5,7 @@ use super::{Kernel, points};
 use crate::context::{CONTEXT, ThreadContext, outside};
 use crate::{generators, record};
 use std::cell::RefCell;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 
 /// A thread of a node. It runs only inside [`Thread::resume`].
@@ -20,6 +21,8 @@ pub(crate) struct Turn {
     switches: Option<Switches>,
     state: Mutex<(Phase, Option<MovedLocals>)>,
     changed: Condvar,
+    /// Whether the thread is to end at its next turn, wherever it waits.
+    is_left_behind: AtomicBool,
 }
 
 /// The functions that switch to the fiber with a given id, and back.
@@ -67,7 +70,7 @@ impl MovedLocals {
 
 impl Turn {
     pub(crate) fn new(switches: Option<Switches>) -> Self {
-        Self { switches, state: Mutex::default(), changed: Condvar::new() }
+        Self { switches, state: Mutex::default(), changed: Condvar::new(), is_left_behind: AtomicBool::new(false) }
     }
 
     fn give(&self, phase: Phase, carried: MovedLocals) {
@@ -135,6 +138,15 @@ impl Thread {
         }
         self.turn.continue_after(Phase::Runs, kernel);
     }
+
+    /// Gives up on a thread that waits forever. It runs no more code of its node, and keeps only the memory
+    /// that it uses.
+    pub fn leave_behind(self, kernel: &dyn Kernel) {
+        if self.turn.switches.is_none() {
+            self.turn.is_left_behind.store(true, Relaxed);
+            self.resume(kernel);
+        }
+    }
 }
 
 /// Makes [`Thread::resume`] return, and blocks until this thread is resumed again. It does nothing on a
@@ -147,5 +159,9 @@ pub fn suspend(kernel: &dyn Kernel) {
             unsafe { pause() };
         }
         turn.continue_after(Phase::Stopped, kernel);
+        if turn.is_left_behind.load(Relaxed) {
+            super::set(None);
+            super::abandon::leave_thread(|| turn.give(Phase::Stopped, MovedLocals::take(kernel)));
+        }
     }
 }

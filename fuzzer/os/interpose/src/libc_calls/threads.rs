@@ -202,7 +202,7 @@ unsafe fn spawn(
             return error;
         }
         let thread = Thread { id: id.read() as usize, turn };
-        let _ = answer::<c_int>("pthread_create", || kernel.add_thread(thread).map(|()| 0));
+        kernel.add_thread(thread);
     }
     0
 }

@@ -38,6 +38,9 @@ const TICK: Duration = Duration::from_millis(100);
 /// How often an order is retried after its worker was killed from outside. After that, the target is blamed.
 const KILLS_MAX: u32 = 8;
 
+/// A worker is replaced once its nodes have left this many threads behind, since only its end frees them.
+const LEFT_BEHIND_MAX: usize = 1_000;
+
 /// A worker whose nodes are processes may be silent this many times longer.
 const PROGRAMS_TIMEOUT_FACTOR: u32 = 60;
 
@@ -155,7 +158,10 @@ impl Pool {
             processes::Event::Progress(bytes) => Event::Progress(decode(&bytes).ok_or_else(unreadable)?),
             processes::Event::Done(bytes) => {
                 self.open.remove(&worker);
-                let answer: Result<Answer, String> = decode(&bytes).ok_or_else(unreadable)?;
+                let (answer, left_behind): (Result<Answer, String>, usize) = decode(&bytes).ok_or_else(unreadable)?;
+                if left_behind > LEFT_BEHIND_MAX {
+                    self.processes.reap(worker, true);
+                }
                 Event::Answer(answer.map_err(Error::Internal)?)
             }
             processes::Event::Died(death) => {

@@ -322,7 +322,7 @@ impl Process<'_, '_> {
                     ))
                 }
             };
-            self.pipes.write(Kind::Done, &encode(&answer));
+            self.pipes.write(Kind::Done, &encode(&(answer, misrule_world::machine::left_behind())));
         }
         // This waits for the snapshot process, so that its CPU time counts as the campaign's.
         drop(snapshots);

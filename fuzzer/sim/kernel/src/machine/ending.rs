@@ -6,12 +6,12 @@
 
 use super::Machine;
 use crate::state::State;
-use crate::state::threads::{Until, Waiting};
+use crate::state::threads::Until;
 use misrule_abi::Error;
 use misrule_interpose::{kernel, without_advancing_time};
-use misrule_world::machine::EXITS_AFTER_CRASH;
+use misrule_world::machine::{EXITS_AFTER_CRASH, count_left_behind, left_behind};
+use std::collections::BTreeSet;
 use std::io::Write;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 /// How many turns the threads of a dead node get to exit. Their first `LAST_SLEEPS` sleeps succeed, since a
@@ -22,20 +22,17 @@ const LAST_SLEEPS: u32 = 50;
 /// The main thread of a dead node is abandoned once it has waited this often.
 const LAST_WAITS: u32 = 2_000;
 
-/// How many threads may outlive their nodes in one process. They are never resumed, and keep their memory.
-pub(super) const LEAKED_MAX: usize = 1_000;
+/// The futexes that threads waited for when they were left behind.
+static LEAKED: Mutex<BTreeSet<usize>> = Mutex::new(BTreeSet::new());
 
-/// For each leaked thread, the futex that it waits for.
-static LEAKED: Mutex<Vec<Option<usize>>> = Mutex::new(Vec::new());
-
-/// Each abandoned stack keeps two of the 65,530 mappings that Linux allows a process.
-const ABANDONED_MAX: usize = 10_000;
-static ABANDONED: AtomicUsize = AtomicUsize::new(0);
+/// How many threads and stacks one process may leave behind. Each keeps up to four of the 65,530 mappings that
+/// Linux allows it.
+const LEFT_BEHIND_MAX: usize = 10_000;
 
 pub(super) const OUTLIVES: Error =
     Error::Unsupported("threads that outlive their node: each must end once the node's tasks are dropped");
 
-pub(super) fn with_leaked<R>(act: impl FnOnce(&mut Vec<Option<usize>>) -> R) -> R {
+pub(super) fn with_leaked<R>(act: impl FnOnce(&mut BTreeSet<usize>) -> R) -> R {
     misrule_world::outside(|| act(&mut LEAKED.lock().unwrap_or_else(PoisonError::into_inner)))
 }
 
@@ -44,7 +41,7 @@ impl Machine {
     pub fn finish(&self) {
         for _ in 0..LAST_TURNS {
             let has_threads = self.with(|state| !state.threads.waiting.is_empty());
-            if !has_threads || !self.run_thread() && !self.with(State::finish_pending) {
+            if !has_threads || !self.run_thread() && !self.with(|state| state.finish_pending() || state.is_dead && state.skip_to_timeout(&mut None)) {
                 break;
             }
         }
@@ -64,10 +61,12 @@ impl Machine {
             self.finish();
         });
         let left = self.with(|state| std::mem::take(&mut state.threads.waiting));
-        if !left.is_empty() {
-            let word =
-                |waiting: &Waiting| if let Until::Futex(word) = waiting.until { Some(word) } else { None };
-            with_leaked(|all| all.extend(left.iter().map(word)));
+        for waiting in left {
+            if let Until::Futex(word) = waiting.until {
+                with_leaked(|all| all.insert(word));
+            }
+            waiting.thread.leave_behind(self);
+            count_left_behind();
         }
     }
 
@@ -75,7 +74,7 @@ impl Machine {
     /// or aborts, it is abandoned.
     pub fn run_until_dead(&self, code: impl FnOnce() + 'static) {
         if kernel::abandonable(Box::new(code)) {
-            ABANDONED.fetch_add(1, Ordering::Relaxed);
+            count_left_behind();
             // Code that was abandoned in `park` has left this thread marked as parked.
             std::thread::current().unpark();
         }
@@ -88,8 +87,8 @@ impl Machine {
     /// Refuses to go on if abandoned code has left too much behind. Call it between steps.
     pub fn check_remains(&self) {
         // Nothing can end the unwinding of an abandoned stack, and other nodes would take it for their own.
-        if std::thread::panicking() || ABANDONED.load(Ordering::Relaxed) > ABANDONED_MAX {
-            self.refuse("a wait that never ends after a crash: misrule cannot free such a node".to_owned());
+        if std::thread::panicking() || left_behind() > LEFT_BEHIND_MAX {
+            self.refuse("a wait that never ends, not even after a crash: misrule cannot free such a node".to_owned());
         }
     }
 

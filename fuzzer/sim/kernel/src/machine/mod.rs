@@ -11,7 +11,7 @@ mod preemption;
 use crate::state::files::CopyFile;
 use crate::state::threads::{Until, Waiting};
 use crate::state::{Setup, State};
-use ending::{LEAKED_MAX, OUTLIVES, with_leaked};
+use ending::{OUTLIVES, with_leaked};
 use misrule_abi::{Call, Error, OnThread};
 use misrule_interpose::kernel::points::Unpreempted;
 use misrule_interpose::kernel::{self, Kernel, Thread};
@@ -183,7 +183,7 @@ impl Machine {
             OnThread::Wake { word, count } => {
                 let woken = self.with(|state| state.threads.wake(word, count));
                 let woken = if woken == 0 { self.wake_other_nodes(word, count) } else { woken };
-                return if woken == 0 && with_leaked(|all| all.contains(&Some(word))) {
+                return if woken == 0 && with_leaked(|all| all.contains(&word)) {
                     Err(OUTLIVES)
                 } else {
                     Ok(woken)
@@ -279,13 +279,12 @@ impl Kernel for Machine {
         Err(Error::Real(None))
     }
 
-    fn add_thread(&self, thread: Thread) -> Result<(), Error> {
+    fn add_thread(&self, thread: Thread) {
         let waiting = Waiting { thread, until: Until::Now, deadline: None };
         self.with(|state| {
             state.threads.waiting.push_back(waiting);
             state.threads.has_spawned = true;
         });
-        if with_leaked(|all| all.len() > LEAKED_MAX) { Err(OUTLIVES) } else { Ok(()) }
     }
 
     fn repeats_thread_ids(&self) -> bool {

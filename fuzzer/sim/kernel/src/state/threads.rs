@@ -29,6 +29,8 @@ pub(crate) enum Until {
     Ready(Vec<Polled>),
     /// Only its deadline.
     Deadline,
+    /// The same, even in a dead process. A thread that spins would otherwise get every turn.
+    NextSlice,
 }
 
 #[derive(Clone)]
@@ -139,7 +141,7 @@ impl State {
     pub(crate) fn has_happened(&self, until: &Until) -> bool {
         match until {
             Until::Now => true,
-            Until::Late | Until::Preempted | Until::Futex(_) | Until::Deadline => false,
+            Until::Late | Until::Preempted | Until::Futex(_) | Until::Deadline | Until::NextSlice => false,
             Until::Ended(id) => self.threads.waiting.iter().all(|waiting| waiting.thread.id() != *id),
             Until::Synced(ticket) => self.files.is_synced(*ticket),
             #[cfg(target_os = "linux")]
@@ -153,6 +155,7 @@ impl State {
         // In a process that is gone, only other threads are still worth waiting for.
         let gives_up =
             self.is_dead && (deadline.is_some() || !matches!(until, Until::Futex(_) | Until::Ended(_)));
+        let gives_up = gives_up && !matches!(until, Until::NextSlice);
         gives_up || deadline.is_some_and(|deadline| deadline <= self.now) || self.has_happened(until)
     }
 

@@ -45,6 +45,7 @@ impl Engine for Journal {
     fn run(&mut self, operation: &Operation) -> Result<Option<u8>, EngineError> {
         match *operation {
             Operation::Get(Below(2)) if self.bug == "refuses" => return Err("no such key".into()),
+            Operation::Get(Below(2)) if self.bug == "deadlocks" => std::thread::park(),
             Operation::Get(key) => return Ok(self.map.get(&(key.0 as u8)).copied()),
             _ if self.has_failed => return Err("the journal is closed".into()),
             Operation::Put(key, value) => {
@@ -82,11 +83,12 @@ impl Engine for Journal {
 }
 
 /// Each bug, with the property that it breaks.
-const BUGS: [(&str, &str); 4] = [
+const BUGS: [(&str, &str); 5] = [
     ("no-directory-sync", "recovers-synced-state"),
     ("ignores-errors", "recovers-synced-state"),
     ("keeps-first", "answers-match"),
     ("refuses", "operations-succeed"),
+    ("deadlocks", "operations-end"),
 ];
 
 fn campaign() -> Campaign {
@@ -107,6 +109,18 @@ fn each_bug_of_an_engine_breaks_its_property() {
     for (bug, property) in BUGS {
         assert_eq!(first_failure(campaign().set("bug", bug)), property, "{bug}");
     }
+}
+
+#[test]
+fn an_engine_has_a_view_that_may_wait_for_its_threads() {
+    let target = |most| {
+        let count =
+            |journal: &mut Journal| std::thread::scope(|it| it.spawn(|| journal.map.len()).join().unwrap());
+        let viewed = Service::engine::<Journal>("journal").view_engine(count).cover("keys", |keys| **keys);
+        viewed.invariant("few-keys", move |all| *all[0] <= most).target().bugs(&BUGS).steps_max(60)
+    };
+    Campaign::new(target(3)).seed(1).executions(30).run().assert_ok();
+    assert_eq!(first_failure(Campaign::new(target(2)).seed(1).executions(30)), "few-keys");
 }
 
 /// Its thread panics if it cannot read a file back, and then never tells the caller.

@@ -58,24 +58,48 @@ fn tracing_and_standard_output_are_in_the_log() {
     let mut world = start(1, |_| async {
         tracing::info!(target: "store", key = 3, "stored");
         tracing::debug!("too much");
+        log::error!(target: "tree", "table {}", 4);
+        log::debug!("too much");
         tokio::task::spawn_blocking(|| tracing::warn!(target: "disk", "slow")).await.unwrap();
         std::io::Write::write_all(&mut std::io::stdout(), b"two\nlines\n").unwrap();
     });
     world.run.reset(1, Watch { trace: true, ..Watch::default() }, &mut world.report);
     assert_eq!(
         world.report.trace.unwrap().log,
-        ["INFO store: stored key=3", "WARN disk: slow", "two", "lines"]
+        ["INFO store: stored key=3", "ERROR tree: table 4", "WARN disk: slow", "two", "lines"]
     );
 }
 
 #[test]
-fn block_in_place_is_an_error() {
-    let world = start(1, |_| async { tokio::task::block_in_place(|| ()) });
-    assert!(
-        error(&world).starts_with("n1 calls `block_in_place` in tokio/tests/it/unmodified/"),
-        "{}",
-        error(&world)
-    );
+fn block_in_place_runs_its_closure_in_each_step_and_task() {
+    let mut world = start(1, |_| async {
+        let blocks = || tokio::task::block_in_place(|| std::thread::spawn(|| 3).join().unwrap());
+        let first = blocks();
+        tokio::time::sleep(std::time::Duration::from_millis(1)).await;
+        let handle = tokio::runtime::Handle::current();
+        let nested = tokio::task::block_in_place(|| handle.block_on(async { 1 }));
+        Err::<(), _>(first + nested + tokio::spawn(async move { blocks() }).await.unwrap())
+    });
+    world.tick(0);
+    assert_eq!(world.said(), "7");
+}
+
+#[test]
+fn the_ids_of_threads_differ_and_repeat_with_the_schedule() {
+    let execution = || {
+        let (mut world, seen) = crate::world::watched(2, |_, seen| async move {
+            let own = || std::thread::current().id();
+            let spawned = std::thread::spawn(own);
+            assert_eq!(spawned.thread().id(), spawned.join().unwrap());
+            seen.add(format!("{:?}", std::thread::spawn(own).join().unwrap()));
+            seen.add(format!("{:?}", tokio::task::spawn_blocking(own).await.unwrap()));
+        });
+        world.settle();
+        seen.take()
+    };
+    let [first, second] = [(); 2].map(|()| std::thread::spawn(execution).join().unwrap());
+    assert_eq!(first.iter().collect::<std::collections::BTreeSet<_>>().len(), 4, "{first:?}");
+    assert_eq!(first, second);
 }
 
 #[test]

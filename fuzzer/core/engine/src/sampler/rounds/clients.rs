@@ -39,8 +39,9 @@ impl Clients {
 
     /// The node to ask next.
     pub(super) fn pick(&self, anywhere: Chance, enabled: &Enabled, rng: &mut Rng) -> Option<NodeId> {
-        let likely = (self.serving | (1 << self.guess)) & enabled.up;
-        let nodes = if likely == 0 || anywhere.hits(rng) { enabled.up } else { likely };
+        let all = enabled.up & !enabled.hosts().nodes;
+        let likely = (self.serving | (1 << self.guess)) & all;
+        let nodes = if likely == 0 || anywhere.hits(rng) { all } else { likely };
         rng.bit_of(nodes)
     }
 

@@ -98,23 +98,23 @@ impl Sampler for Rounds {
         }
         self.observe(enabled, rng);
         if let Some(choice) =
-            self.out_of_turn(generator, enabled, rng).filter(|it| generator.faults().draws(it.kind()))
+            self.out_of_turn(generator, enabled, rng).filter(|it| is_allowed(*it, generator, enabled))
         {
             return Some(self.interrupt(choice, generator, enabled, rng));
         }
         loop {
             // The choice generator expands some faults into several choices, and those come first.
             if let Some(choice) = generator.rest(enabled) {
-                if generator.faults().draws(choice.kind()) {
+                if is_allowed(choice, generator, enabled) {
                     return Some(choice);
                 }
                 continue;
             }
             match self.choose(generator, enabled, rng) {
-                Some(choice) if generator.faults().draws(choice.kind()) => {
+                Some(choice) if is_allowed(choice, generator, enabled) => {
                     return Some(self.interrupt(choice, generator, enabled, rng));
                 }
-                // Skip a fault that the profile excludes. Not every stage checks that itself.
+                // Skip a fault that the profile or a host excludes. Not every stage checks that itself.
                 Some(_) => {}
                 None => self.next_stage(generator, enabled, rng)?,
             }
@@ -447,6 +447,7 @@ impl Rounds {
         if self.parameters.interrupt.0 > 0
             && self.stable.rounds == 0
             && let Some(fault) = self.disks.fault(choice, node, enabled, rng)
+            && enabled.exclusion_of(fault).is_none()
             && self.parameters.interrupt.hits_fault(fault.kind(), generator, rng)
         {
             self.follow_up = Some(choice);
@@ -462,6 +463,10 @@ impl Rounds {
         self.disks.watch(choice, enabled);
         choice
     }
+}
+
+fn is_allowed(choice: Choice, generator: &ChoiceGenerator, enabled: &Enabled) -> bool {
+    generator.faults().draws(choice.kind()) && enabled.exclusion_of(choice).is_none()
 }
 
 /// Each preempted call takes two steps, and gets no disk fault. So half of the executions have few or none.

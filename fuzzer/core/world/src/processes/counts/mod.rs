@@ -22,6 +22,8 @@ pub struct ExtraCounts {
     pub has_file_write: bool,
     /// Whether a service has started a thread, and cannot be preempted.
     pub lacks_preemption: bool,
+    /// How many datagrams of a service were lost, delayed and duplicated.
+    pub datagrams: [u64; 3],
 }
 
 impl ExtraCounts {
@@ -31,6 +33,7 @@ impl ExtraCounts {
         self.servers.add(&other.servers);
         self.has_file_write |= other.has_file_write;
         self.lacks_preemption |= other.lacks_preemption;
+        self.datagrams = std::array::from_fn(|at| self.datagrams[at] + other.datagrams[at]);
     }
 
     /// The increase of each count since `earlier`, which must come from the same checker. The lists keep only
@@ -40,6 +43,7 @@ impl ExtraCounts {
         Self {
             traffic: self.traffic.since(&earlier.traffic),
             servers: self.servers.since(&earlier.servers),
+            datagrams: std::array::from_fn(|at| self.datagrams[at].saturating_sub(earlier.datagrams[at])),
             ..self
         }
     }

@@ -53,6 +53,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// If the vocabulary has no nodes, more than 64 nodes, or more than 64 clients.
     pub fn new(system: S, checker: J, contract: Contract) -> Self {
         let mut env = Environment::new(system.vocabulary(), contract, system.has_long_calls());
+        env.enabled.links.extras.hosts = system.hosts();
         env.checker_reads_io = checker.reads_io();
         let mut nodes = Vec::new();
         let mut views = Vec::new();

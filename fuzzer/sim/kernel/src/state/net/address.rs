@@ -46,6 +46,11 @@ pub(super) fn is_broadcast(ip: IpAddr) -> bool {
 }
 
 impl State {
+    /// Gives a node a second name.
+    pub fn add_host_name(&mut self, name: &'static str, node: NodeId) {
+        self.net.host_names.push((name, node));
+    }
+
     /// The addresses of a name, IPv4 first. No name outside the world has any.
     pub fn addresses(&self, name: &str) -> Vec<IpAddr> {
         let name = name.trim_end_matches('.').to_ascii_lowercase();
@@ -57,7 +62,8 @@ impl State {
             return both.map(Family::loopback).into();
         }
         let number = name.strip_prefix('n').and_then(|number| number.parse().ok());
-        let known = number.filter(|number| (1..=self.nodes).contains(number));
+        let host = self.net.host_names.iter().find(|(known, _)| *known == name).map(|(_, node)| node + 1);
+        let known = number.filter(|number| (1..=self.nodes).contains(number)).or(host);
         known.map_or_else(Vec::new, |number| both.map(|family| family.of_node(number - 1)).into())
     }
 

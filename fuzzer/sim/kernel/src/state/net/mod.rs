@@ -60,6 +60,10 @@ pub(crate) struct Network {
     late_datagrams: Vec<Packet>,
     outbox: Vec<(NodeId, Packet)>,
     last_port: u16,
+    /// How many datagrams were lost, delayed and duplicated.
+    disturbed: [u64; 3],
+    /// The names that nodes have besides `n1` and so on.
+    host_names: Vec<(&'static str, NodeId)>,
     /// The packets that have arrived, during a capture.
     tap: Option<Vec<Arrival>>,
 }

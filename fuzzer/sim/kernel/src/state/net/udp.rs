@@ -82,8 +82,17 @@ impl State {
         datagrams.first_header()
     }
 
+    /// How many datagrams were lost, delayed and duplicated since the last call.
+    pub fn take_disturbed_datagrams(&mut self) -> [u64; 3] {
+        std::mem::take(&mut self.net.disturbed)
+    }
+
     pub(super) fn arrive_datagram(&mut self, packet: Packet) {
-        match self.disorder.below(8) {
+        let fate = self.disorder.below(8) as usize;
+        if let 1..=3 = fate {
+            self.net.disturbed[fate - 1] += 1;
+        }
+        match fate {
             1 => {}
             2 => self.net.late_datagrams.push(packet),
             3 => {

@@ -1,0 +1,83 @@
+//! The object store, with the real client of `object_store`.
+
+use misrule::{Campaign, RecoveryWhen};
+use misrule_tokio::{Answer, Node, Service, per_execution, per_node, s3};
+use object_store::aws::{AmazonS3, AmazonS3Builder, S3CopyIfNotExists};
+use object_store::{Error, ObjectStore, ObjectStoreExt, PutMode, integration};
+use std::io;
+
+fn client(endpoint: &str) -> AmazonS3 {
+    let builder =
+        AmazonS3Builder::new().with_endpoint(endpoint).with_allow_http(true).with_bucket_name("test");
+    let builder = builder.with_access_key_id("any").with_secret_access_key(s3::SECRET);
+    builder.with_copy_if_not_exists(S3CopyIfNotExists::Multipart).build().unwrap()
+}
+
+/// These are the tests that `object_store` runs against S3.
+#[tokio::test]
+async fn the_tests_of_object_store_pass() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let store = client(&format!("http://{}", listener.local_addr().unwrap()));
+    tokio::spawn(s3::serve(listener, |_| false));
+    integration::put_get_delete_list(&store).await;
+    integration::list_with_offset_exclusivity(&store).await;
+    integration::get_opts(&store).await;
+    integration::list_uses_directories_correctly(&store).await;
+    integration::list_with_delimiter(&store).await;
+    integration::rename_and_copy(&store).await;
+    integration::stream_get(&store).await;
+    integration::multipart(&store, &store).await;
+    integration::multipart_put_part_out_of_order(&store, &store).await;
+    integration::multipart_race_condition(&store, true).await;
+    integration::multipart_out_of_order(&store).await;
+    integration::put_get_attributes(&store).await;
+    integration::list_paginated(&store, &store).await;
+    integration::copy_if_not_exists(&store).await;
+    integration::put_opts(&store, true).await;
+}
+
+#[tokio::test]
+async fn a_part_that_is_too_small_is_refused() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let store = client(&format!("http://{}", listener.local_addr().unwrap()));
+    tokio::spawn(s3::serve(listener, |_| false));
+    let mut upload = store.put_multipart(&"parts".into()).await.unwrap();
+    for part in ["one", "two"] {
+        upload.put_part(part.into()).await.unwrap();
+    }
+    assert!(upload.complete().await.unwrap_err().to_string().contains("EntityTooSmall"));
+}
+
+#[derive(serde::Deserialize)]
+enum Request {
+    Claim,
+}
+
+/// Creates an object that nobody else names, and takes `AlreadyExists` for another's claim. That is wrong if
+/// the client has repeated a write which had succeeded.
+async fn claim(_: Node, Request::Claim: Request) -> io::Result<Answer> {
+    let number = per_execution(|last: &mut u32| std::mem::replace(last, *last + 1)).unwrap_or_default();
+    let store = per_node(|| client(s3::ENDPOINT));
+    let put = store.put_opts(&number.to_string().into(), "mine".into(), PutMode::Create.into()).await;
+    assert!(!matches!(put, Err(Error::AlreadyExists { .. })), "somebody else has claimed {number}");
+    Ok(put.map(|_| Answer::Nothing)?)
+}
+
+fn campaign(faults: &[&'static str]) -> Campaign {
+    let store = s3::host().faults(&[]).own_faults(faults);
+    let service =
+        Service::new("claims", 1, |_| std::future::pending::<()>()).on_request(1, claim).host(store);
+    Campaign::new(service.target().steps_max(150)).seed(1).executions(150).recovery(RecoveryWhen::Always)
+}
+
+#[test]
+fn a_write_that_reports_an_error_is_repeated_and_then_conflicts_with_itself() {
+    let result = campaign(&["error-after-write"]).run();
+    let report = &result.failures()[0].report;
+    assert!(report.contains("a fault of a host (error-after-write at n2)"), "{report}");
+}
+
+#[test]
+fn a_throttled_write_has_no_effect() {
+    campaign(&["throttle"]).run().assert_ok();
+}
