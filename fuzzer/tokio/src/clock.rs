@@ -48,7 +48,6 @@ pub(crate) fn prepare() {
         ONCE.call_once(|| {
             on_scratch_thread(first_runtime);
             runtime::prepare_block_in_place();
-            kernel::prepare_abandoning();
             for warning in if IS_ACTIVE { uncontrolled() } else { Vec::new() } {
                 let _ = writeln!(std::io::stderr(), "warning: {warning}");
             }

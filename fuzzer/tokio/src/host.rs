@@ -2,8 +2,7 @@
 
 use crate::node::Node;
 use crate::running;
-use crate::service::{Ending, boxed};
-use crate::system::Main;
+use crate::entry::{Ending, Main, boxed};
 use misrule_world::{DrawName, Hosts, NodeFault, NodeId, Vocabulary, assert_word, log};
 
 /// The faults of the world that a host may have.

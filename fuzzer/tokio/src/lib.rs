@@ -10,6 +10,7 @@ mod checker;
 mod clients;
 mod clock;
 mod engine;
+mod entry;
 mod event;
 pub mod fs;
 mod host;
@@ -18,6 +19,7 @@ pub mod net;
 mod node;
 mod nodes;
 mod park;
+mod parts;
 mod running;
 #[cfg(feature = "s3")]
 pub mod s3;
@@ -40,7 +42,8 @@ pub use misrule_world::Answer;
 pub use node::Node;
 pub use nodes::{NodeView, ServiceNodes};
 pub use running::{per_execution, per_node, report};
-pub use service::{Ending, Service};
+pub use entry::Ending;
+pub use service::Service;
 pub use task::spawn;
 
 /// tokio's `select!`, which begins with a branch that the schedule chooses, and not with a random one.

@@ -5,7 +5,9 @@ use crate::clients::{Clients, Request};
 use crate::host::Host;
 use crate::node::Node;
 use crate::nodes::ServiceNodes;
-use crate::system::{Cluster, Main, Parts, REPORTED};
+use crate::entry::{Ending, boxed};
+use crate::parts::Parts;
+use crate::system::{Cluster, REPORTED};
 use misrule_history::specifications::Named;
 use misrule_kernel::files::Shared;
 use misrule_world::{
@@ -14,7 +16,7 @@ use misrule_world::{
 };
 use serde::de::DeserializeOwned;
 use std::any::Any;
-use std::fmt::{Debug, Display};
+use std::fmt::Debug;
 use std::io;
 use std::marker::PhantomData;
 use std::path::PathBuf;
@@ -43,53 +45,6 @@ const DELAY_MAX: Duration = Duration::from_hours(100 * 365 * 24);
 
 /// How long an eventual property may take by default: as long as clients wait for their first answer.
 const WITHIN: Duration = Duration::from_secs(40);
-
-/// The return type of a service's `main`.
-pub trait Ending {
-    /// The error, if it ended with one.
-    fn error(self) -> Option<String>;
-}
-
-impl Ending for () {
-    fn error(self) -> Option<String> {
-        None
-    }
-}
-
-/// The type of a `loop` without an end, which has no name in stable Rust.
-type Never = <fn() -> ! as Returns>::Type;
-
-trait Returns {
-    type Type;
-}
-
-impl<T> Returns for fn() -> T {
-    type Type = T;
-}
-
-#[expect(private_interfaces, reason = "the trait only names the type")]
-impl Ending for Never {
-    fn error(self) -> Option<String> {
-        self
-    }
-}
-
-impl<E: Display> Ending for Result<(), E> {
-    fn error(self) -> Option<String> {
-        self.err().map(|error| error.to_string())
-    }
-}
-
-pub(crate) fn boxed<F, M>(main: F) -> Main
-where
-    F: Fn(Node) -> M + Send + Sync + 'static,
-    M: Future<Output: Ending> + 'static,
-{
-    Arc::new(move |node| {
-        let main = main(node);
-        Box::pin(async { main.await.error() })
-    })
-}
 
 impl Service {
     /// A service on `nodes` nodes. `main` runs on each node at the start, and again after every crash.

@@ -1,8 +1,9 @@
 //! The nodes of a service in a world.
 
-use crate::clients::{Asked, Clients};
+use crate::clients::Asked;
 use crate::clock;
-use crate::host::{self, Host};
+use crate::host;
+use crate::parts::Parts;
 use crate::node::Node;
 use crate::park::Run;
 use crate::running::{self, Execution, Running};
@@ -19,7 +20,6 @@ use misrule_world::{
 };
 use std::any::Any;
 use std::cell::{Cell, RefCell};
-use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,30 +39,6 @@ const TICK: Duration = Duration::from_millis(10);
 
 /// The lens over what services report.
 pub(crate) const REPORTED: &str = "reported@impl";
-
-/// The service's `main`. Its future returns the error with which the service ends, if any.
-pub(crate) type Main = Arc<dyn Fn(Node) -> Pin<Box<dyn Future<Output = Option<String>>>> + Send + Sync>;
-
-/// The user's view of the running node, unless that would have to wait.
-pub(crate) type Look = Arc<dyn Fn() -> Option<Rc<dyn Any>> + Send + Sync>;
-
-/// What a [`Service`](crate::Service) says about its nodes.
-#[derive(Clone)]
-pub(crate) struct Parts {
-    pub(crate) nodes: NodeId,
-    pub(crate) main: Main,
-    pub(crate) clients: Option<Clients>,
-    pub(crate) hosts: Vec<Host>,
-    pub(crate) look: Option<Look>,
-    /// Whether `look` may block, as an operation of an engine does.
-    pub(crate) look_may_block: bool,
-    /// Whether the nodes can only use the standard library's files, and not this crate's.
-    pub(crate) needs_libc: bool,
-    pub(crate) may_stay_down: u8,
-    pub(crate) disk_growth_max: Option<u64>,
-    /// The time at the start of an execution, after the usual date.
-    pub(crate) first: Duration,
-}
 
 /// All nodes of a service.
 pub(crate) struct Cluster {
@@ -431,7 +407,7 @@ impl Cluster {
                 self.step(server, Run::Still, cx, |running| _ = running.machine.with(State::sync_next));
             }
             Input::Local(_) => {
-                self.step(server, Run::Still, cx, |running| running.machine.with(State::catch_up))
+                self.step(server, Run::Still, cx, |running| running.machine.with(State::catch_up));
             }
             Input::Request { operation, argument, call, .. } => {
                 let node = self.node(cx.me());

@@ -112,9 +112,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         });
         let checked = evaluated(checked, arguments, &loaded, session)?;
         let goals = reached(&before, &loaded.run.about().tally.sometimes);
-        // Reports also number the steps of a liveness phase.
-        let shown = checked.replay.trace.steps.len().saturating_sub(1) as u32;
-        check_steps(arguments, &loaded.path, checked.replay.steps().max(shown))?;
+        check_steps(arguments, &loaded.path, &checked.replay)?;
         failed += u32::from(checked.code == FOUND);
         diverged += u32::from(checked.code == DIVERGED);
         unknown += u32::from(checked.code == UNKNOWN);
@@ -184,8 +182,9 @@ fn evaluated(
     checked.evaluated()
 }
 
-/// Refuses options that name a step beyond the `last`.
-fn check_steps(arguments: &Arguments, path: &str, last: u32) -> Result<(), Error> {
+/// Refuses options that name a step beyond the last. Reports also number the steps of a liveness phase.
+fn check_steps(arguments: &Arguments, path: &str, replay: &Replay) -> Result<(), Error> {
+    let last = replay.steps().max(replay.trace.steps.len().saturating_sub(1) as u32);
     for (option, step) in [("--until", arguments.until), ("--break", arguments.r#break)] {
         if let Some(step) = step.filter(|step| *step > last) {
             return Err(Error::Usage(format!("{option} {step}: {path} has steps 0 to {last}")));

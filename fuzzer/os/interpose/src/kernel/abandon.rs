@@ -9,7 +9,6 @@ use libc::{c_void, ucontext_t};
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr::null_mut;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicPtr, Ordering::AcqRel};
 
 /// The bytes at the bottom of the stack whose use ends the process.
@@ -29,30 +28,25 @@ extern "C" fn begin() {
     let _ = RUN.take().map(|run| catch_unwind(AssertUnwindSafe(run)));
 }
 
-fn map(bytes: usize) -> Option<*mut c_void> {
-    let access = libc::PROT_READ | libc::PROT_WRITE;
-    let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE | libc::MAP_STACK;
-    // SAFETY: a new mapping replaces nothing.
-    Some(outside(|| unsafe { libc::mmap(null_mut(), bytes, access, flags, -1, 0) })).filter(|it| *it != libc::MAP_FAILED)
-}
-
 /// A stack that is not in use, or null. Mapping one for each operation of an engine took a fifth of the time.
-/// The pointer has a page of its own, since a snapshot would bring back an old value of a `static`.
-fn spare() -> Option<&'static AtomicPtr<c_void>> {
-    static PAGE: OnceLock<Option<&'static AtomicPtr<c_void>>> = OnceLock::new();
-    // SAFETY: the page is aligned, zeroed, and never unmapped.
-    outside(|| *PAGE.get_or_init(|| map(1).map(|page| unsafe { AtomicPtr::from_ptr(page.cast()) })))
-}
-
-/// Makes what [`abandonable`] needs for the whole process. Call it before the first snapshot.
-pub fn prepare_abandoning() {
-    spare();
+fn spare() -> &'static AtomicPtr<c_void> {
+    static SPARE: AtomicPtr<c_void> = AtomicPtr::new(null_mut());
+    crate::snapshots::spare_stack().unwrap_or(&SPARE)
 }
 
 fn take_stack() -> Option<*mut c_void> {
-    let known = spare().map(|spare| spare.swap(null_mut(), AcqRel)).filter(|stack| !stack.is_null());
-    // SAFETY: the stack is new, so nothing uses its bottom.
-    known.or_else(|| map(STACK).inspect(|stack| _ = unsafe { libc::mprotect(*stack, GUARD, libc::PROT_NONE) }))
+    let known = spare().swap(null_mut(), AcqRel);
+    if !known.is_null() {
+        return Some(known);
+    }
+    let access = libc::PROT_READ | libc::PROT_WRITE;
+    let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE | libc::MAP_STACK;
+    // SAFETY: a new mapping replaces nothing, and nothing uses its bottom.
+    unsafe {
+        let stack = outside(|| libc::mmap(null_mut(), STACK, access, flags, -1, 0));
+        (stack != libc::MAP_FAILED).then(|| libc::mprotect(stack, GUARD, libc::PROT_NONE))?;
+        Some(stack)
+    }
 }
 
 /// Calls `run`, and ignores its panic. Returns whether it has called [`abandon`].
@@ -62,9 +56,9 @@ pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
         begin();
         return false;
     };
-    // SAFETY: zeros are a valid context, and neither moves while it is in use. The stack is ours, and is given
-    // away only after `begin` has returned. Otherwise its frames stay, like those of a thread which waits
-    // forever, and `run` borrows nothing.
+    // SAFETY: zeros are a valid context, and neither moves while it is in use. The stack is ours, and is
+    // given away only after `begin` has returned. Otherwise its frames stay, like those of a thread which
+    // waits forever, and `run` borrows nothing.
     unsafe {
         let mut own: ucontext_t = std::mem::zeroed();
         let mut exit: ucontext_t = std::mem::zeroed();
@@ -78,7 +72,7 @@ pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
         if is_abandoned {
             trim(stack, LAST_FRAME.get());
         } else {
-            let unused = spare().map_or(stack, |spare| spare.swap(stack, AcqRel));
+            let unused = spare().swap(stack, AcqRel);
             if !unused.is_null() {
                 libc::munmap(unused, STACK);
             }

@@ -10,7 +10,7 @@ pub(crate) mod threads;
 mod trap;
 
 use crate::context::{CONTEXT, ThreadContext};
-pub use abandon::{abandon, abandonable, prepare_abandoning};
+pub use abandon::{abandon, abandonable};
 pub use holes::{next_data, punch_hole};
 pub use ids::can_repeat_thread_ids;
 use misrule_abi::{Call, Error};

@@ -9,9 +9,6 @@ pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
 /// Does nothing.
 pub fn abandon() {}
 
-/// Does nothing.
-pub fn prepare_abandoning() {}
-
 pub(super) fn leave_thread(_: impl FnOnce()) -> ! {
     unreachable!("nodes have no threads here")
 }

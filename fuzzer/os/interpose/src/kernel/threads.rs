@@ -70,7 +70,12 @@ impl MovedLocals {
 
 impl Turn {
     pub(crate) fn new(switches: Option<Switches>) -> Self {
-        Self { switches, state: Mutex::default(), changed: Condvar::new(), is_left_behind: AtomicBool::new(false) }
+        Self {
+            switches,
+            state: Mutex::default(),
+            changed: Condvar::new(),
+            is_left_behind: AtomicBool::new(false),
+        }
     }
 
     fn give(&self, phase: Phase, carried: MovedLocals) {

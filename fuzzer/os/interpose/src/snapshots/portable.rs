@@ -40,3 +40,7 @@ pub fn heartbeat() {}
 pub fn cpu_time() -> Duration {
     Duration::ZERO
 }
+
+pub(crate) fn spare_stack() -> Option<&'static std::sync::atomic::AtomicPtr<std::ffi::c_void>> {
+    None
+}

@@ -158,7 +158,8 @@ impl Pool {
             processes::Event::Progress(bytes) => Event::Progress(decode(&bytes).ok_or_else(unreadable)?),
             processes::Event::Done(bytes) => {
                 self.open.remove(&worker);
-                let (answer, left_behind): (Result<Answer, String>, usize) = decode(&bytes).ok_or_else(unreadable)?;
+                let (answer, left_behind): (Result<Answer, String>, usize) =
+                    decode(&bytes).ok_or_else(unreadable)?;
                 if left_behind > LEFT_BEHIND_MAX {
                     self.processes.reap(worker, true);
                 }

@@ -25,8 +25,8 @@ const LAST_WAITS: u32 = 2_000;
 /// The futexes that threads waited for when they were left behind.
 static LEAKED: Mutex<BTreeSet<usize>> = Mutex::new(BTreeSet::new());
 
-/// How many threads and stacks one process may leave behind. Each keeps up to four of the 65,530 mappings that
-/// Linux allows it.
+/// How many threads and stacks one process may leave behind. Each keeps up to four of the 65,530 mappings
+/// that Linux allows it.
 const LEFT_BEHIND_MAX: usize = 10_000;
 
 pub(super) const OUTLIVES: Error =
@@ -41,7 +41,12 @@ impl Machine {
     pub fn finish(&self) {
         for _ in 0..LAST_TURNS {
             let has_threads = self.with(|state| !state.threads.waiting.is_empty());
-            if !has_threads || !self.run_thread() && !self.with(|state| state.finish_pending() || state.is_dead && state.skip_to_timeout(&mut None)) {
+            if !has_threads
+                || !self.run_thread()
+                    && !self.with(|state| {
+                        state.finish_pending() || state.is_dead && state.skip_to_timeout(&mut None)
+                    })
+            {
                 break;
             }
         }
@@ -88,7 +93,9 @@ impl Machine {
     pub fn check_remains(&self) {
         // Nothing can end the unwinding of an abandoned stack, and other nodes would take it for their own.
         if std::thread::panicking() || left_behind() > LEFT_BEHIND_MAX {
-            self.refuse("a wait that never ends, not even after a crash: misrule cannot free such a node".to_owned());
+            self.refuse(
+                "a wait that never ends, not even after a crash: misrule cannot free such a node".to_owned(),
+            );
         }
     }
 

@@ -39,6 +39,13 @@ pub fn heartbeat() {
     }
 }
 
+/// Where a child keeps a stack for reuse. An image would bring back an old value of a `static`, and a stack
+/// from before the fork is read-only, so it could not even take the signal that makes it writable.
+pub(crate) fn spare_stack() -> Option<&'static AtomicPtr<c_void>> {
+    // SAFETY: a child never unmaps its counters.
+    unsafe { COUNTERS.load(Relaxed).as_ref() }.map(|counters| &counters.spare_stack)
+}
+
 /// Ends a child that is about to start a real thread, which no image could hold.
 pub(crate) fn refuse_thread() {
     if is_inside() {

@@ -8,8 +8,8 @@ mod pages;
 mod wire;
 mod written;
 
-pub(crate) use child::refuse_thread;
 pub use child::{heartbeat, is_inside};
+pub(crate) use child::{refuse_thread, spare_stack};
 
 use super::{Call, Handler, Image, ProcessError};
 use std::io::{self, ErrorKind};

@@ -4,7 +4,7 @@ use crate::snapshots::{Call, Image};
 use libc::c_int;
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::net::UnixStream;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicPtr, AtomicU64};
 
 const WORD: usize = size_of::<u64>();
 /// A damaged length must not ask for more memory than this.
@@ -18,6 +18,8 @@ pub(super) struct Counters {
     pub(super) cpu_time: AtomicU64,
     /// The size of all images.
     pub(super) bytes: AtomicU64,
+    /// Only the child uses it.
+    pub(super) spare_stack: AtomicPtr<libc::c_void>,
 }
 
 /// Why a child exits. The codes are unlikely to be those of a handler that exits by itself.

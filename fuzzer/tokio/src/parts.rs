@@ -1,0 +1,31 @@
+//! What an adapter has said about its service.
+
+use crate::clients::Clients;
+use crate::entry::Main;
+use crate::host::Host;
+use misrule_world::NodeId;
+use std::any::Any;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The user's view of the running node, unless that would have to wait.
+pub(crate) type Look = Arc<dyn Fn() -> Option<Rc<dyn Any>> + Send + Sync>;
+
+/// What a [`Service`](crate::Service) says about its nodes.
+#[derive(Clone)]
+pub(crate) struct Parts {
+    pub(crate) nodes: NodeId,
+    pub(crate) main: Main,
+    pub(crate) clients: Option<Clients>,
+    pub(crate) hosts: Vec<Host>,
+    pub(crate) look: Option<Look>,
+    /// Whether `look` may block, as an operation of an engine does.
+    pub(crate) look_may_block: bool,
+    /// Whether the nodes can only use the standard library's files, and not this crate's.
+    pub(crate) needs_libc: bool,
+    pub(crate) may_stay_down: u8,
+    pub(crate) disk_growth_max: Option<u64>,
+    /// The time at the start of an execution, after the usual date.
+    pub(crate) first: Duration,
+}
