@@ -1,8 +1,8 @@
 //! A machine that a service depends on, with faults of its own.
 
+use crate::entry::{Ending, Main, boxed};
 use crate::node::Node;
 use crate::running;
-use crate::entry::{Ending, Main, boxed};
 use misrule_world::{DrawName, Hosts, NodeFault, NodeId, Vocabulary, assert_word, log};
 
 /// The faults of the world that a host may have.

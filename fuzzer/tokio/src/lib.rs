@@ -36,13 +36,13 @@ pub use tokio::*;
 
 pub use clients::Request;
 pub use engine::{Engine, EngineError};
+pub use entry::Ending;
 pub use event::event;
 pub use host::{Host, fault_strikes};
 pub use misrule_world::Answer;
 pub use node::Node;
 pub use nodes::{NodeView, ServiceNodes};
 pub use running::{per_execution, per_node, report};
-pub use entry::Ending;
 pub use service::Service;
 pub use task::spawn;
 

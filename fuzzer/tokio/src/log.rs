@@ -1,7 +1,6 @@
 //! Puts the `tracing` events and the `log` records of a node into its log.
 
 use misrule_interpose::kernel::points::Unpreempted;
-use misrule_interpose::without_advancing_time;
 use misrule_world::{log, outside};
 use std::fmt::{Debug, Write};
 use std::sync::LazyLock;
@@ -24,7 +23,7 @@ static WANTED: LazyLock<Targets> = LazyLock::new(|| {
 });
 
 /// Becomes the logger of the crate `log`, unless the program has one.
-pub(crate) fn prepare() {
+pub(crate) fn take_records() {
     if ::log::set_logger(&Records).is_ok() {
         let most = outside(|| Lines(WANTED.clone()).max_level_hint()).unwrap_or(LevelFilter::OFF);
         let levels = ::log::Level::iter().filter(|level| level_of(*level) <= most);
@@ -49,14 +48,11 @@ impl ::log::Log for Records {
         WANTED.would_enable(metadata.target(), &level_of(metadata.level()))
     }
 
-    /// Unlike an event, a record is formatted only for a trace. Schedules of earlier releases never ran that
-    /// code.
+    /// Like an event, a record is formatted whether or not a trace is recorded.
     fn log(&self, record: &::log::Record<'_>) {
-        if log::wanted() && self.enabled(record.metadata()) {
+        if self.enabled(record.metadata()) {
             let _unpreempted = Unpreempted::begin();
-            let text = without_advancing_time(|| {
-                format!("{} {}: {}", record.level(), record.target(), record.args())
-            });
+            let text = format!("{} {}: {}", record.level(), record.target(), record.args());
             text.lines().for_each(|line| log::line(format_args!("{line}")));
         }
     }

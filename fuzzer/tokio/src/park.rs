@@ -55,6 +55,7 @@ pub(crate) struct Park {
     pub(crate) is_unfinished: bool,
     /// A timer that stops tokio's clock at the next timeout of a thread or a connection.
     pub(crate) alarm: Option<Pin<Box<Sleep>>>,
+    pub(crate) sleeps_in_place: u32,
     pub(crate) is_over: bool,
     pub(crate) waker: Option<Waker>,
 }

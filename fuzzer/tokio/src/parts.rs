@@ -24,6 +24,8 @@ pub(crate) struct Parts {
     pub(crate) look_may_block: bool,
     /// Whether the nodes can only use the standard library's files, and not this crate's.
     pub(crate) needs_libc: bool,
+    /// Whether misrule is the logger of the crate `log`.
+    pub(crate) takes_log: bool,
     pub(crate) may_stay_down: u8,
     pub(crate) disk_growth_max: Option<u64>,
     /// The time at the start of an execution, after the usual date.

@@ -6,7 +6,7 @@ use crate::park::Park;
 use crate::turns::Turns;
 use misrule_interpose::kernel::points::Unpreempted;
 use misrule_interpose::runtime;
-use misrule_kernel::{Errno, Hooks, Machine, Setup, State};
+use misrule_kernel::{Errno, Hooks, Machine, Setup, State, Stuck};
 use misrule_world::machine::WAITS_IN_PLACE;
 use misrule_world::{Answer, Call, NodeId};
 use std::any::Any;
@@ -19,6 +19,9 @@ use std::time::Duration;
 
 /// misrule's exit code for a target that it cannot run.
 const EXIT_UNSUPPORTED: i32 = 65;
+
+/// A task that sleeps this often inside `block_in_place` is taken to poll for another task.
+const SLEEPS_IN_PLACE_MAX: u32 = 10_000;
 
 /// A hook for tokio's calls to epoll. It gets the time for which tokio would wait.
 pub(crate) type PollHook = fn(&Running, Option<Duration>);
@@ -183,14 +186,23 @@ impl Hooks for KernelHooks {
             .collect()
     }
 
-    fn is_stuck(&self) {
-        if with(|process| process.is_in_engine) == Some(true) {
+    fn is_stuck(&self, how: Stuck) {
+        let Some(running) = self.running.upgrade().filter(|it| !it.machine.with(|state| state.is_dead()))
+        else {
+            return;
+        };
+        if how == Stuck::Forever && running.process().is_in_engine {
             // This leaves the operation for good, and the engine then reports the deadlock.
-            with(|process| process.has_deadlock = true);
-            misrule_interpose::kernel::abandon();
+            running.process().has_deadlock = true;
+            drop(running);
+            return misrule_interpose::kernel::abandon();
         }
-        // With several workers, the task would go on. So its hang would be a false failure.
-        if runtime::blocks_in_place() {
+        if !runtime::blocks_in_place() {
+            return;
+        }
+        // With several workers, the task would go on. So its hang or its timeout would be a false failure.
+        running.process().park.sleeps_in_place += 1;
+        if how != Stuck::Sleep || running.process().park.sleeps_in_place > SLEEPS_IN_PLACE_MAX {
             misrule_world::outside(|| {
                 let _ = writeln!(io::stderr(), "{WAITS_IN_PLACE}");
                 std::process::exit(EXIT_UNSUPPORTED)

@@ -2,10 +2,10 @@
 
 use crate::checker::ServiceChecker;
 use crate::clients::{Clients, Request};
+use crate::entry::{Ending, boxed};
 use crate::host::Host;
 use crate::node::Node;
 use crate::nodes::ServiceNodes;
-use crate::entry::{Ending, boxed};
 use crate::parts::Parts;
 use crate::system::{Cluster, REPORTED};
 use misrule_history::specifications::Named;
@@ -61,6 +61,7 @@ impl Service {
             clients: None,
             look: None,
             needs_libc: false,
+            takes_log: false,
             may_stay_down: 0,
             disk_growth_max: None,
             first: Duration::ZERO,
@@ -144,6 +145,14 @@ impl Service {
     #[must_use]
     pub fn guided_by_reports(mut self) -> Self {
         self.is_guided = true;
+        self
+    }
+
+    /// Puts the records of the crate `log` into the nodes' logs, as the events of `tracing` always are.
+    /// misrule then becomes the logger of the process, unless there is one already.
+    #[must_use]
+    pub fn takes_log(mut self) -> Self {
+        self.parts.takes_log = true;
         self
     }
 

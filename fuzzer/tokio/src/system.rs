@@ -3,9 +3,9 @@
 use crate::clients::Asked;
 use crate::clock;
 use crate::host;
-use crate::parts::Parts;
 use crate::node::Node;
 use crate::park::Run;
+use crate::parts::Parts;
 use crate::running::{self, Execution, Running};
 use crate::view::View;
 use misrule_interpose::kernel::points::{self, Unpreempted};
@@ -83,7 +83,9 @@ pub struct Server {
 impl Cluster {
     pub(crate) fn new(parts: Parts, shared: Arc<Shared>, setup: &Setup) -> Self {
         clock::prepare();
-        crate::log::prepare();
+        if parts.takes_log {
+            crate::log::take_records();
+        }
         let nodes = parts.nodes;
         let mut vocabulary = Vocabulary {
             nodes,
@@ -198,7 +200,9 @@ impl Cluster {
             && !has_caught_panic()
             && !running.machine.with(|state| state.is_dead())
         {
-            let _unpreempted = Unpreempted::begin();
+            points::stop_at(None);
+            // A view that may block needs time slices, since it may spin for a thread.
+            let _unpreempted = (!self.parts.look_may_block).then(Unpreempted::begin);
             let waits = running.machine.with(|state| state.main_waits());
             server.seen = running.enter(|| runtime.block_on(async { look() })).or(server.seen.take());
             // Threads and syncs have gone on meanwhile, so no crash would find them halfway.

@@ -35,9 +35,9 @@ fn campaign(nodes: u8, work: fn()) -> Campaign {
     misrule_atomic_1(std::ptr::null(), 0, 0);
     let ask = move |node: misrule_tokio::Node, Request::Work| async move {
         if node.number() == 0 {
-            tokio::task::spawn_blocking(work).await?
+            tokio::task::spawn_blocking(work).await?;
         } else {
-            work()
+            work();
         }
         Ok(Answer::Nothing)
     };
@@ -81,6 +81,22 @@ fn a_thread_that_spins_lets_others_and_the_clock_go_on() {
         .recovery(RecoveryWhen::Always)
         .run()
         .assert_ok();
+}
+
+#[test]
+fn a_thread_that_yields_does_not_starve_a_preempted_one() {
+    let backs_off = || {
+        let is_written = AtomicBool::new(false);
+        thread::scope(|scope| {
+            scope.spawn(|| tell(&is_written, SWAP, 0).store(true, SeqCst));
+            scope.spawn(|| {
+                while !is_written.load(SeqCst) {
+                    thread::yield_now();
+                }
+            });
+        });
+    };
+    campaign(2, backs_off).contract("tcp,no-crash").executions(30).run().assert_ok();
 }
 
 #[test]

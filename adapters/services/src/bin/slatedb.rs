@@ -69,6 +69,7 @@ async fn view() -> (Option<u64>, bool) {
 fn main() -> std::process::ExitCode {
     let target = Service::new("slatedb", 2, |_| std::future::pending::<()>())
         .host(s3::host())
+        .takes_log()
         .clients(2, &["get", "put"], |request| async { ask(request).await.map_err(std::io::Error::other) })
         .view(view)
         .cover_pairs("lead", |a, b| (a.0.cmp(&b.0), a.1, b.1))

@@ -183,7 +183,7 @@ fn evaluated(
 }
 
 /// Refuses options that name a step beyond the last. Reports also number the steps of a liveness phase.
-fn check_steps(arguments: &Arguments, path: &str, replay: &Replay) -> Result<(), Error> {
+fn check_steps(arguments: &Arguments, path: &str, replay: &misrule_engine::Replay) -> Result<(), Error> {
     let last = replay.steps().max(replay.trace.steps.len().saturating_sub(1) as u32);
     for (option, step) in [("--until", arguments.until), ("--break", arguments.r#break)] {
         if let Some(step) = step.filter(|step| *step > last) {

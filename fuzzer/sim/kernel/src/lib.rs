@@ -11,5 +11,5 @@ mod preemptions;
 mod state;
 
 pub use disorder::Disorder;
-pub use machine::{Hooks, Machine};
+pub use machine::{Hooks, Machine, Stuck};
 pub use state::{Errno, Rules, Setup, State, files, net};

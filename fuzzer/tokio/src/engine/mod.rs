@@ -134,12 +134,15 @@ impl Service {
             Self::new(name, 1, main).on_request(1, |_, operation| async move { run::<E>(operation) });
         service.parts.clients = service.parts.clients.map(|it| it.with_probe("contents", compare::<E>));
         service.parts.needs_libc = true;
+        service.parts.takes_log = true;
         service.properties.extend([ANSWERS, RECOVERS, SUCCEEDS, ENDS]);
         service
     }
 
     /// Like [`view`](Self::view), for an [engine](Self::engine). `look` runs after each start and each
     /// operation, and may take the engine's locks. With another type of engine, the view never changes.
+    ///
+    /// If it has to wait for a thread, that thread goes on and its syncs finish, so fewer crashes hit them.
     pub fn view_engine<E: Engine, V: Debug + Default + 'static>(
         mut self,
         look: impl Fn(&mut E) -> V + Send + Sync + 'static,

@@ -46,7 +46,7 @@ impl Query<'_> {
             let delimiter = self.delimiter.filter(|delimiter| !delimiter.is_empty());
             let end = delimiter.and_then(|it| Some(prefix.len() + key[prefix.len()..].find(it)? + it.len()));
             let name = &key[..end.unwrap_or(key.len())];
-            if last == Some(name) || self.after == Some(key) {
+            if last.is_some_and(|last| name <= last) {
                 continue;
             }
             if page.count == self.limit() {

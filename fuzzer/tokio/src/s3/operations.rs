@@ -53,6 +53,10 @@ async fn bytes_of(body: Option<StreamingBlob>) -> S3Result<Bytes> {
     body.store_all_limited(super::BODY_BYTES_MAX).await.map_err(|error| s3_error!(IncompleteBody, "{error}"))
 }
 
+fn refuse_version(is_named: bool) -> S3Result<()> {
+    if is_named { Err(s3_error!(NotImplemented, "the store keeps no versions")) } else { Ok(()) }
+}
+
 /// The part of an object that a read asks for, and the header that describes it.
 fn part_of(object: &Object, range: Option<Range>) -> S3Result<(Bytes, Option<String>)> {
     let size = object.bytes.len();
@@ -76,6 +80,23 @@ macro_rules! headers_of {
     };
 }
 
+/// The object that a copy reads, if it meets the copy's conditions.
+macro_rules! source_of {
+    ($store:ident, $input:ident) => {{
+        let CopySource::Bucket { bucket, key, version_id: None } = &$input.copy_source else {
+            return Err(s3_error!(NotImplemented, "the store has neither access points nor versions"));
+        };
+        let source = $store.object(bucket, key)?;
+        let conditions = Conditions {
+            matches: $input.copy_source_if_match,
+            none_matches: $input.copy_source_if_none_match,
+            modified_since: $input.copy_source_if_modified_since,
+            unmodified_since: $input.copy_source_if_unmodified_since,
+        };
+        conditions.check(&source)?.then_some(source).ok_or(s3_error!(PreconditionFailed))?
+    }};
+}
+
 /// The reply to `GetObject` or `HeadObject` without a body, and the bytes that it describes.
 macro_rules! read {
     ($store:ident, $input:ident, $output:ident) => {{
@@ -89,8 +110,9 @@ macro_rules! read {
         if !conditions.check(&object)? {
             return Err(s3_error!(NotModified));
         }
-        if $input.part_number.is_some() || $input.version_id.is_some() {
-            return Err(s3_error!(NotImplemented, "the store keeps neither parts nor versions"));
+        refuse_version($input.version_id.is_some())?;
+        if $input.part_number.is_some() {
+            return Err(s3_error!(NotImplemented, "the store keeps no parts of an object"));
         }
         let (bytes, content_range) = part_of(&object, $input.range)?;
         let output = dto::$output {
@@ -149,17 +171,13 @@ impl S3 for Store {
 
     async fn copy_object(&self, request: S3Request<dto::CopyObjectInput>) -> Reply<dto::CopyObjectOutput> {
         let input = request.input;
-        let source = self.source(&input.copy_source)?;
-        let conditions = Conditions {
-            matches: input.copy_source_if_match,
-            none_matches: input.copy_source_if_none_match,
-            modified_since: input.copy_source_if_modified_since,
-            unmodified_since: input.copy_source_if_unmodified_since,
-        };
-        if !conditions.check(&source)? {
-            return Err(s3_error!(PreconditionFailed));
-        }
+        let source = source_of!(self, input);
         let replaces = input.metadata_directive.is_some_and(|it| it.as_str() == MetadataDirective::REPLACE);
+        let is_same = matches!(&input.copy_source, CopySource::Bucket { bucket, key, .. }
+            if **bucket == input.bucket && **key == input.key);
+        if is_same && !replaces {
+            return Err(s3_error!(InvalidRequest, "a copy onto itself must replace the metadata"));
+        }
         let object = Object::new(source.bytes, if replaces { headers_of!(input) } else { source.headers });
         let result = dto::CopyObjectResult {
             e_tag: Some(object.tag.clone()),
@@ -187,6 +205,7 @@ impl S3 for Store {
         request: S3Request<dto::DeleteObjectInput>,
     ) -> Reply<dto::DeleteObjectOutput> {
         let input = request.input;
+        refuse_version(input.version_id.is_some())?;
         self.contents().delete(&input.bucket, &input.key, input.if_match.as_ref())?;
         Ok(S3Response::new(Default::default()))
     }
@@ -196,6 +215,7 @@ impl S3 for Store {
         request: S3Request<dto::DeleteObjectsInput>,
     ) -> Reply<dto::DeleteObjectsOutput> {
         let input = request.input;
+        refuse_version(input.delete.objects.iter().any(|object| object.version_id.is_some()))?;
         let mut deleted = Vec::new();
         let mut errors = Vec::new();
         for dto::ObjectIdentifier { key, e_tag, .. } in input.delete.objects {
@@ -284,8 +304,7 @@ impl S3 for Store {
     ) -> Reply<dto::UploadPartCopyOutput> {
         let input = request.input;
         let range = input.copy_source_range.as_deref().map(Range::parse).transpose();
-        let (bytes, _) =
-            part_of(&self.source(&input.copy_source)?, range.map_err(|_| s3_error!(InvalidArgument))?)?;
+        let (bytes, _) = part_of(&source_of!(self, input), range.map_err(|_| s3_error!(InvalidArgument))?)?;
         let e_tag = self.add_part(&[input.bucket, input.key, input.upload_id], input.part_number, bytes)?;
         let result =
             dto::CopyPartResult { e_tag: Some(e_tag), last_modified: Some(now()), ..Default::default() };
@@ -328,13 +347,6 @@ impl S3 for Store {
 }
 
 impl Store {
-    fn source(&self, source: &CopySource) -> S3Result<Object> {
-        match source {
-            CopySource::Bucket { bucket, key, version_id: None } => self.object(bucket, key),
-            _ => Err(s3_error!(NotImplemented, "the store has neither access points nor versions")),
-        }
-    }
-
     fn add_part(&self, upload: &[String; 3], number: i32, bytes: Bytes) -> S3Result<dto::ETag> {
         if !PART_NUMBERS.contains(&number) {
             return Err(s3_error!(InvalidArgument, "a part's number is from 1 to 10000"));

@@ -10,7 +10,7 @@ use crate::minimize::{Budget, ShouldContinue, Wanted, shorten};
 use crate::repair::{Drifted, Fitness, search_near};
 use crate::watch::{FULL, watches};
 use crate::{Tactics, examination_of, tactics_of};
-use misrule_world::{Argument, Choice, Keyed, KeyedValues, Run, Setup, Target, Violation, Vocabulary, Watch};
+use misrule_world::{Argument, Choice, Keyed, Run, Setup, Target, Violation, Vocabulary, Watch};
 
 /// A longer execution counts as several tries. One with a liveness phase may take a thousand times the steps
 /// of its schedule.
@@ -124,7 +124,7 @@ impl Bench<'_> {
         // Any write may do where the schedule has a `put`.
         (0..=u8::MAX).take(names.operations.len()).any(|operation| {
             let replace = |choice: &Choice| {
-                if is_needed(*choice) { substitute(&names, *choice, operation) } else { Some(*choice) }
+                if is_needed(*choice) { with_operation(&names, *choice, operation) } else { Some(*choice) }
             };
             let replaced: Option<Vec<Choice>> = case.choices.iter().map(replace).collect();
             replaced.is_some_and(|choices| Trial { tries: 1, ..trial }.fails(self.run, &names, choices))
@@ -138,20 +138,6 @@ pub fn weakenings(
     choices: &[Choice],
 ) -> impl Iterator<Item = Vec<Choice>> + use<> {
     std::iter::successors(tactics.weakened(choices), move |choices| tactics.weakened(choices))
-}
-
-/// The request with another operation. A plain write can also take the place of a compare-and-set.
-fn substitute(names: &Vocabulary, request: Choice, other: u8) -> Option<Choice> {
-    let Choice::Request { node, operation, argument, client } = request else { return None };
-    let values = |at: u8| match names.operations.get(usize::from(at)).filter(|it| it.weight > 0)?.argument {
-        Argument::Keyed { values, .. } => Some(values),
-        _ => None,
-    };
-    if [operation, other].map(values) != [Some(KeyedValues::FromTo), Some(KeyedValues::Fresh)] {
-        return with_operation(names, request, other);
-    }
-    let argument = Keyed { from: 0, ..Keyed::of(argument) }.argument();
-    Some(Choice::Request { node, operation: other, argument, client })
 }
 
 /// Whether a client could draw the argument of a request. The settings may have narrowed its range.

@@ -135,16 +135,13 @@ impl Bench<'_> {
         needs.extend(case.choices.iter().filter_map(|it| Need::of(it.ending()?, names)));
         needs.retain(|need| !need.may_be_unlisted(&case.choices));
         if self.is_slow() {
-            // The first request mostly prepares the bug and the last one shows it, and one try cannot tell
-            // whether others would do as well. But a rule without any need would excuse every failure.
-            let asked = case.choices.iter().filter(|it| matches!(it, Choice::Request { .. }));
-            let outer = [asked.clone().next(), asked.clone().next_back()].map(|it| Need::of(*it?, names));
+            // One try cannot tell whether another request would do as well. But a rule without any need would
+            // excuse every failure of its property.
             needs.retain(|need| !need.is_protocol_step());
             let (mut faults, mut requests): (Vec<_>, Vec<_>) =
                 needs.into_iter().partition(|need| matches!(need, Need::Fault(_)));
             faults.retain(|need| !self.fails_without(case, need, 1));
-            requests.retain(|need| faults.is_empty() || !outer.iter().flatten().any(|it| it == need));
-            requests.retain(|need| !self.fails_without(case, need, 1));
+            requests.retain(|need| faults.is_empty() && !self.fails_without(case, need, 1));
             return [faults, requests].concat();
         }
         needs.extend((self.setup.contract.order == LinkOrder::Reorder).then_some(Need::Reorder));

@@ -120,6 +120,8 @@ pub(super) fn leave_thread(last: impl FnOnce()) -> ! {
             libc::pthread_sigmask(libc::SIG_BLOCK, &raw const signals, null_mut());
             trim(bottom, (&raw const size).addr());
         }
+        // Without this, a join would return, and libc would take the stack back.
+        outside(|| libc::syscall(libc::SYS_set_tid_address, null_mut::<c_void>()));
         last();
         loop {
             outside(|| libc::syscall(libc::SYS_exit, 0));

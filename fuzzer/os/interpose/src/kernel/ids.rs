@@ -4,7 +4,9 @@
 //! it, so this module overwrites it in a thread's handle, before the thread starts. It assumes no layout: it
 //! finds the handle and the ID in a trial thread, and tests the result. If that fails, IDs stay as they are.
 //!
-//! Two executions of one schedule have the same IDs, so IDs are unique only within an execution.
+//! Two executions of one schedule have the same IDs, so IDs are unique only within an execution. The lock
+//! of standard output takes such threads for one owner, which matters if one process runs a schedule twice at
+//! once.
 
 use crate::memory::{Memory, WORD};
 use crate::outside;

@@ -68,7 +68,7 @@ struct Own {
     others: Cell<u32>,
     /// The address of its last operation, if that was a load.
     loaded: Cell<usize>,
-    /// How many locks in statics it seems to hold.
+    /// How many locks in statics it seems to hold. A failed attempt counts too, so each slice starts at 0.
     static_locks: Cell<u32>,
     /// How many [`Unpreempted`] it holds.
     guards: Cell<u32>,
@@ -114,13 +114,11 @@ pub fn is_instrumented() -> bool {
     crate::IS_ACTIVE && IS_INSTRUMENTED.load(Relaxed)
 }
 
-/// Begins a step on the main thread. Code that was abandoned in an earlier one may have left guards and
-/// locks.
+/// Begins a step on the main thread. Code that was abandoned in an earlier one may have left guards.
 pub fn begin_step() {
     OWN.with(|own| {
         own.step.take();
         own.loaded.set(0);
-        own.static_locks.set(0);
         own.guards.set(0);
     });
     begin_slice();
@@ -141,6 +139,7 @@ fn begin_slice() {
     OWN.with(|own| {
         own.points.set(0);
         own.others.set(0);
+        own.static_locks.set(0);
     });
 }
 
@@ -150,7 +149,8 @@ pub(crate) fn swap(count: Count) -> Count {
     OWN.with(|own| own.step.replace(count))
 }
 
-fn is_static(address: usize) -> bool {
+/// Whether an address is that of a `static`.
+pub fn is_static(address: usize) -> bool {
     #[cfg(target_os = "linux")]
     {
         unsafe extern "C" {
@@ -181,6 +181,8 @@ pub extern "C" fn misrule_atomic_1(address: *const c_void, operation: c_int, ord
     if super::is_present() {
         OWN.with(|own| own.count(address.addr(), operation, order));
     }
+    // After a tail call, `place` would not find this frame.
+    std::hint::black_box(());
 }
 
 impl Own {

@@ -22,10 +22,20 @@ fn byte() -> Option<*mut u8> {
 
 /// The distance of the only byte that is `FORBIDS` inside each `block_on`, and `OUTSIDE` around it.
 fn find() -> Option<isize> {
+    let local = std::hint::black_box(0_u8);
+    find_above((&raw const local).addr())
+}
+
+#[inline(never)]
+fn find_above(stack: usize) -> Option<isize> {
     let memory = Memory::open()?;
     let runtime = Builder::new_current_thread().build().ok()?;
+    // The kind of the current runtime would otherwise change between the same two values.
+    let _entered = runtime.enter();
     let with_value = |wanted: u8| -> Vec<isize> {
-        let words = locals::words(&memory).into_iter();
+        // The stack lies below the thread-locals.
+        let is_local = |(distance, _): &(isize, usize)| locals::at::<u8>(*distance).addr() > stack;
+        let words = locals::words(&memory).into_iter().filter(is_local);
         let bytes = words.flat_map(|(distance, word)| (distance..).zip(word.to_ne_bytes()));
         bytes.filter(|(_, value)| *value == wanted).map(|(distance, _)| distance).collect()
     };

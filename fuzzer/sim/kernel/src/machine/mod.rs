@@ -13,7 +13,7 @@ use crate::state::threads::{Until, Waiting};
 use crate::state::{Setup, State};
 use ending::{OUTLIVES, with_leaked};
 use misrule_abi::{Call, Error, OnThread};
-use misrule_interpose::kernel::points::Unpreempted;
+use misrule_interpose::kernel::points::{self, Unpreempted};
 use misrule_interpose::kernel::{self, Kernel, Thread};
 use misrule_world::{Locals, caught_panic};
 use std::sync::{Arc, Mutex, MutexGuard, TryLockError};
@@ -36,8 +36,19 @@ pub trait Hooks: Send + Sync {
         Vec::new()
     }
 
-    /// Called when the main thread begins a wait that nothing in the simulation can end.
-    fn is_stuck(&self) {}
+    /// Called when the main thread waits, and nothing in this step ends the wait.
+    fn is_stuck(&self, _: Stuck) {}
+}
+
+/// A wait of the main thread that nothing in its step ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stuck {
+    /// A sleep, which then returns.
+    Sleep,
+    /// A wait for another thread, which then times out.
+    Timeout,
+    /// The same without a timeout.
+    Forever,
 }
 
 /// The kernel of a running node.
@@ -198,6 +209,9 @@ impl Machine {
             OnThread::Yield => (Until::Now, None),
             OnThread::Sleep(time) => {
                 let is_stuck = self.wait(Until::Deadline, Some(time)) == Waited::Stuck;
+                if is_stuck {
+                    self.hooks.is_stuck(Stuck::Sleep);
+                }
                 let counts = !is_stuck || self.with(|state| state.rules.crashes_fail_calls);
                 // The error ends a thread that sleeps in a loop: the standard library panics.
                 let ends = counts && self.with(State::has_slept_enough) && !std::thread::panicking();
@@ -212,7 +226,10 @@ impl Machine {
         match self.wait(until.clone(), timeout) {
             Waited::Met => Ok(0),
             Waited::Expired => Err(Error::Code(libc::ETIMEDOUT)),
-            Waited::Stuck if timeout.is_some() => Err(Error::Code(libc::ETIMEDOUT)),
+            Waited::Stuck if timeout.is_some() => {
+                self.hooks.is_stuck(Stuck::Timeout);
+                Err(Error::Code(libc::ETIMEDOUT))
+            }
             // A destructor waits for a thread that has given up, or that waits for a later destructor.
             Waited::Stuck if self.with(|state| state.is_dead) => {
                 // Only a join can fail. The error makes it panic, which frees more than abandoning it would.
@@ -232,7 +249,10 @@ impl Machine {
             }
             // Only a thread outside the node can end this wait.
             Waited::Stuck => {
-                self.hooks.is_stuck();
+                let is_shared = matches!(until, Until::Futex(word) if points::is_static(word));
+                if !is_shared && !self.with(|state| state.can_run_thread()) {
+                    self.hooks.is_stuck(Stuck::Forever);
+                }
                 Err(Error::Real(None))
             }
         }

@@ -12,12 +12,20 @@ use std::time::Duration;
 /// The time that a thread's slice takes. A thread that spins thus lets the step end, and the clock advance.
 const SLICE_TIME: Duration = Duration::from_millis(1);
 
+/// After this many slices in a step, the main thread is taken to spin. Syncs then finish inside the step,
+/// where no crash can come before them.
+const SLICES_OF_WORK: u32 = 50;
+
 impl Machine {
     /// Makes this step preempt threads as the draw says, if there is one. Call it before any code of the
     /// node.
     pub fn plan_preemptions(&self, draw: Option<u32>) {
         points::begin_step();
-        points::stop_at(self.with(|state| state.threads.planned.plan(draw)));
+        points::stop_at(self.with(|state| {
+            state.threads.turns_while_held = 0;
+            state.threads.main_slices = 0;
+            state.threads.planned.plan(draw)
+        }));
     }
 
     pub(super) fn preempt_at_point(&self, may_switch: bool) {
@@ -62,7 +70,11 @@ impl Machine {
         } else if self.with(State::has_waited_enough) {
             kernel::abandon();
         } else if !self.run_thread() {
-            self.with(|state| state.finish_pending() || state.skip_to_timeout(&mut Some(SLICE_TIME)));
+            self.with(|state| {
+                state.threads.main_slices += 1;
+                let spins = state.threads.main_slices > SLICES_OF_WORK || state.is_dead;
+                spins && (state.finish_pending() || state.skip_to_timeout(&mut Some(SLICE_TIME)))
+            });
         }
     }
 

@@ -10,6 +10,10 @@ use misrule_interpose::kernel::Thread;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+/// A thread that is preempted or between two slices goes on after the others have had this many turns. They
+/// may be yielding in a loop until it does.
+const TURNS_WHILE_HELD: u32 = 256;
+
 /// What a thread waits for.
 #[derive(Clone, Debug)]
 pub(crate) enum Until {
@@ -41,6 +45,11 @@ pub(crate) struct Waiting {
 }
 
 impl Waiting {
+    /// Whether it has stopped without a call, and so may be anywhere in its code.
+    fn is_held(&self) -> bool {
+        matches!(self.until, Until::Preempted | Until::NextSlice)
+    }
+
     fn is_late(&self) -> bool {
         matches!(self.until, Until::Late | Until::Preempted)
     }
@@ -58,6 +67,10 @@ pub(crate) struct Threads {
     /// Whether the running thread runs in a step of another node.
     pub(crate) is_lent: bool,
     pub(crate) planned: Planned,
+    /// The turns of other threads in this step while one is held.
+    pub(crate) turns_while_held: u32,
+    /// The slices of the main thread in this step.
+    pub(crate) main_slices: u32,
     /// Whether the node has started a thread.
     pub(crate) has_spawned: bool,
     /// The futex that the main thread waits for.
@@ -95,13 +108,18 @@ impl Threads {
 
     /// Makes a preempted thread the running one, although this node does no step.
     pub(crate) fn lend(&mut self) -> Option<Thread> {
-        let at = self.waiting.iter().position(|waiting| matches!(waiting.until, Until::Preempted))?;
+        let at = self.waiting.iter().position(Waiting::is_held)?;
         self.running = Some(self.waiting.remove(at)?.thread);
         self.is_lent = true;
         self.running.clone()
     }
 
     pub(crate) fn end_turn(&mut self) {
+        let mut held = self.waiting.iter_mut().filter(|waiting| waiting.is_held()).peekable();
+        self.turns_while_held = if held.peek().is_some() { self.turns_while_held + 1 } else { 0 };
+        if self.turns_while_held > TURNS_WHILE_HELD {
+            held.for_each(|waiting| waiting.until = Until::Now);
+        }
         self.running = None;
         self.is_lent = false;
     }

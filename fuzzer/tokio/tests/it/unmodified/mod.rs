@@ -55,7 +55,7 @@ fn a_call_that_is_not_simulated_is_an_error_with_its_name_and_caller() {
 
 #[test]
 fn tracing_and_standard_output_are_in_the_log() {
-    let mut world = start(1, |_| async {
+    let service = misrule_tokio::Service::new("test", 1, |_| async {
         tracing::info!(target: "store", key = 3, "stored");
         tracing::debug!("too much");
         log::error!(target: "tree", "table {}", 4);
@@ -63,6 +63,7 @@ fn tracing_and_standard_output_are_in_the_log() {
         tokio::task::spawn_blocking(|| tracing::warn!(target: "disk", "slow")).await.unwrap();
         std::io::Write::write_all(&mut std::io::stdout(), b"two\nlines\n").unwrap();
     });
+    let mut world = World::of(service.takes_log(), "");
     world.run.reset(1, Watch { trace: true, ..Watch::default() }, &mut world.report);
     assert_eq!(
         world.report.trace.unwrap().log,

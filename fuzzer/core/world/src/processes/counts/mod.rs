@@ -78,7 +78,8 @@ mod tests {
             to_check: 18 * times,
             checked: 19 * times,
         };
-        ExtraCounts { traffic, servers, has_file_write: true }
+        let datagrams = [11, 13, 17].map(|factor| factor * times);
+        ExtraCounts { traffic, servers, has_file_write: true, lacks_preemption: true, datagrams }
     }
 
     #[test]
