@@ -123,6 +123,8 @@ impl State {
             return false;
         }
         self.threads.main_unwinds = std::thread::panicking();
+        // A destructor may poll for a thread with sleeps that are far shorter than a slice.
+        self.threads.release_held();
         self.threads.last_waits += 1;
         self.threads.last_waits > LAST_WAITS
     }

@@ -64,9 +64,7 @@ impl Machine {
             return;
         }
         if !self.is_on_main_thread() {
-            // In a dead node, it only lets the others take their turns.
-            let time = if self.with(|state| state.is_dead) { Duration::from_nanos(1) } else { SLICE_TIME };
-            self.wait(Until::NextSlice, Some(time));
+            self.wait(Until::NextSlice, Some(SLICE_TIME));
         } else if self.with(State::has_waited_enough) {
             kernel::abandon();
         } else if !self.run_thread() {

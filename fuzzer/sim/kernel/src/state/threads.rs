@@ -101,6 +101,10 @@ impl Threads {
         late.for_each(|waiting| waiting.until = Until::Now);
     }
 
+    pub(crate) fn release_held(&mut self) {
+        self.waiting.iter_mut().filter(|it| it.is_held()).for_each(|held| held.until = Until::Now);
+    }
+
     /// Changes which thread runs next.
     pub(crate) fn rotate(&mut self, by: usize) {
         self.waiting.rotate_left(by % self.waiting.len().max(1));
@@ -115,10 +119,10 @@ impl Threads {
     }
 
     pub(crate) fn end_turn(&mut self) {
-        let mut held = self.waiting.iter_mut().filter(|waiting| waiting.is_held()).peekable();
-        self.turns_while_held = if held.peek().is_some() { self.turns_while_held + 1 } else { 0 };
+        let holds_any = self.waiting.iter().any(Waiting::is_held);
+        self.turns_while_held = if holds_any { self.turns_while_held + 1 } else { 0 };
         if self.turns_while_held > TURNS_WHILE_HELD {
-            held.for_each(|waiting| waiting.until = Until::Now);
+            self.release_held();
         }
         self.running = None;
         self.is_lent = false;
