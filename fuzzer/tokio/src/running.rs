@@ -197,7 +197,7 @@ impl Hooks for KernelHooks {
             drop(running);
             return misrule_interpose::kernel::abandon();
         }
-        if !runtime::blocks_in_place() {
+        if !(runtime::blocks_in_place() || how == Stuck::Forever && runtime::has_nested_runtime()) {
             return;
         }
         // With several workers, the task would go on. So its hang or its timeout would be a false failure.

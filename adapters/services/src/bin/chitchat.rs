@@ -39,7 +39,7 @@ async fn start(node: Node) -> Result<(), Box<dyn std::error::Error>> {
     };
     let handle = spawn_chitchat(config, Vec::new(), &UdpTransport).await?;
     let _ = per_node(Shared::default).set(handle.chitchat());
-    Ok(handle.termination_watcher().await?)
+    std::future::pending().await
 }
 
 async fn change(_: Node, change: Change) -> std::io::Result<Answer> {

@@ -24,6 +24,8 @@ const KEY: &[u8] = include_bytes!("../../tls/key.der");
 fn transport() -> Arc<TransportConfig> {
     let mut config = TransportConfig::default();
     config.stream_receive_window(4_000_u32.into()).max_concurrent_bidi_streams(2_u8.into());
+    // Otherwise an idle timeout would end a stream that is stuck.
+    config.keep_alive_interval(Some(std::time::Duration::from_secs(5)));
     Arc::new(config)
 }
 

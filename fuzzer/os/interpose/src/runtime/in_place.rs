@@ -6,6 +6,7 @@
 use super::locals;
 use crate::memory::Memory;
 use crate::{on_scratch_thread, outside};
+use std::cell::Cell;
 use std::sync::OnceLock;
 use tokio::runtime::Builder;
 
@@ -13,6 +14,11 @@ const FORBIDS: u8 = 0;
 const ALLOWS: u8 = 1;
 /// The value outside of a runtime, and also inside the closure of `block_in_place`.
 const OUTSIDE: u8 = 2;
+
+thread_local! {
+    /// The [`depth`] at which tasks run.
+    static OWN_DEPTH: Cell<Option<usize>> = const { Cell::new(None) };
+}
 
 fn byte() -> Option<*mut u8> {
     static DISTANCE: OnceLock<Option<isize>> = OnceLock::new();
@@ -49,19 +55,50 @@ fn find_above(stack: usize) -> Option<isize> {
     (found.len() == 1).then(|| found[0])
 }
 
-/// Looks for the byte. Call it outside of nodes, before [`allow`].
+/// Tokio's count of the runtimes that this thread has entered, one within the other.
+fn depth() -> Option<usize> {
+    static DISTANCE: OnceLock<Option<isize>> = OnceLock::new();
+    let distance = outside(|| *DISTANCE.get_or_init(|| byte().and_then(|_| on_scratch_thread(find_depth)?)))?;
+    // SAFETY: it is a word among the thread-locals of this thread.
+    Some(unsafe { locals::at::<usize>(distance).read_volatile() })
+}
+
+fn find_depth() -> Option<isize> {
+    let memory = Memory::open()?;
+    let runtime = Builder::new_current_thread().build().ok()?;
+    let mut found: Vec<isize> = locals::words(&memory).into_iter().map(|(distance, _)| distance).collect();
+    let mut guards = Vec::new();
+    for depth in 1..=3 {
+        guards.push(runtime.enter());
+        let words = locals::words(&memory);
+        found.retain(|distance| words.binary_search(&(*distance, depth)).is_ok());
+    }
+    // Tokio wants them dropped in reverse.
+    while guards.pop().is_some() {}
+    // This function's own counter is on the stack, which lies below the thread-locals.
+    found.last().copied()
+}
+
+/// Looks for both values. Call it outside of nodes, before [`allow`].
 pub(super) fn prepare() {
-    byte();
+    depth();
 }
 
 /// Allows it until the running `block_on` returns.
 pub(super) fn allow() {
+    OWN_DEPTH.set(depth());
     // SAFETY: it is a `Cell` of this thread, for which both values are valid.
     byte().inspect(|byte| unsafe {
         if byte.read_volatile() == FORBIDS {
             byte.write_volatile(ALLOWS);
         }
     });
+}
+
+/// Whether a task has entered a runtime once more, as `Handle::block_on` does inside `block_in_place`. That
+/// call also hides the byte's value.
+pub(super) fn has_entered_again() -> bool {
+    depth() > OWN_DEPTH.get()
 }
 
 /// Whether this thread, which is in a `block_on`, runs the closure of a `block_in_place`.

@@ -64,7 +64,12 @@ pub fn allow_block_in_place() {
     }
 }
 
-/// Whether a task on this thread is inside `block_in_place`.
+/// Whether a task on this thread has entered a runtime itself, as with `Handle::block_on`.
+pub fn has_nested_runtime() -> bool {
+    RUNNING.get().is_some() && in_place::has_entered_again()
+}
+
+/// Whether a task on this thread is inside `block_in_place`, and has entered no runtime there.
 pub fn blocks_in_place() -> bool {
     RUNNING.get().is_some() && in_place::is_inside()
 }

@@ -85,6 +85,28 @@ fn block_in_place_runs_its_closure_in_each_step_and_task() {
     assert_eq!(world.said(), "7");
 }
 
+/// Each wait ends its process, so the test starts itself once for each.
+#[test]
+fn a_wait_for_a_task_inside_block_in_place_is_no_failure() {
+    use std::time::Duration;
+    let waits: [fn(); 4] = [
+        || tokio::runtime::Handle::current().block_on(tokio::time::sleep(Duration::from_secs(1))),
+        std::thread::park,
+        || std::thread::park_timeout(Duration::from_secs(1)),
+        || std::iter::repeat(Duration::from_millis(1)).for_each(std::thread::sleep),
+    ];
+    if let Ok(at) = std::env::var("WAIT") {
+        let wait = waits[at.parse::<usize>().unwrap()];
+        return drop(start(1, move |_| async move { tokio::task::block_in_place(wait) }));
+    }
+    for at in 0..waits.len() {
+        let mut own = std::process::Command::new(std::env::current_exe().unwrap());
+        let ended = own.arg("a_wait_for_a_task_inside").env("WAIT", at.to_string()).output().unwrap();
+        let limit = misrule_world::machine::limit_in(&String::from_utf8_lossy(&ended.stderr));
+        assert_eq!((ended.status.code(), limit), (Some(65), Some(misrule_world::machine::WAITS_IN_PLACE)), "{at}");
+    }
+}
+
 #[test]
 fn the_ids_of_threads_differ_and_repeat_with_the_schedule() {
     let execution = || {
