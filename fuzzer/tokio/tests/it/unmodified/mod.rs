@@ -93,7 +93,9 @@ fn a_wait_for_a_task_inside_block_in_place_is_no_failure() {
         || tokio::runtime::Handle::current().block_on(tokio::time::sleep(Duration::from_secs(1))),
         std::thread::park,
         || std::thread::park_timeout(Duration::from_secs(1)),
-        || std::iter::repeat(Duration::from_millis(1)).for_each(std::thread::sleep),
+        || loop {
+            std::thread::sleep(Duration::from_millis(1));
+        },
     ];
     if let Ok(at) = std::env::var("WAIT") {
         let wait = waits[at.parse::<usize>().unwrap()];
@@ -103,7 +105,11 @@ fn a_wait_for_a_task_inside_block_in_place_is_no_failure() {
         let mut own = std::process::Command::new(std::env::current_exe().unwrap());
         let ended = own.arg("a_wait_for_a_task_inside").env("WAIT", at.to_string()).output().unwrap();
         let limit = misrule_world::machine::limit_in(&String::from_utf8_lossy(&ended.stderr));
-        assert_eq!((ended.status.code(), limit), (Some(65), Some(misrule_world::machine::WAITS_IN_PLACE)), "{at}");
+        assert_eq!(
+            (ended.status.code(), limit),
+            (Some(65), Some(misrule_world::machine::WAITS_IN_PLACE)),
+            "{at}"
+        );
     }
 }
 
