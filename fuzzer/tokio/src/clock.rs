@@ -48,6 +48,9 @@ pub(crate) fn prepare() {
         ONCE.call_once(|| {
             on_scratch_thread(first_runtime);
             runtime::prepare_block_in_place();
+            if IS_ACTIVE {
+                kernel::prepare_forgetting_panics();
+            }
             for warning in if IS_ACTIVE { uncontrolled() } else { Vec::new() } {
                 let _ = writeln!(std::io::stderr(), "warning: {warning}");
             }

@@ -46,6 +46,7 @@ pub mod kernel;
     path = "no_libc_calls.rs"
 )]
 mod libc_calls;
+mod locals;
 mod memory;
 mod record;
 #[cfg(feature = "tokio")]

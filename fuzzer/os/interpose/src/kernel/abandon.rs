@@ -51,6 +51,7 @@ fn take_stack() -> Option<*mut c_void> {
 
 /// Calls `run`, and ignores its panic. Returns whether it has called [`abandon`].
 pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
+    let was_unwinding = std::thread::panicking();
     RUN.set(Some(run));
     let Some(stack) = take_stack() else {
         begin();
@@ -71,6 +72,9 @@ pub fn abandonable(run: Box<dyn FnOnce()>) -> bool {
         let is_abandoned = EXIT.replace(outer).is_null();
         if is_abandoned {
             trim(stack, LAST_FRAME.get());
+            if std::thread::panicking() && !was_unwinding {
+                super::unwinding::forget_panics();
+            }
         } else {
             let unused = spare().swap(stack, AcqRel);
             if !unused.is_null() {

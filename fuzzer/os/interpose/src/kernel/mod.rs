@@ -8,6 +8,7 @@ pub mod points;
 pub(crate) mod threads;
 #[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
 mod trap;
+mod unwinding;
 
 use crate::context::{CONTEXT, ThreadContext};
 pub use abandon::{abandon, abandonable};
@@ -18,6 +19,7 @@ use std::cell::Cell;
 use std::ptr::NonNull;
 use std::sync::Arc;
 pub use threads::{Thread, suspend};
+pub use unwinding::prepare_forgetting_panics;
 
 /// Answers a node's calls on sockets, files and threads.
 pub trait Kernel: Send + Sync {

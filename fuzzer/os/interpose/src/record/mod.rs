@@ -170,7 +170,10 @@ fn count_call(recording: Option<&mut Recording>, kind: Kind, function: &'static 
 
 /// The functions from the one that called libc outwards to the node's own.
 fn frames(stack: Stack, function: &str) -> Vec<Frame> {
-    let frames = stack.frames();
+    let mut frames = stack.frames();
+    // A node's thread begins in `pthread_create`'s file, which must not be taken for the call.
+    let start = frames.iter().position(|frame| frame.is_at("interpose/src/kernel/threads.rs"));
+    frames.truncate(start.unwrap_or(usize::MAX));
     let called =
         frames.iter().rposition(|frame| frame.is_at("interpose/src/libc_calls/") || frame.name == function);
     let frames = frames.into_iter().skip(called.map_or(0, |at| at + 1));

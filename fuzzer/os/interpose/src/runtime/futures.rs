@@ -1,7 +1,8 @@
 //! Seeds the `select!` of the crate `futures`. Its generator is a thread-local that a `static` counter seeds,
 //! so each execution would draw differently.
 
-use super::{locals, untested_futures};
+use super::untested_futures;
+use crate::locals;
 use crate::memory::Memory;
 use crate::{IS_ACTIVE, on_scratch_thread, outside};
 use futures_util::__private::async_await::shuffle;

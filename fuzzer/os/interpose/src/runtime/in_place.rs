@@ -3,7 +3,7 @@
 //! Tokio keeps one byte for each thread, which says whether the thread drives a runtime, and whether it may
 //! block there. This module finds the byte by watching it change.
 
-use super::locals;
+use crate::locals;
 use crate::memory::Memory;
 use crate::{on_scratch_thread, outside};
 use std::cell::Cell;

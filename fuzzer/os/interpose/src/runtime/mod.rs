@@ -9,7 +9,6 @@ mod futures;
 mod in_place;
 mod layout;
 mod local;
-mod locals;
 mod release;
 
 use crate::context::{CONTEXT, ThreadContext};

@@ -91,7 +91,7 @@ impl Machine {
 
     /// Refuses to go on if abandoned code has left too much behind. Call it between steps.
     pub fn check_remains(&self) {
-        // Nothing can end the unwinding of an abandoned stack, and other nodes would take it for their own.
+        // If the unwinding of an abandoned stack was not forgotten, other nodes would take it for their own.
         if std::thread::panicking() || left_behind() > LEFT_BEHIND_MAX {
             self.refuse(
                 "a wait that never ends, not even after a crash: misrule cannot free such a node".to_owned(),

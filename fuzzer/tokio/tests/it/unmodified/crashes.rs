@@ -194,3 +194,22 @@ fn background_writes_are_limited_only_if_the_service_says_so() {
     campaign(service()).run().assert_ok();
     assert_eq!(crate::views::first_failure(campaign(service().disk_growth_max(1 << 10))), "disk-bounded");
 }
+
+#[test]
+fn an_unwinding_that_never_ends_after_a_crash_does_not_reach_the_next_start() {
+    let seconds: [fn(); 2] = [
+        || panic!("a second panic aborts"),
+        || loop {
+            thread::park();
+        },
+    ];
+    for second in seconds {
+        let (mut world, seen) = watched(1, move |_, seen| async move {
+            misrule_tokio::per_node(|| std::sync::Arc::new((OnDrop(|| panic!("the first")), OnDrop(second))));
+            seen.add(thread::panicking().to_string());
+            pending::<()>().await;
+        });
+        world.restart(0);
+        assert_eq!((world.said(), seen.take()), ("nothing", vec!["false".to_owned(); 2]));
+    }
+}

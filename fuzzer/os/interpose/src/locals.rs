@@ -16,12 +16,12 @@ fn anchor() -> usize {
 }
 
 /// The words around this thread's thread-locals, each with its distance.
-pub(super) fn words(memory: &Memory) -> Vec<(isize, usize)> {
+pub(crate) fn words(memory: &Memory) -> Vec<(isize, usize)> {
     let distances = (-REACH.cast_signed()..).step_by(WORD);
     distances.zip(memory.words(anchor() - REACH, 2 * REACH / WORD)).collect()
 }
 
 /// This thread's thread-local at a distance from [`words`].
-pub(super) fn at<T>(distance: isize) -> *mut T {
+pub(crate) fn at<T>(distance: isize) -> *mut T {
     std::ptr::with_exposed_provenance_mut(anchor().wrapping_add_signed(distance))
 }
