@@ -172,7 +172,7 @@ fn count_call(recording: Option<&mut Recording>, kind: Kind, function: &'static 
 fn frames(stack: Stack, function: &str) -> Vec<Frame> {
     let mut frames = stack.frames();
     // A node's thread begins in `pthread_create`'s file, which must not be taken for the call.
-    let start = frames.iter().position(|frame| frame.is_at("interpose/src/kernel/threads.rs"));
+    let start = frames.iter().position(|frame| frame.name.contains("__rust_begin_short_backtrace"));
     frames.truncate(start.unwrap_or(usize::MAX));
     let called =
         frames.iter().rposition(|frame| frame.is_at("interpose/src/libc_calls/") || frame.name == function);
