@@ -1,6 +1,8 @@
 //! Ten races that the tests of Shuttle and loom describe, and that need no weak memory. The parent module
 //! supplies `sync` and `thread`: those of `std`, or Shuttle's.
 
+#![allow(clippy::disallowed_methods, reason = "the races are between threads, which misrule schedules")]
+
 use super::sync::atomic::Ordering::SeqCst;
 use super::sync::atomic::{AtomicBool, AtomicU32};
 use super::sync::{Condvar, Mutex, RwLock, mpsc};
