@@ -5,7 +5,7 @@
 //! [`Kernel`](super::Kernel) at the point that it has asked for, or if a thread runs too long.
 //!
 //! A schedule names a point by its number in the step, so the count must not depend on earlier executions.
-//! Operations that often do are no points; see [`Operation::is_point`].
+//! Operations that often do are no points; see `Operation::is_point`.
 
 use crate::record::caller;
 use std::cell::Cell;
