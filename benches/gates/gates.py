@@ -40,7 +40,7 @@ TARGETS = {
 PAIRS = 10
 # The night and each gate have this many times that budget.
 LONGER = 3
-COLUMNS = ("target", "open", "added", "gate", "exit_code", "failures", "new_properties")
+COLUMNS = ("target", "open", "added", "gate", "exit_code", "failures", "new_properties", "shows_alone")
 
 Summary = dict[str, Any]
 
@@ -100,11 +100,13 @@ def measure(subject: Subject, scratch: Path, seed: int) -> Iterator[tuple[object
             subprocess.run(keep, cwd=project, capture_output=True, check=True)
         base_program = subject.build(base, [known])
         against = f"--against={base if subject.target == SERVER else base_program}"
+        # A second bug that this campaign does not even reach by itself is too rare for any rule.
+        alone = subject.fuzz(scratch / "alone", [added], seed + number, LONGER, "--no-minimize")[0] == 1
         for gate, bugs in itertools.product(("--allow-known", against), ([known], [known, added])):
             code, told = subject.fuzz(project, bugs, seed + number, LONGER, gate)
             new = " ".join(failure["property"] for failure in told["failures"] if not failure["known"])
             names = (subject.target, known, "".join(bugs[1:]), gate.split("=")[0])
-            yield (*names, code, len(told["failures"]), new)
+            yield (*names, code, len(told["failures"]), new, int(alone) if bugs[1:] else "")
 
 
 def run(program: Path, targets: list[str], seed: int) -> None:

@@ -46,8 +46,10 @@ def night(program: str, target: str, project: Path, number: int, minutes: float)
     out = project / f"night-{number}.json"
     samples = fuzz(command, project, out)
     told = json.loads(out.read_text())
-    for words in (["keep", told["run"]], ["corpus", "minimize", "coverage-corpus", "--workers", "1"]):
-        subprocess.run([program, *words], cwd=project, stdout=sys.stderr, check=True)
+    subprocess.run([program, "keep", told["run"]], cwd=project, stdout=sys.stderr, check=True)
+    if number < NIGHTS:
+        minimize = [program, "corpus", "minimize", "coverage-corpus", "--workers", "1"]
+        subprocess.run(minimize, cwd=project, stdout=sys.stderr, check=True)
     new = sum(not failure["known"] for failure in told["failures"])
     bugs = len(list(project.glob("corpus/*/*.bug.toml")))
     seconds = (max(sample.cpu_seconds for sample in samples), told["seconds"], told["seconds_minimizing"])

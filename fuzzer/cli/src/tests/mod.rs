@@ -10,6 +10,7 @@ mod errors;
 #[cfg(feature = "lab")]
 mod experiment;
 mod export;
+mod filing;
 mod follow;
 mod fuzz;
 mod generate;

@@ -109,7 +109,7 @@ impl Bench<'_> {
             return true;
         }
         let trial = Trial { case, need, seed: self.seed, tries: if self.is_slow() { 1 } else { tries } };
-        if matches!(need, Need::Reorder | Need::Setting { .. }) {
+        if matches!(need, Need::Reorder | Need::Contract(_) | Need::Setting { .. }) {
             let other = need.setup_without(self.target, self.setup);
             return other.is_some_and(|other| self.fails_under(case, need, &other, trial.tries));
         }

@@ -1,4 +1,4 @@
-//! What a failure cannot happen without: a fault, a kind of step, or a setting.
+//! What a failure cannot happen without: a fault, a kind of step, a setting, or a weakness of links or disks.
 
 use crate::target::settings_with;
 use misrule_world::{Choice, ChoiceKind, Contract, LinkOrder, Role, Setting, Setup, Target, Vocabulary};
@@ -8,6 +8,16 @@ use std::str::FromStr;
 
 const REORDER: &str = "reorder";
 const SET: &str = "set";
+const CONTRACT: &str = "contract";
+
+/// The words of a contract with which a disk destroys data that others keep, each with the word that takes it
+/// back. Their faults have the same word in a schedule as the mild ones, but reach bugs of their own.
+const HARSH_DISKS: [(&str, &str); 4] = [
+    ("sync-fail=drops", "sync-fail=keeps"),
+    ("lies=yes", "lies=no"),
+    ("tear=garbage", "tear=any"),
+    ("collateral=block", "collateral=none"),
+];
 
 /// The kinds of steps that have a name.
 const NAMED: [ChoiceKind; 4] =
@@ -20,6 +30,8 @@ pub enum Need {
     Fault(String),
     /// A link that reorders messages.
     Reorder,
+    /// A harsh disk, by its word in a contract, such as `sync-fail=drops`.
+    Contract(String),
     /// A step, such as the word `deliver` with the name `Prepare`.
     Step {
         /// Its word in a schedule.
@@ -57,10 +69,16 @@ impl Need {
         Some(Self::Step { word, name: name_of(choice, names)?.to_owned() })
     }
 
+    /// The harsh disks that a contract has.
+    pub(super) fn of_contract(contract: Contract) -> impl Iterator<Item = Self> {
+        let words = HARSH_DISKS.iter().filter(move |(word, _)| contract.overridden(word) == Ok(contract));
+        words.map(|(word, _)| Self::Contract((*word).to_owned()))
+    }
+
     /// Whether a target with these names has what it names.
     pub fn exists_in(&self, target: &Target, names: &Vocabulary) -> bool {
         match self {
-            Self::Fault(_) | Self::Reorder => true,
+            Self::Fault(_) | Self::Reorder | Self::Contract(_) => true,
             Self::Setting { name, .. } => Setting::find(&target.settings, name).is_some(),
             Self::Step { word, name } if word == ChoiceKind::Deliver.word() => {
                 names.open_kinds || names.kinds.contains(&&**name)
@@ -75,7 +93,7 @@ impl Need {
         match self {
             Self::Fault(word) => choice.word() == word || choice.ending().is_some_and(|it| it.word() == word),
             Self::Step { word, name } => choice.word() == word && name_of(choice, names) == Some(name),
-            Self::Reorder | Self::Setting { .. } => false,
+            Self::Reorder | Self::Contract(_) | Self::Setting { .. } => false,
         }
     }
 
@@ -99,6 +117,7 @@ impl Need {
     ) -> bool {
         match self {
             Self::Reorder => setup.contract.order == LinkOrder::Reorder,
+            Self::Contract(_) => Self::of_contract(setup.contract).any(|own| own == *self),
             Self::Setting { name, value } => Setting::find(&target.settings, name).is_some_and(|setting| {
                 let own = setup.settings.word(setting.name);
                 value.as_ref().map_or(own != setting.default_value(), |value| own == value)
@@ -115,6 +134,14 @@ impl Need {
             Self::Reorder => {
                 let contract = Contract { order: LinkOrder::Fifo, ..setup.contract };
                 Some(Setup { lenses: Vec::new(), contract, ..setup.clone() })
+            }
+            Self::Contract(word) => {
+                let (_, mild) = HARSH_DISKS.iter().find(|(harsh, _)| harsh == word)?;
+                Some(Setup {
+                    lenses: Vec::new(),
+                    contract: setup.contract.overridden(mild).ok()?,
+                    ..setup.clone()
+                })
             }
             Self::Setting { name, .. } => {
                 setup_with(target, setup, name, &Setting::find(&target.settings, name)?.default_value())
@@ -135,6 +162,7 @@ impl fmt::Display for Need {
         match self {
             Self::Fault(word) => f.write_str(word),
             Self::Reorder => f.write_str(REORDER),
+            Self::Contract(word) => write!(f, "{CONTRACT} {word}"),
             Self::Step { word, name } => write!(f, "{word} {name}"),
             Self::Setting { name, value: None } => write!(f, "{SET} {name}"),
             Self::Setting { name, value: Some(value) } => write!(f, "{SET} {name}={value}"),
@@ -152,6 +180,13 @@ impl FromStr for Need {
         let is_step = NAMED.iter().any(|kind| kind.word() == word);
         match word {
             REORDER if rest.is_empty() => Ok(Self::Reorder),
+            CONTRACT if HARSH_DISKS.iter().any(|(harsh, _)| *harsh == rest) => {
+                Ok(Self::Contract(rest.to_owned()))
+            }
+            CONTRACT => Err(format!(
+                "`{text}` is no need; after `{CONTRACT}`, write one of {}",
+                HARSH_DISKS.map(|(harsh, _)| harsh).join(", ")
+            )),
             SET if !rest.is_empty() => Ok(match rest.split_once('=') {
                 Some((name, value)) => {
                     Self::Setting { name: name.trim().to_owned(), value: Some(value.trim().to_owned()) }
@@ -166,7 +201,7 @@ impl FromStr for Need {
             }
             _ => Err(format!(
                 "`{text}` is no need; write `deliver KIND`, `timer NAME`, `local NAME`, `request OPERATION`, \
-                 `set NAME=VALUE`, `{REORDER}`, or one of {}",
+                 `set NAME=VALUE`, `{CONTRACT} WORD`, `{REORDER}`, or one of {}",
                 Choice::fault_words().collect::<Vec<_>>().join(", ")
             )),
         }
@@ -179,12 +214,29 @@ mod tests {
 
     #[test]
     fn a_need_is_read_as_it_is_written() {
-        let others = ["reorder", "deliver VoteNo", "request add server", "set nodes", "set flags=-a=1 -b"];
+        let others = [
+            "reorder",
+            "contract lies=yes",
+            "deliver VoteNo",
+            "request add server",
+            "set nodes",
+            "set flags=-a=1 -b",
+        ];
         for text in Choice::fault_words().chain(others) {
             assert_eq!(text.parse::<Need>().map(|need| need.to_string()).as_deref(), Ok(text));
         }
         assert_eq!(" set  nodes = 5 ".parse::<Need>(), "set nodes=5".parse());
-        for text in ["", "deliver", "set", "crash n1", "restart", "reorder all", "chrash"] {
+        for text in [
+            "",
+            "deliver",
+            "set",
+            "crash n1",
+            "restart",
+            "reorder all",
+            "chrash",
+            "contract",
+            "contract fifo",
+        ] {
             assert!(text.parse::<Need>().is_err(), "{text}");
         }
     }

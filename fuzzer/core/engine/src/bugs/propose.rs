@@ -12,8 +12,8 @@ use crate::repair::{Drifted, neighbors};
 use crate::tactics_of;
 use crate::watch::{FULL, MODEL, PLAIN};
 use misrule_world::{
-    Choice, FaultProfile, Keep, LinkOrder, Report, Rng, Schedule, Setting, SettingKind, Settings, Tail,
-    Vocabulary, Watch,
+    Choice, Contract, FaultProfile, Keep, LinkOrder, Report, Rng, Schedule, Setting, SettingKind, Settings,
+    Tail, Vocabulary, Watch,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,11 +66,14 @@ impl Neighborhood {
 }
 
 impl Rule {
-    /// The rule for a failure that cannot be replayed here. It needs all the faults of its schedule.
-    pub fn untested(case: &Case, names: &Vocabulary) -> Self {
+    /// The rule for a failure that cannot be replayed here. It needs all the faults of its schedule, and its harsh disk.
+    pub fn untested(case: &Case, contract: Contract, names: &Vocabulary) -> Self {
         let needs = case.choices.iter().filter_map(|choice| Need::of(*choice, names));
         let faults: BTreeSet<Need> = needs.filter(|need| matches!(need, Need::Fault(_))).collect();
-        let mut rule = Self { needs: faults.into_iter().collect(), ..Self::default() };
+        let mut rule = Self {
+            needs: faults.into_iter().chain(Need::of_contract(contract)).collect(),
+            ..Self::default()
+        };
         rule.cover(&case.violation);
         rule
     }
@@ -106,6 +109,9 @@ impl Bench<'_> {
                 rule.unless = self.further(&rule.needs);
             } else {
                 rule.fails_in = steps.into_iter().collect();
+                // A harsh disk shows most symptoms of the mild one too, for another reason.
+                let harsh = Need::of_contract(self.setup.contract);
+                rule.unless = harsh.filter(|need| !rule.needs.contains(need)).collect();
             }
             rules.push(rule);
         }
@@ -145,6 +151,7 @@ impl Bench<'_> {
             return [faults, requests].concat();
         }
         needs.extend((self.setup.contract.order == LinkOrder::Reorder).then_some(Need::Reorder));
+        needs.extend(Need::of_contract(self.setup.contract));
         needs.extend(self.unusual_settings(as_found));
         needs.retain(|need| !self.fails_without(case, need, TRIES));
         needs.into_iter().map(|need| self.widened(case, need)).collect()

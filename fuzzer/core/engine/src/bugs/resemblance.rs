@@ -26,7 +26,7 @@ fn exclude_each_other(one: &Need, other: &Need) -> bool {
 }
 
 fn is_fault(need: &Need) -> bool {
-    matches!(need, Need::Fault(_) | Need::Reorder)
+    matches!(need, Need::Fault(_) | Need::Reorder | Need::Contract(_))
 }
 
 impl Rule {
@@ -39,16 +39,26 @@ impl Rule {
             return None;
         }
         let [old, new] = [self, new].map(outline);
+        if old.symmetric_difference(&new).any(|need| matches!(need, Need::Contract(_))) {
+            return None;
+        }
         let shared: Vec<&Need> = old.intersection(&new).collect();
         let faults = shared.iter().filter(|need| matches!(need, Need::Fault(_))).count();
         let is_alike = if has_same_symptom {
             // Most failures have some fault, so a single one does not say where the bug is. A failure that
             // needs fewer faults matters to more users, and deserves a report of its own.
-            (faults >= 2 || shared.iter().any(|need| !is_fault(need)))
-                && old.iter().filter(|need| is_fault(need)).all(|need| new.contains(need))
+            let places = shared.iter().filter(|need| !is_fault(need)).count();
+            // Reordering is often only a shorter way to a state.
+            let is_kept = |need: &Need| new.contains(need) || (places >= 2 && *need == Need::Reorder);
+            (faults >= 2 || places >= 1) && old.iter().filter(|need| is_fault(need)).all(is_kept)
         } else {
             let has_step = shared.iter().any(|need| need.is_protocol_step());
-            ((has_step && shared.len() >= 2) || faults >= 2) && (old.is_subset(&new) || new.is_subset(&old))
+            // Two settings that a failure needs together narrow it down to little code.
+            let has_same_feature =
+                shared.iter().filter(|need| matches!(need, Need::Setting { .. })).count() >= 2;
+            let is_nested = old.is_subset(&new) || new.is_subset(&old);
+            let is_tied = (has_step && shared.len() >= 2) || faults >= 2;
+            (is_tied && is_nested) || (has_same_feature && (has_step || old == new))
         };
         is_alike.then_some(shared.len())
     }
@@ -77,6 +87,10 @@ mod tests {
             ("deliver Sync", "deliver Sync, set joint", [true, false]),
             ("crash, reorder", "crash, reorder, deliver Sync", [false, false]),
             ("crash, disk", "crash, disk, set cache", [true, true]),
+            ("crash, disk", "crash, disk, contract sync-fail=drops", [false, false]),
+            ("reorder, set batch=on, set hints=on", "set batch=on, set hints=on", [true, false]),
+            ("crash, set batch=on, set hints=on", "set batch=on, set hints=on", [false, false]),
+            ("request get, set quit=on, set joint", "request get, set quit=on, set joint", [true, true]),
         ] {
             let is_alike = [true, false].map(|is_same| rule(old).resemblance(&rule(new), is_same).is_some());
             assert_eq!(is_alike, [with_same_symptom, with_another], "{old} and {new}");

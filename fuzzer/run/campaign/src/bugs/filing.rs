@@ -1,8 +1,8 @@
 //! Files a kept failure under a bug, and proposes the rules that excuse it.
 
 use super::{bench, case_of, expectation};
-use misrule_engine::Fingerprint;
 use misrule_engine::bugs::{BUDGET, Bug, Case, Neighborhood, Rule};
+use misrule_engine::{Fingerprint, Source};
 use misrule_files::bugs::{self, BugFile, State};
 use misrule_files::failures::shrunk;
 use misrule_files::schedules::{self, Loaded};
@@ -180,7 +180,7 @@ impl Proposal {
     fn untested(loaded: &Loaded<'_>) -> Option<Self> {
         let Expectation::Fail { property, .. } = &loaded.file.header.expect else { return None };
         let case = Case::new(Violation::new("", property.clone(), ""), loaded.file.schedule.choices.clone());
-        let rules = vec![Rule::untested(&case, loaded.run.vocabulary())];
+        let rules = vec![Rule::untested(&case, loaded.setup.contract, loaded.run.vocabulary())];
         Some(Self { violation: case.violation, rules, failing_neighbors: None })
     }
 
@@ -196,12 +196,18 @@ impl Proposal {
 fn resembled(session: &Session<'_>, all: &[BugFile], proposal: &Proposal) -> Option<String> {
     let Proposal { violation, rules, .. } = proposal;
     let own = Fingerprint::of(violation).to_string();
+    let is_panic = Source::of(violation) == Some(Source::Panic);
     let score = |bug: &BugFile| {
         let is_own = |path: PathBuf| match expectation(session, &path) {
             Some(Expectation::Fail { fingerprint, .. }) => fingerprint == own,
             _ => false,
         };
         let has_fingerprint = bug.schedule_paths().any(is_own);
+        // A panic ends its node, so it leaves nothing behind that could make another place panic.
+        let mut properties = bug.rules.iter().flat_map(|rule| &rule.properties);
+        if is_panic && !has_fingerprint && properties.all(|it| *it == violation.property) {
+            return None;
+        }
         let of_rule = |old: &Rule| {
             // Panics in two places are two symptoms, although one pattern fits both.
             let is_same = old.covers(violation) && (violation.detail.is_empty() || has_fingerprint);

@@ -1,0 +1,111 @@
+//! Two bugs with the same faults and steps, which `keep` must tell apart.
+
+use super::Sandbox;
+use misrule_models::fields;
+use misrule_world::{
+    Argument, BootError, Context, DiskFile, Input, Operation, System, Target, Vocabulary, system,
+};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Flaw {
+    /// It repeats a sync that has failed, which only loses data if the disk has dropped that.
+    Retries,
+    /// It ignores the error of a sync.
+    Ignores,
+    /// Like the last, and it panics when it finds that it has lost an entry.
+    Panics,
+    /// Like the last, in another place.
+    PanicsElsewhere,
+}
+
+/// One node that appends to a log, and counts in another file what it has acknowledged.
+struct Log(Vocabulary, Flaw);
+
+#[derive(Clone, Default)]
+struct Node {
+    has_lost: bool,
+}
+fields!(Node { has_lost });
+
+impl System for Log {
+    type Node = Node;
+    type Message = ();
+    type View = Node;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.0
+    }
+
+    fn boot(&self, cx: &mut Context<()>) -> Result<Node, BootError> {
+        let disk = cx.disk();
+        let length = |name| disk.open_or_create(name).and_then(DiskFile::len).unwrap_or(0);
+        let [log, acknowledged] = ["log", "acknowledged"].map(length);
+        disk.sync_dir().map_err(|error| BootError(error.to_string()))?;
+        let has_lost = log < acknowledged;
+        assert!(!has_lost || self.1 != Flaw::Panics, "an entry is missing");
+        assert!(!has_lost || self.1 != Flaw::PanicsElsewhere, "the count is too high");
+        Ok(Node { has_lost })
+    }
+
+    fn handle(&self, _: &mut Node, _: Input<()>, cx: &mut Context<()>) {
+        for name in ["log", "acknowledged"] {
+            let Ok(file) = cx.disk().open_or_create(name) else { return };
+            let is_written = file.append(b"x").is_ok();
+            if !is_written
+                || (file.sync_all().is_err() && self.1 == Flaw::Retries && file.sync_all().is_err())
+            {
+                return;
+            }
+        }
+    }
+
+    fn view(&self, node: &Node, out: &mut Node) {
+        out.clone_from(node);
+    }
+
+    fn kind(&self, (): &()) -> u8 {
+        0
+    }
+}
+
+fn log(flaw: Flaw) -> [Target; 1] {
+    let operations = vec![Operation::new("append", Argument::None)];
+    let names = Vocabulary { nodes: 1, kinds: vec!["None"], operations, ..Vocabulary::default() };
+    let log = system("log", move |_| Log(names.clone(), flaw));
+    [log.invariant("nothing-lost", |nodes| nodes.iter().all(|node| !node.has_lost)).target().steps_max(20)]
+}
+
+const FUZZ: &str = "fuzz --strategy random --liveness never --executions 2000 --stop-after 0";
+
+fn with_kept(flaw: Flaw, contract: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    let found = sandbox.run_with(&log(flaw), &format!("{FUZZ} --contract {contract} --seed 1"));
+    let kept = sandbox.run_with(&log(flaw), &format!("keep {}", found.last("run")));
+    assert_eq!((found.code, kept.code), (1, 0), "{found:?} {kept:?}");
+    sandbox
+}
+
+fn bug_files(sandbox: &Sandbox) -> usize {
+    let files = std::fs::read_dir(sandbox.0.join("corpus/log")).unwrap();
+    files.filter(|file| file.as_ref().unwrap().path().extension().unwrap() == "toml").count()
+}
+
+#[test]
+fn a_bug_of_a_harsh_disk_and_one_of_a_mild_disk_do_not_excuse_each_other() {
+    for (open, other) in [(Flaw::Retries, Flaw::Ignores), (Flaw::Ignores, Flaw::Retries)] {
+        let sandbox = with_kept(open, "fsyncgate");
+        let gate = format!("{FUZZ} --contract fsyncgate --allow-known --seed 2");
+        let [same, changed] = [open, other].map(|flaw| sandbox.run_with(&log(flaw), &gate));
+        assert!(changed.out.contains("sync-fail=drops`"), "{changed:?}");
+        assert_eq!((same.code, changed.code), (0, 1), "{same:?}");
+    }
+}
+
+#[test]
+fn two_panics_with_the_same_needs_are_two_bugs() {
+    let sandbox = with_kept(Flaw::Panics, "fsync-keeps");
+    let code = log(Flaw::PanicsElsewhere);
+    let found = sandbox.run_with(&code, &format!("{FUZZ} --contract fsync-keeps --seed 1"));
+    let kept = sandbox.run_with(&code, &format!("keep {}", found.last("run")));
+    assert_eq!(bug_files(&sandbox), 2, "{kept:?}");
+}
