@@ -72,7 +72,10 @@ fn violation(node: NodeId, view: &View) -> Option<Violation> {
             detail: place.clone(),
         }),
         Failure::Unsupported(text) => Some(misrule_world::unsupported(format!("n{} calls {text}", node + 1))),
-        Failure::Broken(property, text) => Some(Violation::new("service", *property, text.clone())),
+        Failure::Broken(broken) => Some(Violation {
+            detail: broken.detail.clone(),
+            ..Violation::new("service", broken.property, broken.text.clone())
+        }),
         Failure::Ended(error) => {
             let text = format!("the service on n{} ended with an error: {error}", node + 1);
             Some(Violation::new("service", "service-runs", text))

@@ -108,8 +108,8 @@ pub(crate) struct Process {
     pub(crate) reported: Vec<(&'static str, String)>,
     /// How the service ended, if it has: with an error, or without one.
     pub(crate) ended: Option<Result<(), String>>,
-    /// The first property of an [`Engine`](crate::Engine) that is broken, and how.
-    pub(crate) broken: Option<(&'static str, String)>,
+    /// The first property of an [`Engine`](crate::Engine) that is broken.
+    pub(crate) broken: Option<crate::engine::Broken>,
     /// The values of [`per_node`].
     pub(crate) kept: Values,
     /// Whether the node has crashed. A thread that never ends keeps its node alive.

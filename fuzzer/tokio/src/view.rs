@@ -59,8 +59,8 @@ pub(crate) enum Failure {
     Panicked(String, String),
     /// The service ended with an error.
     Ended(String),
-    /// A property of an [`Engine`](crate::Engine) is broken: which, and how.
-    Broken(&'static str, String),
+    /// A property of an [`Engine`](crate::Engine) is broken.
+    Broken(crate::engine::Broken),
     /// The service made a call that misrule does not simulate. This is not a bug of the service.
     Unsupported(String),
 }
@@ -74,7 +74,7 @@ impl View {
         }
         self.recovered = process.recovered;
         self.has_ended |= panic.is_some() || process.ended.is_some();
-        let broken = process.broken.clone().map(|(property, text)| Failure::Broken(property, text));
+        let broken = process.broken.clone().map(Failure::Broken);
         let failure = running.machine.with(|state| match (state.refused(), panic, &process.ended) {
             (Some(text), ..) => Some(Failure::Unsupported(text.to_owned())),
             (_, Some((place, message)), _)

@@ -72,7 +72,7 @@ pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::predicates::Tracker;
 pub use misrule_models::{FacetId, Fields, Key, NodeId};
 #[doc(hidden)]
-pub use processes::counts::{ExtraCounts, Requests, ServerCounts, Traffic};
+pub use processes::counts::{DatagramFaults, ExtraCounts, Requests, ServerCounts, Traffic};
 pub use report::tally::{Repeats, Tally};
 pub use report::{Change, Effect, Report, TraceStep, Violation, Watch};
 pub use schedule::choice::core::{CORE_NODES_MAX, Core, whole_core};

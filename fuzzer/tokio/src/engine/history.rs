@@ -8,11 +8,13 @@ pub(super) struct History<R> {
     now: Vec<R>,
     /// Each state that the engine may have had since its last sync, oldest first.
     since_sync: Vec<R>,
+    /// The states that a sync or a start has ruled out.
+    past: Vec<R>,
 }
 
 impl<R: Default> Default for History<R> {
     fn default() -> Self {
-        Self { now: vec![R::default()], since_sync: vec![R::default()] }
+        Self { now: vec![R::default()], since_sync: vec![R::default()], past: Vec::new() }
     }
 }
 
@@ -41,7 +43,8 @@ impl<R: Clone + PartialEq> History<R> {
         self.now.clear();
         self.add(states);
         if is_sync {
-            self.since_sync.clone_from(&self.now);
+            let former = std::mem::replace(&mut self.since_sync, self.now.clone());
+            self.past.extend(former.into_iter().filter(|state| !self.now.contains(state)));
         }
         (!answers.contains(got)).then(|| answers.swap_remove(0))
     }
@@ -65,6 +68,11 @@ impl<R: Clone + PartialEq> History<R> {
         self.now.first().filter(|_| !self.now.contains(found))
     }
 
+    /// Whether the engine had this state once, but must not return to it.
+    pub(super) fn is_past(&self, found: &R) -> bool {
+        self.past.contains(found)
+    }
+
     /// Notes the contents after a start. If they are those of no point since the last sync, returns that of
     /// the sync.
     ///
@@ -73,7 +81,7 @@ impl<R: Clone + PartialEq> History<R> {
         let Some(at) = self.since_sync.iter().rposition(|state| state == found) else {
             return self.since_sync.first();
         };
-        self.since_sync.truncate(at + 1);
+        self.past.extend(self.since_sync.drain(at + 1..));
         self.now = vec![found.clone()];
         None
     }

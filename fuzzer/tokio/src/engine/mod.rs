@@ -1,11 +1,15 @@
 //! A storage engine as a service of one node, compared with a reference.
 
+mod broken;
 mod history;
+
+pub(crate) use broken::Broken;
 
 use crate::node::Node;
 use crate::nodes::ServiceNodes;
 use crate::running::{self, per_execution, per_node};
 use crate::service::Service;
+use broken::{contrasted, gist_of, name_of};
 use history::History;
 use misrule_world::{Answer, TargetBuilder};
 use serde::de::DeserializeOwned;
@@ -22,11 +26,12 @@ const RECOVERS: (&str, &str) = (
     "After a start, the engine has the contents of some point since its last sync.",
 );
 const SUCCEEDS: (&str, &str) = ("operations-succeed", "No operation fails unless the disk has.");
-
 const ENDS: (&str, &str) = ("operations-end", "No operation deadlocks unless the disk has failed.");
+/// Every service has this property.
+const RUNS: &str = "service-runs";
 
-/// A message quotes at most this many characters of a value.
-const QUOTED_MAX: usize = 200;
+/// The operation that reads everything.
+const CONTENTS: &str = "contents";
 
 /// Any error of an engine.
 pub type EngineError = Box<dyn std::error::Error>;
@@ -127,12 +132,12 @@ impl Service {
     #[track_caller]
     pub fn engine<E: Engine>(name: &'static str) -> Self {
         let main = |node| async move {
-            start::<E>(node)?;
-            std::future::pending::<Result<(), EngineError>>().await
+            start::<E>(node);
+            std::future::pending::<()>().await;
         };
         let mut service =
             Self::new(name, 1, main).on_request(1, |_, operation| async move { run::<E>(operation) });
-        service.parts.clients = service.parts.clients.map(|it| it.with_probe("contents", compare::<E>));
+        service.parts.clients = service.parts.clients.map(|it| it.with_probe(CONTENTS, compare::<E>));
         service.parts.needs_libc = true;
         service.parts.takes_log = true;
         service.properties.extend([ANSWERS, RECOVERS, SUCCEEDS, ENDS]);
@@ -177,7 +182,7 @@ fn with_slot<E: Engine, R: 'static>(act: impl FnOnce(&mut Option<E>) -> R + 'sta
     running::with(|process| process.is_in_engine = false);
     if running::with(|process| std::mem::take(&mut process.has_deadlock))? {
         let error = "the caller and all threads of the engine wait for each other".into();
-        judge(ENDS, "an operation never ends", &error, false);
+        judge(ENDS.0, "an operation never ends", &error, false);
     }
     let (engine, result) = returned.take()?;
     *lock() = engine;
@@ -195,41 +200,38 @@ fn with_history<E: Engine, R>(act: impl FnOnce(&mut History<E::Reference>) -> Op
     per_execution(act).flatten()
 }
 
-fn quoted(value: &impl Debug) -> String {
-    let text = format!("{value:?}");
-    match text.char_indices().nth(QUOTED_MAX) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text,
-    }
-}
-
-fn fail((property, _): (&'static str, &str), text: Option<String>) {
-    running::with(|process| process.broken = process.broken.take().or(text.map(|text| (property, text))));
+fn fail(broken: Option<Broken>) {
+    running::with(|process| process.broken = process.broken.take().or(broken));
 }
 
 /// Judges an error of the engine. Unless it `goes_on`, the service ends, as an application would.
 fn erred(what: impl Display, error: &EngineError, goes_on: bool) -> io::Error {
-    judge(SUCCEEDS, format_args!("{what} fails"), error, goes_on);
+    judge(SUCCEEDS.0, format_args!("{what} fails"), error, goes_on);
     io::Error::other(error.to_string())
 }
 
 /// Breaks the property, unless the disk has failed.
-fn judge(property: (&'static str, &str), what: impl Display, error: &EngineError, goes_on: bool) {
-    let is_excused = running::kernel(|state| state.has_disk_failed()) == Some(true);
-    fail(property, (!is_excused).then(|| format!("{what} without a disk fault: {error}")));
-    if is_excused && !goes_on {
+fn judge(property: &'static str, what: impl Display, error: &EngineError, goes_on: bool) {
+    if running::kernel(|state| state.has_disk_failed()) != Some(true) {
+        let text = format!("{what} without a disk fault: {error}");
+        fail(Some(Broken { property, detail: gist_of(error), text }));
+    } else if !goes_on {
         running::with(|process| process.ended = Some(Err(error.to_string())));
     }
 }
 
-fn start<E: Engine>(node: Node) -> Result<(), EngineError> {
-    let opened = with_slot(move |slot: &mut Option<E>| slot.insert(E::open(&node)?).contents());
-    let Some(found) = opened.transpose()? else { return Ok(()) };
-    let synced = with_history::<E, _>(|history| history.recover(&found).map(quoted));
-    let text =
-        |synced| format!("the engine starts with {}, but had {synced} at its last sync", quoted(&found));
-    fail(RECOVERS, synced.map(text));
-    Ok(())
+fn start<E: Engine>(node: Node) {
+    let found = match with_slot(move |slot: &mut Option<E>| slot.insert(E::open(&node)?).contents()) {
+        Some(Ok(found)) => found,
+        Some(Err(error)) => return judge(RUNS, "the engine does not open", &error, false),
+        None => return,
+    };
+    fail(with_history::<E, _>(|history| {
+        let [has, synced] = contrasted(&found, history.recover(&found)?);
+        let detail = if history.is_past(&found) { "earlier contents" } else { "contents that it never had" };
+        let text = format!("the engine starts with {detail}, {has}, but had {synced} at its last sync");
+        Some(Broken { property: RECOVERS.0, detail: detail.to_owned(), text })
+    }));
 }
 
 fn run<E: Engine>(operation: E::Operation) -> io::Result<Answer> {
@@ -238,9 +240,11 @@ fn run<E: Engine>(operation: E::Operation) -> io::Result<Answer> {
     match result {
         Ok(got) => {
             let wanted = with_history::<E, _>(|history| history.answer(begun?, &got, E::syncs(&operation)));
-            let text =
-                |wanted| format!("{operation:?} returns {}, and not {}", quoted(&got), quoted(&wanted));
-            fail(ANSWERS, wanted.map(text));
+            fail(wanted.map(|wanted| {
+                let [got, wanted] = contrasted(&got, &wanted);
+                let text = format!("{operation:?} returns {got}, and not {wanted}");
+                Broken { property: ANSWERS.0, detail: name_of(&operation), text }
+            }));
             Ok(Answer::Nothing)
         }
         Err(error) => {
@@ -252,7 +256,10 @@ fn run<E: Engine>(operation: E::Operation) -> io::Result<Answer> {
 
 fn compare<E: Engine>() -> io::Result<Answer> {
     let found = with_engine(E::contents)?.map_err(|error| erred("reading the contents", &error, false))?;
-    let wanted = with_history::<E, _>(|history| history.unlike_now(&found).map(quoted));
-    fail(ANSWERS, wanted.map(|wanted| format!("the engine has {}, and not {wanted}", quoted(&found))));
+    fail(with_history::<E, _>(|history| {
+        let [has, wanted] = contrasted(&found, history.unlike_now(&found)?);
+        let text = format!("the engine has {has}, and not {wanted}");
+        Some(Broken { property: ANSWERS.0, detail: CONTENTS.to_owned(), text })
+    }));
     Ok(Answer::Nothing)
 }

@@ -28,6 +28,19 @@ impl Contents {
         self.buckets.entry(name.to_owned()).or_default()
     }
 
+    fn write(
+        &mut self,
+        [bucket, key]: [&str; 2],
+        object: Object,
+        if_match: Option<&ETagCondition>,
+        if_none_match: Option<&ETagCondition>,
+    ) -> S3Result<()> {
+        let bucket = self.bucket(bucket);
+        check_write(bucket.get(key), if_match, if_none_match)?;
+        bucket.insert(key.to_owned(), object);
+        Ok(())
+    }
+
     fn delete(&mut self, bucket: &str, key: &str, if_match: Option<&ETagCondition>) -> S3Result<()> {
         let bucket = self.bucket(bucket);
         check_write(bucket.get(key), if_match, None)?;
@@ -162,10 +175,12 @@ impl S3 for Store {
         }
         let object = Object::new(bytes_of(input.body).await?, headers_of!(input));
         let e_tag = Some(object.tag.clone());
-        let mut contents = self.contents();
-        let bucket = contents.bucket(&input.bucket);
-        check_write(bucket.get(&input.key), input.if_match.as_ref(), input.if_none_match.as_ref())?;
-        bucket.insert(input.key, object);
+        self.contents().write(
+            [&input.bucket, &input.key],
+            object,
+            input.if_match.as_ref(),
+            input.if_none_match.as_ref(),
+        )?;
         Ok(S3Response::new(dto::PutObjectOutput { e_tag, ..Default::default() }))
     }
 
@@ -189,14 +204,13 @@ impl S3 for Store {
             let parsed = request.headers.get(name).map(|it| ETagCondition::parse_http_header(it.as_bytes()));
             parsed.transpose().map_err(|_| s3_error!(InvalidArgument))
         };
-        let mut contents = self.contents();
-        let bucket = contents.bucket(&input.bucket);
-        check_write(
-            bucket.get(&input.key),
-            condition("if-match")?.as_ref(),
-            condition("if-none-match")?.as_ref(),
+        let (if_match, if_none_match) = (condition("if-match")?, condition("if-none-match")?);
+        self.contents().write(
+            [&input.bucket, &input.key],
+            object,
+            if_match.as_ref(),
+            if_none_match.as_ref(),
         )?;
-        bucket.insert(input.key, object);
         Ok(S3Response::new(dto::CopyObjectOutput { copy_object_result: Some(result), ..Default::default() }))
     }
 
@@ -324,9 +338,12 @@ impl S3 for Store {
         let mut contents = self.contents();
         let object = contents.uploads.get(&name).ok_or(s3_error!(NoSuchUpload))?.assemble(&listed)?;
         let e_tag = Some(object.tag.clone());
-        let bucket = contents.bucket(&input.bucket);
-        check_write(bucket.get(&input.key), input.if_match.as_ref(), input.if_none_match.as_ref())?;
-        bucket.insert(input.key.clone(), object);
+        contents.write(
+            [&input.bucket, &input.key],
+            object,
+            input.if_match.as_ref(),
+            input.if_none_match.as_ref(),
+        )?;
         contents.uploads.remove(&name);
         Ok(S3Response::new(dto::CompleteMultipartUploadOutput {
             bucket: Some(input.bucket),

@@ -101,7 +101,10 @@ fn a_campaign_counts_the_datagrams_that_it_disturbs() {
         }
     }
     let counts = run.extra_counts().datagrams;
-    assert!(counts.iter().all(|count| (1..40).contains(count)), "{counts:?}");
+    assert!(
+        [counts.lost, counts.delayed, counts.duplicated].iter().all(|count| (1..40).contains(count)),
+        "{counts:?}"
+    );
 }
 
 #[test]

@@ -355,8 +355,10 @@ impl CampaignSummary<'_> {
         if !faults.is_empty() {
             let _ = writeln!(out, "faults     {}", faults.join(", "));
         }
-        if summary.extra.datagrams != [0; 3] {
-            let [lost, delayed, duplicated] = summary.extra.datagrams.map(grouped);
+        let datagrams = summary.extra.datagrams;
+        if datagrams != misrule_world::DatagramFaults::default() {
+            let [lost, delayed, duplicated] =
+                [datagrams.lost, datagrams.delayed, datagrams.duplicated].map(grouped);
             let _ = writeln!(out, "datagrams  lost {lost}, delayed {delayed}, duplicated {duplicated}");
         }
         let untested = self.untested();

@@ -3,7 +3,6 @@
 //! Only a panic that is caught lowers the thread's count of panics, so all later code would take itself for
 //! unwinding. This module finds the count by watching it on a trial thread, and tests the result there.
 
-use crate::memory::Memory;
 use crate::{locals, on_scratch_thread, outside};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::OnceLock;
@@ -42,16 +41,11 @@ fn while_unwinding(depth: usize, look: &mut dyn FnMut()) {
 
 fn find() -> Option<isize> {
     cfg!(panic = "unwind").then_some(())?;
-    let memory = Memory::open()?;
-    let mut found: Vec<isize> = locals::words(&memory).into_iter().map(|(distance, _)| distance).collect();
+    let mut search = locals::CounterSearch::new()?;
     for depth in [0, 3, 1, 2, 0] {
-        while_unwinding(depth, &mut || {
-            let words = locals::words(&memory);
-            found.retain(|distance| words.binary_search(&(*distance, depth)).is_ok());
-        });
+        while_unwinding(depth, &mut || search.observe(depth));
     }
-    // Copies of `depth` are on the stack, which lies below the thread-locals.
-    let distance = *found.last().filter(|it| locals::at::<u8>(**it).addr() > (&raw const memory).addr())?;
+    let distance = search.found()?;
     let mut is_count = false;
     while_unwinding(1, &mut || {
         // SAFETY: the word is one of this thread's, and has its value again before anything else reads it.

@@ -64,19 +64,16 @@ fn depth() -> Option<usize> {
 }
 
 fn find_depth() -> Option<isize> {
-    let memory = Memory::open()?;
     let runtime = Builder::new_current_thread().build().ok()?;
-    let mut found: Vec<isize> = locals::words(&memory).into_iter().map(|(distance, _)| distance).collect();
+    let mut search = locals::CounterSearch::new()?;
     let mut guards = Vec::new();
     for depth in 1..=3 {
         guards.push(runtime.enter());
-        let words = locals::words(&memory);
-        found.retain(|distance| words.binary_search(&(*distance, depth)).is_ok());
+        search.observe(depth);
     }
     // Tokio wants them dropped in reverse.
     while guards.pop().is_some() {}
-    // This function's own counter is on the stack, which lies below the thread-locals.
-    found.last().copied()
+    search.found()
 }
 
 /// Looks for both values. Call it outside of nodes, before [`allow`].

@@ -29,8 +29,10 @@ static LEAKED: Mutex<BTreeSet<usize>> = Mutex::new(BTreeSet::new());
 /// that Linux allows it.
 const LEFT_BEHIND_MAX: usize = 10_000;
 
-pub(super) const OUTLIVES: Error =
-    Error::Unsupported("threads that outlive their node: each must end once the node's tasks are dropped");
+pub(super) const OUTLIVES: Error = Error::Unsupported(
+    "threads that outlive their node: each must end once the node's tasks are dropped, so replace a global \
+    pool, such as rayon's, with one from `per_node`",
+);
 
 pub(super) fn with_leaked<R>(act: impl FnOnce(&mut BTreeSet<usize>) -> R) -> R {
     misrule_world::outside(|| act(&mut LEAKED.lock().unwrap_or_else(PoisonError::into_inner)))

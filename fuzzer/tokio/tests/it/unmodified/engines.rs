@@ -112,6 +112,13 @@ fn each_bug_of_an_engine_breaks_its_property() {
 }
 
 #[test]
+fn contents_that_never_were_have_another_fingerprint_than_a_lost_sync() {
+    let result = campaign().set("bug", "ignores-errors").minimize(false).stop_after(0).run();
+    let says = |text| result.failures().iter().any(|failure| failure.message.contains(text));
+    assert!(says("starts with earlier contents") && says("starts with contents that it never had"));
+}
+
+#[test]
 fn an_engine_has_a_view_that_may_wait_for_its_threads() {
     let target = |most| {
         let count =

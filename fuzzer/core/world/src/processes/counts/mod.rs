@@ -1,10 +1,12 @@
 //! The counts of misrule's own checkers.
 
+mod datagrams;
 pub(crate) mod handover;
 mod servers;
 mod sums;
 mod traffic;
 
+pub use datagrams::DatagramFaults;
 pub use servers::ServerCounts;
 pub use traffic::{Requests, Traffic};
 
@@ -22,8 +24,8 @@ pub struct ExtraCounts {
     pub has_file_write: bool,
     /// Whether a service has started a thread, and cannot be preempted.
     pub lacks_preemption: bool,
-    /// How many datagrams of a service were lost, delayed and duplicated.
-    pub datagrams: [u64; 3],
+    /// The faults of a service's datagrams.
+    pub datagrams: DatagramFaults,
 }
 
 impl ExtraCounts {
@@ -33,7 +35,7 @@ impl ExtraCounts {
         self.servers.add(&other.servers);
         self.has_file_write |= other.has_file_write;
         self.lacks_preemption |= other.lacks_preemption;
-        self.datagrams = std::array::from_fn(|at| self.datagrams[at] + other.datagrams[at]);
+        self.datagrams = self.datagrams.combined(other.datagrams, u64::saturating_add);
     }
 
     /// The increase of each count since `earlier`, which must come from the same checker. The lists keep only
@@ -43,7 +45,7 @@ impl ExtraCounts {
         Self {
             traffic: self.traffic.since(&earlier.traffic),
             servers: self.servers.since(&earlier.servers),
-            datagrams: std::array::from_fn(|at| self.datagrams[at].saturating_sub(earlier.datagrams[at])),
+            datagrams: self.datagrams.combined(earlier.datagrams, u64::saturating_sub),
             ..self
         }
     }
@@ -51,7 +53,7 @@ impl ExtraCounts {
 
 #[cfg(test)]
 mod tests {
-    use super::{ExtraCounts, Requests, ServerCounts, Traffic};
+    use super::{DatagramFaults, ExtraCounts, Requests, ServerCounts, Traffic};
     use crate::{NodeFault, ServerFault};
 
     /// Each count has its own factor, so that a sum into the wrong field shows.
@@ -78,7 +80,7 @@ mod tests {
             to_check: 18 * times,
             checked: 19 * times,
         };
-        let datagrams = [11, 13, 17].map(|factor| factor * times);
+        let datagrams = DatagramFaults { lost: 20 * times, delayed: 21 * times, duplicated: 22 * times };
         ExtraCounts { traffic, servers, has_file_write: true, lacks_preemption: true, datagrams }
     }
 

@@ -61,7 +61,7 @@ pub(crate) struct Network {
     outbox: Vec<(NodeId, Packet)>,
     last_port: u16,
     /// How many datagrams were lost, delayed and duplicated.
-    disturbed: [u64; 3],
+    disturbed: misrule_world::DatagramFaults,
     /// The names that nodes have besides `n1` and so on.
     host_names: Vec<(&'static str, NodeId)>,
     /// The packets that have arrived, during a capture.

@@ -83,19 +83,19 @@ impl State {
     }
 
     /// How many datagrams were lost, delayed and duplicated since the last call.
-    pub fn take_disturbed_datagrams(&mut self) -> [u64; 3] {
+    pub fn take_disturbed_datagrams(&mut self) -> misrule_world::DatagramFaults {
         std::mem::take(&mut self.net.disturbed)
     }
 
     pub(super) fn arrive_datagram(&mut self, packet: Packet) {
-        let fate = self.disorder.below(8) as usize;
-        if let 1..=3 = fate {
-            self.net.disturbed[fate - 1] += 1;
-        }
-        match fate {
-            1 => {}
-            2 => self.net.late_datagrams.push(packet),
+        match self.disorder.below(8) {
+            1 => self.net.disturbed.lost += 1,
+            2 => {
+                self.net.disturbed.delayed += 1;
+                self.net.late_datagrams.push(packet);
+            }
             3 => {
+                self.net.disturbed.duplicated += 1;
                 self.take_datagram(packet.clone());
                 self.take_datagram(packet);
             }
