@@ -66,7 +66,8 @@ impl Neighborhood {
 }
 
 impl Rule {
-    /// The rule for a failure that cannot be replayed here. It needs all the faults of its schedule, and its harsh disk.
+    /// The rule for a failure that cannot be replayed here. It needs all the faults of its schedule, and its
+    /// harsh disk.
     pub fn untested(case: &Case, contract: Contract, names: &Vocabulary) -> Self {
         let needs = case.choices.iter().filter_map(|choice| Need::of(*choice, names));
         let faults: BTreeSet<Need> = needs.filter(|need| matches!(need, Need::Fault(_))).collect();
@@ -109,9 +110,6 @@ impl Bench<'_> {
                 rule.unless = self.further(&rule.needs);
             } else {
                 rule.fails_in = steps.into_iter().collect();
-                // A harsh disk shows most symptoms of the mild one too, for another reason.
-                let harsh = Need::of_contract(self.setup.contract);
-                rule.unless = harsh.filter(|need| !rule.needs.contains(need)).collect();
             }
             rules.push(rule);
         }
@@ -119,9 +117,14 @@ impl Bench<'_> {
             if rules.iter().any(|rule| rule.covers(&neighbor.violation)) {
                 continue;
             }
-            // The tail of a neighbor may have run into a shallower bug, which needs less.
+            // The tail of a neighbor may have run into a shallower bug, which needs less, or into a bug of a
+            // harsh disk, which has the same faults.
             let neighbor = self.shortened(neighbor, BUDGET, &mut |_| true);
-            if let Some(rule) = rules.iter_mut().find(|rule| self.difference(rule, &neighbor).is_none()) {
+            let describes = |rule: &&mut Rule| {
+                let harsh = Need::of_contract(self.setup.contract).filter(|need| !rule.needs.contains(need));
+                self.difference(&Rule { unless: harsh.collect(), ..Rule::clone(rule) }, &neighbor).is_none()
+            };
+            if let Some(rule) = rules.iter_mut().find(describes) {
                 rule.cover(&neighbor.violation);
             }
         }
