@@ -40,6 +40,7 @@ mod rules;
 mod scenarios;
 mod shown;
 mod sizes;
+mod slow_replay;
 #[cfg(feature = "tla")]
 mod tla_check;
 #[cfg(feature = "tla")]

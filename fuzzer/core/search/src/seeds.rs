@@ -15,10 +15,13 @@ pub const FINDS_PER_POINT: u32 = 4;
 /// A point beyond this step gets only one execution. Long ones would be nearly all of a corpus's size.
 pub const SEVERAL_UNTIL: u32 = 1_000;
 
-/// A task replays seeds of about this many choices in all.
+/// A task replays seeds of at most about this many choices in all.
 const BATCH: usize = 200_000;
 /// The same for a slow target.
 const SLOW_BATCH: usize = 2_000;
+/// Above [`SLOW_BATCH`], the seeds make at least this many tasks. A campaign that runs out of time skips only
+/// whole ones, and a tokio service may take minutes for [`BATCH`] steps.
+const BATCHES_MIN: usize = 32;
 /// Starting an execution costs about as much as this many steps.
 const START_COST: usize = 50;
 
@@ -133,12 +136,14 @@ impl SeedCounts {
 
 /// Divides seeds among tasks.
 pub(crate) fn batches(seeds: &[Seed], is_slow: bool) -> Vec<Range<usize>> {
-    let cost_max = if is_slow { SLOW_BATCH } else { BATCH };
+    let cost_of = |seed: &Seed| seed.script.choices().len() + START_COST;
+    let share = seeds.iter().map(cost_of).sum::<usize>() / BATCHES_MIN;
+    let cost_max = if is_slow { SLOW_BATCH } else { share.clamp(SLOW_BATCH, BATCH) };
     let mut batches = Vec::new();
     let mut begin = 0;
     let mut cost = 0;
     for (at, seed) in seeds.iter().enumerate() {
-        cost += seed.script.choices().len() + START_COST;
+        cost += cost_of(seed);
         let end = at + 1;
         if cost >= cost_max || end == seeds.len() {
             batches.push(begin..end);
