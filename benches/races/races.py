@@ -19,6 +19,8 @@ from collections import defaultdict
 from pathlib import Path
 
 BUILD = Path(__file__).resolve().parents[2] / "target/services/release"
+# The exit code of a Rust program that has panicked.
+PANICKED = 101
 COLUMNS = ("race", "seed", "found", "minimal", "replays", "find_ms", "all_ms", "shuttle_ms")
 
 
@@ -44,7 +46,7 @@ def measure(race: str, seed: int, scratch: str) -> tuple[object, ...]:
     saved = list(Path(scratch).glob("run/failures/*/minimized.schedule"))
     replays = bool(saved) and timed(scratch, BUILD / "races", "replay", saved[0])[0] == 1
     of_shuttle, _, shuttle_ms = timed(scratch, BUILD / "races-shuttle", race, seed)
-    if of_shuttle == 0:
+    if of_shuttle != PANICKED:
         raise SystemExit(f"Shuttle does not find {race}")
     return race, seed, code == 1, failure.get("minimal"), replays, find_ms, all_ms, shuttle_ms
 

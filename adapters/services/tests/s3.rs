@@ -5,6 +5,7 @@ use misrule_tokio::{Answer, Node, Service, per_execution, per_node, s3};
 use object_store::aws::{AmazonS3, AmazonS3Builder, S3CopyIfNotExists};
 use object_store::{Error, ObjectStore, ObjectStoreExt, PutMode, integration};
 use std::io;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 
 fn client(endpoint: &str) -> AmazonS3 {
     let builder =
@@ -48,6 +49,25 @@ async fn a_part_that_is_too_small_is_refused() {
     assert!(upload.complete().await.unwrap_err().to_string().contains("EntityTooSmall"));
 }
 
+#[tokio::test]
+async fn the_program_serves_until_its_disk_fails_and_then_throttles() {
+    let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("misrule-s3");
+    let _ = std::fs::remove_dir_all(&folder);
+    std::fs::create_dir_all(&folder).unwrap();
+    let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_misrule-s3"));
+    let mut program = command.arg(&address).current_dir(&folder).spawn().unwrap();
+    let (store, key) = (client(&format!("http://{address}")), "key".into());
+    // The client repeats its request until the program listens.
+    let written = store.put(&key, "value".into()).await;
+    std::fs::remove_dir_all(&folder).unwrap();
+    let throttled = store.head(&key).await;
+    program.kill().unwrap();
+    program.wait().unwrap();
+    written.unwrap();
+    assert!(throttled.unwrap_err().to_string().contains("503"));
+}
+
 #[derive(serde::Deserialize)]
 enum Request {
     Claim,
@@ -77,7 +97,22 @@ fn a_write_that_reports_an_error_is_repeated_and_then_conflicts_with_itself() {
     assert!(report.contains("a fault of a host (error-after-write at n2)"), "{report}");
 }
 
+/// The client repeats the write, which would conflict with itself if the first one had had an effect.
+#[tokio::test]
+async fn a_throttled_write_has_no_effect_and_a_delayed_one_takes_a_second() {
+    static IS_BUSY: AtomicBool = AtomicBool::new(true);
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let store = client(&format!("http://{}", listener.local_addr().unwrap()));
+    tokio::spawn(s3::serve(listener, |fault| match fault {
+        s3::Fault::Throttle => IS_BUSY.swap(false, SeqCst),
+        other => matches!(other, s3::Fault::Delay),
+    }));
+    let began = tokio::time::Instant::now();
+    store.put_opts(&"claim".into(), "mine".into(), PutMode::Create.into()).await.unwrap();
+    assert!(!IS_BUSY.load(SeqCst) && began.elapsed().as_secs() >= 1);
+}
+
 #[test]
-fn a_throttled_write_has_no_effect() {
-    campaign(&["throttle"]).run().assert_ok();
+fn throttling_and_delays_do_not_fail_a_sound_client() {
+    campaign(&["throttle", "delay"]).run().assert_ok();
 }

@@ -77,15 +77,21 @@ impl Host {
     }
 
     /// Sets the faults that the host's code carries out itself, when [`fault_strikes`] says so. Each is a
-    /// choice of the schedule, and none strikes in a liveness phase.
+    /// choice of the schedule, and none strikes in a liveness phase. If the host has some already, as the
+    /// object store does, this picks among them.
     ///
     /// # Panics
-    /// If a name is not one word, or is that of one of misrule's draws.
+    /// If a name is not one word, is that of one of misrule's draws, or is not among those that the host has.
     #[must_use]
     #[track_caller]
     pub fn own_faults(mut self, names: &[&'static str]) -> Self {
         for name in names {
             assert_word(name);
+            let known = &self.own_faults;
+            assert!(
+                known.is_empty() || known.contains(name),
+                "the host has no fault `{name}`, only {known:?}"
+            );
             assert!(!["seed", "disorder", DrawName::PREEMPT.name].contains(name), "misrule draws `{name}`");
         }
         self.own_faults = names.to_vec();

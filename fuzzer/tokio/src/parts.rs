@@ -14,6 +14,7 @@ pub(crate) type Look = Arc<dyn Fn() -> Option<Rc<dyn Any>> + Send + Sync>;
 
 /// What a [`Service`](crate::Service) says about its nodes.
 #[derive(Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "each is set by a method of its own")]
 pub(crate) struct Parts {
     pub(crate) nodes: NodeId,
     pub(crate) main: Main,
@@ -26,6 +27,8 @@ pub(crate) struct Parts {
     pub(crate) needs_libc: bool,
     /// Whether misrule is the logger of the crate `log`.
     pub(crate) takes_log: bool,
+    /// Whether the calls of a crashed node appear to succeed.
+    pub(crate) hides_crashes: bool,
     pub(crate) may_stay_down: u8,
     pub(crate) disk_growth_max: Option<u64>,
     /// The time at the start of an execution, after the usual date.

@@ -62,6 +62,7 @@ impl Service {
             look: None,
             needs_libc: false,
             takes_log: false,
+            hides_crashes: false,
             may_stay_down: 0,
             disk_growth_max: None,
             first: Duration::ZERO,
@@ -153,6 +154,15 @@ impl Service {
     #[must_use]
     pub fn takes_log(mut self) -> Self {
         self.parts.takes_log = true;
+        self
+    }
+
+    /// Makes the writes and syncs of a crashed node appear to succeed while its threads end. They have no
+    /// effect either way. Use it for code that exits or aborts after a failed sync, which would end all
+    /// nodes.
+    #[must_use]
+    pub fn hides_crashes(mut self) -> Self {
+        self.parts.hides_crashes = true;
         self
     }
 

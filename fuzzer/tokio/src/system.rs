@@ -102,12 +102,13 @@ impl Cluster {
         if let Some(clients) = &parts.clients {
             clients.describe(&mut vocabulary);
         }
-        let rules = match setup.settings.integer(TOKIO_RULES) {
+        let mut rules = match setup.settings.integer(TOKIO_RULES) {
             1 => Rules::V1,
             2 => Rules::V2,
             3 => Rules::V3,
             _ => Rules::V4,
         };
+        rules.crashes_fail_calls &= !parts.hides_crashes;
         let hosts = host::describe(&parts.hosts, &mut vocabulary);
         let can_preempt = rules.preempts_threads && points::is_instrumented();
         let preempt = can_preempt.then_some(vocabulary.draws.len() as u8);
@@ -240,7 +241,7 @@ impl Cluster {
             self.latest.set(self.latest.get().max(state.now()));
             self.counts.borrow_mut().add(&ExtraCounts {
                 has_file_write: state.has_written(),
-                lacks_preemption: state.has_spawned() && !points::is_instrumented(),
+                lacks_preemption: state.has_spawned() && self.preempt.is_none(),
                 datagrams: state.take_disturbed_datagrams(),
                 ..ExtraCounts::default()
             });

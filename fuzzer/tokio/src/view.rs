@@ -14,19 +14,12 @@ const NEEDS_WORKERS: [&str; 2] = [
 ];
 
 /// Words of a panic that passes on a disk's error, or an error that the service has made of it.
-const QUOTES_ERROR: [&str; 11] = [
-    "on an `Err` value",
-    "Input/output error",
-    "No space left",
-    "StorageFull",
-    "os error",
-    "Poison",
-    "poison",
-    "SendError",
-    "RecvError",
-    "Disconnected",
-    "JoinError",
-];
+const QUOTES_ERROR: [&str; 5] =
+    ["on an `Err` value", "Input/output error", "No space left", "StorageFull", "os error"];
+
+/// Words of a panic that follows from the end of another thread. An `assert_eq!` may have them by chance.
+const OF_AN_ENDED_THREAD: [&str; 6] =
+    ["Poison", "poison", "SendError", "RecvError", "Disconnected", "JoinError"];
 
 /// Words of the panics of `assert!`, `assert_eq!` and Rust's checks at run time.
 const OF_A_CHECK: [&str; 7] = [
@@ -110,11 +103,13 @@ fn is_caused_by_disk(message: &str, state: &State) -> bool {
     let has = |all: &[&str]| all.iter().any(|words| message.contains(words));
     // `assert!(result.is_ok())` may be about the failed operation itself.
     let is_check = has(&OF_A_CHECK) && !message.contains("is_ok()");
-    !state.rules().judges_first_panic || has(&QUOTES_ERROR) || (!is_check && state.has_disk_just_failed())
+    !state.rules().judges_first_panic
+        || has(&QUOTES_ERROR)
+        || (!is_check && (has(&OF_AN_ENDED_THREAD) || state.has_disk_just_failed()))
 }
 
 /// Explains an error that may come from the adapter.
-fn with_hint(error: &str, state: &State) -> String {
+pub(crate) fn with_hint(error: &str, state: &State) -> String {
     if ["global default", "runtime from within a runtime"].iter().any(|words| error.contains(words)) {
         return format!(
             "{error} (misrule provides the runtime and the subscriber; start a node below the real `main`)"

@@ -59,7 +59,9 @@ impl Engine for Fjall {
     }
 
     fn contents(&mut self) -> Result<Self::Reference, EngineError> {
-        self.0.iter().map(|item| Ok(item.into_inner().map(|(key, value)| (key[0], value[0]))?)).collect()
+        let pairs = self.0.iter().map(|item| item.into_inner()).collect::<Result<Vec<_>, _>>()?;
+        assert!(pairs.iter().all(|(_, value)| value.iter().all(|byte| *byte == value[0])));
+        Ok(pairs.iter().map(|(key, value)| (key[0], value[0])).collect())
     }
 }
 
@@ -70,12 +72,6 @@ fn main() -> std::process::ExitCode {
         .cover("backlog", |view| (view.0.min(1), view.1.min(1)))
         .cover("level-0", |view| view.1)
         .target()
-        .setting(Setting::integer(
-            "memtable",
-            1,
-            64 << 20,
-            150,
-            "bytes before a flush; fjall's default is the most",
-        ));
+        .setting(Setting::integer("memtable", 1, 64 << 20, 150, "bytes before a flush; fjall has 64 MiB"));
     misrule::main(vec![target.contract("tcp,names=journalled").steps_max(100)])
 }

@@ -98,7 +98,7 @@ fn a_bug_of_a_harsh_disk_does_not_excuse_one_of_a_mild_disk() {
         assert_eq!(same.code, 0, "{same:?}");
     }
     let changed = with_kept(Flaw::Retries, "fsyncgate").run_with(&log(Flaw::Ignores), &gate);
-    assert!(changed.out.contains("sync-fail=drops`"), "{changed:?}");
+    assert!(changed.code == 1 && changed.out.contains("sync-fail=drops`"), "{changed:?}");
 }
 
 #[test]

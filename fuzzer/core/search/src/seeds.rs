@@ -19,9 +19,9 @@ pub const SEVERAL_UNTIL: u32 = 1_000;
 const BATCH: usize = 200_000;
 /// The same for a slow target.
 const SLOW_BATCH: usize = 2_000;
-/// Above [`SLOW_BATCH`], the seeds make at least this many tasks. A campaign that runs out of time skips only
-/// whole ones, and a tokio service may take minutes for [`BATCH`] steps.
-const BATCHES_MIN: usize = 32;
+/// Above [`SLOW_BATCH`], a task has about one in this many of all choices. A campaign that runs out of time
+/// skips only whole ones, and a tokio service may take minutes for [`BATCH`] steps.
+const BATCH_ONE_IN: usize = 32;
 /// Starting an execution costs about as much as this many steps.
 const START_COST: usize = 50;
 
@@ -137,7 +137,7 @@ impl SeedCounts {
 /// Divides seeds among tasks.
 pub(crate) fn batches(seeds: &[Seed], is_slow: bool) -> Vec<Range<usize>> {
     let cost_of = |seed: &Seed| seed.script.choices().len() + START_COST;
-    let share = seeds.iter().map(cost_of).sum::<usize>() / BATCHES_MIN;
+    let share = seeds.iter().map(cost_of).sum::<usize>() / BATCH_ONE_IN;
     let cost_max = if is_slow { SLOW_BATCH } else { share.clamp(SLOW_BATCH, BATCH) };
     let mut batches = Vec::new();
     let mut begin = 0;

@@ -38,10 +38,12 @@ pub(super) fn name_of(operation: &impl Debug) -> String {
     format!("{operation:?}").chars().take_while(|it| it.is_alphanumeric() || *it == '_').collect()
 }
 
-/// The first words of an error, without the numbers and paths in which the failures of one bug differ.
+/// The first words of an error, without the numbers, paths and quotations in which the failures of one bug
+/// differ.
 pub(super) fn gist_of(error: &impl Display) -> String {
     let text = error.to_string();
-    let words = text.split(|it: char| !it.is_alphanumeric() && !"/._".contains(it));
+    let unquoted: String = text.split('"').step_by(2).collect::<Vec<_>>().join(" ");
+    let words = unquoted.split(|it: char| !it.is_alphanumeric() && !"/._".contains(it));
     let is_plain = |word: &&str| !word.is_empty() && word.chars().all(|it| it.is_alphabetic() || it == '_');
     words
         .map(|word| word.trim_end_matches('.'))
@@ -70,6 +72,7 @@ mod tests {
     #[test]
     fn the_gist_of_an_error_has_no_values() {
         assert_eq!(gist_of(&"Storage(BadChecksum { got: 0x1f, at: 7 })"), "Storage BadChecksum got at");
+        assert_eq!(gist_of(&r#"KeyNotFound("abc") in table"#), "KeyNotFound in table");
         assert_eq!(gist_of(&"cannot open /db/7/a.sst: no such file."), "cannot open no such file");
     }
 }

@@ -9,6 +9,7 @@ use crate::node::Node;
 use crate::nodes::ServiceNodes;
 use crate::running::{self, per_execution, per_node};
 use crate::service::Service;
+use crate::view::with_hint;
 use broken::{contrasted, gist_of, name_of};
 use history::History;
 use misrule_world::{Answer, TargetBuilder};
@@ -213,7 +214,8 @@ fn erred(what: impl Display, error: &EngineError, goes_on: bool) -> io::Error {
 /// Breaks the property, unless the disk has failed.
 fn judge(property: &'static str, what: impl Display, error: &EngineError, goes_on: bool) {
     if running::kernel(|state| state.has_disk_failed()) != Some(true) {
-        let text = format!("{what} without a disk fault: {error}");
+        let hinted = running::kernel(|state| with_hint(&error.to_string(), state));
+        let text = format!("{what} without a disk fault: {}", hinted.unwrap_or_else(|| error.to_string()));
         fail(Some(Broken { property, detail: gist_of(error), text }));
     } else if !goes_on {
         running::with(|process| process.ended = Some(Err(error.to_string())));
@@ -223,7 +225,7 @@ fn judge(property: &'static str, what: impl Display, error: &EngineError, goes_o
 fn start<E: Engine>(node: Node) {
     let found = match with_slot(move |slot: &mut Option<E>| slot.insert(E::open(&node)?).contents()) {
         Some(Ok(found)) => found,
-        Some(Err(error)) => return judge(RUNS, "the engine does not open", &error, false),
+        Some(Err(error)) => return judge(RUNS, "opening and reading the engine fails", &error, false),
         None => return,
     };
     fail(with_history::<E, _>(|history| {

@@ -81,11 +81,12 @@ fn properties_and_lenses_see_only_the_nodes() {
 
 #[test]
 fn a_wrong_name_or_fault_is_refused() {
-    let wrong: [fn() -> Host; 5] = [
+    let wrong: [fn() -> Host; 6] = [
         || Host::new("n2", count),
         || Host::new("Store", count),
         || counter().faults(&["crush"]),
         || counter().own_faults(&["seed"]),
+        || counter().own_faults(&["repeats"]).own_faults(&["repeets"]),
         || counter().own_faults(&["two words"]),
     ];
     assert!(wrong.into_iter().all(|make| std::panic::catch_unwind(make).is_err()));

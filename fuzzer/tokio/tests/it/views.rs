@@ -68,7 +68,7 @@ fn campaign(target: misrule_world::Target) -> Campaign {
 }
 
 #[test]
-fn an_invariant_sees_all_nodes_and_a_lens_guides() {
+fn an_invariant_and_a_lens_see_all_nodes() {
     let target = |most| {
         let bounded = service(1).invariant("bounded", move |all| all.iter().any(|it| it.highest <= most));
         bounded.cover_pairs("lag", |one, other| one.highest.cmp(&other.highest)).target()

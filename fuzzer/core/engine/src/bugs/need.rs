@@ -10,12 +10,12 @@ const REORDER: &str = "reorder";
 const SET: &str = "set";
 const CONTRACT: &str = "contract";
 
-/// The words of a contract with which a disk destroys data that others keep, each with the word that takes it
+/// The words of a contract with which a disk destroys data that others keep, each with the words that take it
 /// back. Their faults have the same word in a schedule as the mild ones, but reach bugs of their own.
 const HARSH_DISKS: [(&str, &str); 4] = [
     ("sync-fail=drops", "sync-fail=keeps"),
     ("lies=yes", "lies=no"),
-    ("tear=garbage", "tear=any"),
+    ("tear=garbage", "tear=any,collateral=none"),
     ("collateral=block", "collateral=none"),
 ];
 
@@ -210,7 +210,24 @@ impl FromStr for Need {
 
 #[cfg(test)]
 mod tests {
-    use super::{Choice, Need};
+    use super::{Choice, Contract, HARSH_DISKS, Need};
+
+    #[test]
+    fn each_harsh_disk_of_each_preset_can_be_taken_back() {
+        let presets = Contract::words().filter_map(|(word, _)| Contract::default().overridden(word).ok());
+        let mut tested = std::collections::BTreeSet::new();
+        for contract in presets {
+            for (harsh, mild) in HARSH_DISKS {
+                let has =
+                    |contract| Need::of_contract(contract).any(|it| it == Need::Contract(harsh.to_owned()));
+                if has(contract) {
+                    assert_eq!(contract.overridden(mild).map(has), Ok(false), "{contract}");
+                    tested.insert(harsh);
+                }
+            }
+        }
+        assert_eq!(tested.len(), HARSH_DISKS.len());
+    }
 
     #[test]
     fn a_need_is_read_as_it_is_written() {

@@ -9,8 +9,8 @@ use crate::fingerprint::Fingerprint;
 use crate::fit::Script;
 use crate::minimize::Budget;
 use crate::repair::{Drifted, neighbors};
-use crate::tactics_of;
 use crate::watch::{FULL, MODEL, PLAIN};
+use crate::{Source, tactics_of};
 use misrule_world::{
     Choice, Contract, FaultProfile, Keep, LinkOrder, Report, Rng, Schedule, Setting, SettingKind, Settings,
     Tail, Vocabulary, Watch,
@@ -66,15 +66,14 @@ impl Neighborhood {
 }
 
 impl Rule {
-    /// The rule for a failure that cannot be replayed here. It needs all the faults of its schedule, and its
-    /// harsh disk.
+    /// The rule for a failure that cannot be replayed here. It needs all the faults of its schedule.
     pub fn untested(case: &Case, contract: Contract, names: &Vocabulary) -> Self {
         let needs = case.choices.iter().filter_map(|choice| Need::of(*choice, names));
         let faults: BTreeSet<Need> = needs.filter(|need| matches!(need, Need::Fault(_))).collect();
-        let mut rule = Self {
-            needs: faults.into_iter().chain(Need::of_contract(contract)).collect(),
-            ..Self::default()
-        };
+        // No experiment will ever refute the rule of a failure that ends its process.
+        let ends_process = Source::named(Source::Process.checker(), &case.violation.property).is_some();
+        let harsh = Need::of_contract(contract).filter(|_| ends_process);
+        let mut rule = Self { needs: faults.into_iter().chain(harsh).collect(), ..Self::default() };
         rule.cover(&case.violation);
         rule
     }

@@ -12,7 +12,7 @@ const PROPERTY: &str = "machine-works";
 
 /// The line on standard error of a process that the remains of a crashed node end. That is no failure.
 pub const EXITS_AFTER_CRASH: &str = "a node ends the process because its calls fail after a crash, which \
-    misrule cannot simulate; with `--set tokio-rules=3`, those calls appear to succeed";
+    misrule cannot simulate; with `Service::hides_crashes`, those calls appear to succeed";
 
 /// The same, for a task that would otherwise hang or time out.
 pub const WAITS_IN_PLACE: &str = "a task waits inside `block_in_place` for another task, a timer or a \

@@ -203,7 +203,7 @@ fn resembled(session: &Session<'_>, all: &[BugFile], proposal: &Proposal) -> Opt
             _ => false,
         };
         let has_fingerprint = bug.schedule_paths().any(is_own);
-        // A panic ends its node, so it leaves nothing behind that could make another place panic.
+        // A bug that has only panicked is caught where it happens, so a panic elsewhere has another cause.
         let mut properties = bug.rules.iter().flat_map(|rule| &rule.properties);
         if is_panic && !has_fingerprint && properties.all(|it| *it == violation.property) {
             return None;

@@ -1,6 +1,6 @@
 //! A crash stops a node, although misrule still has to run its destructors and end its threads.
 
-use crate::world::{start, watched};
+use crate::world::{Seen, World, start, watched};
 use misrule_tokio::{Answer, Service, per_execution};
 use misrule_world::{Choice, Keep};
 use std::fs::{self, File};
@@ -34,6 +34,24 @@ fn no_call_succeeds_after_a_crash() {
     assert!(seen.take().is_empty(), "the sync waits for its step");
     world.step(CRASH);
     assert_eq!(seen.take(), ["false"; 7]);
+}
+
+#[test]
+fn a_service_may_hide_its_crash_from_a_thread_that_would_exit() {
+    let results = Seen::default();
+    let shared = results.clone();
+    let main = move |_| {
+        let seen = shared.clone();
+        async move {
+            let file = File::create("a").unwrap();
+            thread::spawn(move || seen.add(file.sync_all().is_ok().to_string()));
+            pending::<()>().await;
+        }
+    };
+    let mut world = World::of(Service::new("test", 1, main).hides_crashes(), "tcp");
+    assert!(results.take().is_empty(), "the sync waits for its step");
+    world.step(CRASH);
+    assert_eq!(results.take(), ["true"]);
 }
 
 struct OnDrop(fn());

@@ -36,7 +36,7 @@ impl Engine for Journal {
         if bug != "no-directory-sync" {
             File::open("/")?.sync_all()?;
         }
-        let bytes = fs::read("journal")?;
+        let bytes = fs::read(if bug == "wrong-name" { "jornal" } else { "journal" })?;
         let records = bytes.as_chunks().0;
         let map = records.iter().map(|[key, value]| (*key, *value)).collect();
         Ok(Self { file, len: 2 * records.len() as u64, map, bug, has_failed: false })
@@ -83,12 +83,13 @@ impl Engine for Journal {
 }
 
 /// Each bug, with the property that it breaks.
-const BUGS: [(&str, &str); 5] = [
+const BUGS: [(&str, &str); 6] = [
     ("no-directory-sync", "recovers-synced-state"),
     ("ignores-errors", "recovers-synced-state"),
     ("keeps-first", "answers-match"),
     ("refuses", "operations-succeed"),
     ("deadlocks", "operations-end"),
+    ("wrong-name", "service-runs"),
 ];
 
 fn campaign() -> Campaign {
@@ -101,7 +102,10 @@ fn campaign() -> Campaign {
 
 #[test]
 fn a_sound_engine_passes_with_crashes_and_disk_errors() {
-    campaign().run().assert_ok();
+    let result = campaign().run();
+    result.assert_ok();
+    // The engine starts threads, and this build is not instrumented.
+    assert!(result.warnings().iter().any(|it| it.contains("cannot preempt")), "{:?}", result.warnings());
 }
 
 #[test]

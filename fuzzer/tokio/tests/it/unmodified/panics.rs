@@ -40,5 +40,6 @@ fn a_disk_fault_excuses_only_the_panic_that_it_has_caused() {
     assert!(fails(|_| assert!(fs::read("a").unwrap() == b"data")));
     assert!(fails(|_| assert!(fs::read("a").unwrap() == b"data", "the data is lost")));
     assert!(fails(|_| assert!(fs::read("a").and(fs::read("b")).is_ok())));
+    assert!(fails(|written| assert_eq!(written.map_or("Disconnected", |()| "Up"), "Up")));
     assert!(fails(|written| assert_eq!(usize::from(written.is_ok()), 1)));
 }
