@@ -57,7 +57,9 @@ impl Rule {
             let has_same_feature =
                 shared.iter().filter(|need| matches!(need, Need::Setting { .. })).count() >= 2;
             let is_nested = old.is_subset(&new) || new.is_subset(&old);
-            let is_tied = (has_step && shared.len() >= 2) || faults >= 2;
+            // Most bugs of storage need a crash and a disk fault, so those alone tie no two symptoms
+            // together.
+            let is_tied = (has_step && shared.len() >= 2) || (faults >= 2 && shared.len() >= 3);
             (is_tied && is_nested) || (has_same_feature && (has_step || old == new))
         };
         is_alike.then_some(shared.len())
@@ -86,7 +88,8 @@ mod tests {
             ),
             ("deliver Sync", "deliver Sync, set joint", [true, false]),
             ("crash, reorder", "crash, reorder, deliver Sync", [false, false]),
-            ("crash, disk", "crash, disk, set cache", [true, true]),
+            ("crash, disk", "crash, disk, set cache", [true, false]),
+            ("crash, disk, contract lies=yes", "crash, disk, contract lies=yes, set cache", [true, true]),
             ("crash, disk", "crash, disk, contract sync-fail=drops", [false, false]),
             ("reorder, set batch=on, set hints=on", "set batch=on, set hints=on", [true, false]),
             ("crash, set batch=on, set hints=on", "set batch=on, set hints=on", [false, false]),
