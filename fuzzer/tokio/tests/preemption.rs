@@ -127,7 +127,8 @@ fn nodes_that_share_a_lock_on_the_heap_do_not_stall_each_other() {
 #[test]
 #[ignore = "slow"]
 fn the_wrapper_reports_each_operation_and_needs_no_misrule() {
-    const LIBRARY: &str = "pub fn add(total: &std::sync::Mutex<u32>) { *total.lock().unwrap() += 1; }";
+    const LIBRARY: &str = "pub fn add(total: &std::sync::Mutex<u32>) { *total.lock().unwrap() += 1; } \
+        pub const PROGRAM: &str = env!(\"CARGO_BIN_EXE_a-b\");";
     const MAIN: &str = "fn main() { let total = 1.into(); counter::add(&total); \
         print!(\"{} {}\", total.into_inner().unwrap(), cfg!(debug_assertions)); }";
     const HOOK: &str = "#[unsafe(no_mangle)] extern \"C\" \
@@ -141,7 +142,7 @@ fn the_wrapper_reports_each_operation_and_needs_no_misrule() {
         command.args(["rustc", "--edition=2024", "--emit=link", "--crate-name", name, "--crate-type", kind]);
         command.arg(scratch.path().join("source.rs")).arg("--out-dir").arg(scratch.path());
         command.arg("-L").arg(scratch.path()).args((kind == "bin").then_some("--extern=counter"));
-        assert!(command.status().unwrap().success());
+        assert!(command.env("CARGO_BIN_EXE_a-b", "a").status().unwrap().success());
     };
     let output = || Command::new(scratch.path().join("main")).output().unwrap().stdout;
     compile(true, "counter", LIBRARY, "lib");
