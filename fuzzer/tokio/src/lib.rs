@@ -6,6 +6,7 @@
 //! Elsewhere a service uses this crate in the place of tokio. It is tokio, except for [`net`], [`fs`],
 //! [`task::spawn`], [`task::spawn_blocking`] and [`select!`], which call the same simulation directly.
 
+mod broken;
 mod checker;
 mod clients;
 mod clock;

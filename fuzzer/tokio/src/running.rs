@@ -109,7 +109,7 @@ pub(crate) struct Process {
     /// How the service ended, if it has: with an error, or without one.
     pub(crate) ended: Option<Result<(), String>>,
     /// The first property of an [`Engine`](crate::Engine) that is broken.
-    pub(crate) broken: Option<crate::engine::Broken>,
+    pub(crate) broken: Option<crate::broken::Broken>,
     /// The values of [`per_node`].
     pub(crate) kept: Values,
     /// Whether the node has crashed. A thread that never ends keeps its node alive.

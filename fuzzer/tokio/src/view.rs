@@ -53,7 +53,7 @@ pub(crate) enum Failure {
     /// The service ended with an error.
     Ended(String),
     /// A property of an [`Engine`](crate::Engine) is broken.
-    Broken(crate::engine::Broken),
+    Broken(crate::broken::Broken),
     /// The service made a call that misrule does not simulate. This is not a bug of the service.
     Unsupported(String),
 }

@@ -1,16 +1,13 @@
 //! A storage engine as a service of one node, compared with a reference.
 
-mod broken;
 mod history;
 
-pub(crate) use broken::Broken;
-
+use crate::broken::{Broken, contrasted, gist_of, name_of};
 use crate::node::Node;
 use crate::nodes::ServiceNodes;
 use crate::running::{self, per_execution, per_node};
 use crate::service::Service;
 use crate::view::with_hint;
-use broken::{contrasted, gist_of, name_of};
 use history::History;
 use misrule_world::{Answer, TargetBuilder};
 use serde::de::DeserializeOwned;
@@ -214,8 +211,9 @@ fn erred(what: impl Display, error: &EngineError, goes_on: bool) -> io::Error {
 /// Breaks the property, unless the disk has failed.
 fn judge(property: &'static str, what: impl Display, error: &EngineError, goes_on: bool) {
     if running::kernel(|state| state.has_disk_failed()) != Some(true) {
-        let hinted = running::kernel(|state| with_hint(&error.to_string(), state));
-        let text = format!("{what} without a disk fault: {}", hinted.unwrap_or_else(|| error.to_string()));
+        let plain = error.to_string();
+        let hinted = running::kernel(|state| with_hint(&plain, state));
+        let text = format!("{what} without a disk fault: {}", hinted.unwrap_or(plain));
         fail(Some(Broken { property, detail: gist_of(error), text }));
     } else if !goes_on {
         running::with(|process| process.ended = Some(Err(error.to_string())));

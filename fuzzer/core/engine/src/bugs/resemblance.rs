@@ -4,6 +4,7 @@
 
 use super::need::Need;
 use super::rule::Rule;
+use misrule_world::ChoiceKind;
 use std::collections::BTreeSet;
 
 /// The needs of a rule, without the values of settings.
@@ -48,7 +49,7 @@ impl Rule {
             // Most failures have some fault, so a single one does not say where the bug is. A failure that
             // needs fewer faults matters to more users, and deserves a report of its own.
             let places = shared.iter().filter(|need| !is_fault(need)).count();
-            // Reordering is often only a shorter way to a state.
+            // Reordering is often only a shorter path to a state.
             let is_kept = |need: &Need| new.contains(need) || (places >= 2 && *need == Need::Reorder);
             (faults >= 2 || places >= 1) && old.iter().filter(|need| is_fault(need)).all(is_kept)
         } else {
@@ -59,7 +60,11 @@ impl Rule {
             let is_nested = old.is_subset(&new) || new.is_subset(&old);
             // Most bugs of storage need a crash and a disk fault, so those alone tie no two symptoms
             // together.
-            let is_tied = (has_step && shared.len() >= 2) || (faults >= 2 && shared.len() >= 3);
+            let is_usual = shared.len() == 2
+                && shared
+                    .iter()
+                    .any(|need| matches!(need, Need::Fault(word) if word == ChoiceKind::Disk.word()));
+            let is_tied = (has_step && shared.len() >= 2) || (faults >= 2 && !is_usual);
             (is_tied && is_nested) || (has_same_feature && (has_step || old == new))
         };
         is_alike.then_some(shared.len())
@@ -88,6 +93,7 @@ mod tests {
             ),
             ("deliver Sync", "deliver Sync, set joint", [true, false]),
             ("crash, reorder", "crash, reorder, deliver Sync", [false, false]),
+            ("crash, drop", "crash, drop", [true, true]),
             ("crash, disk", "crash, disk, set cache", [true, false]),
             ("crash, disk, contract lies=yes", "crash, disk, contract lies=yes, set cache", [true, true]),
             ("crash, disk", "crash, disk, contract sync-fail=drops", [false, false]),

@@ -20,7 +20,7 @@ pub(crate) struct Broken {
 }
 
 /// Both values, cut so that their first difference shows.
-pub(super) fn contrasted<T: Debug>(one: &T, other: &T) -> [String; 2] {
+pub(crate) fn contrasted<T: Debug>(one: &T, other: &T) -> [String; 2] {
     let texts = [one, other].map(|value| format!("{value:?}"));
     let same = texts[0].chars().zip(texts[1].chars()).take_while(|(one, other)| one == other).count();
     let skipped = if same + CONTEXT > QUOTED_MAX { same - CONTEXT } else { 0 };
@@ -34,13 +34,13 @@ pub(super) fn contrasted<T: Debug>(one: &T, other: &T) -> [String; 2] {
 }
 
 /// The name of an enum's variant.
-pub(super) fn name_of(operation: &impl Debug) -> String {
+pub(crate) fn name_of(operation: &impl Debug) -> String {
     format!("{operation:?}").chars().take_while(|it| it.is_alphanumeric() || *it == '_').collect()
 }
 
 /// The first words of an error, without the numbers, paths and quotations in which the failures of one bug
 /// differ.
-pub(super) fn gist_of(error: &impl Display) -> String {
+pub(crate) fn gist_of(error: &impl Display) -> String {
     let text = error.to_string();
     let unquoted: String = text.split('"').step_by(2).collect::<Vec<_>>().join(" ");
     let words = unquoted.split(|it: char| !it.is_alphanumeric() && !"/._".contains(it));
