@@ -20,6 +20,8 @@ use std::rc::Rc;
 pub(crate) struct ServiceChecker {
     clients: Option<Linearizable<Specification>>,
     policy: Recovery,
+    /// The operation `get`, if the liveness phase reads each key.
+    final_read: Option<u8>,
     /// The position of the lens over the nodes' reported values, if it is used.
     lens: Option<u8>,
     /// Shared with the cluster: the nodes that take part in the liveness phase, once it has begun.
@@ -49,6 +51,12 @@ impl ServiceChecker {
                 steps_max: 200_000,
                 ..Recovery::default()
             },
+            final_read: clients
+                .filter(|clients| clients.are_keyed && cluster.rules.reads_all_keys)
+                .and_then(|_| {
+                    cluster.vocabulary.operations.iter().position(|operation| operation.name == "get")
+                })
+                .map(|at| at as u8),
             lens: cluster.lens,
             recovers: Rc::clone(&cluster.recovers),
             counts: Rc::clone(&cluster.counts),
@@ -154,6 +162,10 @@ impl<V: Debug + Default + 'static> Recovers<ServiceNodes<V>> for ServiceChecker 
     /// A tick advances the clock in proportion to the rounds that it took.
     fn keeps_pace(&self) -> bool {
         true
+    }
+
+    fn final_read(&self) -> Option<u8> {
+        self.final_read
     }
 
     /// A client that got an error has finished, though it has no answer. The error may be a failed

@@ -1,7 +1,7 @@
 //! Clients: tasks that connect to the service as real ones do.
 
 use crate::node::Node;
-use crate::running;
+use crate::{running, workers};
 use misrule_world::{
     Answer, Argument, Call, Keyed, KeyedValues, Operation, Vocabulary, log, operations_for, request_of,
 };
@@ -147,11 +147,22 @@ impl Clients {
         vocabulary.operators = u64::from(self.are_keyed) << self.probe;
     }
 
+    /// A future need not be `Send`, so with workers it is made on the thread that runs it.
+    fn begin(&self, asked: Asked, workers: usize) -> Option<(&'static str, AnswerFuture)> {
+        if workers == 0 {
+            return (self.ask)(&asked);
+        }
+        let operation = self.operations.get(usize::from(asked.operation))?.name;
+        let ask = Arc::clone(&self.ask);
+        let asking = async move || ask(&asked).ok_or(io::ErrorKind::InvalidInput)?.1.await;
+        Some((operation, Box::pin(workers::run(workers, asking))))
+    }
+
     /// Spawns a client task that sends one request, on the node that is asked.
-    pub(crate) fn spawn(&self, asked: &Asked, is_recovering: bool) {
+    pub(crate) fn spawn(&self, asked: Asked, is_recovering: bool, workers: usize) {
         let call = asked.call;
         let is_probe = if self.are_keyed { call.is_none() } else { is_recovering };
-        let Some((operation, asking)) = (self.ask)(asked) else { return };
+        let Some((operation, asking)) = self.begin(asked, workers) else { return };
         let number = call.and_then(|_| {
             running::with(|process| {
                 process.calls += 1;

@@ -47,7 +47,7 @@ pub(crate) fn prepare() {
     outside(|| {
         ONCE.call_once(|| {
             on_scratch_thread(first_runtime);
-            runtime::prepare_block_in_place();
+            runtime::prepare();
             if IS_ACTIVE {
                 kernel::prepare_forgetting_panics();
             }
@@ -66,9 +66,7 @@ pub(crate) fn runtime(running: &Running, seed: u32) -> std::io::Result<Runtime> 
     builder.on_thread_park(|| _ = running::current().inspect(|running| on_park(running)));
     builder.on_thread_unpark(|| _ = running::current().inspect(|running| sync_clocks(running)));
     if IS_ACTIVE {
-        // Each blocking closure gets a new thread, so none is ever idle. With `parking_lot`, how an idle
-        // thread is woken depends on a `static`.
-        builder.enable_io().thread_keep_alive(Duration::ZERO).on_thread_start(runtime::seed_thread);
+        configure_threads(builder.enable_io());
     }
     #[cfg(tokio_unstable)]
     builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
@@ -79,6 +77,16 @@ pub(crate) fn runtime(running: &Running, seed: u32) -> std::io::Result<Runtime> 
         running.process().turns.are_skipped = true;
     }
     Runtime::new(builder, (shuffles_tasks || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
+}
+
+/// Makes the threads of a runtime repeat with the schedule.
+pub(crate) fn configure_threads(builder: &mut Builder) {
+    // Each blocking closure gets a new thread, so none is ever idle. With `parking_lot`, how an idle thread
+    // is woken depends on a `static`.
+    builder.thread_keep_alive(Duration::ZERO).on_thread_start(|| {
+        runtime::seed_thread();
+        running::kernel(State::add_pool_thread);
+    });
 }
 
 /// Sets the kernel's and the standard library's clocks to the node's time.

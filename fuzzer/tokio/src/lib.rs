@@ -29,6 +29,7 @@ mod system;
 pub mod task;
 mod turns;
 mod view;
+mod workers;
 
 #[doc(hidden)]
 pub use tokio as __tokio;

@@ -23,12 +23,13 @@ pub(crate) struct Parts {
     pub(crate) look: Option<Look>,
     /// Whether `look` may block, as an operation of an engine does.
     pub(crate) look_may_block: bool,
-    /// Whether the nodes can only use the standard library's files, and not this crate's.
-    pub(crate) needs_libc: bool,
+    pub(crate) is_engine: bool,
     /// Whether misrule is the logger of the crate `log`.
     pub(crate) takes_log: bool,
     /// Whether the calls of a crashed node appear to succeed.
     pub(crate) hides_crashes: bool,
+    /// The workers of each node's multi-threaded runtime; 0 if it has none.
+    pub(crate) workers: usize,
     pub(crate) may_stay_down: u8,
     pub(crate) disk_growth_max: Option<u64>,
     /// The time at the start of an execution, after the usual date.

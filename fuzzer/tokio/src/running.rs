@@ -5,7 +5,7 @@ use crate::log;
 use crate::park::Park;
 use crate::turns::Turns;
 use misrule_interpose::kernel::points::Unpreempted;
-use misrule_interpose::runtime;
+use misrule_interpose::runtime::{self, GlobalPool};
 use misrule_kernel::{Errno, Hooks, Machine, Setup, State, Stuck};
 use misrule_world::machine::WAITS_IN_PLACE;
 use misrule_world::{Answer, Call, NodeId};
@@ -29,6 +29,7 @@ pub(crate) type PollHook = fn(&Running, Option<Duration>);
 /// All state of a running node except its tasks.
 pub(crate) struct Running {
     pub(crate) machine: Arc<Machine>,
+    pub(crate) pool: GlobalPool,
     process: Mutex<Process>,
     execution: Arc<Execution>,
 }
@@ -135,6 +136,7 @@ impl Running {
         let process = Process { park: Park::new(setup.now), ..Process::default() };
         let running = Arc::new_cyclic(|running| Self {
             machine: Machine::new(setup, Box::new(KernelHooks { running: running.clone(), polls })),
+            pool: GlobalPool::default(),
             process: Mutex::new(process),
             execution,
         });
@@ -151,6 +153,7 @@ impl Running {
                 CURRENT.set(self.0.take());
             }
         }
+        let _pool = self.pool.enter();
         let _leave = Leave(CURRENT.replace(Some(Arc::clone(self))));
         log::collect(|| self.machine.enter(code))
     }
@@ -174,6 +177,16 @@ impl Hooks for KernelHooks {
 
     fn on_thread(&self, run: &mut dyn FnMut()) {
         self.running.upgrade().inspect(|running| running.enter(run));
+    }
+
+    fn spawns(&self) {
+        runtime::notice_global_pool();
+    }
+
+    fn lends(&self, run: &mut dyn FnMut()) {
+        let running = self.running.upgrade();
+        let _pool = running.as_ref().map(|running| running.pool.enter());
+        run();
     }
 
     fn other_nodes(&self) -> Vec<Arc<Machine>> {

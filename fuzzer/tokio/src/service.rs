@@ -60,9 +60,10 @@ impl Service {
             look_may_block: false,
             clients: None,
             look: None,
-            needs_libc: false,
+            is_engine: false,
             takes_log: false,
             hides_crashes: false,
+            workers: 0,
             may_stay_down: 0,
             disk_growth_max: None,
             first: Duration::ZERO,
@@ -122,6 +123,22 @@ impl Service {
         hosts.push(host);
         let all = usize::from(self.parts.nodes) + hosts.len();
         assert!(all <= CORE_NODES_MAX.into(), "a service with hosts has at most {CORE_NODES_MAX} machines");
+        self
+    }
+
+    /// Runs each node on tokio's multi-threaded runtime with this many workers, as `#[tokio::main]` does.
+    ///
+    /// A task may then wait for other tasks inside `block_in_place`, and with two workers or more, preemption
+    /// lets tasks race. Steps take several times as long, and `spawn_local` needs a `LocalSet`.
+    ///
+    /// # Panics
+    /// If `count` is 0, or the service is an [engine](Self::engine).
+    #[must_use]
+    #[track_caller]
+    pub fn worker_threads(mut self, count: usize) -> Self {
+        assert!(count > 0, "a runtime needs at least one worker");
+        assert!(!self.parts.is_engine, "an engine runs without tokio; build a runtime in its `open`");
+        self.parts.workers = count;
         self
     }
 
@@ -257,9 +274,9 @@ impl Service {
                 let text = "a service needs connections: add `tcp` to its contract, as in `tcp,posix-min`";
                 return Err(SetupError(text.to_owned()));
             }
-            if parts.needs_libc && !misrule_interpose::IS_ACTIVE {
+            if (parts.is_engine || parts.workers > 0) && !misrule_interpose::IS_ACTIVE {
                 return Err(SetupError(
-                    "misrule simulates an engine's files only on Linux with glibc".to_owned(),
+                    "misrule simulates engines and worker threads only on Linux with glibc".to_owned(),
                 ));
             }
             let shared = Arc::new(outside(|| shared(&reads))?);

@@ -8,6 +8,7 @@ use crate::park::Run;
 use crate::parts::Parts;
 use crate::running::{self, Execution, Running};
 use crate::view::View;
+use crate::workers;
 use misrule_interpose::kernel::points::{self, Unpreempted};
 use misrule_interpose::runtime::Runtime;
 use misrule_kernel::files::Shared;
@@ -189,6 +190,9 @@ impl Cluster {
         running.machine.check_remains();
         let disorder = cx.draw(DISORDER);
         running.machine.with(|state| state.begin(disorder));
+        if self.rules.seeds_own_runtimes {
+            misrule_interpose::runtime::reset_counters();
+        }
         running.machine.plan_preemptions(self.preempt.and_then(|name| cx.fixed_draw(name)));
         self.arm_faults(running, cx);
         running.enter(|| match &server.runtime {
@@ -241,7 +245,8 @@ impl Cluster {
             self.latest.set(self.latest.get().max(state.now()));
             self.counts.borrow_mut().add(&ExtraCounts {
                 has_file_write: state.has_written(),
-                lacks_preemption: state.has_spawned() && self.preempt.is_none(),
+                has_threads: state.has_spawned(),
+                has_preemption: self.preempt.is_some() && state.has_points_on_threads(),
                 datagrams: state.take_disturbed_datagrams(),
                 ..ExtraCounts::default()
             });
@@ -293,10 +298,11 @@ impl Server {
         if let Some(runtime) = self.runtime.take() {
             let kept = std::mem::take(&mut self.running.process().kept);
             self.running.enter(|| {
-                self.running.machine.kill(move || {
+                let drop_tasks = move || {
                     runtime.shutdown_background();
                     drop(kept);
-                });
+                };
+                self.running.machine.kill(drop_tasks, || self.running.pool.end());
             });
         }
     }
@@ -341,11 +347,12 @@ impl Cluster {
         let mut server =
             Server { runtime: Some(runtime), running, idle: 0, ticks: 0, view: View::default(), seen: None };
         let main = Arc::clone(host.map_or(&self.parts.main, |host| &host.main));
+        let workers = if host.is_some() { 0 } else { self.parts.workers };
         let node = self.node(number);
         cx.set_timer(CLOCK);
         self.step(&mut server, Run::Still, cx, |_| {
             crate::task::spawn_local(async move {
-                let error = main(node).await;
+                let error = workers::run(workers, move || main(node)).await;
                 running::with(|process| process.ended = Some(error.map_or(Ok(()), Err)));
             });
         });
@@ -420,7 +427,11 @@ impl Cluster {
                 let clients = self.parts.clients.as_ref().filter(|_| server.runtime.is_some());
                 self.step(server, Run::Still, cx, |_| {
                     if let Some(clients) = clients {
-                        clients.spawn(&Asked { node, operation, argument, call }, is_recovering);
+                        clients.spawn(
+                            Asked { node, operation, argument, call },
+                            is_recovering,
+                            self.parts.workers,
+                        );
                     }
                 });
             }

@@ -5,6 +5,7 @@ use std::future::poll_fn;
 use std::ops::{Deref, DerefMut};
 use std::pin::pin;
 use std::task::Poll;
+use tokio::runtime::{Handle, RuntimeFlavor};
 
 pub use tokio::task::*;
 
@@ -33,12 +34,13 @@ where
     spawn(async { blocking() })
 }
 
-/// Runs the closure, which must not wait for tasks.
+/// Runs the closure, which may wait for tasks only on [worker threads](crate::Service::worker_threads).
 pub fn block_in_place<F, R>(blocking: F) -> R
 where
     F: FnOnce() -> R,
 {
-    blocking()
+    let has_workers = Handle::try_current().is_ok_and(|it| it.runtime_flavor() == RuntimeFlavor::MultiThread);
+    if has_workers { tokio::task::block_in_place(blocking) } else { blocking() }
 }
 
 /// Spawns a task that stays on its thread, as in tokio.

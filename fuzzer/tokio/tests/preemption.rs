@@ -7,7 +7,7 @@
 #![expect(clippy::disallowed_methods, reason = "services have threads")]
 
 use misrule_interpose::kernel::points::misrule_atomic_1;
-use misrule_test::{Campaign, RecoveryWhen};
+use misrule_test::{Campaign, RecoveryWhen, SnapshotUse};
 use misrule_tokio::{Answer, Service};
 use std::process::Command;
 use std::sync::atomic::Ordering::SeqCst;
@@ -63,7 +63,8 @@ fn a_lost_update_is_found_with_one_preemption_and_its_place() {
     assert_eq!(failure.report.matches("a thread is preempted").count(), 1, "{}", failure.report);
     assert!(failure.report.contains("a preemption (n1)"), "{}", failure.report);
     let place = failure.report.split("a thread is preempted").nth(1).unwrap();
-    assert!(place.lines().take(3).any(|line| line.contains("preemption")), "{}", failure.report);
+    let place: String = place.lines().take(4).flat_map(str::split_whitespace).collect();
+    assert!(place.contains("preemption.rs:") || place.contains("preemption::tell"), "{}", failure.report);
 }
 
 #[test]
@@ -85,29 +86,56 @@ fn a_thread_that_spins_lets_others_and_the_clock_go_on() {
 
 #[test]
 fn a_thread_that_yields_does_not_starve_a_preempted_one() {
+    static WAS_PREEMPTED: AtomicBool = AtomicBool::new(false);
     let backs_off = || {
-        let is_written = AtomicBool::new(false);
+        let [has_begun, is_written] = [false; 2].map(AtomicBool::new);
         thread::scope(|scope| {
-            scope.spawn(|| tell(&is_written, SWAP, 0).store(true, SeqCst));
+            scope.spawn(|| {
+                has_begun.store(true, SeqCst);
+                tell(&is_written, SWAP, 0).store(true, SeqCst);
+            });
             scope.spawn(|| {
                 while !is_written.load(SeqCst) {
+                    WAS_PREEMPTED.fetch_or(has_begun.load(SeqCst), SeqCst);
                     thread::yield_now();
                 }
             });
         });
     };
-    campaign(2, backs_off).contract("tcp,no-crash").executions(30).run().assert_ok();
+    campaign(2, backs_off)
+        .contract("tcp,no-crash")
+        .snapshots(SnapshotUse::Off)
+        .executions(30)
+        .run()
+        .assert_ok();
+    assert!(WAS_PREEMPTED.load(SeqCst));
 }
 
 #[test]
 fn no_thread_is_preempted_while_it_holds_a_lock_in_a_static() {
     static IS_HELD: AtomicBool = AtomicBool::new(false);
-    let locks = || {
-        assert!(!tell(&IS_HELD, SWAP, ACQUIRE).swap(true, SeqCst));
+    fn locks(order: i32) {
+        let was_held = tell(&IS_HELD, SWAP, order).swap(true, SeqCst);
         (0..8).for_each(|local| _ = tell(&local, LOAD, 0));
         tell(&IS_HELD, SWAP, RELEASE).store(false, SeqCst);
+        assert!(!was_held);
+    }
+    campaign(2, || locks(ACQUIRE)).run().assert_ok();
+    // With another ordering, the swap is not taken for a lock.
+    assert_eq!(campaign(2, || locks(0)).minimize(false).run().failures()[0].property, "no-panic");
+}
+
+#[test]
+fn a_campaign_warns_if_only_other_code_than_that_of_the_threads_is_instrumented() {
+    let warns = |work: fn()| {
+        misrule_atomic_1(std::ptr::null(), 0, 0);
+        let main = move |_| async move { thread::spawn(work).join().unwrap() };
+        let result =
+            Campaign::new(Service::new("threads", 1, main).target().steps_max(5)).executions(3).run();
+        result.warnings().iter().any(|warning| warning.contains("not instrumented"))
     };
-    campaign(2, locks).run().assert_ok();
+    assert!(warns(|| ()));
+    assert!(!warns(|| _ = tell(&Box::new(0), LOAD, 0)));
 }
 
 #[test]
@@ -119,7 +147,7 @@ fn nodes_that_share_a_lock_on_the_heap_do_not_stall_each_other() {
         let held = SHARED.lock().unwrap();
         (0..8).for_each(|_| _ = tell(&*held, LOAD, 0));
     };
-    let campaign = campaign(2, locks).snapshots(misrule_test::SnapshotUse::Off);
+    let campaign = campaign(2, locks).snapshots(SnapshotUse::Off);
     campaign.recovery(RecoveryWhen::Always).run().assert_ok();
     assert!(WAS_CONTENDED.load(SeqCst));
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 type Shared = Arc<tokio::sync::Mutex<Option<Connection>>>;
 
-/// The client sends 3, 6 or 9 kB. Then it reads the echo, or the server stops the stream, or the client
+/// The client sends 4, 8 or 12 kB. Then it reads the echo, or the server stops the stream, or the client
 /// resets it.
 #[derive(Clone, Copy, PartialEq, serde::Deserialize)]
 enum Stream {
@@ -41,7 +41,7 @@ async fn echo(connection: quinn::Incoming) -> Result<()> {
     loop {
         let (mut send, mut receive) = connection.accept_bi().await.map_err(checked)?;
         tokio::spawn(async move {
-            let mut start = [0; 1_500];
+            let mut start = [0; 3_500];
             receive.read_exact(&mut start).await.map_err(Error::other)?;
             if start[0] == 1 {
                 return Ok(receive.stop(0_u8.into())?);
@@ -80,7 +80,7 @@ async fn connection() -> Result<Connection> {
 async fn ask(_: Node, stream: Stream) -> Result<Answer> {
     let (Stream::Echo(size) | Stream::Stop(size) | Stream::Reset(size)) = stream;
     let first = u32::from(stream == Stream::Stop(size));
-    let bytes: Vec<u8> = (first..3_000 * (1 + size.0)).map(|at| (at % 251) as u8).collect();
+    let bytes: Vec<u8> = (first..4_000 * (1 + size.0)).map(|at| (at % 251) as u8).collect();
     let (mut send, mut receive) = connection().await?.open_bi().await.map_err(checked)?;
     let written = send.write_all(&bytes).await;
     if stream == Stream::Echo(size) {

@@ -75,6 +75,8 @@ pub enum OnDescriptor<'a> {
     Sync { with_metadata: bool },
     /// `ftruncate`.
     SetLen(u64),
+    /// `futimens`.
+    SetTimes([NewTime; 2]),
     /// `fallocate`.
     Extend(u64),
     /// `mmap`. It returns a real descriptor to map instead.
@@ -151,8 +153,21 @@ pub enum OnPath<'a> {
     Remove { is_directory: bool },
     /// `renameat2`.
     Rename { to: Place<'a>, replaces: bool },
-    /// `chmod`, `utimensat`: permissions and times are not kept.
+    /// `utimensat`, with the times of the last access and of the last change.
+    SetTimes { times: [NewTime; 2], follows: bool },
+    /// `chmod` and the like, whose values are not kept.
     Touch,
+}
+
+/// What `utimensat` does with one time of a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NewTime {
+    /// `UTIME_OMIT`.
+    Same,
+    /// `UTIME_NOW`.
+    Now,
+    /// Nanoseconds since 1970.
+    At(i64),
 }
 
 /// A call about threads. A wait returns 0, or fails with `ETIMEDOUT`.
@@ -205,7 +220,7 @@ pub struct Status {
     pub inode: u64,
     /// The number of hard links.
     pub links: u32,
-    /// The bytes that the file takes on its device. Only the files of servers have this, and the times.
+    /// The bytes that the file takes on its device. Only the files of servers have this.
     pub allocated: u64,
     /// `btime`, in nanoseconds since 1970.
     pub created: i64,

@@ -15,8 +15,9 @@ use misrule_files::failures::Saved;
 use misrule_search::Outcome;
 use misrule_world::{ServerCounts, Traffic};
 
-const UNPREEMPTED: &str = "the service starts threads, but this build cannot preempt them, so races between \
-    locks or atomic operations were not tested; see docs/guides/threads.md in misrule's manual";
+const UNPREEMPTED: &str = "the service starts threads, but their code is not instrumented for \
+    preemption, so races between locks or atomic operations were not tested; see docs/guides/threads.md in \
+    misrule's manual";
 
 /// How a concern affects the verdict. The worst one decides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -164,7 +165,8 @@ impl Evidence<'_> {
             advice.extend(self.skipped_seeds());
             advice.extend(problems::unchecked(&self.plan.attached));
             advice.extend(problems::lenient_disk(self.plan).filter(|_| self.writes_files));
-            advice.extend(summary.extra.lacks_preemption.then(|| UNPREEMPTED.to_owned()));
+            let lacks_preemption = summary.extra.has_threads && !summary.extra.has_preemption;
+            advice.extend(lacks_preemption.then(|| UNPREEMPTED.to_owned()));
         }
         advice
     }

@@ -136,7 +136,7 @@ impl Service {
         let mut service =
             Self::new(name, 1, main).on_request(1, |_, operation| async move { run::<E>(operation) });
         service.parts.clients = service.parts.clients.map(|it| it.with_probe(CONTENTS, compare::<E>));
-        service.parts.needs_libc = true;
+        service.parts.is_engine = true;
         service.parts.takes_log = true;
         service.properties.extend([ANSWERS, RECOVERS, SUCCEEDS, ENDS]);
         service

@@ -163,3 +163,23 @@ fn a_scenario_and_a_convergence_read_the_views() {
     let target = service(1).converges("same", |_| Some(0), |node| node.highest).target();
     assert_eq!(first_failure(campaign(target)), "same");
 }
+
+#[test]
+fn nodes_that_have_seen_the_same_converge() {
+    let target = service(1).converges("same", |node| Some(node.highest), |node| node.highest * 2).target();
+    campaign(target).run().assert_ok();
+}
+
+#[test]
+fn a_quantity_is_a_lens() {
+    let target = service(1).maximize("highest", |node, _| node.highest).target();
+    assert_eq!(target.default_lenses, ["highest@impl"]);
+    let mut run = misrule_testing::open(&target, &[], "", &["highest@impl"]);
+    let report = &mut Report::default();
+    run.reset(1, misrule_world::Watch { keys: true, ..Default::default() }, report);
+    let keys = [1, 3].map(|argument| {
+        run.step(misrule_world::Choice::Request { node: 0, operation: 0, argument, client: 0 }, report);
+        report.keys.clone()
+    });
+    assert!(!keys[1].is_empty() && keys[0] != keys[1], "{keys:?}");
+}

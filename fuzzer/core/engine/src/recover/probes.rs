@@ -10,6 +10,8 @@ use misrule_world::{Argument, Choice, Duty, Enabled, NO_CLIENT, NodeId, Violatio
 /// Rounds that a short attempt waits: enough to pass a request to a leader, replicate it, and return the
 /// result.
 const SHORT_WAIT_ROUNDS: u32 = 8;
+/// Rounds that the final read of a key waits for one node.
+const READ_WAIT_ROUNDS: u32 = 128;
 /// A recovery considers the first this many arguments of an operator's operation, and as many later ones.
 const ARGUMENTS_MAX: u32 = 64;
 
@@ -48,11 +50,32 @@ impl Driver<'_> {
         let Some(usual) = self.policy.operation.filter(|_| self.promised) else { return Ok(()) };
         self.watcher.on_progress();
         self.policy.steps_max = self.policy.steps_max.saturating_add(self.steps);
-        match self.probe_each_operation(usual) {
+        match self.read_each_key().and_then(|()| self.probe_each_operation(usual)) {
             // `Progressed` here means that the step limit ended the probes early.
             Err(Stop::Progressed) => Err(Stop::Inconclusive),
             result => result,
         }
+    }
+
+    /// Asks the nodes in turn for each key, until one answers. The probes judge a read that never ends.
+    fn read_each_key(&mut self) -> Result<(), Stop> {
+        let Some(read) = self.run.final_read() else { return Ok(()) };
+        let Some(&(_, Argument::Keyed { keys, .. })) = self.run.enabled().operations.get(usize::from(read))
+        else {
+            return Ok(());
+        };
+        for key in 0..keys {
+            for node in bits(self.serving()) {
+                // The number of a request picks its key.
+                self.requests = self.requests.next_multiple_of(keys.into()) + u32::from(key);
+                if self.duty(read, node)? != Duty::None
+                    && self.call(node, read, READ_WAIT_ROUNDS)? == Reply::Result
+                {
+                    break;
+                }
+            }
+        }
+        Ok(())
     }
 
     fn probe_each_operation(&mut self, usual: u8) -> Result<(), Stop> {

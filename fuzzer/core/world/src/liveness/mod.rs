@@ -176,6 +176,12 @@ pub trait Recovers<S: System> {
         false
     }
 
+    /// An operation with [keys](crate::Argument::Keyed) that changes nothing. Once the core has made
+    /// progress, clients send it for each key, before a write can hide that the key was lost.
+    fn final_read(&self) -> Option<u8> {
+        None
+    }
+
     /// Whether `node` has given up by itself, as after a disk fault, and wants to be started again.
     /// The recovery does that, as an operator would.
     fn stopped(&self, _now: &Recovering<'_, S>, _node: NodeId) -> bool {

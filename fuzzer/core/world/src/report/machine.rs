@@ -16,7 +16,7 @@ pub const EXITS_AFTER_CRASH: &str = "a node ends the process because its calls f
 
 /// The same, for a task that would otherwise hang or time out.
 pub const WAITS_IN_PLACE: &str = "a task waits inside `block_in_place` for another task, a timer or a \
-    socket, but a node has no second thread to run those; use `spawn_blocking` there";
+    socket, but the node has no second thread to run those; call `Service::worker_threads`";
 
 /// The limit of misrule that has ended a process with this standard error, if one has.
 pub fn limit_in(errors: &str) -> Option<&'static str> {

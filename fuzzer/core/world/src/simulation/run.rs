@@ -99,6 +99,11 @@ pub trait Run {
         false
     }
 
+    /// The operation with which the recovery [reads each key](crate::Recovers::final_read).
+    fn final_read(&self) -> Option<u8> {
+        None
+    }
+
     /// A node's [duty](crate::Recovers::duty) in the recovery.
     ///
     /// # Errors
@@ -209,6 +214,10 @@ macro_rules! forward_run {
 
         fn keeps_pace(&self) -> bool {
             self.$field.keeps_pace()
+        }
+
+        fn final_read(&self) -> Option<u8> {
+            self.$field.final_read()
         }
 
         fn duty(&self, operation: u8, node: $crate::NodeId) -> Result<$crate::Duty, $crate::Violation> {

@@ -11,6 +11,7 @@ use crate::record::caller;
 use std::cell::Cell;
 use std::ffi::{c_int, c_void};
 use std::marker::PhantomData;
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 /// A thread's time slice: this many points, or this many other operations in a row.
@@ -130,6 +131,11 @@ pub fn stop_at(point: Option<u32>) {
     OWN.with(|own| own.step.set(Count { wanted: point.unwrap_or(0), ..own.step.get() }));
 }
 
+/// How many points the step has passed.
+pub fn passed() -> u32 {
+    OWN.with(|own| own.step.get().passed)
+}
+
 /// The place in the code of the point at which the kernel has been called.
 pub fn place() -> String {
     caller("misrule_atomic_1")
@@ -151,16 +157,21 @@ pub(crate) fn swap(count: Count) -> Count {
 
 /// Whether an address is that of a `static`.
 pub fn is_static(address: usize) -> bool {
+    program().contains(&address)
+}
+
+/// The addresses of the program's code and statics.
+pub(crate) fn program() -> Range<usize> {
     #[cfg(target_os = "linux")]
     {
         unsafe extern "C" {
             static __executable_start: u8;
             static _end: u8;
         }
-        ((&raw const __executable_start).addr()..(&raw const _end).addr()).contains(&address)
+        (&raw const __executable_start).expose_provenance()..(&raw const _end).addr()
     }
     #[cfg(not(target_os = "linux"))]
-    false
+    Range::default()
 }
 
 /// Instrumented code calls this before each atomic operation, and with the operation 0 before `main`.

@@ -2,6 +2,7 @@
 
 use super::parts::{gather, read_into, scatter};
 use super::sockets::{check_own, is_intercepted};
+use super::times::new_times;
 use super::{Returned, answer, ask, bytes, is_simulated, room};
 use crate::context::ThreadContext;
 use crate::kernel;
@@ -110,7 +111,13 @@ simulate! {
     ) -> c_int, {
         if is_simulated(fd) => Ok(0)
     }
-    fchmod | fchown | futimens | futimes: (fd: c_int, first: size_t, second: size_t) -> c_int, {
+    futimens: (fd: c_int, given: *const libc::timespec) -> c_int, {
+        if is_simulated(fd) || kernel::is_present() => {
+            let own = if is_simulated(fd) { new_times(given) } else { Err(Error::Code(libc::EROFS)) };
+            own.and_then(|times| on(fd, OnDescriptor::SetTimes(times)))
+        }
+    }
+    fchmod | fchown | futimes: (fd: c_int, first: size_t, second: size_t) -> c_int, {
         if is_simulated(fd) || kernel::is_present() => {
             if is_simulated(fd) { Ok(0) } else { Err(Error::Code(libc::EROFS)) }
         }

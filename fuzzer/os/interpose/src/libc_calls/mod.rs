@@ -136,6 +136,7 @@ mod raw;
 mod refused;
 mod sockets;
 mod threads;
+mod times;
 
 pub(crate) const ARE_REPLACED: bool = true;
 

@@ -2,8 +2,8 @@
 
 use super::descriptors::{on, status};
 use super::refused::STREAMS;
+use super::times::{new_times, seconds_and_rest};
 use super::{Returned, ask, is_simulated, room};
-use crate::DATE;
 use crate::kernel;
 use libc::{
     AT_FDCWD, AT_SYMLINK_NOFOLLOW, DIR, c_char, c_int, c_uint, c_void, dirent64, mode_t, off_t, size_t,
@@ -151,7 +151,12 @@ simulate! {
     chown | lchown | utimes | utime: (path: *const c_char, second: size_t, third: size_t) -> c_int, {
         if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)
     }
-    utimensat | fchmodat | fchownat: (
+    utimensat: (folder: c_int, path: *const c_char, given: *const libc::timespec, flags: c_int) -> c_int, {
+        if kernel::is_present() && !path.is_null() => new_times(given).and_then(|times| {
+            at(folder, path, OnPath::SetTimes { times, follows: flags & libc::AT_SYMLINK_NOFOLLOW == 0 })
+        })
+    }
+    fchmodat | fchownat: (
         folder: c_int, path: *const c_char, third: size_t, fourth: size_t, fifth: size_t
     ) -> c_int, {
         if kernel::is_present() && !path.is_null() => at(folder, path, OnPath::Touch)
@@ -264,7 +269,9 @@ unsafe fn put_stat(status: Status, out: *mut libc::stat) -> Result<usize, Error>
     out.st_size = status.len.cast_signed();
     out.st_blocks = status.len.div_ceil(512).cast_signed();
     out.st_blksize = BLOCK.cast_signed().into();
-    [out.st_atime, out.st_mtime, out.st_ctime] = [DATE.cast_signed(); 3];
+    (out.st_atime, out.st_atime_nsec) = seconds_and_rest(status.accessed);
+    (out.st_mtime, out.st_mtime_nsec) = seconds_and_rest(status.modified);
+    (out.st_ctime, out.st_ctime_nsec) = seconds_and_rest(status.changed);
     Ok(0)
 }
 
@@ -285,8 +292,15 @@ unsafe fn put_statx(status: Status, out: *mut libc::statx) -> Result<usize, Erro
     out.stx_nlink = status.links;
     out.stx_size = status.len;
     out.stx_blocks = status.len.div_ceil(512);
-    for time in [&mut out.stx_atime, &mut out.stx_btime, &mut out.stx_ctime, &mut out.stx_mtime] {
-        time.tv_sec = DATE.cast_signed();
+    for (field, time) in [
+        (&mut out.stx_atime, status.accessed),
+        (&mut out.stx_btime, status.created),
+        (&mut out.stx_ctime, status.changed),
+        (&mut out.stx_mtime, status.modified),
+    ] {
+        let (seconds, rest) = seconds_and_rest(time);
+        field.tv_sec = seconds;
+        field.tv_nsec = rest.unsigned_abs() as u32;
     }
     Ok(0)
 }

@@ -18,9 +18,16 @@ const REACH: usize = 256;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Layout {
     /// The offset of the generator in a `Builder`.
-    pub(super) seed: usize,
+    seed: usize,
     pub(super) tasks: Path,
     pub(super) closures: Path,
+}
+
+impl Layout {
+    pub(super) fn seed(self, builder: &mut Builder, seed: u64) {
+        // SAFETY: these bytes of every builder are the two `u32` of its generator, which may hold anything.
+        unsafe { std::ptr::from_mut(builder).byte_add(self.seed).cast::<u64>().write_unaligned(seed | 1) };
+    }
 }
 
 /// The offset of a pointer in a `LocalRuntime`, and that of a queue behind the pointer.

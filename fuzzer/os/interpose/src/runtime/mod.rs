@@ -9,7 +9,11 @@ mod futures;
 mod in_place;
 mod layout;
 mod local;
+mod pool;
 mod release;
+mod statics;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod symbols;
 
 use crate::context::{CONTEXT, ThreadContext};
 use layout::{Layout, Path};
@@ -20,6 +24,7 @@ use std::mem::MaybeUninit;
 use std::ptr;
 use tokio::runtime::Builder;
 
+pub use pool::{GlobalPool, notice_start as notice_global_pool};
 pub use release::{untested_futures, untested_tokio};
 
 /// An entry of the run queue: a pointer to the task.
@@ -50,9 +55,21 @@ pub fn is_controlled() -> bool {
     layout::found().is_some()
 }
 
-/// Runs the experiments for [`allow_block_in_place`]. Call it once, outside of nodes.
-pub fn prepare_block_in_place() {
+/// Runs the experiments for [`allow_block_in_place`], and looks for statics. Call it once, outside of nodes.
+pub fn prepare() {
     in_place::prepare();
+    statics::found();
+}
+
+/// Makes the seeds of the runtimes and pools that a node builds itself independent of earlier executions.
+/// Call it at the start of a step.
+pub fn reset_counters() {
+    statics::found().counters.iter().for_each(|counter| counter.set(counter.initial));
+}
+
+/// Seeds a runtime that a node is about to build, if runtimes [are controlled](is_controlled).
+pub fn seed_builder(builder: &mut Builder) {
+    layout::found().inspect(|layout| layout.seed(builder, CONTEXT.with(ThreadContext::entropy)));
 }
 
 /// Lets tasks call `block_in_place` until the running [`Runtime::block_on`] returns, if the runtime
@@ -93,11 +110,7 @@ impl Runtime {
     }
 
     fn with_layout(layout: Option<Layout>, mut builder: Builder, seed: Option<u64>) -> io::Result<Self> {
-        if let Some((layout, seed)) = layout.zip(seed) {
-            // SAFETY: these bytes of every builder are the two `u32` of its generator, which may hold
-            // anything.
-            unsafe { (&raw mut builder).byte_add(layout.seed).cast::<u64>().write_unaligned(seed | 1) };
-        }
+        layout.zip(seed).inspect(|(layout, seed)| layout.seed(&mut builder, *seed));
         let runtime = local::build(&mut builder)?;
         // SAFETY: this word of every runtime that is not running is a pointer.
         let address = |path: Path| unsafe {

@@ -31,7 +31,7 @@ const LEFT_BEHIND_MAX: usize = 10_000;
 
 pub(super) const OUTLIVES: Error = Error::Unsupported(
     "threads that outlive their node: each must end once the node's tasks are dropped, so replace a global \
-    pool, such as rayon's, with one from `per_node`",
+    pool with one from `per_node`; rayon's works if the program is not stripped",
 );
 
 pub(super) fn with_leaked<R>(act: impl FnOnce(&mut BTreeSet<usize>) -> R) -> R {
@@ -54,9 +54,9 @@ impl Machine {
         }
     }
 
-    /// Ends the process: `drop` drops its tasks, and then its threads get to end. Inside
-    /// [`enter`](Self::enter) only.
-    pub fn kill(&self, drop: impl FnOnce() + 'static) {
+    /// Ends the process: `drop` drops its tasks, and then its threads get to end. `end_pool` comes last, for
+    /// threads that serve the others. Inside [`enter`](Self::enter) only.
+    pub fn kill(&self, drop: impl FnOnce() + 'static, end_pool: impl FnOnce()) {
         self.with(|state| {
             state.is_dead = true;
             state.threads.are_ending = true;
@@ -65,6 +65,8 @@ impl Machine {
         without_advancing_time(|| {
             // A real crash runs no destructors, so a panic in one is not a failure.
             self.run_until_dead(drop);
+            self.finish();
+            end_pool();
             self.finish();
         });
         let left = self.with(|state| std::mem::take(&mut state.threads.waiting));

@@ -36,6 +36,14 @@ pub trait Hooks: Send + Sync {
         Vec::new()
     }
 
+    /// Called when the node starts a thread.
+    fn spawns(&self) {}
+
+    /// Runs a thread of the node in a step of another node.
+    fn lends(&self, run: &mut dyn FnMut()) {
+        run();
+    }
+
     /// Called when the main thread waits, and nothing in this step ends the wait.
     fn is_stuck(&self, _: Stuck) {}
 }
@@ -126,8 +134,12 @@ impl Machine {
     /// thread only.
     pub fn run_thread(&self) -> bool {
         let Some(thread) = self.with(State::pick_thread) else { return false };
+        let passed = points::passed();
         thread.resume(self);
-        self.with(|state| state.threads.end_turn());
+        self.with(|state| {
+            state.threads.has_points |= points::passed() != passed;
+            state.threads.end_turn();
+        });
         true
     }
 
@@ -300,6 +312,7 @@ impl Kernel for Machine {
     }
 
     fn add_thread(&self, thread: Thread) {
+        self.hooks.spawns();
         let waiting = Waiting { thread, until: Until::Now, deadline: None };
         self.with(|state| {
             state.threads.waiting.push_back(waiting);

@@ -89,7 +89,7 @@ impl Machine {
         points::stop_at(None);
         self.hooks.other_nodes().iter().any(|other| {
             let Some(thread) = other.with(|state| state.threads.lend()) else { return false };
-            thread.resume(&**other);
+            other.hooks.lends(&mut || thread.resume(&**other));
             other.with(|state| state.threads.end_turn());
             true
         })

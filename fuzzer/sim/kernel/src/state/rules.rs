@@ -21,7 +21,7 @@ pub struct Rules {
     pub defers_write_errors: bool,
     /// Other tasks may run during a call of `tokio::fs`.
     pub file_calls_yield: bool,
-    /// A tokio node has the sparse files and the links of a server.
+    /// A tokio node has the sparse files, the links and the times of a server.
     pub has_links_and_holes: bool,
 
     /// Loopback addresses differ from the node's own. Otherwise other nodes reach a socket at any address.
@@ -53,6 +53,8 @@ pub struct Rules {
     pub preempts_threads: bool,
     /// A thread's ID depends only on the schedule.
     pub repeats_thread_ids: bool,
+    /// The runtimes and pools that a node builds itself are seeded.
+    pub seeds_own_runtimes: bool,
     /// The rarer functions of libc are simulated or refused. Otherwise they are real.
     pub diverts_rare_libc_calls: bool,
     /// The clock has the node's time before its runtime is made.
@@ -66,6 +68,8 @@ pub struct Rules {
     pub judges_first_panic: bool,
     /// A service that has given up after a disk fault is started again whenever a liveness phase finds that.
     pub restarts_after_disk_faults: bool,
+    /// A liveness phase reads each key before it writes one.
+    pub reads_all_keys: bool,
     /// Files may grow after the last request, unless the service states a limit.
     pub allows_background_writes: bool,
 
@@ -80,6 +84,8 @@ impl Rules {
     pub const V4: Self = Self {
         preempts_threads: true,
         repeats_thread_ids: true,
+        seeds_own_runtimes: true,
+        reads_all_keys: true,
         has_links_and_holes: true,
         has_control_messages: true,
         crashes_fail_calls: true,
@@ -116,6 +122,8 @@ impl Rules {
     pub const V3: Self = Self {
         preempts_threads: false,
         repeats_thread_ids: false,
+        seeds_own_runtimes: false,
+        reads_all_keys: false,
         has_links_and_holes: false,
         has_control_messages: false,
         crashes_fail_calls: false,

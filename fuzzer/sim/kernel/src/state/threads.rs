@@ -73,6 +73,8 @@ pub(crate) struct Threads {
     pub(crate) main_slices: u32,
     /// Whether the node has started a thread.
     pub(crate) has_spawned: bool,
+    /// Whether one of them has passed a point of preemption, or runs the closures of a runtime.
+    pub(crate) has_points: bool,
     /// The futex that the main thread waits for.
     pub(crate) main_futex: Option<usize>,
     /// How often the main thread has waited.
@@ -157,6 +159,16 @@ impl State {
     /// Whether the node has started a thread.
     pub fn has_spawned(&self) -> bool {
         self.threads.has_spawned
+    }
+
+    /// Whether instrumented code has run on one of the node's threads, or may run there.
+    pub fn has_points_on_threads(&self) -> bool {
+        self.threads.has_points
+    }
+
+    /// Notes a thread of a runtime's pool. It is no sign of missing instrumentation if it only does I/O.
+    pub fn add_pool_thread(&mut self) {
+        self.threads.has_points = true;
     }
 
     /// Whether a thread's condition is met. It is false for a futex, whose waiters are woken explicitly.

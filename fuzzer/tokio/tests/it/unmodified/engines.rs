@@ -105,7 +105,7 @@ fn a_sound_engine_passes_with_crashes_and_disk_errors() {
     let result = campaign().run();
     result.assert_ok();
     // The engine starts threads, and this build is not instrumented.
-    assert!(result.warnings().iter().any(|it| it.contains("cannot preempt")), "{:?}", result.warnings());
+    assert!(result.warnings().iter().any(|it| it.contains("not instrumented")), "{:?}", result.warnings());
 }
 
 #[test]

@@ -61,3 +61,24 @@ fn links_and_holes_survive_a_crash() {
     world.restart(0);
     assert_eq!(seen.take(), ["[0] 1073741824", "[1] 1073741824"], "{}", world.said());
 }
+
+#[test]
+fn a_file_has_the_time_of_its_last_change_or_the_one_that_was_set() {
+    use std::time::{Duration, SystemTime};
+    let mut world = crate::world::start(1, |_| async {
+        let modified = |path| std::fs::metadata(path).unwrap().modified().unwrap();
+        std::fs::write("old", "a").unwrap();
+        std::fs::write("new", "a").unwrap();
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        std::fs::write("new", "b").unwrap();
+        assert!(modified("new") <= SystemTime::now());
+        let age = modified("new").duration_since(modified("old")).unwrap();
+        std::fs::File::open("old").unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
+        assert_eq!(modified("old"), SystemTime::UNIX_EPOCH);
+        Err::<(), _>(age.as_millis())
+    });
+    while world.said() == "nothing" {
+        world.tick(0);
+    }
+    assert_eq!(world.said(), "500");
+}

@@ -13,6 +13,7 @@ mod partitions;
 mod quic;
 mod sockets;
 mod tasks;
+mod workers;
 
 use crate::world::{World, start};
 use misrule_world::Watch;

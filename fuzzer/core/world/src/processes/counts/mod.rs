@@ -22,8 +22,10 @@ pub struct ExtraCounts {
     pub servers: ServerCounts,
     /// Whether a service has written to a file.
     pub has_file_write: bool,
-    /// Whether a service has started a thread, and cannot be preempted.
-    pub lacks_preemption: bool,
+    /// Whether a service has started a thread.
+    pub has_threads: bool,
+    /// Whether such a thread could be preempted.
+    pub has_preemption: bool,
     /// The faults of a service's datagrams.
     pub datagrams: DatagramFaults,
 }
@@ -34,7 +36,8 @@ impl ExtraCounts {
         self.traffic.add(&other.traffic);
         self.servers.add(&other.servers);
         self.has_file_write |= other.has_file_write;
-        self.lacks_preemption |= other.lacks_preemption;
+        self.has_threads |= other.has_threads;
+        self.has_preemption |= other.has_preemption;
         self.datagrams = self.datagrams.combined(other.datagrams, u64::saturating_add);
     }
 
@@ -81,7 +84,14 @@ mod tests {
             checked: 19 * times,
         };
         let datagrams = DatagramFaults { lost: 20 * times, delayed: 21 * times, duplicated: 22 * times };
-        ExtraCounts { traffic, servers, has_file_write: true, lacks_preemption: true, datagrams }
+        ExtraCounts {
+            traffic,
+            servers,
+            has_file_write: true,
+            has_threads: true,
+            has_preemption: true,
+            datagrams,
+        }
     }
 
     #[test]

@@ -60,7 +60,7 @@ use misrule_models::NodeId;
 use misrule_models::predicates::Tracker;
 pub(crate) use observing::Observing;
 use recover::ActiveRecovery;
-pub(crate) use recover::{Progress, duty, keeps_pace, owes, remaining};
+pub(crate) use recover::{Progress, duty, final_read, keeps_pace, owes, remaining};
 pub(crate) use scenario::Watching;
 pub(crate) use snapshot::SavedEnvironment;
 use std::fmt::{Debug, Display};

@@ -27,6 +27,8 @@ pub(crate) trait Progress {
 
     fn keeps_pace(&self) -> bool;
 
+    fn final_read(&self) -> Option<u8>;
+
     fn stopped(&self, node: NodeId) -> bool;
 
     fn duty(&self, operation: u8, node: NodeId) -> Duty;
@@ -53,6 +55,10 @@ pub(crate) fn remaining(progress: &dyn Progress) -> Option<u64> {
 
 pub(crate) fn keeps_pace(progress: &dyn Progress) -> bool {
     guard(CHECKER, || progress.keeps_pace()).unwrap_or(false)
+}
+
+pub(crate) fn final_read(progress: &dyn Progress) -> Option<u8> {
+    guard(CHECKER, || progress.final_read()).ok()?
 }
 
 pub(crate) fn duty(progress: &dyn Progress, operation: u8, node: NodeId) -> Result<Duty, Violation> {

@@ -107,6 +107,10 @@ impl<S: System> Progress for RecoveryQuery<'_, S> {
         self.recovers.keeps_pace()
     }
 
+    fn final_read(&self) -> Option<u8> {
+        self.recovers.final_read()
+    }
+
     fn stopped(&self, node: NodeId) -> bool {
         self.recovers.stopped(&self.now, node)
     }

@@ -157,6 +157,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
             .is_some_and(|recovery_query| crate::simulation::environment::keeps_pace(&recovery_query))
     }
 
+    fn final_read(&self) -> Option<u8> {
+        crate::simulation::environment::final_read(&self.recovery_query()?)
+    }
+
     fn duty(&self, operation: u8, node: NodeId) -> Result<Duty, Violation> {
         self.recovery_query().map_or(Ok(Duty::None), |recovery_query| duty(&recovery_query, operation, node))
     }

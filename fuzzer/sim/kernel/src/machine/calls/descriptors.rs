@@ -34,7 +34,7 @@ impl Machine {
                 *out = Status { mode: kind | 0o666, links: 1, ..Status::default() };
                 Ok(0)
             }
-            (Object::Socket(_), OnDescriptor::Read { out: [], .. }) => Ok(0),
+            (Object::Socket(_), OnDescriptor::Read { out: [], .. }) | (_, OnDescriptor::SetTimes(_)) => Ok(0),
             (Object::Socket(_), OnDescriptor::Read { out, at: None }) => {
                 self.on_socket(fd, OnSocket::Receive { out, from: &mut None, flags: 0 })
             }
@@ -108,6 +108,12 @@ impl Machine {
                 self.with(
                     |state| if state.file_status(id)?.len < len { state.set_len(id, len) } else { Ok(()) },
                 )?;
+            }
+            OnDescriptor::SetTimes(_) if !self.with(|state| state.has_links_and_holes()) => {}
+            OnDescriptor::SetTimes([accessed, modified]) => {
+                self.with(|state| {
+                    state.inode_of(id).and_then(|inode| state.set_times(inode, accessed, modified))
+                })?;
             }
             OnDescriptor::Map { is_writable } => {
                 let memory = self.with(|state| state.map(id, is_writable, kernel::memory_file))?;

@@ -79,6 +79,9 @@ fn on_own_path(state: &mut State, given: abi::Place<'_>, call: OnPath<'_>) -> An
         OnPath::Remove { is_directory: true } => state.remove_directory(at)?,
         OnPath::Remove { is_directory: false } => state.remove_file(at)?,
         OnPath::Rename { to, replaces } => state.rename(at, place(state, to)?, replaces)?,
+        OnPath::SetTimes { times, follows } => {
+            state.set_times_at(at, times, if follows { Follow::Always } else { Follow::BeforeSlash })?;
+        }
         OnPath::Touch => _ = state.status(at)?,
     }
     Ok(0)

@@ -3,31 +3,29 @@
 use super::lookup::Location;
 use super::tree::{Device, FileType, Inode, PERMISSIONS};
 use crate::state::{Result, State, fail};
-use misrule_abi::Status;
+use misrule_abi::{NewTime, Status};
 use misrule_world::{FileAttributes, FileContent, PAGE};
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
+use std::time::Duration;
 
-/// What `utimensat` does with one time of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NewTime {
-    /// `UTIME_OMIT`.
-    Same,
-    /// `UTIME_NOW`.
-    Now,
-    /// Nanoseconds since 1970.
-    At(i64),
-}
+/// The date at which a tokio node's clock starts.
+const START: Duration = Duration::from_secs(misrule_interpose::DATE);
 
 #[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
 impl State {
     pub(super) fn date(&self) -> i64 {
-        (self.files.calendar)().as_nanos().try_into().unwrap_or(i64::MAX)
+        let date = if self.rules.has_links_and_holes && !self.files.is_for_processes {
+            START + self.now
+        } else {
+            (self.files.calendar)()
+        };
+        date.as_nanos().try_into().unwrap_or(i64::MAX)
     }
 
-    /// Sets the `ctime` of a server's file to now, and then changes its attributes.
+    /// Sets the `ctime` of a file to now, and then changes its attributes.
     pub(super) fn update(&mut self, inode: Inode, change: impl FnOnce(&mut FileAttributes)) -> Result<()> {
-        if self.files.is_for_processes {
+        if self.has_links_and_holes() {
             let date = self.date();
             let item = &mut self.tree()?.items[inode];
             item.attributes.changed = date;
@@ -80,9 +78,12 @@ impl State {
     /// The part of a file's status that needs no operation of the disk.
     pub(super) fn status_without_size(&mut self, inode: Inode) -> Result<Status> {
         let is_for_processes = self.files.is_for_processes;
+        let has_times = self.has_links_and_holes();
         let device = self.files.device;
         let item = &self.tree()?.items[inode];
         let FileAttributes { number, mode, created, accessed, modified, changed, .. } = item.attributes;
+        let [created, accessed, modified, changed] =
+            if has_times { [created, accessed, modified, changed] } else { [START.as_nanos() as i64; 4] };
         let links = match &item.directory {
             Some(directory) if is_for_processes && item.links > 0 => 2 + directory.subdirectories,
             _ => item.links,

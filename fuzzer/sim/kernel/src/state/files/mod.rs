@@ -18,12 +18,12 @@ mod touched;
 mod tree;
 
 use crate::state::{Errno, Result, Rules, State, fail};
-pub use attributes::NewTime;
 pub use copy::CopyFile;
 pub use export::{Listed, list_disk};
 use fifos::Fifo;
 pub use lookup::{Follow, Location, Lookup};
 use mirror::Mirror;
+pub use misrule_abi::NewTime;
 use misrule_abi::Status;
 pub use misrule_interpose::kernel::{memory_file, memory_files_at};
 use misrule_world::{DiskError, DiskHandle, FileContent, StoredFile, has_caught_panic};

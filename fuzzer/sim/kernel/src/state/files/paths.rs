@@ -4,7 +4,7 @@ use super::lookup::{Follow, Location, Lookup};
 use super::open::{FileId, Mode};
 use super::tree::{FileType, ROOT};
 use crate::state::{Result, State, fail};
-use misrule_abi::Status;
+use misrule_abi::{NewTime, Status};
 
 /// A path, relative to an open directory or else to the working directory, which is the root.
 #[derive(Clone, Copy, Debug)]
@@ -42,6 +42,15 @@ impl State {
         let found = self.walk(place, Follow::BeforeSlash, false)?;
         let inode = self.existing(&found)?;
         self.status_of(inode)
+    }
+
+    /// `utimensat`.
+    pub fn set_times_at(&mut self, place: Place<'_>, times: [NewTime; 2], follow: Follow) -> Result<()> {
+        let found = self.walk(place, follow, false)?;
+        let inode = self.existing(&found)?;
+        // Stored schedules count the operation of the disk that this takes.
+        self.status_of(inode)?;
+        self.set_times(inode, times[0], times[1])
     }
 
     /// `readlink`.
