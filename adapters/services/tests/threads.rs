@@ -72,7 +72,7 @@ fn each_start_of_each_node_has_its_own_global_pool_of_rayon() {
     };
     let service = Service::new("pools", 2, main).clients(2, &["put"], ask);
     let campaign = Campaign::new(service.target().steps_max(30)).seed(1).executions(100);
-    campaign.recovery(RecoveryWhen::Always).snapshots(SnapshotUse::Compare).run().assert_ok();
+    campaign.recovery(RecoveryWhen::Always).snapshots(SnapshotUse::Compared).run().assert_ok();
 }
 
 #[test]
