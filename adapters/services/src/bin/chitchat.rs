@@ -61,9 +61,7 @@ async fn view() -> View {
 }
 
 fn main() -> std::process::ExitCode {
-    let live = |view: &View| {
-        view.iter().filter(|(_, it)| it.0).map(|(id, it)| (id.clone(), it.1.clone())).collect::<Vec<_>>()
-    };
+    let live = |view: &View| view.clone().into_iter().filter(|(_, it)| it.0).collect::<Vec<_>>();
     let relation = |a: &View, b: &View| {
         a.iter().map(|(id, it)| (it.0, b.get(id).map(|of| of == it))).collect::<Vec<_>>()
     };
@@ -77,8 +75,6 @@ fn main() -> std::process::ExitCode {
         .within(Duration::from_secs(90))
         .cover_pairs("pairs", move |a, b| relation(a, b))
         .cover("members", move |node| (node.len(), live(node).len()))
-        .cover_cluster("cluster", move |nodes| {
-            nodes.iter().map(|it| (it.len(), live(it).len())).collect::<Vec<_>>()
-        });
+        .cover_cluster("cluster", move |all| Vec::from_iter(all.iter().map(|it| (it.len(), live(it).len()))));
     misrule::main(vec![target.target().steps_max(400)])
 }

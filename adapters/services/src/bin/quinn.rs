@@ -1,21 +1,19 @@
-//! quinn with rustls, on its own UDP socket. n1 echoes streams, and a client checks the echo.
+//! quinn with rustls, on its own UDP socket. Two nodes echo each other's streams.
 
-use misrule::Below;
 use misrule_tokio::{Answer, Node, Service, per_node};
 use quinn::rustls::{RootCertStore, pki_types::PrivatePkcs8KeyDer};
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, ServerConfig, TransportConfig};
-use std::io::{Error, Result};
 use std::sync::Arc;
 
 type Shared = Arc<tokio::sync::Mutex<Option<Connection>>>;
+type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
-/// The client sends 4, 8 or 12 kB. Then it reads the echo, or the server stops the stream, or the client
-/// resets it.
+/// The client sends 4, 8 or 12 kB. It reads the echo, or the server stops the stream, or the client resets it.
 #[derive(Clone, Copy, PartialEq, serde::Deserialize)]
 enum Stream {
-    Echo(Below<3>),
-    Stop(Below<3>),
-    Reset(Below<3>),
+    Echo(misrule::Below<3>),
+    Stop(misrule::Below<3>),
+    Reset(misrule::Below<3>),
 }
 
 const CERTIFICATE: &[u8] = include_bytes!("../../tls/certificate.der");
@@ -30,83 +28,76 @@ fn transport() -> Arc<TransportConfig> {
 }
 
 /// Between two correct peers, neither may find a violation of the protocol.
-fn checked(error: ConnectionError) -> Error {
+fn check(error: &ConnectionError) {
     assert!(!matches!(error, ConnectionError::TransportError(_)), "{error}");
-    error.into()
 }
 
 async fn echo(connection: quinn::Incoming) -> Result<()> {
     // After a restart, the rest of an old handshake fails authentication, so this is not checked.
     let connection = connection.await?;
     loop {
-        let (mut send, mut receive) = connection.accept_bi().await.map_err(checked)?;
+        let (mut send, mut receive) = connection.accept_bi().await.inspect_err(check)?;
         tokio::spawn(async move {
             let mut start = [0; 3_500];
-            receive.read_exact(&mut start).await.map_err(Error::other)?;
+            receive.read_exact(&mut start).await?;
             if start[0] == 1 {
                 return Ok(receive.stop(0_u8.into())?);
             }
-            let rest = receive.read_to_end(1 << 20).await.map_err(Error::other)?;
+            let rest = receive.read_to_end(1 << 20).await?;
             Result::Ok(send.write_all(&[&start[..], &rest].concat()).await?)
         });
     }
 }
 
 async fn serve(_: Node) -> Result<()> {
-    let key = PrivatePkcs8KeyDer::from(KEY).into();
-    let mut config = ServerConfig::with_single_cert(vec![CERTIFICATE.into()], key).map_err(Error::other)?;
+    let mut config =
+        ServerConfig::with_single_cert(vec![CERTIFICATE.into()], PrivatePkcs8KeyDer::from(KEY).into())?;
     config.transport_config(transport());
     let endpoint = Endpoint::server(config, ([0; 4], 4433).into())?;
-    while let Some(connection) = endpoint.accept().await {
-        tokio::spawn(echo(connection));
+    loop {
+        tokio::spawn(echo(endpoint.accept().await.ok_or("closed")?));
     }
-    Ok(())
 }
 
-async fn connection() -> Result<Connection> {
+async fn connection(node: Node) -> Result<Connection> {
     let mut slot = per_node(Shared::default).lock_owned().await;
-    if let Some(open) = slot.as_ref().filter(|it| it.close_reason().map(checked).is_none()) {
+    if let Some(open) = slot.as_ref().filter(|it| it.close_reason().inspect(check).is_none()) {
         return Ok(open.clone());
     }
     let mut roots = RootCertStore::empty();
-    roots.add(CERTIFICATE.into()).map_err(Error::other)?;
-    let mut config = ClientConfig::with_root_certificates(roots.into()).map_err(Error::other)?;
+    roots.add(CERTIFICATE.into())?;
+    let mut config = ClientConfig::with_root_certificates(roots.into())?;
     config.transport_config(transport());
-    let connecting =
-        Endpoint::client(([0; 4], 0).into())?.connect_with(config, ([10, 0, 0, 1], 4433).into(), "n1");
-    Ok(slot.insert(connecting.map_err(Error::other)?.await.map_err(checked)?).clone())
+    let peer = ([10, 0, 0, 2 - node.number() as u8], 4433).into();
+    let connecting = Endpoint::client(([0; 4], 0).into())?.connect_with(config, peer, "n1")?;
+    Ok(slot.insert(connecting.await.inspect_err(check)?).clone())
 }
 
-async fn ask(_: Node, stream: Stream) -> Result<Answer> {
+async fn ask(node: Node, stream: Stream) -> Result<Answer> {
     let (Stream::Echo(size) | Stream::Stop(size) | Stream::Reset(size)) = stream;
     let first = u32::from(stream == Stream::Stop(size));
     let bytes: Vec<u8> = (first..4_000 * (1 + size.0)).map(|at| (at % 251) as u8).collect();
-    let (mut send, mut receive) = connection().await?.open_bi().await.map_err(checked)?;
+    let (mut send, mut receive) = connection(node).await?.open_bi().await.inspect_err(check)?;
     let written = send.write_all(&bytes).await;
     if stream == Stream::Echo(size) {
         written?;
         send.finish()?;
-        assert!(receive.read_to_end(1 << 20).await.map_err(Error::other)? == bytes, "the echo differs");
+        assert!(receive.read_to_end(1 << 20).await? == bytes, "the echo differs");
     } else if stream == Stream::Reset(size) {
         let _ = send.reset(0_u8.into());
     }
     Ok(Answer::Nothing)
 }
 
-/// Which frames the node's client has sent, and how many packets it has lost.
+/// How many packets the node's client has lost, and which frames it has seen.
 async fn view() -> [u64; 4] {
-    let stats = per_node(Shared::default).lock().await.as_ref().map(Connection::stats).unwrap_or_default();
-    [
-        stats.path.lost_packets,
-        stats.frame_tx.reset_stream,
-        stats.frame_rx.stop_sending,
-        stats.frame_rx.max_stream_data,
-    ]
+    let it = per_node(Shared::default).lock().await.as_ref().map(Connection::stats).unwrap_or_default();
+    [it.path.lost_packets, it.frame_tx.reset_stream, it.frame_rx.stop_sending, it.frame_rx.max_stream_data]
 }
 
 fn main() -> std::process::ExitCode {
     let target = Service::new("quinn", 2, serve)
-        .on_request(3, ask)
+        .on_request(3, |node, stream| async move { ask(node, stream).await.map_err(std::io::Error::other) })
         .starts_on("2040-01-01")
         .view(view)
         .cover("counts", |counts| counts.map(|count| count.min(3)))
