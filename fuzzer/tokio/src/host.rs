@@ -123,7 +123,8 @@ pub fn fault_strikes(name: &str) -> bool {
     let strikes = running::with(|process| {
         let chances_left = process.armed.get_mut(name)?;
         *chances_left = chances_left.wrapping_sub(1);
-        (*chances_left == u32::MAX).then(|| process.armed.remove(name))
+        (*chances_left == u32::MAX)
+            .then(|| process.struck.extend(process.armed.remove_entry(name).map(|(name, _)| name)))
     });
     let strikes = strikes.flatten().is_some();
     if strikes {

@@ -2,10 +2,11 @@
 //! their IDs.
 
 use crate::log;
+use crate::node::Node;
 use crate::park::Park;
 use crate::turns::Turns;
 use misrule_interpose::kernel::points::Unpreempted;
-use misrule_interpose::runtime::{self, GlobalPool};
+use misrule_interpose::runtime::{self, Globals};
 use misrule_kernel::{Errno, Hooks, Machine, Setup, State, Stuck};
 use misrule_world::machine::WAITS_IN_PLACE;
 use misrule_world::{Answer, Call, NodeId};
@@ -29,7 +30,7 @@ pub(crate) type PollHook = fn(&Running, Option<Duration>);
 /// All state of a running node except its tasks.
 pub(crate) struct Running {
     pub(crate) machine: Arc<Machine>,
-    pub(crate) pool: GlobalPool,
+    globals: Globals,
     process: Mutex<Process>,
     execution: Arc<Execution>,
 }
@@ -97,6 +98,7 @@ impl<T> DerefMut for Locked<'_, T> {
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each may hold with any other")]
 pub(crate) struct Process {
+    pub(crate) node: Option<Node>,
     pub(crate) answers: Vec<(Call, Answer)>,
     /// The number of answered probes of the liveness phase.
     pub(crate) recovered: u32,
@@ -117,6 +119,8 @@ pub(crate) struct Process {
     pub(crate) has_crashed: bool,
     /// The own faults of a host that are about to strike, each with the chances that it lets pass first.
     pub(crate) armed: BTreeMap<&'static str, u32>,
+    /// Those that have struck in this step.
+    pub(crate) struck: Vec<&'static str>,
     /// Whether an [`Engine`](crate::Engine) has run since its last view.
     pub(crate) has_engine_run: bool,
     /// Whether the main thread runs its code, and whether that waits for something that cannot come.
@@ -136,7 +140,7 @@ impl Running {
         let process = Process { park: Park::new(setup.now), ..Process::default() };
         let running = Arc::new_cyclic(|running| Self {
             machine: Machine::new(setup, Box::new(KernelHooks { running: running.clone(), polls })),
-            pool: GlobalPool::default(),
+            globals: Globals::default(),
             process: Mutex::new(process),
             execution,
         });
@@ -153,7 +157,7 @@ impl Running {
                 CURRENT.set(self.0.take());
             }
         }
-        let _pool = self.pool.enter();
+        let _globals = self.globals.enter();
         let _leave = Leave(CURRENT.replace(Some(Arc::clone(self))));
         log::collect(|| self.machine.enter(code))
     }
@@ -180,12 +184,12 @@ impl Hooks for KernelHooks {
     }
 
     fn spawns(&self) {
-        runtime::notice_global_pool();
+        Globals::notice_pool();
     }
 
     fn lends(&self, run: &mut dyn FnMut()) {
         let running = self.running.upgrade();
-        let _pool = running.as_ref().map(|running| running.pool.enter());
+        let _globals = running.as_ref().map(|running| running.globals.enter());
         run();
     }
 

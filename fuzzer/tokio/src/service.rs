@@ -96,6 +96,26 @@ impl Service {
     /// answer or an error. misrule does not know what the answers mean, so check them with `assert!` and
     /// [`per_execution`](crate::per_execution), or with a [checker](TargetBuilder::checker).
     ///
+    /// ```
+    /// use misrule_tokio::{Answer, Node, Service};
+    ///
+    /// #[derive(serde::Deserialize)]
+    /// enum Request {
+    ///     Size,
+    ///     Store(u8),
+    /// }
+    ///
+    /// async fn ask(_: Node, request: Request) -> std::io::Result<Answer> {
+    ///     match request {
+    ///         Request::Size => Ok(Answer::Number(std::fs::read("file").unwrap_or_default().len() as u32)),
+    ///         Request::Store(byte) => std::fs::write("file", [byte]).map(|()| Answer::Nothing),
+    ///     }
+    /// }
+    ///
+    /// let service = Service::new("files", 1, |_| std::future::pending::<()>()).on_request(2, ask);
+    /// assert_eq!(service.target().name, "files");
+    /// ```
+    ///
     /// # Panics
     /// If there are no clients, or misrule cannot generate the type.
     #[must_use]

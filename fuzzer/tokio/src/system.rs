@@ -10,7 +10,7 @@ use crate::running::{self, Execution, Running};
 use crate::view::View;
 use crate::workers;
 use misrule_interpose::kernel::points::{self, Unpreempted};
-use misrule_interpose::runtime::Runtime;
+use misrule_interpose::runtime::{Globals, Runtime, reset_counters};
 use misrule_kernel::files::Shared;
 use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_kernel::{Disorder, Rules, State};
@@ -23,6 +23,7 @@ use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
 /// The timer that advances a node's clock.
@@ -84,6 +85,10 @@ pub struct Server {
 impl Cluster {
     pub(crate) fn new(parts: Parts, shared: Arc<Shared>, setup: &Setup) -> Self {
         clock::prepare();
+        // A host is the sign that nodes may use the AWS SDK.
+        if !parts.hosts.is_empty() {
+            Globals::separate_budgets();
+        }
         if parts.takes_log {
             crate::log::take_records();
         }
@@ -191,7 +196,7 @@ impl Cluster {
         let disorder = cx.draw(DISORDER);
         running.machine.with(|state| state.begin(disorder));
         if self.rules.seeds_own_runtimes {
-            misrule_interpose::runtime::reset_counters();
+            reset_counters();
         }
         running.machine.plan_preemptions(self.preempt.and_then(|name| cx.fixed_draw(name)));
         self.arm_faults(running, cx);
@@ -237,6 +242,9 @@ impl Cluster {
         }
         server.running.process().answers.drain(..).for_each(|(call, answer)| cx.answer(call, answer));
         let is_unfinished = server.runtime.is_some() && server.running.process().park.is_unfinished;
+        for fault in server.running.process().struck.drain(..) {
+            *self.counts.borrow_mut().host_faults.entry(fault.to_owned()).or_default() += 1;
+        }
         server.running.machine.with(|state| {
             state.sent().for_each(|(to, packet)| cx.send(to, self.labelled(packet)));
             for (step, is_enabled) in [(LATE, state.has_late() || is_unfinished), (SYNC, state.has_syncs())] {
@@ -302,9 +310,22 @@ impl Server {
                     runtime.shutdown_background();
                     drop(kept);
                 };
-                self.running.machine.kill(drop_tasks, || self.running.pool.end());
+                self.running.machine.kill(drop_tasks, Globals::end_pool);
+                if Globals::has_budgets() {
+                    count_leaked_budgets();
+                }
             });
         }
+    }
+}
+
+/// Lets a worker be replaced before the small leaks of many crashes add up.
+fn count_leaked_budgets() {
+    /// So many take about as much memory as a thread that is left behind.
+    const PER_THREAD: u32 = 128;
+    static LEAKED: AtomicU32 = AtomicU32::new(1);
+    if LEAKED.fetch_add(1, Relaxed).is_multiple_of(PER_THREAD) {
+        misrule_world::machine::count_left_behind();
     }
 }
 
@@ -349,6 +370,7 @@ impl Cluster {
         let main = Arc::clone(host.map_or(&self.parts.main, |host| &host.main));
         let workers = if host.is_some() { 0 } else { self.parts.workers };
         let node = self.node(number);
+        server.running.process().node = Some(node.clone());
         cx.set_timer(CLOCK);
         self.step(&mut server, Run::Still, cx, |_| {
             crate::task::spawn_local(async move {

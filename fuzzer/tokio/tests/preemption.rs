@@ -179,3 +179,28 @@ fn the_wrapper_reports_each_operation_and_needs_no_misrule() {
     compile(false, "main", &format!("{MAIN}{HOOK}"), "bin");
     assert_eq!(String::from_utf8(output()).unwrap(), "swap 2, swap 3, 2 true");
 }
+
+/// Only the holder of the lock is instrumented, as where a crate's generic code is compiled into another.
+#[test]
+#[cfg(target_arch = "x86_64")]
+fn a_thread_that_spins_without_instrumentation_lets_the_preempted_holder_go_on() {
+    static HAS_SPUN: AtomicBool = AtomicBool::new(false);
+    let spins = || {
+        let is_held = AtomicBool::new(false);
+        let wait = || {
+            HAS_SPUN.fetch_or(is_held.load(SeqCst), SeqCst);
+            while is_held.load(SeqCst) {
+                std::hint::spin_loop();
+            }
+        };
+        thread::scope(|scope| {
+            scope.spawn(|| {
+                is_held.store(true, SeqCst);
+                tell(&is_held, SWAP, RELEASE).store(false, SeqCst);
+            });
+            scope.spawn(wait);
+        });
+    };
+    campaign(2, spins).snapshots(SnapshotUse::Off).executions(15).run().assert_ok();
+    assert!(HAS_SPUN.load(SeqCst));
+}

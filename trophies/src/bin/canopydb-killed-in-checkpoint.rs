@@ -1,5 +1,5 @@
-//! canopydb 0.2.5: a checkpoint makes a new size of the data file durable in its free list, and grows the file
-//! only afterwards. If the process dies in between, the database no longer opens.
+//! canopydb 0.2.5: a checkpoint makes a new size of the data file durable in its free list, and grows the
+//! file only afterwards. If the process dies in between, the database no longer opens.
 //!
 //! A child exits at the log record that announces that growth. No file is changed by hand.
 

@@ -1,5 +1,5 @@
-//! canopydb 0.2.5: a checkpoint cuts the zeros off its old log file, and does not sync that. If a power failure
-//! undoes the cut, recovery stops at the zeros, and ignores the synced commits in the next file.
+//! canopydb 0.2.5: a checkpoint cuts the zeros off its old log file, and does not sync that. If a power
+//! failure undoes the cut, recovery stops at the zeros, and ignores the synced commits in the next file.
 //!
 //! The program copies the files of the open database, and gives the old log the bytes that it last synced.
 
@@ -26,8 +26,8 @@ fn main() -> Result<ExitCode, Error> {
     drop(db);
     fs::write(crashed.join("WAL-0000000000"), synced)?;
     let db = Database::new(&crashed)?;
-    let is_there = db.begin_read()?.get_tree(b"items")?.map(|tree| tree.get(b"second").map(|it| it.is_some()));
-    let is_there = is_there.transpose()? == Some(true);
+    let is_there =
+        db.begin_read()?.get_tree(b"items")?.expect("a checkpoint has it").get(b"second")?.is_some();
     drop(db);
     fs::remove_dir_all(&scratch)?;
     println!("{}", if is_there { "No bug: the commit is there." } else { "Bug: the synced commit is lost." });

@@ -8,7 +8,8 @@ use std::sync::Arc;
 type Shared = Arc<tokio::sync::Mutex<Option<Connection>>>;
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
-/// The client sends 4, 8 or 12 kB. It reads the echo, or the server stops the stream, or the client resets it.
+/// The client sends 4, 8 or 12 kB. It reads the echo, or the server stops the stream, or the client resets
+/// it.
 #[derive(Clone, Copy, PartialEq, serde::Deserialize)]
 enum Stream {
     Echo(misrule::Below<3>),

@@ -45,8 +45,6 @@ fn history<R: Default>(act: impl FnOnce(&mut History) -> R) -> R {
 
 /// The log is long enough to drop no message. Sessions are only in memory, so a start ends all subscriptions.
 async fn serve(node: Node) -> Result<()> {
-    // The view has no other way to learn its node.
-    per_node(|| node.name().to_string());
     if node.number() > 0 {
         return std::future::pending().await;
     }
@@ -87,7 +85,7 @@ async fn next(name: &str, (client, events): &mut (AsyncClient, EventLoop)) -> Re
 
 /// A node has one request under way, so any acknowledgement belongs to it. An error drops the connection.
 async fn ask(node: Node, request: Request) -> Result<Answer> {
-    let name = node.name().to_string();
+    let name = node.name();
     let mut slot = per_node(Shared::default).lock_owned().await;
     let mut options = MqttOptions::new(&name, "10.0.0.1", 1883);
     options.set_clean_session(false).set_manual_acks(true).set_keep_alive(std::time::Duration::from_secs(5));
@@ -130,7 +128,7 @@ async fn ask(node: Node, request: Request) -> Result<Answer> {
 
 /// Whether the node's client is connected (`None` during a request), its subscriptions, and what it is owed.
 async fn view() -> (Option<bool>, usize, usize) {
-    let name = per_node(String::new);
+    let name = Node::current().map(|node| node.name()).unwrap_or_default();
     let connected = per_node(Shared::default).try_lock().ok().map(|slot| slot.is_some());
     history(|it| (connected, it.since.keys().filter(|key| key.0 == name).count(), it.owed(&name).count()))
 }

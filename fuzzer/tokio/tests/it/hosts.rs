@@ -91,3 +91,14 @@ fn a_wrong_name_or_fault_is_refused() {
     ];
     assert!(wrong.into_iter().all(|make| std::panic::catch_unwind(make).is_err()));
 }
+
+#[test]
+fn a_fault_of_a_host_counts_once_it_strikes() {
+    use misrule_world::Choice;
+    let mut world = crate::world::World::of(service(counter().own_faults(&["repeats"])), "");
+    world.step(Choice::Draw { node: 2, name: 2, value: 0 });
+    world.step(Choice::Request { node: 0, operation: 0, argument: 0, client: 0 });
+    assert!(world.run.extra_counts().host_faults.is_empty());
+    world.settle();
+    assert_eq!(world.run.extra_counts().host_faults, [("repeats".to_owned(), 1)].into());
+}

@@ -123,7 +123,7 @@ struct Divergence {
     found: Difference,
     /// The nondeterministic calls that nodes had made by then, latest first.
     suspects: Vec<RecordedCall>,
-    /// The likely cause, if there are no suspects.
+    /// The likely cause, if no call explains the difference.
     hint: String,
 }
 

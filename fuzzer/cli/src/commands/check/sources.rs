@@ -67,6 +67,7 @@ fn print_one(session: &mut Session<'_>, asked: &RecordedCall) -> Result<(), Erro
     writeln!(session.out, "  `{}` in {}{caller}", asked.call, asked.place)?;
     let count = match (asked.count, asked.is_truncated) {
         (1, false) => "once".to_owned(),
+        (1, true) => "once or more".to_owned(),
         (count, false) => format!("{count} times"),
         (count, true) => format!("{count} times or more"),
     };
@@ -91,8 +92,10 @@ pub(super) fn print_causes(
     for suspect in suspects {
         print_one(session, suspect)?;
     }
-    if suspects.is_empty() {
-        writeln!(session.out, "  {hint}")?;
+    // Variables rarely change while a process runs, and many crates read some.
+    if suspects.iter().all(|suspect| suspect.kind == Kind::Environment) {
+        let or = if suspects.is_empty() { "" } else { "or, unless the target sets these variables, " };
+        writeln!(session.out, "  {or}{hint}")?;
     }
     Ok(())
 }

@@ -132,12 +132,17 @@ impl CampaignSummary<'_> {
     }
 
     /// The word of each kind of fault, with its count.
-    fn faults(&self) -> impl Iterator<Item = (&'static str, FaultCount)> {
+    fn faults(&self) -> impl Iterator<Item = (&str, FaultCount)> {
         let of_servers = self.0.servers.iter().flat_map(|counts| {
             let count = |kind| FaultCount { drawn: counts.of(kind), applied: counts.of(kind) };
             ServerFault::faults().map(move |kind| (kind.word(), count(kind)))
         });
-        faults(&self.0.outcome.summary).map(|(kind, count)| (kind.word(), count)).chain(of_servers)
+        let summary = &self.0.outcome.summary;
+        let of_hosts = summary.extra.host_faults.iter();
+        let of_hosts =
+            of_hosts.map(|(word, &count)| (word.as_str(), FaultCount { drawn: count, applied: count }));
+        let usual = faults(summary).map(|(kind, count)| (kind.word(), count)).chain(of_servers);
+        usual.map(|(word, count)| (word as &str, count)).chain(of_hosts)
     }
 
     /// The faults that were allowed, and never happened.

@@ -5,6 +5,8 @@ mod abandon;
 mod holes;
 pub(crate) mod ids;
 pub mod points;
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64")), path = "no_spins.rs")]
+mod spins;
 pub(crate) mod threads;
 #[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
 mod trap;
@@ -15,6 +17,7 @@ pub use abandon::{abandon, abandonable};
 pub use holes::{next_data, punch_hole};
 pub use ids::can_repeat_thread_ids;
 use misrule_abi::{Call, Error};
+pub use spins::watch as watch_for_spins;
 use std::cell::Cell;
 use std::ptr::NonNull;
 use std::sync::Arc;
@@ -40,6 +43,9 @@ pub trait Kernel: Send + Sync {
 
     /// The running thread has used up its time slice.
     fn end_slice(&self);
+
+    /// The running thread spins in code without instrumentation. See [`watch_for_spins`].
+    fn spins(&self);
 
     /// The node has made a call that is not simulated. The text names it and its caller.
     fn refuse(&self, text: String);

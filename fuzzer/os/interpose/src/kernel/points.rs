@@ -136,12 +136,19 @@ pub fn passed() -> u32 {
     OWN.with(|own| own.step.get().passed)
 }
 
+/// Whether this thread holds an [`Unpreempted`].
+#[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
+pub(super) fn is_unpreempted() -> bool {
+    OWN.with(|own| own.guards.get() > 0)
+}
+
 /// The place in the code of the point at which the kernel has been called.
 pub fn place() -> String {
     caller("misrule_atomic_1")
 }
 
 fn begin_slice() {
+    super::spins::begin_turn();
     OWN.with(|own| {
         own.points.set(0);
         own.others.set(0);

@@ -6,10 +6,10 @@
 //! the runtime is an ordinary one.
 
 mod futures;
+mod globals;
 mod in_place;
 mod layout;
 mod local;
-mod pool;
 mod release;
 mod statics;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
@@ -24,7 +24,7 @@ use std::mem::MaybeUninit;
 use std::ptr;
 use tokio::runtime::Builder;
 
-pub use pool::{GlobalPool, notice_start as notice_global_pool};
+pub use globals::Globals;
 pub use release::{untested_futures, untested_tokio};
 
 /// An entry of the run queue: a pointer to the task.
@@ -64,7 +64,7 @@ pub fn prepare() {
 /// Makes the seeds of the runtimes and pools that a node builds itself independent of earlier executions.
 /// Call it at the start of a step.
 pub fn reset_counters() {
-    statics::found().counters.iter().for_each(|counter| counter.set(counter.initial));
+    statics::found().counters.iter().for_each(statics::Static::reset);
 }
 
 /// Seeds a runtime that a node is about to build, if runtimes [are controlled](is_controlled).

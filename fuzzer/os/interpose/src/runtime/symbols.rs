@@ -1,11 +1,14 @@
 //! Reads the program's symbol table. A stripped program has none.
 
-use super::statics::{SIZE_MAX, Static, Statics};
+use super::statics::{Group, Static, Statics};
 use object::read::elf::ElfFile64;
 use object::{Endianness, Object, ObjectSection, ObjectSegment, ObjectSymbol, SymbolKind};
 use std::fs::File;
 use std::os::fd::AsRawFd;
 use std::ptr;
+
+/// None of the wanted statics has more bytes, so the names of most symbols need not be read.
+const SIZE_MAX: u64 = 128;
 
 pub(super) fn statics() -> Option<Statics> {
     with_program(search)
@@ -29,14 +32,13 @@ fn with_program<R>(read: impl FnOnce(&[u8]) -> Option<R>) -> Option<R> {
 fn search(program: &[u8]) -> Option<Statics> {
     let elf = ElfFile64::<Endianness>::parse(program).ok()?;
     let first = elf.segments().map(|segment| segment.address()).min()?;
-    let is_small = |size: u64| (1..=SIZE_MAX as u64).contains(&size);
-    let small: Vec<_> =
-        elf.symbols().filter(|it| is_small(it.size()) && it.kind() == SymbolKind::Data).collect();
+    let is_small = |size: u64| (1..=SIZE_MAX).contains(&size);
+    let small = elf.symbols().filter(|it| is_small(it.size()) && it.kind() == SymbolKind::Data);
+    let small: Vec<_> = small.filter_map(|it| Some((it.name().ok()?, it))).collect();
     // Both of Rust's manglings have each name of a path after its length.
     let named = |names: &[&str]| -> Vec<Static> {
-        let fitting =
-            small.iter().filter(|it| it.name().is_ok_and(|all| names.iter().all(|one| all.contains(one))));
-        let found = fitting.filter_map(|symbol| {
+        let fitting = small.iter().filter(|(path, _)| names.iter().all(|name| path.contains(name)));
+        let found = fitting.filter_map(|(_, symbol)| {
             let section = elf.section_by_index(symbol.section_index()?).ok()?;
             let stored = section.data_range(symbol.address(), symbol.size()).ok()?.unwrap_or_default();
             let address = crate::kernel::points::program().start + (symbol.address() - first) as usize;
@@ -45,7 +47,7 @@ fn search(program: &[u8]) -> Option<Statics> {
                 bytes: unsafe {
                     std::slice::from_raw_parts(ptr::with_exposed_provenance(address), symbol.size() as usize)
                 },
-                initial: std::array::from_fn(|at| stored.get(at).copied().unwrap_or(0)),
+                initial: (0..symbol.size() as usize).map(|at| stored.get(at).copied().unwrap_or(0)).collect(),
             })
         });
         found.collect()
@@ -56,5 +58,11 @@ fn search(program: &[u8]) -> Option<Statics> {
     }
     let mut pool = named(&["10rayon_core8registry12THE_REGISTRY"]);
     pool.extend(named(&["10rayon_core8registry16THE_REGISTRY_SET"]));
-    Some(Statics { counters, pool: pool.try_into().ok() })
+    if pool.iter().map(|it| it.bytes.len()).ne([size_of::<usize>(), size_of::<std::sync::Once>()]) {
+        pool.clear();
+    }
+    let mut budgets = named(&["18aws_smithy_runtime", "8standard12TOKEN_BUCKET"]);
+    budgets.extend(named(&["18aws_smithy_runtime", "8standard19CLIENT_RATE_LIMITER"]));
+    let [pool, budgets] = [pool, budgets].map(|statics| Group { statics, ..Group::default() });
+    Some(Statics { counters, pool, budgets })
 }

@@ -313,6 +313,9 @@ impl Kernel for Machine {
 
     fn add_thread(&self, thread: Thread) {
         self.hooks.spawns();
+        if self.with(|state| state.rules.preempts_threads) {
+            kernel::watch_for_spins();
+        }
         let waiting = Waiting { thread, until: Until::Now, deadline: None };
         self.with(|state| {
             state.threads.waiting.push_back(waiting);
@@ -332,6 +335,11 @@ impl Kernel for Machine {
     fn end_slice(&self) {
         let _unpreempted = Unpreempted::begin();
         self.end_slice_of_thread();
+    }
+
+    fn spins(&self) {
+        let _unpreempted = Unpreempted::begin();
+        self.end_spin();
     }
 
     fn refuse(&self, text: String) {

@@ -76,6 +76,27 @@ impl Machine {
         }
     }
 
+    /// Gives the turn to a thread that can run, or is only held. Each turn of a thread that spins takes real
+    /// time, so none stays held. If there are none, the thread goes on spinning, and the step hangs.
+    pub(super) fn end_spin(&self) {
+        if !self.with(|state| state.rules.preempts_threads) || self.must_keep_turn() {
+            return;
+        }
+        let can_run = self.with(|state| {
+            state.threads.release_held();
+            state.threads.release_late();
+            state.can_run_thread()
+        });
+        if !can_run {
+            return;
+        }
+        if self.is_on_main_thread() {
+            self.run_thread();
+        } else {
+            self.wait(Until::Now, None);
+        }
+    }
+
     /// Passes a wake on to the other nodes. Nodes share statics, so one of their threads may wait for a lock
     /// that a preempted thread of this node has held.
     pub(super) fn wake_other_nodes(&self, word: usize, count: usize) -> usize {

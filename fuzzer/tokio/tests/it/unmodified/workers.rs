@@ -78,3 +78,40 @@ fn a_runtime_that_a_service_builds_draws_the_same_numbers_in_each_execution() {
     let [first, second] = [(); 2].map(|()| std::thread::spawn(execution).join().unwrap());
     assert!(first.parse::<u32>().is_ok() && first == second, "{first}, {second}");
 }
+
+#[test]
+#[cfg(target_arch = "x86_64")]
+fn a_task_that_spins_lets_a_thread_run() {
+    use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+    let world = start(1, |_| async {
+        let is_done = AtomicBool::new(false);
+        std::thread::scope(|scope| {
+            scope.spawn(|| is_done.store(true, SeqCst));
+            while !is_done.load(SeqCst) {
+                std::hint::spin_loop();
+            }
+        });
+        Err::<(), _>(Node::current().unwrap().name())
+    });
+    assert_eq!(world.said(), "n1");
+}
+
+/// The SDK is too large for this workspace, so a static of ours has the name of its budget.
+#[test]
+fn each_start_of_a_node_has_its_own_budget_of_the_aws_sdk() {
+    mod aws_smithy_runtime {
+        pub(super) mod standard {
+            pub(in super::super) static TOKEN_BUCKET: std::sync::Mutex<u32> = std::sync::Mutex::new(5);
+        }
+    }
+    let spend = |_| async {
+        let mut left = aws_smithy_runtime::standard::TOKEN_BUCKET.lock().unwrap();
+        *left -= 1;
+        Err::<(), _>(*left)
+    };
+    let host = misrule_tokio::Host::new("s3", |_| std::future::pending::<()>());
+    let mut world = World::of(Service::new("test", 2, spend).host(host), "");
+    world.reset(2);
+    assert_eq!(world.said(), "4");
+    assert_eq!(*aws_smithy_runtime::standard::TOKEN_BUCKET.lock().unwrap(), 5);
+}

@@ -11,6 +11,7 @@ pub use servers::ServerCounts;
 pub use traffic::{Requests, Traffic};
 
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// A checker's counts over all executions, beside those of the released [`Tally`](crate::Tally), which cannot
 /// gain a field. For misrule's other crates; it may change in any release.
@@ -28,6 +29,8 @@ pub struct ExtraCounts {
     pub has_preemption: bool,
     /// The faults of a service's datagrams.
     pub datagrams: DatagramFaults,
+    /// How often each own fault of a host has struck.
+    pub host_faults: BTreeMap<String, u64>,
 }
 
 impl ExtraCounts {
@@ -39,6 +42,7 @@ impl ExtraCounts {
         self.has_threads |= other.has_threads;
         self.has_preemption |= other.has_preemption;
         self.datagrams = self.datagrams.combined(other.datagrams, u64::saturating_add);
+        sums::add(&mut self.host_faults, &other.host_faults);
     }
 
     /// The increase of each count since `earlier`, which must come from the same checker. The lists keep only
@@ -49,6 +53,7 @@ impl ExtraCounts {
             traffic: self.traffic.since(&earlier.traffic),
             servers: self.servers.since(&earlier.servers),
             datagrams: self.datagrams.combined(earlier.datagrams, u64::saturating_sub),
+            host_faults: sums::since(self.host_faults, &earlier.host_faults),
             ..self
         }
     }
@@ -91,6 +96,7 @@ mod tests {
             has_threads: true,
             has_preemption: true,
             datagrams,
+            host_faults: [("delay".to_owned(), 23 * times)].into(),
         }
     }
 

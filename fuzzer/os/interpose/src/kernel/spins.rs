@@ -1,0 +1,71 @@
+//! Notices a thread that spins in code without instrumentation, as on a lock that a preempted thread holds.
+//!
+//! A timer of CPU time samples the registers of the running thread. If they keep coming back, the thread
+//! changes nothing until another one runs. So it does not matter when the switch comes, and the execution
+//! stays deterministic.
+
+use super::points;
+use crate::context::outside;
+use libc::{c_int, c_void};
+use std::cell::Cell;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ptr::null_mut;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+
+const PERIOD: libc::timeval = libc::timeval { tv_sec: 0, tv_usec: 10_000 };
+
+/// A thread spins if this many of its last samples equal the next one.
+const REPEATS: usize = 2;
+
+thread_local! {
+    /// Hashes of the thread's last samples in this turn, or zeros.
+    static SAMPLES: Cell<[u64; 8]> = const { Cell::new([0; 8]) };
+}
+
+/// Starts the timer, unless this process has it. A child of `fork` does not inherit it.
+pub fn watch() {
+    static WATCHED: AtomicU32 = AtomicU32::new(0);
+    // SAFETY: zeros are a valid action, and the handler has the type that `SA_SIGINFO` asks for.
+    outside(|| unsafe {
+        let process = std::process::id();
+        if crate::IS_ACTIVE && WATCHED.swap(process, Relaxed) != process {
+            let mut action: libc::sigaction = std::mem::zeroed();
+            action.sa_sigaction = (on_tick as *const ()).addr();
+            // Other threads run inside the handler, and may be fibers of the same real thread.
+            action.sa_flags = libc::SA_SIGINFO | libc::SA_NODEFER | libc::SA_RESTART;
+            libc::sigaction(libc::SIGVTALRM, &raw const action, null_mut());
+            let timer = libc::itimerval { it_interval: PERIOD, it_value: PERIOD };
+            libc::syscall(libc::SYS_setitimer, libc::ITIMER_VIRTUAL, &raw const timer, null_mut::<c_void>());
+        }
+    });
+}
+
+/// Forgets the samples, since another execution has the same registers at the same place.
+pub(super) fn begin_turn() {
+    SAMPLES.take();
+}
+
+/// A thread that spins is in no function of libc, so the kernel may be called as from ordinary code.
+extern "C" fn on_tick(_: c_int, _: *mut libc::siginfo_t, context: *mut c_void) {
+    if !super::is_present() || points::is_unpreempted() {
+        return;
+    }
+    // SAFETY: Linux passes the registers of the interrupted code.
+    let registers = unsafe { &(*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs };
+    let mut hasher = DefaultHasher::new();
+    (&registers[..=libc::REG_RIP as usize], points::passed()).hash(&mut hasher);
+    let sample = hasher.finish();
+    let mut samples = SAMPLES.get();
+    let spins = samples.iter().filter(|earlier| **earlier == sample).count() >= REPEATS;
+    samples.rotate_left(1);
+    samples[0] = sample;
+    SAMPLES.set(samples);
+    if spins {
+        begin_turn();
+        // SAFETY: the variable belongs to this thread.
+        let errno = unsafe { libc::__errno_location().read() };
+        super::current(|kernel| kernel.spins());
+        // SAFETY: as above.
+        unsafe { libc::__errno_location().write(errno) };
+    }
+}
