@@ -60,7 +60,7 @@ fn a_pool_of_rayon_runs_in_a_node() {
 fn each_start_of_each_node_has_its_own_global_pool_of_rayon() {
     use rayon::prelude::*;
     let main = |node: Node| async move {
-        rayon::ThreadPoolBuilder::new().num_threads(2 + usize::from(node.number())).build_global().unwrap();
+        rayon::ThreadPoolBuilder::new().num_threads(2 + node.number()).build_global().unwrap();
         std::future::pending::<()>().await;
     };
     let ask = |request: Request| async move {

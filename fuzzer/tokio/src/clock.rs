@@ -83,10 +83,13 @@ pub(crate) fn runtime(running: &Running, seed: u32) -> std::io::Result<Runtime> 
 pub(crate) fn configure_threads(builder: &mut Builder) {
     // Each blocking closure gets a new thread, so none is ever idle. With `parking_lot`, how an idle thread
     // is woken depends on a `static`.
-    builder.thread_keep_alive(Duration::ZERO).on_thread_start(|| {
-        runtime::seed_thread();
-        running::kernel(State::add_pool_thread);
-    });
+    builder.thread_keep_alive(Duration::ZERO).on_thread_start(begin_thread);
+}
+
+/// Call it first on each thread of a runtime.
+pub(crate) fn begin_thread() {
+    runtime::seed_thread();
+    running::kernel(State::mark_thread_of_runtime);
 }
 
 /// Sets the kernel's and the standard library's clocks to the node's time.

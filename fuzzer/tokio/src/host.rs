@@ -3,7 +3,7 @@
 use crate::entry::{Ending, Main, boxed};
 use crate::node::Node;
 use crate::running;
-use misrule_world::{DrawName, Hosts, NodeFault, NodeId, Vocabulary, assert_word, log};
+use misrule_world::{ChoiceKind, DrawName, Hosts, NodeFault, NodeId, Vocabulary, assert_word, log};
 
 /// The faults of the world that a host may have.
 const GENERAL: [NodeFault; 3] = [NodeFault::Partition, NodeFault::Crash, NodeFault::Disk];
@@ -81,7 +81,8 @@ impl Host {
     /// object store does, this picks among them.
     ///
     /// # Panics
-    /// If a name is not one word, is that of one of misrule's draws, or is not among those that the host has.
+    /// If a name is not one word, is that of one of misrule's draws or choices, or is not among those that
+    /// the host has.
     #[must_use]
     #[track_caller]
     pub fn own_faults(mut self, names: &[&'static str]) -> Self {
@@ -93,6 +94,7 @@ impl Host {
                 "the host has no fault `{name}`, only {known:?}"
             );
             assert!(!["seed", "disorder", DrawName::PREEMPT.name].contains(name), "misrule draws `{name}`");
+            assert!(ChoiceKind::all().all(|kind| kind.word() != *name), "misrule has the choice `{name}`");
         }
         self.own_faults = names.to_vec();
         self

@@ -184,7 +184,7 @@ impl Hooks for KernelHooks {
     }
 
     fn spawns(&self) {
-        Globals::notice_pool();
+        self.running.upgrade().inspect(|running| running.globals.notice_pool());
     }
 
     fn lends(&self, run: &mut dyn FnMut()) {

@@ -195,15 +195,17 @@ impl Cluster {
         running.machine.check_remains();
         let disorder = cx.draw(DISORDER);
         running.machine.with(|state| state.begin(disorder));
-        if self.rules.seeds_own_runtimes {
-            reset_counters();
-        }
         running.machine.plan_preemptions(self.preempt.and_then(|name| cx.fixed_draw(name)));
         self.arm_faults(running, cx);
-        running.enter(|| match &server.runtime {
-            Some(runtime) => clock::run(running, runtime, run, || act(running)),
-            // The service has ended. Its machine still refuses connections.
-            None => act(running),
+        running.enter(|| {
+            if self.rules.seeds_own_runtimes {
+                reset_counters();
+            }
+            match &server.runtime {
+                Some(runtime) => clock::run(running, runtime, run, || act(running)),
+                // The service has ended. Its machine still refuses connections.
+                None => act(running),
+            }
         });
         if let Some((look, runtime)) = self.parts.look.as_ref().zip(server.runtime.as_ref())
             && cx.me() < self.parts.nodes
@@ -242,24 +244,31 @@ impl Cluster {
         }
         server.running.process().answers.drain(..).for_each(|(call, answer)| cx.answer(call, answer));
         let is_unfinished = server.runtime.is_some() && server.running.process().park.is_unfinished;
-        for fault in server.running.process().struck.drain(..) {
-            *self.counts.borrow_mut().host_faults.entry(fault.to_owned()).or_default() += 1;
-        }
         server.running.machine.with(|state| {
             state.sent().for_each(|(to, packet)| cx.send(to, self.labelled(packet)));
             for (step, is_enabled) in [(LATE, state.has_late() || is_unfinished), (SYNC, state.has_syncs())] {
                 if is_enabled { cx.enable_local(step) } else { cx.disable_local(step) }
             }
             self.latest.set(self.latest.get().max(state.now()));
-            self.counts.borrow_mut().add(&ExtraCounts {
-                has_file_write: state.has_written(),
-                has_threads: state.has_spawned(),
-                has_preemption: self.preempt.is_some() && state.has_points_on_threads(),
-                datagrams: state.take_disturbed_datagrams(),
-                ..ExtraCounts::default()
-            });
         });
+        self.count(&server.running);
         self.answer_probes(&server.running, cx);
+    }
+
+    /// Adds what a step has done to the counts.
+    fn count(&self, running: &Running) {
+        let mut counts = self.counts.borrow_mut();
+        for fault in running.process().struck.drain(..) {
+            *counts.host_faults.entry(fault.to_owned()).or_default() += 1;
+        }
+        let can_preempt = self.preempt.is_some();
+        counts.add(&running.machine.with(|state| ExtraCounts {
+            has_file_write: state.has_written(),
+            has_threads: if can_preempt { state.has_own_threads() } else { state.has_spawned() },
+            has_preemption: can_preempt && state.has_points_on_threads(),
+            datagrams: state.take_disturbed_datagrams(),
+            ..ExtraCounts::default()
+        }));
     }
 
     /// Arms the own faults of a host that the schedule has chosen. A liveness phase has none.

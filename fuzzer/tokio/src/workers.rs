@@ -48,7 +48,7 @@ where
     let (mut sender, receiver) = oneshot::channel();
     #[expect(clippy::disallowed_methods, reason = "it is a thread of the node")]
     std::thread::spawn(move || {
-        runtime::seed_thread();
+        clock::begin_thread();
         // A crash drops the receiver.
         let output = handle.block_on(async {
             tokio::select! {

@@ -129,7 +129,10 @@ fn no_thread_is_preempted_while_it_holds_a_lock_in_a_static() {
 fn a_campaign_warns_if_only_other_code_than_that_of_the_threads_is_instrumented() {
     let warns = |work: fn()| {
         misrule_atomic_1(std::ptr::null(), 0, 0);
-        let main = move |_| async move { thread::spawn(work).join().unwrap() };
+        let main = move |_| async move {
+            thread::spawn(work).join().unwrap();
+            tokio::task::spawn_blocking(|| _ = tell(&Box::new(0), LOAD, 0)).await
+        };
         let result =
             Campaign::new(Service::new("threads", 1, main).target().steps_max(5)).executions(3).run();
         result.warnings().iter().any(|warning| warning.contains("not instrumented"))

@@ -81,11 +81,12 @@ fn properties_and_lenses_see_only_the_nodes() {
 
 #[test]
 fn a_wrong_name_or_fault_is_refused() {
-    let wrong: [fn() -> Host; 6] = [
+    let wrong: [fn() -> Host; 7] = [
         || Host::new("n2", count),
         || Host::new("Store", count),
         || counter().faults(&["crush"]),
         || counter().own_faults(&["seed"]),
+        || counter().own_faults(&["crash"]),
         || counter().own_faults(&["repeats"]).own_faults(&["repeets"]),
         || counter().own_faults(&["two words"]),
     ];

@@ -142,7 +142,7 @@ impl CampaignSummary<'_> {
         let of_hosts =
             of_hosts.map(|(word, &count)| (word.as_str(), FaultCount { drawn: count, applied: count }));
         let usual = faults(summary).map(|(kind, count)| (kind.word(), count)).chain(of_servers);
-        usual.map(|(word, count)| (word as &str, count)).chain(of_hosts)
+        usual.map(|(word, count)| -> (&str, _) { (word, count) }).chain(of_hosts)
     }
 
     /// The faults that were allowed, and never happened.

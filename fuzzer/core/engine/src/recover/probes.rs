@@ -75,6 +75,8 @@ impl Driver<'_> {
                 }
             }
         }
+        // A probe must not take the answer of a read for its own.
+        self.pending_call = None;
         Ok(())
     }
 

@@ -1,15 +1,15 @@
 //! Notices a thread that spins in code without instrumentation, as on a lock that a preempted thread holds.
 //!
-//! A timer of CPU time samples the registers of the running thread. If they keep coming back, the thread
-//! changes nothing until another one runs. So it does not matter when the switch comes, and the execution
-//! stays deterministic.
+//! A timer of CPU time samples the running thread. It spins if it is at a `pause`, the instruction of
+//! `spin_loop`, again and again with the same registers. Each round of such a loop is like the last, so the
+//! execution does not depend on the round in which the switch comes.
 
 use super::points;
 use crate::context::outside;
 use libc::{c_int, c_void};
 use std::cell::Cell;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::ptr::null_mut;
+use std::ptr::{null_mut, with_exposed_provenance};
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 const PERIOD: libc::timeval = libc::timeval { tv_sec: 0, tv_usec: 10_000 };
@@ -45,13 +45,24 @@ pub(super) fn begin_turn() {
     SAMPLES.take();
 }
 
-/// A thread that spins is in no function of libc, so the kernel may be called as from ordinary code.
+/// Whether the program's instruction at this address, or the one before, is a `pause`.
+fn is_at_pause(address: usize) -> bool {
+    const PAUSE: [u8; 2] = [0xF3, 0x90];
+    // SAFETY: the thread runs this code, so it can be read. Other sections lie before and after it.
+    points::is_static(address)
+        && unsafe { with_exposed_provenance::<[[u8; 2]; 2]>(address - 2).read() }.contains(&PAUSE)
+}
+
+/// At a `pause` the thread is in no function of libc, so the kernel may be called as from ordinary code.
 extern "C" fn on_tick(_: c_int, _: *mut libc::siginfo_t, context: *mut c_void) {
     if !super::is_present() || points::is_unpreempted() {
         return;
     }
     // SAFETY: Linux passes the registers of the interrupted code.
     let registers = unsafe { &(*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs };
+    if !is_at_pause(registers[libc::REG_RIP as usize].cast_unsigned() as usize) {
+        return;
+    }
     let mut hasher = DefaultHasher::new();
     (&registers[..=libc::REG_RIP as usize], points::passed()).hash(&mut hasher);
     let sample = hasher.finish();

@@ -10,7 +10,7 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The campaigns of one process take turns, since they share the statics.
+/// Once nodes have their own values, the campaigns of one process take turns.
 static TURN: Mutex<()> = Mutex::new(());
 
 thread_local! {
@@ -20,9 +20,24 @@ thread_local! {
 /// A node's values of those statics.
 #[derive(Default)]
 pub struct Globals {
-    /// The bytes of each group: the node's, or while it runs, those of the process.
-    others: Mutex<[Option<Vec<u8>>; 2]>,
+    /// One for each of the [`groups`].
+    slots: Mutex<[Slot; 2]>,
     is_entered: AtomicBool,
+}
+
+#[derive(Default)]
+struct Slot {
+    /// The node's bytes, or while it runs, those of the process. `None` stands for the initial ones.
+    others: Option<Vec<u8>>,
+    /// Whether the statics hold the node's bytes.
+    is_in_place: bool,
+}
+
+impl Slot {
+    fn swap(&mut self, group: &Group) {
+        group.swap(self.others.get_or_insert_with(|| group.initial()));
+        self.is_in_place = !self.is_in_place;
+    }
 }
 
 /// While it lives, the statics are those of a node.
@@ -36,18 +51,21 @@ fn groups() -> [&'static Group; 2] {
 }
 
 impl Globals {
-    /// Gives nodes their own budgets from now on. Call it outside of nodes, if they may use the AWS SDK.
+    /// Gives nodes their own budgets from now on. Call it if they may use the AWS SDK.
     pub fn separate_budgets() {
-        // No other campaign may be inside a step.
-        let _turn = take_turn();
         statics::found().budgets.is_separate.store(true, Relaxed);
     }
 
-    /// Notes if the running node is in the middle of starting the pool. Call it whenever it starts a thread.
-    pub fn notice_pool() {
+    /// Notes if the node is the first to start the pool. It then takes the pool along, and leaves the initial
+    /// values. Call it whenever the node starts a thread.
+    pub fn notice_pool(&self) {
         let pool = &statics::found().pool;
-        if let [pointer, once] = &pool.statics[..] {
-            pool.is_separate.fetch_or(pointer.is_initial() && !once.is_initial(), Relaxed);
+        if let [pointer, once] = &pool.statics[..]
+            && pointer.is_initial()
+            && !once.is_initial()
+            && !pool.is_separate.swap(true, Relaxed)
+        {
+            self.slots()[0].is_in_place = true;
         }
     }
 
@@ -57,20 +75,18 @@ impl Globals {
         if groups().iter().all(|group| group.statics.is_empty()) || self.is_entered.swap(true, Relaxed) {
             return None;
         }
-        let turn = take_turn();
-        self.swap();
+        let are_separate = groups().map(|group| group.is_separate.load(Relaxed) && !group.statics.is_empty());
+        let turn = are_separate.contains(&true).then(take_turn).flatten();
+        for ((slot, group), is_separate) in self.slots().iter_mut().zip(groups()).zip(are_separate) {
+            if is_separate {
+                slot.swap(group);
+            }
+        }
         Some(Entered { globals: self, _turn: turn })
     }
 
-    /// Exchanges the statics with the other values. The first node to start the pool thus takes it along, and
-    /// leaves the initial values.
-    fn swap(&self) {
-        let mut others = self.others.lock().unwrap_or_else(PoisonError::into_inner);
-        for (group, bytes) in groups().into_iter().zip(&mut *others) {
-            if group.is_separate.load(Relaxed) {
-                group.swap(bytes.get_or_insert_with(|| group.initial()));
-            }
-        }
+    fn slots(&self) -> MutexGuard<'_, [Slot; 2]> {
+        self.slots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Tells the threads of the pool to end. Call it while the node is entered, once nothing uses the pool.
@@ -115,8 +131,12 @@ fn take_turn() -> Option<Turn> {
 
 impl Drop for Entered<'_> {
     fn drop(&mut self) {
-        Globals::notice_pool();
-        self.globals.swap();
+        self.globals.notice_pool();
+        for (slot, group) in
+            self.globals.slots().iter_mut().zip(groups()).filter(|(slot, _)| slot.is_in_place)
+        {
+            slot.swap(group);
+        }
         self.globals.is_entered.store(false, Relaxed);
     }
 }

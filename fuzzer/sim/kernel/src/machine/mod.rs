@@ -137,7 +137,10 @@ impl Machine {
         let passed = points::passed();
         thread.resume(self);
         self.with(|state| {
-            state.threads.has_points |= points::passed() != passed;
+            if !state.threads.of_runtimes.contains(&thread.id()) {
+                state.threads.has_own = true;
+                state.threads.has_points |= points::passed() != passed;
+            }
             state.threads.end_turn();
         });
         true
@@ -318,6 +321,8 @@ impl Kernel for Machine {
         }
         let waiting = Waiting { thread, until: Until::Now, deadline: None };
         self.with(|state| {
+            // It may have the ID of one that has ended.
+            state.threads.of_runtimes.remove(&waiting.thread.id());
             state.threads.waiting.push_back(waiting);
             state.threads.has_spawned = true;
         });

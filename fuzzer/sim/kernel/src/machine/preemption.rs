@@ -76,25 +76,18 @@ impl Machine {
         }
     }
 
-    /// Gives the turn to a thread that can run, or is only held. Each turn of a thread that spins takes real
-    /// time, so none stays held. If there are none, the thread goes on spinning, and the step hangs.
+    /// Ends the slice of a thread that spins without instrumentation. Each such slice takes real time, so
+    /// nothing stays held back.
     pub(super) fn end_spin(&self) {
         if !self.with(|state| state.rules.preempts_threads) || self.must_keep_turn() {
             return;
         }
-        let can_run = self.with(|state| {
+        self.with(|state| {
             state.threads.release_held();
             state.threads.release_late();
-            state.can_run_thread()
+            state.threads.main_slices = SLICES_OF_WORK;
         });
-        if !can_run {
-            return;
-        }
-        if self.is_on_main_thread() {
-            self.run_thread();
-        } else {
-            self.wait(Until::Now, None);
-        }
+        self.end_slice_of_thread();
     }
 
     /// Passes a wake on to the other nodes. Nodes share statics, so one of their threads may wait for a lock

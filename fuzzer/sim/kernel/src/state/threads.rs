@@ -7,7 +7,7 @@ use crate::state::State;
 use crate::state::files::SyncId;
 use misrule_abi::Polled;
 use misrule_interpose::kernel::Thread;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 /// A thread that is preempted or between two slices goes on after the others have had this many turns. They
@@ -73,7 +73,10 @@ pub(crate) struct Threads {
     pub(crate) main_slices: u32,
     /// Whether the node has started a thread.
     pub(crate) has_spawned: bool,
-    /// Whether one of them has passed a point of preemption, or runs the closures of a runtime.
+    /// The IDs of the threads that a runtime has started. They may run no code of the user.
+    pub(crate) of_runtimes: BTreeSet<usize>,
+    /// Whether another thread has run, and whether such a one has passed a point of preemption.
+    pub(crate) has_own: bool,
     pub(crate) has_points: bool,
     /// The futex that the main thread waits for.
     pub(crate) main_futex: Option<usize>,
@@ -161,14 +164,19 @@ impl State {
         self.threads.has_spawned
     }
 
-    /// Whether instrumented code has run on one of the node's threads, or may run there.
+    /// Whether a thread has run that belongs to no runtime.
+    pub fn has_own_threads(&self) -> bool {
+        self.threads.has_own
+    }
+
+    /// Whether such a thread has run instrumented code.
     pub fn has_points_on_threads(&self) -> bool {
         self.threads.has_points
     }
 
-    /// Notes a thread of a runtime's pool. It is no sign of missing instrumentation if it only does I/O.
-    pub fn add_pool_thread(&mut self) {
-        self.threads.has_points = true;
+    /// Notes that the running thread belongs to a runtime.
+    pub fn mark_thread_of_runtime(&mut self) {
+        self.threads.of_runtimes.extend(self.threads.running.as_ref().map(Thread::id));
     }
 
     /// Whether a thread's condition is met. It is false for a futex, whose waiters are woken explicitly.

@@ -1,7 +1,7 @@
 //! Runtimes with threads of their own.
 
 use crate::world::{World, start};
-use misrule_test::{Campaign, RecoveryWhen};
+use misrule_test::{Campaign, RecoveryWhen, SnapshotUse};
 use misrule_tokio::{Answer, Node, Request, Service};
 use std::io;
 use std::time::Duration;
@@ -38,7 +38,7 @@ fn on_workers_a_task_may_wait_in_place_for_timers_and_other_nodes() {
     for workers in [1, 2] {
         let service = Service::new("echo", 2, echo).worker_threads(workers).clients(2, &["put"], ask);
         let campaign = Campaign::new(service.target().steps_max(60)).seed(1).executions(20);
-        let result = campaign.recovery(RecoveryWhen::Always).run();
+        let result = campaign.recovery(RecoveryWhen::Always).snapshots(SnapshotUse::Compared).run();
         result.assert_ok();
         assert!(result.warnings().iter().all(|it| it.contains("preemption")), "{:?}", result.warnings());
     }
@@ -114,4 +114,30 @@ fn each_start_of_a_node_has_its_own_budget_of_the_aws_sdk() {
     world.reset(2);
     assert_eq!(world.said(), "4");
     assert_eq!(*aws_smithy_runtime::standard::TOKEN_BUCKET.lock().unwrap(), 5);
+}
+
+#[test]
+#[cfg(target_arch = "x86_64")]
+fn a_thread_that_spins_lets_tasks_and_snapshots_go_on() {
+    use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+    let main = |_| async {
+        let is_done = std::sync::Arc::new(AtomicBool::new(false));
+        let flag = is_done.clone();
+        let (sender, receiver) = tokio::sync::oneshot::channel();
+        std::thread::spawn(move || {
+            sender.send(()).unwrap();
+            while !flag.load(SeqCst) {
+                std::hint::spin_loop();
+            }
+        });
+        receiver.await.unwrap();
+        is_done.store(true, SeqCst);
+        std::future::pending::<()>().await;
+    };
+    let campaign =
+        Campaign::new(Service::new("spins", 1, main).target().steps_max(10)).seed(1).executions(12);
+    let result =
+        campaign.contract("tcp,no-crash").strategy("frontier").snapshots(SnapshotUse::Compared).run();
+    result.assert_ok();
+    assert!(result.warnings().iter().all(|it| !it.contains("snapshot")), "{:?}", result.warnings());
 }

@@ -170,6 +170,7 @@ fn detach(socket: &UnixStream, parent: u32) -> Option<()> {
         libc::sigfillset(signals.as_mut_ptr());
         libc::sigdelset(signals.as_mut_ptr(), libc::SIGSEGV);
         libc::sigdelset(signals.as_mut_ptr(), libc::SIGSYS);
+        libc::sigdelset(signals.as_mut_ptr(), libc::SIGVTALRM);
         libc::pthread_sigmask(libc::SIG_SETMASK, signals.as_ptr(), ptr::null_mut());
         // The parent reruns any request that crashes here, so the child needs no core file.
         libc::setrlimit(libc::RLIMIT_CORE, &libc::rlimit { rlim_cur: 0, rlim_max: 0 });

@@ -71,6 +71,8 @@ pub(super) unsafe fn watch(stack: Range<usize>) -> Option<&'static Written> {
         let mut action: libc::sigaction = std::mem::zeroed();
         action.sa_sigaction = (on_fault as *const ()).addr();
         action.sa_flags = libc::SA_SIGINFO;
+        // Its handler might write to another protected page.
+        libc::sigaddset(&raw mut action.sa_mask, libc::SIGVTALRM);
         (libc::sigaction(libc::SIGSEGV, &raw const action, ptr::null_mut()) == 0).then_some(())?;
         protected.iter().try_for_each(|range| protect(range, libc::PROT_READ))?;
         Some(written())

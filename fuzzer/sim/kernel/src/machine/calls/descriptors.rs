@@ -3,7 +3,7 @@
 use super::Answer;
 use crate::machine::Machine;
 use crate::state::descriptors::Object;
-use crate::state::files::{FileId, Lock};
+use crate::state::files::{FileId, Lock, START_NANOS};
 use crate::state::threads::Until;
 use crate::state::{Errno, State};
 use libc::{EINVAL, ENOTDIR, ESPIPE};
@@ -32,6 +32,9 @@ impl Machine {
             (object, OnDescriptor::Status(out)) => {
                 let kind = if let Object::Socket(_) = object { libc::S_IFSOCK } else { libc::S_IFCHR };
                 *out = Status { mode: kind | 0o666, links: 1, ..Status::default() };
+                if !self.with(|state| state.files.is_for_processes) {
+                    [out.created, out.accessed, out.modified, out.changed] = [START_NANOS; 4];
+                }
                 Ok(0)
             }
             (Object::Socket(_), OnDescriptor::Read { out: [], .. }) | (_, OnDescriptor::SetTimes(_)) => Ok(0),

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 /// The date at which a tokio node's clock starts.
 const START: Duration = Duration::from_secs(misrule_interpose::DATE);
+pub(crate) const START_NANOS: i64 = START.as_nanos() as i64;
 
 #[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
 impl State {
@@ -78,12 +79,13 @@ impl State {
     /// The part of a file's status that needs no operation of the disk.
     pub(super) fn status_without_size(&mut self, inode: Inode) -> Result<Status> {
         let is_for_processes = self.files.is_for_processes;
-        let has_times = self.has_links_and_holes();
         let device = self.files.device;
         let item = &self.tree()?.items[inode];
         let FileAttributes { number, mode, created, accessed, modified, changed, .. } = item.attributes;
-        let [created, accessed, modified, changed] =
-            if has_times { [created, accessed, modified, changed] } else { [START.as_nanos() as i64; 4] };
+        // A tokio node has such files from the start, and under earlier rules it has only such.
+        let is_undated = created == 0 && !is_for_processes;
+        let [created, accessed, modified, changed] = [created, accessed, modified, changed]
+            .map(|time| if is_undated && time == 0 { START_NANOS } else { time });
         let links = match &item.directory {
             Some(directory) if is_for_processes && item.links > 0 => 2 + directory.subdirectories,
             _ => item.links,

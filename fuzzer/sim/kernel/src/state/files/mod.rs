@@ -18,6 +18,8 @@ mod touched;
 mod tree;
 
 use crate::state::{Errno, Result, Rules, State, fail};
+#[cfg(target_os = "linux")]
+pub(crate) use attributes::START_NANOS;
 pub use copy::CopyFile;
 pub use export::{Listed, list_disk};
 use fifos::Fifo;

@@ -50,7 +50,7 @@ impl State {
         let inode = self.existing(&found)?;
         // Stored schedules count the operation of the disk that this takes.
         self.status_of(inode)?;
-        self.set_times(inode, times[0], times[1])
+        if self.has_links_and_holes() { self.set_times(inode, times[0], times[1]) } else { Ok(()) }
     }
 
     /// `readlink`.
