@@ -204,6 +204,6 @@ fn a_thread_that_spins_without_instrumentation_lets_the_preempted_holder_go_on()
             scope.spawn(wait);
         });
     };
-    campaign(2, spins).snapshots(SnapshotUse::Off).executions(15).run().assert_ok();
+    campaign(2, spins).snapshots(SnapshotUse::Off).executions(60).run().assert_ok();
     assert!(HAS_SPUN.load(SeqCst));
 }
