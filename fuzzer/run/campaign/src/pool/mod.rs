@@ -25,7 +25,7 @@ use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::codec::{decode, encode};
-use misrule_world::Violation;
+use misrule_world::{ABORTS_AFTER, Violation};
 use processes::{Death, ExitCause, Processes};
 use protocol::WorkerConfig;
 use shortage::{NO_MEMORY, Shortages};
@@ -202,8 +202,10 @@ pub(crate) fn was_silent(death: &Violation) -> bool {
 /// Converts a worker's death into a violation of the target.
 fn violation(death: &Death) -> Violation {
     let lines = || death.errors.lines().filter(|line| !line.starts_with("note: "));
-    let is_cause = |line: &&str| line.contains(NO_MEMORY) || line.starts_with(misrule_world::ABORTS_AFTER);
-    let last_line = lines().find(is_cause).or_else(|| lines().next_back());
+    // Earlier lines of this kind come from crashed nodes, whose aborts the process has survived.
+    let abort = lines().rfind(|line| line.starts_with(ABORTS_AFTER));
+    let abort = abort.filter(|_| death.how == ExitCause::Signal(libc::SIGABRT));
+    let last_line = lines().find(|line| line.contains(NO_MEMORY)).or(abort).or_else(|| lines().next_back());
     let last_line = last_line.map(|line| format!(": {line}")).unwrap_or_default();
     let (property, what) = match death.how {
         _ if death.errors.contains("has overflowed its stack") => {
@@ -222,5 +224,24 @@ fn violation(death: &Death) -> Violation {
             ("process-survives", format!("the process exits with code {code}{last_line}"))
         }
     };
-    Violation::new(Source::Process.checker(), property, what)
+    // Like other panics, one that ends in an abort has a fingerprint for its place.
+    let panic = abort.and_then(|line| line.strip_prefix(ABORTS_AFTER)?.split_once(": "));
+    let detail = panic.map(|(place, _)| place.to_owned()).unwrap_or_default();
+    Violation { detail, ..Violation::new(Source::Process.checker(), property, what) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ABORTS_AFTER, Death, ExitCause, violation};
+
+    #[test]
+    fn aborts_differ_by_the_place_of_their_panic_and_not_by_its_message() {
+        let abort = |panic: &str| {
+            let errors =
+                format!("{ABORTS_AFTER}src/b.rs:1: survived\n{ABORTS_AFTER}{panic}\nnon-unwinding panic");
+            violation(&Death { how: ExitCause::Signal(libc::SIGABRT), errors, was_ready: true }).fingerprint()
+        };
+        assert_eq!(abort("src/a.rs:1: index 3"), abort("src/a.rs:1: index 4"));
+        assert_ne!(abort("src/a.rs:1: index 3"), abort("src/a.rs:2: index 3"));
+    }
 }
