@@ -3,6 +3,7 @@
 import ctypes
 import errno
 import fcntl
+import mmap
 import os
 import resource
 import select
@@ -187,6 +188,69 @@ def options():
     yield one.getsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG)
 
 
+def datagram_disconnect():
+    with socket.socket(type=socket.SOCK_DGRAM) as one:
+        one.connect(("127.0.0.1", 9))
+        yield libc.connect(one.fileno(), bytes(16), 16), error_of(one.getpeername), one.getsockname()[0]
+
+
+def far_deadline():
+    child = spawn(lambda: time.sleep(1e9))
+    time.sleep(0.02)
+    yield os.waitpid(child, os.WNOHANG), os.kill(child, signal.SIGKILL), os.wait()[1]
+
+
+def timers_outlive():
+    def daemon():
+        timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
+        libc.timerfd_settime(timer, 0, struct.pack("4q", 0, 0, 0, 50_000_000), None)
+        spawn(lambda: os.write(writer, os.read(timer, 8)))
+
+    def replaced():
+        signal.signal(signal.SIGALRM, signal.SIG_DFL)
+        signal.setitimer(signal.ITIMER_REAL, 0.05)
+        os.execvp("sleep", ["sleep", "2"])
+
+    reader, writer = os.pipe()
+    yield os.waitpid(spawn(daemon), 0)[1], os.read(reader, 8), os.waitpid(spawn(replaced), 0)[1]
+
+
+def robust_mutex():
+    def hold():
+        libc.pthread_mutex_lock(mutex)
+        os.write(writer, b"x")
+        time.sleep(0.05)
+
+    memory = mmap.mmap(-1, 4096)
+    mutex = (ctypes.c_char * 64).from_buffer(memory)
+    kind = ctypes.create_string_buffer(8)
+    libc.pthread_mutexattr_setpshared(kind, 1)
+    libc.pthread_mutexattr_setrobust(kind, 1)
+    libc.pthread_mutex_init(mutex, kind)
+    reader, writer = os.pipe()
+    child = spawn(hold)
+    yield os.read(reader, 1), libc.pthread_mutex_lock(mutex), os.waitpid(child, 0)[1], libc.pthread_mutex_unlock(mutex)
+
+
+def asynchronous_io():
+    def call(*words):
+        return libc.syscall(*(ctypes.c_long(it) if isinstance(it, int) else it for it in words))
+
+    context = ctypes.c_ulong()
+    done = os.eventfd(0)
+    file = os.open("aio", os.O_RDWR | os.O_CREAT)
+    data = ctypes.create_string_buffer(b"abcd")
+    event = ctypes.create_string_buffer(32)
+    yield call(206, 0, ctypes.byref(context)), call(206, 8, ctypes.byref(context))
+    # A write, a sync, and a read past the end.
+    for opcode, start, length, offset in (1, ctypes.addressof(data), 4, 0), (2, 0, 0, 0), (0, ctypes.addressof(data), 4, 2):
+        block = struct.pack("QIIHhIQQqQII", 7, 0, 0, opcode, 0, file, start, length, offset, 0, 1, done)
+        request = ctypes.create_string_buffer(block)
+        yield call(209, context.value, 1, ctypes.byref(ctypes.c_void_p(ctypes.addressof(request)))), os.eventfd_read(done)
+        yield call(208, context.value, 1, 1, event, 0), struct.unpack("4q", event)[::2], data.value
+    yield call(208, context.value, 1, 1, event, struct.pack("2q", 0, 1_000_000)), call(207, context.value)
+
+
 def limits():
     resource.setrlimit(resource.RLIMIT_NOFILE, (3, 99))
     yield resource.getrlimit(resource.RLIMIT_NOFILE), error_of(socket.socket)
@@ -194,7 +258,8 @@ def limits():
 
 for part in (
     processes, ancestors, death_with_parent, signals, clocks, epolls, ports, unix_sockets, passed_descriptors,
-    whole_transfers, priority, options, limits,
+    whole_transfers, priority, options, datagram_disconnect, far_deadline, timers_outlive, robust_mutex,
+    asynchronous_io, limits,
 ):
     for result in part():
         print(part.__name__, result, flush=True)

@@ -119,7 +119,7 @@ fn any_value_is_a_condition_as_in_python() {
 
 #[test]
 #[ignore = "slow"]
-fn a_command_that_several_branches_finish_is_counted_in_each() {
+fn nightly_a_command_that_several_branches_finish_is_counted_in_each() {
     let told = json(&checking("sleep 2").fuzz("--executions 30 --steps-max 20 --faults none --workers 1"));
     assert_eq!(told["requests"][0]["asked"], told["requests"][0]["succeeded"], "{told}");
 }
@@ -216,6 +216,29 @@ fn a_driver_that_keeps_the_final_check_from_running_is_no_pass() {
 
 #[test]
 #[ignore = "slow"]
+fn a_command_that_hangs_is_no_pass() {
+    checking("sleep 99999").expect(&format!("{CHECK}; recover 1"), 2, &["did not end"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_command_ends_with_its_first_process_and_may_write_beside_the_file_of_messages() {
+    let script = "test ! -e $ANTITHESIS_OUTPUT_DIR/sdk.jsonl && echo >$ANTITHESIS_OUTPUT_DIR/log || exit 1
+        sh -c 'kill -ABRT $$'\n(sleep 2; echo helps; sleep 99999) &";
+    let words = ["anytime_check succeeds", "helps"];
+    checking(script).with("rules", &5).expect(&format!("{CHECK}; recover 1"), 0, &words);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_command_that_would_stop_the_faults_is_not_blamed_after_one() {
+    let store = checking("[ -z \"$ANTITHESIS_STOP_FAULTS\" ] && exit 1");
+    store.expect(CHECK, 1, &["commands-succeed"]);
+    store.expect(&format!("kill 1; {CHECK}"), 65, &["tried ANTITHESIS_STOP_FAULTS"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn an_upgrade_ends_the_commands_of_its_node_as_a_stop_does() {
     let server = "sh -c 'echo started; exec sleep 99999'";
     let store = template(&[("parallel_driver_p", "sleep 1\nexit 3")]).with("node", &server);
@@ -246,7 +269,7 @@ fn nonsense_and_a_command_that_cannot_work_are_errors_and_no_failures() {
 #[test]
 #[ignore = "slow"]
 fn a_campaign_passes_only_if_a_command_ends_or_checks_an_assertion() {
-    let forever = assertion(ALWAYS, "holds", Some(true)) + "sleep 9999";
+    let forever = format!("while sleep 9; do {}done", assertion(ALWAYS, "holds", Some(true)));
     for (script, code) in [("sleep 9999", 2), ("true", 0), (&forever, 0)] {
         let output = checking(script).fuzz("--executions 2 --workers 1");
         assert_eq!(output.status.code(), Some(code), "{output:?}");

@@ -78,7 +78,7 @@ fn a_failpoint_needs_its_function_and_each_fault_that_it_amounts_to() {
 
 #[test]
 #[ignore = "slow"]
-fn workers_find_and_minimize_a_failure_that_needs_a_failpoint() {
+fn nightly_workers_find_and_minimize_a_failure_that_needs_a_failpoint() {
     let store = racy(&[]).with("load", &10);
     let output = store.fuzz("--workers 2 --executions 400 --faults stall=0,disk=0");
     let path = store.folder.path().join(json(&output)["failures"][0]["path"].as_str().unwrap());

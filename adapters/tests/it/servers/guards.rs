@@ -229,7 +229,7 @@ fn commands_and_experiments_know_the_server_and_count_its_time() {
 
 #[test]
 #[ignore = "slow"]
-fn an_experiment_on_granularities_has_long_campaigns_and_measures_them() {
+fn nightly_an_experiment_on_granularities_has_long_campaigns_and_measures_them() {
     let project = Project::new("granularities");
     // The campaign `other` comes first and gets the same settings, but the result must name `s`.
     project.write("misrule.toml", &project.read("misrule.toml").replace("s.py other", "s.py s"));
@@ -376,7 +376,7 @@ fn an_open_bug_that_needs_a_power_loss_excuses_no_failure_without_one() {
 
 #[test]
 #[ignore = "slow"]
-fn a_bug_that_needs_any_restart_excuses_its_kills_and_losses_of_power() {
+fn nightly_a_bug_that_needs_any_restart_excuses_its_kills_and_losses_of_power() {
     let project = Project::new("kills");
     let sound = project.read("s.py");
     project.write("s.py", &sound.replace("os.O_CREAT", "os.O_CREAT | os.O_TRUNC"));

@@ -41,7 +41,8 @@ fn processes_clocks_and_sockets_behave_as_on_linux() {
     let real = Command::new("python3").arg(&program).current_dir(store.folder.path()).output().unwrap();
     assert!(real.status.success(), "{real:?}");
     let operators = json!({ "run": format!("{} {program}", store.python) });
-    let simulated = store.with("operators", &operators).printed(RUN);
+    let simulated =
+        store.with("operators", &operators).with("rules", &5).printed("request 1 run; timer 1 3s");
     let real = text(&real.stdout);
     for (simulated, real) in simulated.iter().zip(real.lines()) {
         assert_eq!(simulated, real);

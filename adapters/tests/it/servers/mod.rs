@@ -4,6 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 mod antithesis;
+mod applications;
 mod debugging;
 mod examples;
 mod exports;
@@ -50,7 +51,7 @@ impl Store {
         store.with("nodes", &1).with("node", &node).with("client", &"http:80").with("requests", &requests)
     }
 
-    /// One node of `moody.py`, under today's rules.
+    /// One node of `moody.py`, under the rules of the release 7a93cb2.
     fn moody(habits: &str) -> Self {
         let store = Self::new(habits);
         let node = store.settings["node"].replace("store.py", "moody.py");
@@ -355,9 +356,11 @@ fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
         ("node", "sh -c 'echo no such flag; exit 2'", 65, "exit code 2; the end of its log:\nno such flag"),
         ("node", "sh -c 'seq -f %099g 200; echo last; exit 2'", 65, "0200\nlast"),
         ("node", "sh -c 'echo panic: why; seq -f %099g 200; exit 2'", 65, "its log says: panic: why"),
-        ("node", "perl -e 'syscall(206, 1, 0)'", 65, "it has tried io_setup, which misrule lacks"),
+        ("node", "perl -e 'syscall(253)'", 65, "it has tried inotify_init, which misrule lacks"),
         ("node", "perl -e 'socket S, 2, 1, 0; setsockopt S, 6, 31, 0'", 65, "tried setsockopt(TCP_ULP), "),
-        ("requests.get.send", "GET /", 64, "a table as JSON"),
+        ("requests.get.send.x", "GET /", 64, "names no table"),
+        ("node", "sh -c 'echo >/etc/x'", 65, "could not write /etc/x"),
+        ("node", "sh -c 'echo it has expired; exit 1'", 65, "The setting `date`"),
         ("node", "sh -c ': >x; ./x'", 65, "`sh` called execve(\"./x\", "),
         ("node", "sleep {nmae}", 64, "setting `node`: nothing here is called {nmae}"),
         ("node", "sleep 1 2>&1", 64, "needs a shell"),

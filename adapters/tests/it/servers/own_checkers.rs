@@ -185,7 +185,8 @@ fn crash_points_go_to_a_rare_operation_too() {
 #[test]
 #[ignore = "slow"]
 fn a_workload_that_nothing_checks_does_not_pass() {
-    let output = with_client(CLIENT).fuzz("--executions 1 --workers 0");
+    let without_end = with_client(CLIENT).with("operations", &json!({ "note": {} }));
+    let output = without_end.fuzz("--executions 1 --workers 0");
     assert!(output.status.code() == Some(64) && text(&output.stderr).contains("set `checker`"), "{output:?}");
     let unknown = checked_by(&prints(&json!({ "verdict": "unknown" })));
     assert_eq!(unknown.fuzz("--executions 1 --steps-max 10 --workers 0").status.code(), Some(2));

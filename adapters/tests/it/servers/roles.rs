@@ -31,6 +31,19 @@ fn a_role_gets_only_its_own_faults_and_requests() {
 
 #[test]
 #[ignore = "slow"]
+fn a_client_of_a_role_needs_each_of_its_nodes() {
+    let requests = json!({ "generate": { "send": "POST /id" } });
+    for (habits, verdict) in [("", "pass"), ("n2-stays-out", "recovers-after-heal")] {
+        let store = Store::moody(habits).with("workload", &"unique-ids").with("requests", &requests);
+        let app = json!({ "nodes": 2, "node": store.settings["node"] });
+        let roles = json!({ "app": app, "user": { "client": "http:app:80" } });
+        let store = store.with("node", &"").with("client", &"").with("nodes", &3).with("roles", &roles);
+        assert_eq!(store.verdict("kill 2; recover 1,2,3"), verdict);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_fault_that_the_roles_exclude_is_not_called_untested() {
     let untested = |of_server: &str, of_client: &str| {
         let store = with_remote_client(&json!({ "client": "http:n1:80", "faults": of_client }));

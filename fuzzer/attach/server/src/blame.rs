@@ -23,6 +23,10 @@ const COMPLAINTS: [&str; 9] = [
     "enoprotoopt",
 ];
 
+/// The starts of calls that runtimes and tools make only to learn whether Linux has them, or that always
+/// have a fallback. Java asks for socket options, and GNU grep splices to `/dev/null`.
+const PROBES: [&str; 3] = ["getsockopt(", "splice", "io_uring_setup"];
+
 fn is_complaint(line: &str) -> bool {
     let line = line.to_ascii_lowercase();
     COMPLAINTS.iter().any(|words| line.contains(words))
@@ -37,6 +41,8 @@ pub(crate) struct Blame {
     survived: BTreeSet<(usize, String)>,
     complaints: BTreeSet<u64>,
     suspects: BTreeSet<String>,
+    /// What becomes a suspect once there has been a fault.
+    suspect_after_fault: Option<&'static str>,
     shortage: Option<(NodeId, &'static str)>,
 }
 
@@ -61,14 +67,31 @@ impl Blame {
         let complains_anew =
             !written.lacked.is_empty() && complaints.any(|it| !self.complaints.contains(&it));
         for call in &written.lacked {
-            let is_excused = self.may_lack.as_ref().is_some_and(|pattern| pattern.is_match(call));
-            if !is_excused && (complains_anew || !self.survived.contains(&tried(call))) {
-                self.suspects.insert(call.clone());
+            let is_probe = PROBES.iter().any(|start| call.starts_with(start));
+            if complains_anew || !is_probe && !self.survived.contains(&tried(call)) {
+                self.suspect(call);
             }
         }
     }
 
-    /// The error that replaces a failure, if there is a doubt.
+    fn suspect(&mut self, call: &str) {
+        if !self.may_lack.as_ref().is_some_and(|pattern| pattern.is_match(call)) {
+            self.suspects.insert(call.to_owned());
+        }
+    }
+
+    /// A program relies on something that misrule lacks, and that matters only if there are faults.
+    pub(crate) fn suspect_after_fault(&mut self, what: &'static str) {
+        self.suspect_after_fault = Some(what);
+    }
+
+    pub(crate) fn note_fault(&mut self) {
+        if let Some(what) = self.suspect_after_fault.take() {
+            self.suspect(what);
+        }
+    }
+
+    /// The error that replaces a failure, if there is a doubt. Its detail makes a campaign save the schedule.
     fn doubt(&self, failure: &str) -> Option<Violation> {
         let why = match self.shortage {
             Some((node, what)) => format!("this machine has denied n{} {what}", node + 1),
@@ -78,7 +101,8 @@ impl Blame {
                 self.suspects.iter().map(String::as_str).collect::<Vec<_>>().join(", ")
             ),
         };
-        Some(observe::unsupported(format!("the server may be sound: {why}. Afterward {failure}")))
+        let error = observe::unsupported(format!("the server may be sound: {why}. Afterward {failure}"));
+        Some(Violation { detail: failure.to_owned(), ..error })
     }
 
     pub(crate) fn judge(&self, violation: Violation) -> Violation {

@@ -1,7 +1,7 @@
 //! Sends the workload's requests through a node's client, and handles the replies.
 
 use crate::antithesis::NOTICE;
-use crate::client::{Connections, Surroundings, error};
+use crate::client::{Connections, Ended, Surroundings, error};
 use crate::config::{Action, Client, STATUS, is_write};
 use crate::events;
 use crate::execution::{ClientHealth, Open, Purpose, TICK};
@@ -68,6 +68,8 @@ impl NodeStep<'_> {
             has_overlapped: false,
             until: self.execution.now + self.config.timeout,
             unsent: None,
+            to_repeat: None,
+            repeats: 0,
         };
         if let Some(Client::Program(program)) = &self.config.node(self.node.me).client {
             self.replace_silent_client();
@@ -82,6 +84,8 @@ impl NodeStep<'_> {
             if let Some(delta) = request["delta"].as_i64().filter(|_| is_of_workload) {
                 request["delta"] = delta.abs().into();
             }
+            let is_repeated = self.config.templates.get(operation).is_some_and(|it| it.retries.0 > 0);
+            open.to_repeat = is_repeated.then(|| request.clone());
             open.unsent = Some(request);
         }
         let replaced = self.execution.requests.open.insert(id, open);
@@ -134,7 +138,6 @@ impl NodeStep<'_> {
 
     /// Lets a built-in client send a request, unless it has done so.
     fn transmit_request(&mut self, id: u64) {
-        let templates = &self.config.templates;
         let unsent = self
             .execution
             .requests
@@ -143,11 +146,33 @@ impl NodeStep<'_> {
             .and_then(|open| Some((open.operation, open.unsent.take()?)));
         let Some((operation, request)) = unsent else { return };
         let sent = self.with_connections(|connections, state, around| {
-            connections.send(state, around, id, templates.get(operation).ok_or("no such request")?, request)
+            connections.send(state, around, id, operation, request)
         });
         if let Some(Err(why)) = sent {
-            self.handle_reply(id, error(true, why));
+            self.handle_broken(id, error(true, why));
         }
+    }
+
+    /// A request has got no reply, and will get none. If it is to be repeated, that waits for its timeout.
+    fn handle_broken(&mut self, id: u64, reply: Value) {
+        if self.execution.requests.open.get(&id).is_some_and(|open| open.to_repeat.is_none()) {
+            self.handle_reply(id, reply);
+        }
+    }
+
+    /// Sends a request again that has timed out, if its template says so. Returns whether it did.
+    fn repeat_request(&mut self, id: u64) -> bool {
+        let Some(open) = self.execution.requests.open.get_mut(&id).filter(|it| it.to_repeat.is_some()) else {
+            return false;
+        };
+        open.repeats += 1;
+        open.until = self.execution.now + self.config.timeout;
+        open.unsent.clone_from(&open.to_repeat);
+        open.to_repeat.take_if(|_| open.repeats == self.config.templates[open.operation].retries.0);
+        let operation = open.operation;
+        self.execution.log(self.node.me, format_args!("the client repeats its `{operation}`"));
+        self.transmit_request(id);
+        true
     }
 
     /// `None` if the client is a program, or paused.
@@ -157,11 +182,13 @@ impl NodeStep<'_> {
     ) -> Option<R> {
         let own = self.config.node(self.node.me);
         let client = own.client.as_ref().filter(|_| !self.is_held(Role::Client))?;
-        let Client::BuiltIn { protocol, server, port } = *client else { return None };
+        let Client::BuiltIn { protocol, ref servers, port } = *client else { return None };
         let around = Surroundings {
             protocol,
             port,
-            server,
+            servers,
+            templates: &self.config.templates,
+            keeps_cookies: self.config.rules.clients_keep_cookies,
             hosts: &own.site.hosts,
             me: self.node.me,
             follows_redirects: self.config.rules.clients_follow_redirects,
@@ -176,8 +203,9 @@ impl NodeStep<'_> {
     /// Handles replies, times out late requests, and polls the server's status.
     pub(crate) fn poll_requests(&mut self) {
         let now = self.execution.now;
-        for (id, reply) in self.with_connections(Connections::replies).unwrap_or_default() {
-            self.handle_reply(id, reply);
+        for Ended { id, reply, is_broken } in self.with_connections(Connections::replies).unwrap_or_default()
+        {
+            if is_broken { self.handle_broken(id, reply) } else { self.handle_reply(id, reply) }
         }
         let late = self
             .execution
@@ -186,6 +214,9 @@ impl NodeStep<'_> {
             .iter()
             .filter(|(_, open)| open.node == self.node.me && open.until <= now);
         for id in late.map(|(id, _)| *id).collect::<Vec<_>>() {
+            if self.repeat_request(id) {
+                continue;
+            }
             self.handle_reply(id, error(false, "no reply in time"));
             let has_program = self.program(Role::Client).is_some();
             if let health @ ClientHealth::Replies = &mut self.execution.record(self.node.me).client_health
@@ -212,6 +243,7 @@ impl NodeStep<'_> {
                 let me = self.node.me;
                 self.execution.log(me, format_args!("the client reports {line:.400}"));
                 self.execution.note(line);
+                self.record_event(|| events::reported(name, &reply));
                 misrule_world::scenario::marks::line(line, me);
                 self.execution.add_entry(|| Entry::new(EntryType::Event, name, Some(me), &reply));
             }
@@ -222,13 +254,17 @@ impl NodeStep<'_> {
         }
     }
 
-    fn handle_reply(&mut self, id: u64, reply: Value) {
-        let Some(Open { purpose, node, kind, is_write, is_counted, .. }) =
+    fn handle_reply(&mut self, id: u64, mut reply: Value) {
+        let Some(Open { purpose, node, operation, kind, is_write, is_counted, repeats, .. }) =
             self.execution.requests.open.remove(&id)
         else {
             return;
         };
         let text = reply["text"].as_str().map_or_else(|| reply.to_string(), str::to_owned);
+        // An earlier try may have taken effect.
+        if repeats > 0 && matches!(Reply::of(&kind, &reply), Reply::Definite(_)) {
+            reply = error(false, &text);
+        }
         let class = Reply::of(&kind, &reply);
         let is_served = is_served(class);
         // A sound server refuses a lock that is held.
@@ -251,6 +287,10 @@ impl NodeStep<'_> {
         self.execution.requests.failing |= u64::from(!is_served) << node;
         if is_served && is_counted {
             self.execution.counts.succeeded(invocation.operation, self.execution.has_had_fault);
+        }
+        // A node that did not serve at the start, such as a follower, may be right to refuse.
+        if class == Reply::Indefinite && self.execution.startup.served >> node & 1 != 0 {
+            self.execution.count_if_calm(format_args!("`{operation}` got no reply or an unexpected error"));
         }
         self.note_client_health(is_served);
         self.add_reply_to_history(call, invocation, class, &reply);

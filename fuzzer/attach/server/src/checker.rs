@@ -97,6 +97,15 @@ impl ServerChecker {
             events.retain(|it| !matches!(*it, ClientEvent::Asked { operation, .. } if is_own(operation)));
             self.listener.after(seen.choice, &events, report);
         }
+        let mut execution = self.execution.borrow_mut();
+        if execution.has_had_fault {
+            execution.excuses.blame.note_fault();
+        }
+        // The skip may be the cause, so the violation only ends the overtime.
+        if !execution.skipped.is_zero() {
+            execution.violation = report.violation.take();
+        }
+        drop(execution);
         report.violation = report.violation.take().map(|it| self.excuse_violation(it));
     }
 
@@ -190,9 +199,12 @@ impl Recovers<Servers> for ServerChecker {
     }
 
     fn waits_for(&self, _now: &Recovering<'_, Servers>, node: NodeId) -> String {
-        let error = self.execution.borrow_mut().record(node).error.clone();
+        let record = self.execution.borrow_mut().record(node).clone();
         let what = if self.driver.borrow().is_writing() { "write" } else { "request" };
-        match error {
+        match record.error {
+            _ if record.exits_after_faults > 0 => {
+                format!("its server to stay up (it {:.200})", record.last_exit.replace('\n', " "))
+            }
             _ if self.config.node(node).client.is_none() => "nothing: it has no client".to_owned(),
             Some(error) => format!("a {what} that succeeds (its last got: {error:.200})"),
             None => "nothing: it serves".to_owned(),

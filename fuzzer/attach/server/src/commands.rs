@@ -1,8 +1,10 @@
 //! Runs the commands of a test template on a node, and takes the assertions of all its programs.
 
 use crate::antithesis::{Assertion, COMMANDS_MAX, Message, Prefix, Started};
+use crate::config::STOP_FAULTS;
 use crate::node::{NodeStep, Role};
 use crate::patterns::report_operator;
+use crate::running::Ends;
 use misrule_models::{Key, stable_hash};
 use misrule_world::Violation;
 use serde_json::Deserializer;
@@ -34,10 +36,18 @@ impl NodeStep<'_> {
         let name = self.config.name_of(operation);
         let (prefix, ref program) = self.config.node(node).commands[name];
         let Some(slot) = self.execution.commands.slot_for(prefix, node) else { return };
-        if prefix == Prefix::Eventually {
+        let is_after_faults = self.execution.commands.have_faults_stopped;
+        if prefix == Prefix::Eventually || prefix == Prefix::Suite && is_after_faults {
             self.execution.kill_commands(|_| true);
         }
-        let repeats = self.execution.commands.start(Started { node, slot, operation, name, prefix, seed });
+        if !is_after_faults && self.config.node(node).stop_faults.iter().any(|it| it == name) {
+            self.execution.excuses.blame.suspect_after_fault(STOP_FAULTS);
+        }
+        if prefix == Prefix::Suite {
+            self.execution.suite.failure = None;
+        }
+        let started = Started { node, slot, operation, name, prefix, seed, is_after_faults };
+        let repeats = self.execution.commands.start(started);
         self.execution.counts.requested(operation);
         self.execution.log(node, format_args!("{name} starts"));
         self.kill(Role::Template(slot));
@@ -57,24 +67,48 @@ impl NodeStep<'_> {
     /// Runs the commands that can run, and returns whether any did.
     pub(crate) fn run_commands(&mut self) -> bool {
         self.reap_commands();
-        (0..COMMANDS_MAX).fold(false, |has_run, slot| self.run(Role::Template(slot)) | has_run)
+        let roles = (0..COMMANDS_MAX).flat_map(|slot| [Role::Template(slot), Role::Helper(slot)]);
+        roles.fold(false, |has_run, role| self.run(role) | has_run)
+    }
+
+    /// Lets the processes that an ended command has left in the background run on.
+    pub(crate) fn keep_helpers(&mut self, slot: usize) {
+        let Some(mut running) = self.program(Role::Template(slot)).take_if(|it| it.last.end.is_none()) else {
+            return;
+        };
+        running.ends = Ends::WithLast;
+        let started = |slot| self.node.programs[Role::Helper(slot).slot()].as_ref().map(|it| it.started);
+        let free =
+            Role::Helper((0..COMMANDS_MAX).min_by_key(|slot| started(*slot)).expect("there are slots"));
+        if self.program(free).is_some() {
+            self.execution.log(self.node.me, "misrule ends the oldest background processes of a command");
+        }
+        self.kill(free);
+        *self.program(free) = Some(running);
     }
 
     /// `how` describes the exit, with the end of the command's output.
     pub(crate) fn template_command_ended(&mut self, slot: usize, status: ExitStatus, how: &str) {
         let me = self.node.me;
         let execution = &mut *self.execution;
-        let Some(Started { operation, name, prefix, .. }) = execution.commands.end(me, slot) else { return };
+        let Some(started) = execution.commands.end(me, slot) else { return };
+        let Started { operation, name, prefix, is_after_faults, .. } = started;
+        let cannot_start = status.code().is_some_and(|it| CANNOT_START.contains(&it));
         let text = format!("`{name}` on n{} {how}", me + 1);
         execution.note((name, status.code()));
         if status.success() {
             execution.log(me, format_args!("{name} succeeds"));
             execution.counts.succeeded(operation, execution.has_had_fault);
             report_operator(name, true);
-            if prefix.is_drawn() && self.config.checker.is_none() {
+            if prefix.is_drawn() && self.config.checker.is_none() && execution.is_ready() {
                 execution.count_as_checked();
             }
-        } else if !execution.is_ready() || status.code().is_some_and(|it| CANNOT_START.contains(&it)) {
+            if prefix == Prefix::Suite {
+                self.suite_ended(operation, None, is_after_faults);
+            }
+        } else if prefix == Prefix::Suite && !cannot_start {
+            self.suite_ended(operation, Some(text), is_after_faults);
+        } else if !execution.is_ready() || cannot_start {
             execution.abort(text);
         } else if execution.has_failed_disk() || self.cx.disk().has_met_fault() {
             execution.log(me, format_args!("{name} fails, perhaps because a disk has failed"));
@@ -90,8 +124,15 @@ impl NodeStep<'_> {
         let Some(running) = self.program(role) else { return };
         let has_ended = running.status().is_some();
         let mut syscalls = running.syscalls();
+        let has_opened = std::mem::take(&mut syscalls.has_opened_outbox);
+        let has_written = !syscalls.outbox.is_empty();
         let messages = take_whole(&mut syscalls.outbox, has_ended);
         drop(syscalls);
+        // An SDK that buffers its messages hides them, since a server never ends by itself.
+        if role == Role::Server {
+            self.execution.server_counts.outboxes += u64::from(has_opened);
+            self.execution.server_counts.outbox_writes += u64::from(has_written);
+        }
         match messages {
             Ok(messages) => messages.into_iter().for_each(|message| self.handle_message(role, message)),
             Err(why) => {
@@ -103,7 +144,7 @@ impl NodeStep<'_> {
 
     fn handle_message(&mut self, role: Role, message: Message) {
         match message {
-            Message::Assertion(assertion) => self.asserted(&assertion),
+            Message::Assertion(assertion) => self.asserted(role, &assertion),
             Message::Guidance(code) => _ = self.execution.coverage.shapes.insert((Key::QUANTITY, code)),
             Message::SetupComplete => {
                 self.execution.startup.awaits_setup_complete = false;
@@ -114,8 +155,11 @@ impl NodeStep<'_> {
         }
     }
 
-    fn asserted(&mut self, assertion: &Assertion) {
+    fn asserted(&mut self, role: Role, assertion: &Assertion) {
         assertion.tell_goal(self.node.me);
+        let commands = &mut self.execution.commands;
+        commands.has_checked_after_faults |=
+            assertion.has_checked() && commands.have_faults_stopped && role != Role::Server;
         if assertion.has_checked() && self.config.checker.is_none() && self.execution.is_ready() {
             self.execution.count_as_checked();
         }

@@ -15,6 +15,8 @@ pub(crate) enum Doubt {
     Undecided,
     HangingCommand,
     FinalRequests,
+    Late,
+    Tests,
 }
 
 impl Doubt {
@@ -35,6 +37,8 @@ impl Doubt {
             Self::Undecided => "a checker could not decide",
             Self::HangingCommand => "a command of the template did not end",
             Self::FinalRequests => "the requests for the end failed",
+            Self::Tests => "the tests failed, but a disk or an operator may be the cause",
+            Self::Late => "the servers recovered only after the clocks had skipped ahead (see `patience`)",
         }
     }
 }

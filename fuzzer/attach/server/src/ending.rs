@@ -1,11 +1,14 @@
 //! The user's part of the end of an execution. After the cluster has recovered, the template's last command
-//! runs, each client makes the final requests, and the checker reads the history.
+//! or the test suite runs, each client makes the final requests, and the checker reads the history.
 
 use crate::antithesis::Prefix;
-use crate::config::{Config, OwnChecker};
+use crate::config::{Config, Kind, OwnChecker};
 use crate::doubt::Doubt;
 use crate::execution::Execution;
+use crate::node::STAYS_UP;
+use crate::overtime::Missing;
 use crate::own_checker::{self, Verdict};
+use crate::suite;
 use misrule_world::{Choice, Cluster, Direction, Enabled, NO_CLIENT, NodeId, bits, unsupported};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -23,6 +26,10 @@ enum Stage {
     /// The commands of the template get time to finish.
     Draining,
     LastCommand,
+    /// The next run of the test suite begins at this time.
+    BeforeTests(Duration),
+    /// A run of the test suite has until this time.
+    Testing(Duration),
     /// The next round of final requests begins at this time.
     Pausing(Duration),
     Requesting,
@@ -36,6 +43,12 @@ pub(crate) struct Ending {
     core: u64,
     /// The node and the operation of each request that this round has yet to make.
     left: VecDeque<(NodeId, u8)>,
+    /// What the last verdict blames the servers for, if more time could clear them.
+    overdue: Option<Missing>,
+    /// Whether the overtime has run since the last step.
+    resumes: bool,
+    /// For how long the final requests may fail.
+    requests_for: Option<Duration>,
 }
 
 /// Lets the checker read the history so far. A failure, or an error of the checker, ends the phase.
@@ -71,7 +84,124 @@ pub(crate) fn check_history(
 
 impl Ending {
     pub(crate) fn new(begun: Duration, core: u64) -> Self {
-        Self { stage: Stage::Draining, begun, core, left: VecDeque::new() }
+        Self {
+            stage: Stage::Draining,
+            begun,
+            core,
+            left: VecDeque::new(),
+            overdue: None,
+            resumes: false,
+            requests_for: None,
+        }
+    }
+
+    pub(crate) fn take_overdue(&mut self) -> Option<Missing> {
+        self.overdue.take()
+    }
+
+    /// Makes the check that is overdue run again after the overtime.
+    pub(crate) fn repeat(&mut self) {
+        self.resumes = true;
+        self.stage = match self.stage {
+            Stage::Testing(_) => Stage::BeforeTests(Duration::ZERO),
+            Stage::Requesting => Stage::Pausing(Duration::ZERO),
+            other => other,
+        };
+    }
+
+    fn blame(&mut self, missing: Missing, verdict: Direction) -> Direction {
+        self.overdue = Some(missing);
+        verdict
+    }
+
+    /// Whether an application, or a server that has exited, has yet to show that it stays up. No client may
+    /// ask it, as none asks a worker.
+    fn has_unsteady_server(&self, config: &Config, execution: &Execution) -> bool {
+        let is_unsteady = |node| {
+            let record = &execution.records[usize::from(node)];
+            let own = config.node(node);
+            // One that gave up after a while must last longer than that.
+            let needed =
+                STAYS_UP + Some(record.last_life).filter(|it| *it < config.patience).unwrap_or_default();
+            (own.has_server() && own.kind == Some(Kind::App) || record.exits > 0)
+                && (record.has_exited || execution.now < record.started + needed)
+        };
+        let is_excused = execution.has_failed_disk() || execution.excuses.has_been_operated;
+        config.rules.watches_restarts
+            && execution.are_all(self.core)
+            && !is_excused
+            && bits(self.core).any(is_unsteady)
+    }
+
+    /// Whether a command runs although nothing shows that it gets anything done, and no later command takes
+    /// its place.
+    fn has_hanging_command(config: &Config, execution: &Execution) -> bool {
+        config.rules.has_overtime
+            && !execution.commands.is_idle()
+            && !execution.commands.has_checked_after_faults
+            && config.commands(|prefix| matches!(prefix, Prefix::Eventually | Prefix::Suite)).is_empty()
+    }
+
+    /// Waits for the servers and the commands. Afterward it enters the next stage, and returns its first step
+    /// if that is known.
+    fn drain(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
+        let now = execution.now;
+        let passed = now.saturating_sub(self.begun);
+        let is_idle = execution.commands.is_idle();
+        let needs_time = config.has_template() || config.probe_operation().is_none();
+        let is_unsteady = self.has_unsteady_server(config, execution);
+        let hangs = Self::has_hanging_command(config, execution);
+        if needs_time && passed < SETTLING
+            || !is_idle && passed < config.patience
+            || (is_unsteady || hangs || !is_idle && config.suite().is_some()) && passed < config.outage_max()
+        {
+            return Some(self.wait(Cluster::SECOND));
+        }
+        if is_unsteady {
+            let stall = Direction::Stalled(format!("{} s", config.outage_max().as_secs()));
+            return Some(self.blame(Missing::Progress, stall));
+        }
+        self.begun = now;
+        if config.suite().is_some() && execution.are_all(self.core) {
+            self.stage = Stage::BeforeTests(now);
+            return None;
+        }
+        if let Some(command) = self.last_command(config, execution) {
+            self.stage = Stage::LastCommand;
+            return Some(Direction::Step(command));
+        }
+        // A command that hangs keeps the final check from running.
+        let has_final_check = !config.commands(|prefix| prefix == Prefix::Finally).is_empty();
+        if hangs || !is_idle && has_final_check {
+            execution.give_up(Doubt::HangingCommand);
+        }
+        self.stage = Stage::Pausing(now);
+        None
+    }
+
+    /// The test suite has ended, or has had its time. Returns the end of the phase, if that is a failure.
+    fn conclude_tests(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
+        let now = execution.now;
+        let passed = now.saturating_sub(self.begun);
+        let hangs = (!execution.commands.is_idle()).then(|| "the tests do not end".to_owned());
+        match hangs.or_else(|| execution.suite.failure.clone()) {
+            None => {}
+            // The pauses double, since each run is costly.
+            Some(_) if passed < config.outage_max() => {
+                self.stage = Stage::BeforeTests(now + passed.max(Duration::from_secs(1)));
+                return None;
+            }
+            Some(_) if execution.has_failed_disk() || execution.excuses.has_been_operated => {
+                execution.give_up(Doubt::Tests);
+            }
+            Some(failure) => {
+                let text = format!("{} s after the faults have stopped, {failure}", passed.as_secs());
+                return Some(self.blame(Missing::Progress, Direction::Failed(suite::violation(text))));
+            }
+        }
+        self.stage = Stage::Pausing(now);
+        self.begun = now;
+        None
     }
 
     fn wait(&self, timer: u8) -> Direction {
@@ -88,25 +218,32 @@ impl Ending {
             return execution.give_up(doubt);
         }
         let now = execution.now;
+        // The first try may meet a connection that a skip has expired, so checks get `patience` again.
+        if std::mem::take(&mut self.resumes) {
+            self.begun = (now + config.patience).saturating_sub(config.outage_max());
+            self.requests_for = Some(config.outage_max());
+        }
         let passed = now.saturating_sub(self.begun);
         let is_idle = execution.commands.is_idle();
-        let needs_time = config.has_template() || config.probe_operation().is_none();
         match self.stage {
-            Stage::Draining if needs_time && passed < SETTLING || !is_idle && passed < config.patience => {
+            Stage::Draining => {
+                if let Some(direction) = self.drain(config, execution) {
+                    return direction;
+                }
+            }
+            Stage::BeforeTests(until) | Stage::Pausing(until) if now < until => {
                 return self.wait(Cluster::SECOND);
             }
-            Stage::Draining => {
-                self.stage = Stage::LastCommand;
-                self.begun = now;
-                if let Some(command) = self.last_command(config, execution) {
-                    return Direction::Step(command);
+            Stage::BeforeTests(_) => {
+                let (node, operation) = config.suite().expect("only a suite leads here");
+                self.stage = Stage::Testing(now + config.outage_max());
+                return Direction::Step(Choice::Request { node, operation, argument: 0, client: NO_CLIENT });
+            }
+            Stage::Testing(until) if !is_idle && now < until => return self.wait(Cluster::SECOND),
+            Stage::Testing(_) => {
+                if let Some(end) = self.conclude_tests(config, execution) {
+                    return end;
                 }
-                // A command that hangs keeps the final check from running.
-                let has_final_check = !config.commands(|prefix| prefix == Prefix::Finally).is_empty();
-                if !is_idle && has_final_check {
-                    execution.give_up(Doubt::HangingCommand);
-                }
-                self.stage = Stage::Pausing(now);
             }
             Stage::LastCommand if !is_idle && passed < config.outage_max() => {
                 return self.wait(Cluster::SECOND);
@@ -118,7 +255,6 @@ impl Ending {
                 self.stage = Stage::Pausing(now);
                 self.begun = now;
             }
-            Stage::Pausing(until) if now < until => return self.wait(Cluster::SECOND),
             Stage::Pausing(_) => {
                 let requests = |node| bits(config.final_operations()).map(move |operation| (node, operation));
                 self.left.extend(bits(self.core & config.clients()).flat_map(requests));
@@ -152,11 +288,14 @@ impl Ending {
     }
 
     /// The end of the phase, unless another round may change it.
-    fn verdict(&self, config: &Config, execution: &mut Execution) -> Option<Direction> {
+    fn verdict(&mut self, config: &Config, execution: &mut Execution) -> Option<Direction> {
         let passed = execution.now.saturating_sub(self.begun);
         let asked = self.core & config.clients();
         let has_replies = config.are_enough(asked & !execution.requests.failing, asked);
-        if execution.excuses.doubt.is_none() && !has_replies && passed < config.patience {
+        if execution.excuses.doubt.is_none()
+            && !has_replies
+            && passed < self.requests_for.unwrap_or(config.patience)
+        {
             return None;
         }
         let is_whole = execution.are_all(self.core);
@@ -167,7 +306,7 @@ impl Ending {
             Ok(Verdict::Pass) => Some(Direction::Progressed),
             Ok(Verdict::Pending(_)) if passed < config.outage_max() => None,
             Ok(Verdict::Pending(complaint)) if is_whole && !execution.has_failed_disk() => {
-                Some(Direction::Failed(complaint.violation()))
+                Some(self.blame(Missing::Data, Direction::Failed(complaint.violation())))
             }
             Ok(_) => Some(execution.give_up(Doubt::Undecided)),
         }

@@ -82,6 +82,13 @@ pub(crate) fn asked(call: Call, request: &Value) -> EventKind {
     EventKind::Asked { call, keys: keys.collect(), text: transaction(request) }
 }
 
+/// An event that a client program reports, with its other fields.
+pub(crate) fn reported(name: &str, line: &Value) -> EventKind {
+    let fields = line.as_object().into_iter().flatten().filter(|(field, _)| *field != "event");
+    let words = fields.map(|(field, value)| format!(" {field}={}", plain(value)));
+    EventKind::Reported(cut(&format!("{name}{}", words.collect::<Vec<_>>().concat())))
+}
+
 /// Like [`ended`], for an operation whose meaning only the user knows.
 pub(crate) fn own_ended(call: Call, kind: &str, reply: &Value) -> EventKind {
     let (outcome, field) = match Reply::of(kind, reply) {

@@ -27,7 +27,7 @@ impl NodeStep<'_> {
     pub(crate) fn update_probes(&mut self) {
         let me = self.node.me;
         let server = self.node.programs[Role::Server.slot()].as_mut();
-        let Some(server) = server.filter(|_| self.config.has_breakpoints) else { return };
+        let Some(server) = server.filter(|_| self.config.has_breakpoints(me)) else { return };
         let reach = &self.execution.coverage.reach;
         let is_new = server.records_workload.is_none();
         if server.records_workload.replace(reach.has_workload_begun) != server.records_workload {

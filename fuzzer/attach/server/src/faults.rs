@@ -1,5 +1,6 @@
 //! Carries out the faults that act on a server's processes, clock and files.
 
+use crate::antithesis::COMMANDS_MAX;
 use crate::execution::Pending;
 use crate::node::{NodeStep, Role};
 use misrule_world::failpoint::Failpoint;
@@ -62,6 +63,7 @@ impl NodeStep<'_> {
         self.node.is_paused = false;
         self.execution.kill_commands(|node| node == me);
         self.reap_commands();
+        (0..COMMANDS_MAX).for_each(|slot| self.kill(Role::Helper(slot)));
         if !self.config.node(me).has_server() {
             self.kill_client();
         }

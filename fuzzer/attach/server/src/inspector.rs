@@ -1,6 +1,7 @@
 //! Implements [`Inspector`] for servers, and records what it hands out.
 
 use crate::capture::{self, Capture};
+use crate::config::{Config, NodeConfig};
 use crate::execution::Execution;
 use crate::history::History;
 use crate::node::{Node, NodeStep, Role};
@@ -16,6 +17,7 @@ use std::io;
 use std::sync::mpsc::channel;
 
 pub(crate) struct ClusterInspector<'a> {
+    pub(crate) config: &'a Config,
     pub(crate) execution: &'a RefCell<Execution>,
     pub(crate) last_snapshot: &'a RefCell<Result<u64, String>>,
     /// `None` for a node that is down.
@@ -27,6 +29,19 @@ impl Inspector for ClusterInspector<'_> {
         let execution = &mut *self.execution.borrow_mut();
         let checker_input = execution.history.as_mut().map(History::take_new).unwrap_or_default();
         Events { checker_input, ..execution.diagnostics.events.take(execution.now) }
+    }
+
+    fn roles(&self) -> Vec<String> {
+        let of = |(number, node): (u8, &NodeConfig)| {
+            let host =
+                node.site.host.as_ref().filter(|host| **host != node.role && **host != format!("n{number}"));
+            match host {
+                Some(host) if node.role.is_empty() => host.clone(),
+                Some(host) => format!("{} ({host})", node.role),
+                None => node.role.clone(),
+            }
+        };
+        (1..).zip(&self.config.nodes).map(of).collect()
     }
 
     fn last_snapshot(&self) -> Result<u64, String> {

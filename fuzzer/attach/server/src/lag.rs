@@ -41,6 +41,12 @@ impl Lack {
         }
     }
 
+    /// This much time is not to count.
+    pub(crate) fn leave_out(&mut self, time: Duration) {
+        self.since += time;
+        self.begun += time;
+    }
+
     pub(crate) fn lag(&self, execution: &Execution) -> Lag {
         Lag {
             source: self.source,

@@ -24,6 +24,7 @@ mod execution;
 mod failpoints;
 mod faults;
 mod functions;
+mod hints;
 mod history;
 mod inspector;
 mod lag;
@@ -31,6 +32,7 @@ mod lenses;
 mod load;
 mod node;
 mod output;
+mod overtime;
 mod own_checker;
 mod patterns;
 mod prepare;
@@ -39,10 +41,12 @@ mod recovery;
 mod running;
 mod snapshot;
 mod start;
+mod suite;
 mod system;
 mod tactics;
 mod template;
 mod verdict;
+mod waits;
 
 use checker::ServerChecker;
 use config::Config;
@@ -95,7 +99,7 @@ pub fn server() -> Target {
     .contract("tcp,ordered,names=journalled")
     .specification(Named::KeyValue)
     .lenses(&lenses::LENSES.map(|(name, _)| name))
-    .properties(&[node::RUNS, patterns::CLEAN, recovery::WRITES_SURVIVE, commands::SUCCEED])
+    .properties(&[node::RUNS, patterns::CLEAN, recovery::WRITES_SURVIVE, commands::SUCCEED, suite::PASS])
     .formerly("rules", "3")
     .steps_max(120);
     for property in config::workloads().flat_map(|entry| entry.properties) {

@@ -2,12 +2,13 @@
 
 use crate::antithesis::COMMANDS_MAX;
 use crate::client::Connections;
-use crate::config::{Config, OwnChecker};
+use crate::config::{Config, Kind, OwnChecker};
 use crate::doubt::Doubt;
 use crate::execution::{Execution, Stage, TICK};
+use crate::hints;
 use crate::output::Line;
 use crate::patterns::{shape, words};
-use crate::running::{Running, Written, command_of};
+use crate::running::{Ends, Running, Written, command_of};
 use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
 use misrule_launch::{Program, describe_exit, excerpt};
@@ -27,6 +28,10 @@ const LINES: u8 = 1;
 pub(crate) const PACKETS: u8 = 2;
 /// After an allowed exit, a server is restarted after this long, as a service manager would do.
 const RESTART_AFTER: Duration = Duration::from_secs(1);
+/// If it keeps exiting, that pause doubles this often, since each start costs CPU time.
+const RESTART_DOUBLINGS: u32 = 4;
+/// A server that has run for this long has started successfully.
+pub(crate) const STAYS_UP: Duration = Duration::from_secs(5);
 /// A server that has exited this often over bad data is not restarted, since each start costs CPU time.
 const REFUSALS_MAX: u32 = 3;
 /// After this many rounds, time passes even if the node's programs keep waking each other.
@@ -54,11 +59,14 @@ pub(crate) enum Role {
     Command,
     /// A command of a test template, with its position among those of the node.
     Template(usize),
+    /// The processes that such a command has left in the background.
+    Helper(usize),
 }
 
 impl Role {
     fn all() -> impl Iterator<Item = Self> {
-        [Self::Client, Self::Server, Self::Command].into_iter().chain((0..COMMANDS_MAX).map(Self::Template))
+        let of_templates = (0..COMMANDS_MAX).flat_map(|slot| [Self::Template(slot), Self::Helper(slot)]);
+        [Self::Client, Self::Server, Self::Command].into_iter().chain(of_templates)
     }
 
     /// Its position among the programs of a node.
@@ -68,6 +76,7 @@ impl Role {
             Self::Server => 1,
             Self::Command => 2,
             Self::Template(slot) => 3 + slot,
+            Self::Helper(slot) => 3 + COMMANDS_MAX + slot,
         }
     }
 
@@ -80,7 +89,7 @@ impl Role {
 pub(crate) struct Node {
     pub(crate) me: NodeId,
     /// By role.
-    pub(crate) programs: [Option<Running>; Role::Template(COMMANDS_MAX).slot()],
+    pub(crate) programs: [Option<Running>; Role::Helper(COMMANDS_MAX).slot()],
     pub(crate) machine: Arc<Machine>,
     pub(crate) locks: misrule_syscalls::Locks,
     pub(crate) clock: Clock,
@@ -144,6 +153,8 @@ impl NodeStep<'_> {
             self.begin();
             // A disk fault excuses only the process that has met it.
             self.execution.record(me).has_disk_failed = false;
+            self.execution.record(me).has_exited = false;
+            self.execution.record(me).started = self.execution.now;
             self.record_event(|| EventKind::Started);
         }
         let crashes =
@@ -153,9 +164,13 @@ impl NodeStep<'_> {
         let has_two_processors = role == Role::Server
             && rules.may_have_two_processors
             && Cluster::has_two_processors(self.cx.seed());
-        let command = command_of(program, self.config.node(me), has_two_processors);
+        let command = command_of(program, self.config.node(me), rules, has_two_processors);
         match Running::start(command, self.config.node(me), machine, locks, clock, identity, crashes) {
-            Ok(running) => {
+            Ok(mut running) => {
+                if let Role::Template(_) = role {
+                    running.ends =
+                        if rules.commands_leave_helpers { Ends::WithFirst } else { Ends::AsScript };
+                }
                 let mut syscalls = self.program(role).insert(running).syscalls();
                 syscalls.outlives_disk = role == Role::Client;
                 syscalls.write_time = rules.write_time;
@@ -261,7 +276,7 @@ impl NodeStep<'_> {
         self.node.is_paused
             && match role {
                 Role::Client => !self.config.node(self.node.me).has_server(),
-                Role::Server | Role::Template(_) => true,
+                Role::Server | Role::Template(_) | Role::Helper(_) => true,
                 Role::Command => false,
             }
     }
@@ -382,7 +397,8 @@ impl NodeStep<'_> {
 
     fn ended(&mut self, role: Role, status: ExitStatus) {
         let me = self.node.me;
-        let may_exit = self.node.may_exit;
+        let is_app = self.config.node(me).kind == Some(Kind::App);
+        let may_exit = self.node.may_exit || is_app;
         let record = self.execution.record(me);
         let is_allowed = may_exit || record.may_refuse() || self.cx.disk().has_met_fault();
         let is_stopping = record.stops_by.is_some()
@@ -390,11 +406,17 @@ impl NodeStep<'_> {
         let (tail, log) =
             self.program(role).as_ref().map(|it| (it.tail(), it.last_lines())).unwrap_or_default();
         let stack = self.program(role).as_ref().map(Running::stack).unwrap_or_default();
+        if let Role::Template(slot) = role
+            && self.config.rules.commands_leave_helpers
+        {
+            self.keep_helpers(slot);
+        }
         self.kill(role);
         let how = format!("{}{log}", describe_exit(status));
         match role {
             Role::Command => self.command_ended(status.success(), &how),
             Role::Template(slot) => self.template_command_ended(slot, status, &how),
+            Role::Helper(_) => {}
             Role::Client => self.execution.abort(format!("the client on n{} {how}", me + 1)),
             // A server that was told to end may do so with any status, but it may not crash.
             Role::Server if is_stopping => {
@@ -403,15 +425,15 @@ impl NodeStep<'_> {
             }
             Role::Server if is_allowed => {
                 self.execution.log(me, format_args!("the server {}", describe_exit(status)));
-                self.execution.excuses.has_had_allowed_exit |= may_exit;
-                let time = self.execution.now + RESTART_AFTER;
-                let record = self.execution.record(me);
-                record.refusals += u32::from(record.has_bad_data && !may_exit);
-                self.node.starts_at = (record.refusals < REFUSALS_MAX).then_some(time);
+                // No exit excuses an application for not serving again.
+                self.execution.excuses.has_had_allowed_exit |= may_exit && !is_app;
+                if is_app {
+                    self.execution.count_if_calm(format_args!("the application on n{} exited", me + 1));
+                }
+                self.restart_after_exit(may_exit, how);
             }
             Role::Server if !self.execution.is_ready() => {
-                self.execution
-                    .abort(format!("before the cluster was ready, the server on n{} {how}", me + 1));
+                self.abort_early_exit(&how);
             }
             Role::Server => {
                 let how = format!("{}{}", describe_exit(status), excerpt(&tail));
@@ -421,6 +443,33 @@ impl NodeStep<'_> {
                 self.execution.violation = Some(violation);
             }
         }
+    }
+
+    fn abort_early_exit(&mut self, how: &str) {
+        let me = self.node.me;
+        let hints = hints::for_error(how, self.config, me);
+        self.execution.abort(format!("before the cluster was ready, the server on n{} {how}{hints}", me + 1));
+    }
+
+    /// Acts as a service manager. `is_meant` is false if only the disk excuses the exit.
+    fn restart_after_exit(&mut self, is_meant: bool, how: String) {
+        let now = self.execution.now;
+        let rules = self.config.rules;
+        let have_faults_stopped = self.execution.commands.have_faults_stopped;
+        let is_ready = self.execution.is_ready();
+        let record = self.execution.record(self.node.me);
+        record.refusals += u32::from(record.has_bad_data && !is_meant);
+        record.has_exited = true;
+        record.last_life = now.saturating_sub(record.started);
+        record.exits = if now < record.started + STAYS_UP { record.exits + 1 } else { 1 };
+        record.exits_after_faults += u32::from(is_meant && have_faults_stopped && rules.has_overtime);
+        let doublings = if rules.watches_restarts { (record.exits - 1).min(RESTART_DOUBLINGS) } else { 0 };
+        let time = now + (RESTART_AFTER * (1 << doublings)).min(self.config.patience).max(RESTART_AFTER);
+        self.node.starts_at = (record.refusals < REFUSALS_MAX).then_some(time);
+        if !is_ready && rules.watches_restarts && time > self.config.outage_max() {
+            return self.abort_early_exit(&how);
+        }
+        record.last_exit = how;
     }
 
     /// When the node has something to do by itself.

@@ -9,19 +9,22 @@ use crate::doubt::Doubt;
 use crate::ending::{Ending, check_history};
 use crate::execution::{ClientHealth, Execution, NodeRecord};
 use crate::lag::{Lack, source_of};
+use crate::overtime::{Missing, Overtime};
 use crate::verdict::{Facts, Round, Source, Verdict, judge};
+use crate::waits::THREE_SECONDS;
 use misrule_engine::MAY_LAG;
 use misrule_world::{
     Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
 };
 use std::collections::VecDeque;
+use std::fmt::Write;
 use std::time::Duration;
 
 pub(crate) const WRITES_SURVIVE: (&str, &str) =
     ("writes-survive", "After faults, each node that serves shows every acknowledged write.");
 
 /// The timers for the pause between rounds: at first, and later.
-const PAUSES: [u8; 2] = [Cluster::SECOND, Cluster::SECOND + 1];
+const PAUSES: [u8; 2] = [Cluster::SECOND, THREE_SECONDS];
 
 /// What the rounds are for.
 #[derive(Default)]
@@ -61,6 +64,7 @@ pub(crate) struct RecoveryDriver {
     earlier_writes: u32,
     /// Set once the rounds are over.
     ending: Option<Ending>,
+    overtime: Overtime,
 }
 
 impl RecoveryDriver {
@@ -78,6 +82,61 @@ impl RecoveryDriver {
         execution: &mut Execution,
         enabled: &Enabled,
     ) -> Direction {
+        if self.overtime.has_begun() && execution.violation.is_some() {
+            return self.overtime.conclude(Direction::Inconclusive, execution);
+        }
+        // The user's checks are costly, so they run again only after the whole overtime.
+        if self.ending.is_some()
+            && let Some(timer) = self.overtime.next(config.patience, execution)
+        {
+            return self.wait(timer);
+        }
+        let direction = self.next_in_time(config, execution, enabled);
+        if let Some(missing) = self.missing(&direction).filter(|_| config.rules.has_overtime) {
+            self.overtime.suspend(missing, direction.clone());
+            if let Some(timer) = self.overtime.next(config.patience, execution) {
+                self.repeat(config, execution);
+                return self.wait(timer);
+            }
+        }
+        self.overtime.conclude(direction, execution)
+    }
+
+    fn wait(&self, timer: u8) -> Direction {
+        Direction::Step(Choice::Timer { node: self.core.trailing_zeros() as NodeId, timer })
+    }
+
+    /// What a verdict blames the servers for, if more time could clear them.
+    fn missing(&mut self, verdict: &Direction) -> Option<Missing> {
+        match (verdict, &mut self.ending) {
+            (_, Some(ending)) => ending.take_overdue(),
+            (Direction::Stalled(_), None) => Some(Missing::Progress),
+            // A replica has had a quarter of an hour. A skip could make it copy its peer's data anew, which
+            // would hide that it had lost some.
+            (Direction::Failed(loss), None)
+                if loss.property == WRITES_SURVIVE.0 && loss.detail != MAY_LAG =>
+            {
+                Some(Missing::Data)
+            }
+            _ => None,
+        }
+    }
+
+    /// Asks once more after the next wait. The limits of the rounds do not count the time that it skips.
+    fn repeat(&mut self, config: &Config, execution: &mut Execution) {
+        if let Some(ending) = &mut self.ending {
+            return ending.repeat();
+        }
+        let skip = execution.skip.unwrap_or_default();
+        self.begun += skip;
+        self.served_until += skip;
+        if let Some(lack) = &mut self.lacking {
+            lack.leave_out(skip);
+        }
+        self.plan_round(config, execution);
+    }
+
+    fn next_in_time(&mut self, config: &Config, execution: &mut Execution, enabled: &Enabled) -> Direction {
         if let Some(ending) = &mut self.ending {
             return ending.next(config, execution, enabled);
         }
@@ -90,9 +149,11 @@ impl RecoveryDriver {
                 if config.rules.replaces_silent_clients && replace_silent_clients(execution) =>
             {
                 self.begun = (execution.now + config.patience / 2).saturating_sub(config.outage_max());
-                self.next(config, execution, enabled)
+                self.next_in_time(config, execution, enabled)
             }
-            stall @ Direction::Stalled(_) => check_history(config, execution, false).err().unwrap_or(stall),
+            stall @ Direction::Stalled(_) if !self.overtime.has_begun() => {
+                check_history(config, execution, false).err().unwrap_or(stall)
+            }
             other => other,
         }
     }
@@ -169,7 +230,13 @@ impl RecoveryDriver {
             self.left.extend(bits(self.asked(config)).map(|node| Request::Write { node }));
         }
         if !self.is_writing() {
-            let reads = |node| (0..keys).map(move |key| Request::Read { node, key });
+            // A client that asks several nodes in turn must reach each, unless only some are meant to serve.
+            let turns = |node| {
+                if config.settings.integer("serving") == 0 { config.node(node).servers_asked() } else { 1 }
+            };
+            let reads = |node| {
+                (0..keys).flat_map(move |key| std::iter::repeat_n(Request::Read { node, key }, turns(node)))
+            };
             self.left.extend(bits(self.asked(config)).flat_map(reads));
         }
         self.rounds += 1;
@@ -215,13 +282,21 @@ impl RecoveryDriver {
         match judge(round, &facts) {
             Verdict::Again => {}
             Verdict::AgainAfter(pause) => self.pauses_until = now + pause,
-            Verdict::Write => self.enter(Stage::Writing, now),
-            Verdict::TestPointer => self.enter(Stage::TestingPointer(self.loss(facts.passed)), now),
-            Verdict::Pass => return Some(Direction::Progressed),
+            Verdict::Write => {
+                self.overtime.settle();
+                self.enter(Stage::Writing, now);
+            }
+            Verdict::TestPointer => {
+                self.enter(Stage::TestingPointer(self.loss(facts.passed, execution)), now);
+            }
+            Verdict::Pass => {
+                self.overtime.settle();
+                return Some(Direction::Progressed);
+            }
             Verdict::Stall => {
                 return Some(Direction::Stalled(format!("{} s", config.outage_max().as_secs())));
             }
-            Verdict::Loss => return Some(Direction::Failed(self.loss(facts.passed))),
+            Verdict::Loss => return Some(Direction::Failed(self.loss(facts.passed, execution))),
             Verdict::WrongPointer => {
                 return Some(Direction::Failed(unsupported(format!(
                     "setting `requests.read.value`: it finds nothing even after a write, in {:.200}",
@@ -267,7 +342,7 @@ impl RecoveryDriver {
             outage: execution.now.saturating_sub(self.begun.max(self.served_until)),
             has_bad_disk: execution.has_failed_disk(),
             has_been_operated: execution.excuses.has_been_operated,
-            has_had_allowed_exit: execution.excuses.has_had_allowed_exit,
+            has_had_allowed_exit: execution.excuses.has_had_allowed_exit && !execution.has_crash_loop(),
             excuses_total_outage: config.rules.excuses_total_outage,
             is_whole: execution.are_all(self.core),
             asks_all: execution.are_all(self.asked(config)),
@@ -281,12 +356,19 @@ impl RecoveryDriver {
     }
 
     /// The failure for the data that a node lacks, this long after faults have stopped.
-    fn loss(&self, passed: Duration) -> Violation {
+    fn loss(&self, passed: Duration, execution: &Execution) -> Violation {
         if let Stage::TestingPointer(loss) = &self.stage {
             return loss.clone();
         }
         let lack = self.lacking.as_ref().expect("only a lack leads to a loss");
-        let text = format!("{}, after {} s without faults", lack.text, passed.as_secs());
+        let mut text = format!("{}, after {} s without faults", lack.text, passed.as_secs());
+        if !execution.skipped.is_zero() {
+            let minutes = execution.skipped.as_secs() / 60;
+            _ = write!(
+                text,
+                "\nThe clocks also skipped {minutes} minutes, so that the servers' timers expired."
+            );
+        }
         let mut loss = Violation::new("workload", WRITES_SURVIVE.0, text);
         if lack.source == Source::Known {
             MAY_LAG.clone_into(&mut loss.detail);

@@ -1,6 +1,6 @@
 //! One program on a node, with all processes that it starts.
 
-use crate::config::NodeConfig;
+use crate::config::{NodeConfig, Rules};
 use crate::output::{Line, Output};
 use misrule_kernel::Machine;
 use misrule_launch::Program;
@@ -16,6 +16,7 @@ use std::fs;
 use std::io;
 use std::mem::take;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::Path;
 use std::process::{Command, ExitStatus};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -45,6 +46,12 @@ const FIXED_ENV: [(&str, &str); 6] = [
     ("TZ", "UTC"),
     ("USER", "nobody"),
 ];
+const ENV_OF_FULL_MACHINE: [(&str, &str); 2] = [
+    // Python would write its caches to the node's disk, where a power loss can cut them short.
+    ("PYTHONDONTWRITEBYTECODE", "1"),
+    // The check for leaks needs `ptrace`, which the tracer has taken.
+    ("LSAN_OPTIONS", "detect_leaks=0"),
+];
 /// A shell that wraps a server does not pass signals on.
 const SHELLS: [&str; 7] = ["sh", "ash", "bash", "busybox", "dash", "ksh", "zsh"];
 /// The signals by which one program asks another to end.
@@ -56,7 +63,20 @@ const FRAMES_QUOTED: usize = 8;
 const SPINS_MAX: u32 = 500;
 const TRACED: &str = "a program is traced until it is dropped";
 
+/// Which of a program's processes decide that it has ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ends {
+    /// When all have ended, one has crashed, or the first has failed. A successful exit of the first does not
+    /// count, because daemons fork and exit.
+    AsDaemon,
+    /// The same, but a crash of another process is the first one's business.
+    AsScript,
+    WithFirst,
+    WithLast,
+}
+
 pub(crate) struct Running {
+    pub(crate) ends: Ends,
     traced: Option<Traced>,
     syscalls: Arc<Mutex<SimulatedSyscalls>>,
     machine: Arc<Machine>,
@@ -124,10 +144,17 @@ fn is_shell(process: &Member) -> bool {
 }
 
 /// The command that starts a program on a node.
-pub(crate) fn command_of(program: &Program, config: &NodeConfig, has_two_processors: bool) -> Command {
+pub(crate) fn command_of(
+    program: &Program,
+    config: &NodeConfig,
+    rules: Rules,
+    has_two_processors: bool,
+) -> Command {
     let mut command = program.command(true);
     let kept = INHERITED_ENV.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
-    command.env_clear().envs(kept).envs(FIXED_ENV).current_dir("/").process_group(0);
+    let directory = config.site.overlays.project().unwrap_or(Path::new("/"));
+    command.env_clear().envs(kept).envs(FIXED_ENV).current_dir(directory).process_group(0);
+    command.envs(ENV_OF_FULL_MACHINE.into_iter().filter(|_| rules.has_full_machine));
     command.envs(has_two_processors.then_some(("GOMAXPROCS", "2")));
     command.envs(config.env.iter().cloned());
     command
@@ -152,6 +179,7 @@ impl Running {
         let id = traced.virtual_id();
         SimulatedSyscalls::join(&syscalls, id, clock, identity.seed);
         Ok(Self {
+            ends: Ends::AsDaemon,
             traced: Some(traced),
             syscalls,
             machine: Arc::clone(machine),
@@ -315,9 +343,8 @@ impl Running {
         outside(|| self.traced.as_ref().expect(TRACED).cores())
     }
 
-    /// The exit status, once all processes have ended, one has crashed, or the first has failed. A successful
-    /// exit of the first process does not count, because daemons fork and exit. After
-    /// [`terminate`](Self::terminate), the program ends with the last of the processes that got the signal.
+    /// The exit status, once the program has [ended](Ends). After [`terminate`](Self::terminate), it ends
+    /// with the last of the processes that got the signal.
     pub(crate) fn status(&self) -> Option<ExitStatus> {
         let syscalls = self.syscalls();
         let lives = |id: &u32| self.namespace.member(*id).is_some_and(|process| process.life != Life::Zombie);
@@ -325,11 +352,14 @@ impl Running {
             return None;
         }
         let is_over = matches!(self.last.end, Some(End::Closed(_))) || !self.terminated.is_empty();
-        syscalls
-            .crashed
-            .or(syscalls.status.filter(|status| *status != 0))
-            .or(is_over.then_some(0))
-            .map(ExitStatus::from_raw)
+        let failure = syscalls.status.filter(|status| *status != 0);
+        let early = match self.ends {
+            Ends::AsDaemon => syscalls.crashed.or(failure),
+            Ends::AsScript => failure,
+            Ends::WithFirst => syscalls.status,
+            Ends::WithLast => None,
+        };
+        early.or(is_over.then_some(0)).map(ExitStatus::from_raw)
     }
 
     pub(crate) fn tail(&self) -> String {
@@ -348,7 +378,10 @@ impl Running {
         let lacked = self.lacked.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
         let lacked =
             if lacked.is_empty() { lacked } else { format!("; it has tried {lacked}, which misrule lacks") };
-        format!("{lacked}{}{}", self.output.end(), self.stack())
+        let refused = self.syscalls().refused.clone();
+        let refused =
+            refused.map(|path| format!("; it could not write {}, which is read-only", path.display()));
+        format!("{lacked}{}{}{}", refused.unwrap_or_default(), self.output.end(), self.stack())
     }
 
     /// Kills the program and closes its descriptors. Its node keeps running.

@@ -2,8 +2,9 @@
 
 use crate::antithesis::Prefix;
 use crate::client::Connections;
-use crate::config::{Config, STATUS};
+use crate::config::Config;
 use crate::execution::{Purpose, Stage};
+use crate::hints;
 use crate::node::{Message, Node, NodeStep, Role};
 use crate::patterns::report_operator;
 use crate::probes::Probe;
@@ -79,8 +80,8 @@ impl Node {
             clock.unwrap_or_else(|error| machine::fails(format_args!("a node has no clock: {error}")));
         use_calendar(&machine, &clock);
         machine.with(|state| state.set_directory_order(mix(cx.seed() ^ u64::from(me))));
-        let has_status = config.node(me).has_built_in_client() && config.templates.contains_key(STATUS);
-        Self {
+        let has_status = config.node(me).has_built_in_client() && config.polls_status();
+        let node = Self {
             me,
             programs: Default::default(),
             machine,
@@ -97,7 +98,13 @@ impl Node {
             surveys_at: now,
             is_paused: false,
             disorder: None,
+        };
+        if let Some(date) = config.date {
+            node.shift_date(
+                (date.as_nanos() as u64).wrapping_sub(node.clock.date().as_nanos() as u64).cast_signed(),
+            );
         }
+        node
     }
 
     /// Moves the node's time of day by this many nanoseconds.
@@ -199,7 +206,7 @@ impl NodeStep<'_> {
                 self.launch(Role::Command, setup);
                 Stage::Setup(me, Duration::MAX)
             }
-            (Stage::StartingFirst(node, operation), _) if node == me => {
+            (Stage::StartingFirst(node, operation, time), _) if node == me && time <= now => {
                 self.start_command(operation, 0);
                 Stage::RunningFirst(me)
             }
@@ -229,9 +236,10 @@ impl NodeStep<'_> {
     }
 
     fn after_probes(&self) -> Stage {
-        let all = self.config.commands(|prefix| prefix == Prefix::First);
+        let all = self.config.commands(|prefix| matches!(prefix, Prefix::First | Prefix::Suite));
         let picked = (mix(self.cx.seed()) as usize).checked_rem(all.len()).map(|at| all[at]);
-        picked.map_or(self.syncing(), |(node, operation)| Stage::StartingFirst(node, operation))
+        picked
+            .map_or(self.syncing(), |(node, operation)| Stage::StartingFirst(node, operation, Duration::ZERO))
     }
 
     pub(crate) fn command_ended(&mut self, is_success: bool, how: &str) {
@@ -318,8 +326,12 @@ impl NodeStep<'_> {
             Stage::Logging(_) if self.execution.startup.awaits_setup_complete => {
                 format!("no program has called `setup_complete`; if none does, set `ready`{log}")
             }
-            Stage::StartingFirst(node, _) | Stage::RunningFirst(node) if node == me => {
-                format!("the `first_` command has not ended{log}")
+            Stage::StartingFirst(node, ..) | Stage::RunningFirst(node) if node == me => {
+                match &self.execution.suite.failure {
+                    Some(failure) => format!("without any fault, {failure}"),
+                    None if self.config.suite().is_some() => format!("the tests have not ended{log}"),
+                    None => format!("the `first_` command has not ended{log}"),
+                }
             }
             Stage::Logging(nodes) if nodes == 0 || nodes >> me & 1 != 0 => {
                 format!("n{} has logged no line that matches `ready`{log}", me + 1)
@@ -333,8 +345,9 @@ impl NodeStep<'_> {
             _ => return,
         };
         self.execution.abort(format!(
-            "the cluster is not ready after {} simulated seconds: {why}",
-            self.config.outage_max().as_secs()
+            "the cluster is not ready after {} simulated seconds: {why}{}",
+            self.config.outage_max().as_secs(),
+            hints::for_error(&why, self.config, me)
         ));
     }
 }

@@ -8,6 +8,7 @@ use crate::load::Load;
 use crate::node::{Message, Node, NodeStep, PACKETS, Role};
 use crate::patterns::{Unmatched, datum, report_operator, shape};
 use crate::snapshot::ClusterCopy;
+use crate::waits;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_models::stable_hash;
@@ -194,7 +195,7 @@ impl NodeStep<'_> {
             self.transmit(to, packet);
         }
         self.execution.record(self.node.me).due = self.due();
-        (0..Cluster::WAITS.len() as u8).for_each(|timer| self.cx.set_timer(timer));
+        self.set_timers();
         let Execution { now, digest, ref records, .. } = *self.execution;
         let busiest = (0..).zip(records).max_by_key(|(_, record)| record.sent).map_or(0, |(node, _)| node);
         let cluster = Some(Cluster {
@@ -212,6 +213,27 @@ impl NodeStep<'_> {
         self.cx.tell_functions(self.execution.coverage.reach.clone());
         let inexact = self.execution.diagnostics.inexact.map(Inexact::text);
         self.cx.tell_timing(Timing { now: now.as_micros() as u64, inexact, cluster, ..Timing::default() });
+    }
+
+    fn set_timers(&mut self) {
+        (0..Cluster::WAITS.len() as u8).for_each(|timer| self.cx.set_timer(timer));
+    }
+
+    fn begin_wait(&mut self, timer: u8) {
+        let execution = &mut *self.execution;
+        if let Some(skip) = execution.skip.take() {
+            execution.log(
+                self.node.me,
+                format_args!("all clocks skip {} s, so that timers expire", skip.as_secs()),
+            );
+            execution.now += skip;
+            execution.skipped += skip;
+        }
+        let time = waits::length(timer);
+        execution.wait = Some((execution.now + time, timer == Cluster::REPLIES));
+        for record in &mut execution.records {
+            record.sent = record.sent.unbounded_shr(time.as_millis() as u32 / 500);
+        }
     }
 
     fn handle_input(&mut self, input: Input<Message>) {
@@ -236,11 +258,8 @@ impl NodeStep<'_> {
                 self.node.machine.with(|state| state.set_silent_peers(is_silent));
             }
             Input::Timer(timer) => {
-                let (_, time) = Cluster::WAITS[usize::from(timer)];
-                self.execution.wait =
-                    Some((self.execution.now + Duration::from_millis(time), timer == Cluster::REPLIES));
-                self.execution.records.iter_mut().for_each(|record| record.sent >>= time / 500);
-                return self.cx.set_timer(timer);
+                self.begin_wait(timer);
+                return self.set_timers();
             }
             Input::Request { operation, argument, .. }
                 if let Some(fault) = ServerFault::numbered(operation) =>
@@ -473,6 +492,7 @@ impl System for Servers {
 
     fn inspector<'a>(&'a self, nodes: &'a [Option<Node>]) -> Option<Box<dyn Inspector + 'a>> {
         Some(Box::new(ClusterInspector {
+            config: &self.config,
             execution: &self.execution,
             last_snapshot: &self.last_snapshot,
             nodes,

@@ -19,8 +19,15 @@ fn fill_lists(text: &str, is_list: &dyn Fn(&str) -> bool, value: &Values<'_>) ->
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('{') {
         filled.push_str(before);
-        let (name, tail) =
-            after.split_at(after.find(|c: char| !c.is_ascii_lowercase()).unwrap_or(after.len()));
+        let word =
+            |is_part: fn(char) -> bool| after.split_at(after.find(|c| !is_part(c)).unwrap_or(after.len()));
+        // An unknown word such as `{x1}` is plain text, and an unknown word of letters is an error.
+        let (name, tail) = match word(is_of_name) {
+            (name, tail) if !name.is_empty() && is_list(name) || matches!(value(name, None), Ok(Some(_))) => {
+                (name, tail)
+            }
+            _ => word(|c| c.is_ascii_lowercase()),
+        };
         let plain = || {
             value(name, None)?.ok_or_else(|| {
                 format!("nothing here is called {{{name}}}; write {{{{{name}}}}} for that text")
@@ -79,8 +86,14 @@ pub(crate) fn of_node(name: &str, node: NodeId) -> Option<String> {
 
 /// Checks that a role or an argument can have this name, and so become a placeholder.
 pub(crate) fn check_name(name: &str) -> Result<(), String> {
-    let is_word = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_lowercase());
-    if is_word { Ok(()) } else { Err(format!("the name `{name}` must consist of lowercase letters")) }
+    if name.starts_with(|c: char| c.is_ascii_lowercase()) && name.chars().all(is_of_name) {
+        return Ok(());
+    }
+    Err(format!("the name `{name}` must be a lowercase letter, and then such letters, digits, `_` or `-`"))
+}
+
+fn is_of_name(c: char) -> bool {
+    matches!(c, 'a'..='z' | '0'..='9' | '_' | '-')
 }
 
 /// Whether the templates of commands and files have this placeholder.
@@ -104,8 +117,13 @@ impl Layout {
         all.find(|nodes| nodes.contains(&node)).expect("each node has a role")
     }
 
-    /// The node with this host name or address.
-    pub(crate) fn node_named(&self, host: &str) -> Option<NodeId> {
+    /// The node with this host name or address, or else the nodes of the role with this name.
+    pub(crate) fn nodes_named(&self, name: &str) -> Option<Vec<NodeId>> {
+        let of_role = || Some(self.roles.iter().find(|(role, _)| role == name)?.1.clone().collect());
+        self.node_named(name).map(|node| vec![node]).or_else(of_role).filter(|_| !name.is_empty())
+    }
+
+    fn node_named(&self, host: &str) -> Option<NodeId> {
         let names = |node| [self.value("name", node), of_node("name", node), of_node("address", node)];
         (0..self.hosts.len() as NodeId).find(|node| names(*node).iter().flatten().any(|name| name == host))
     }
@@ -145,6 +163,7 @@ mod tests {
     fn names_are_filled_in_and_other_braces_stay() {
         for (text, filled) in [
             ("{name} {address}:1 {data}/{number|base64}", "n2 10.0.0.2:1 /node/Mg=="),
+            ("{x1} {name_2} {name-}", "{x1} {name_2} {name-}"),
             ("{all:{name}=1} {peers:-p {number} }.", "n1=1,n2=1,n3=1 -p 1 -p 3 ."),
             (r#"{"a":{"b":{number}}} ${x} {} {port: 1} {{tag}}"#, r#"{"a":{"b":2}} ${x} {} {port: 1} {tag}"#),
         ] {

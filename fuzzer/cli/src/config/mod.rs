@@ -295,7 +295,7 @@ impl<'a> Campaign<'a> {
         let items = self.items(session, command, base).ok()?;
         let dropped = items.into_iter().filter(|item| key(item.arg) == SET && !item.applies(given));
         let typed = given.get_raw(SET).into_iter().flatten().map(|it| it.to_string_lossy().into_owned());
-        let except = dropped.map(|item| item.value).chain(typed).map(|it| settings::name_of(&it)).collect();
+        let except = dropped.map(|item| item.value).chain(typed).map(|it| settings::table_of(&it)).collect();
         let tie = Tie { name: given.get_one::<String>("target")?.clone(), except };
         Some(Named { tie, project: base.to_owned() })
     }

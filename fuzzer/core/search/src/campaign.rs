@@ -28,6 +28,9 @@ pub enum CampaignError {
     /// text says where.
     #[error("{0}")]
     Mapping(String),
+    /// misrule may have caused the failure of this execution. The text says how.
+    #[error("{0}")]
+    Execution(String, Box<crate::KeptExecution>),
     /// The machine kept a node from running. The text names the cause.
     #[error("{0}")]
     Machine(String),

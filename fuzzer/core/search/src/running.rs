@@ -20,12 +20,17 @@ use crate::task::{Place, Task, TaskResult};
 use crate::varying::Worlds;
 use misrule_engine::bugs::weakenings;
 use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded, tactics_in, tactics_of};
+use misrule_world::machine::left_behind;
 use misrule_world::observe::error_of;
 use misrule_world::{Choice, Enabled, Expectation, Setup, Violation, Vocabulary, mix};
 use std::ops::ControlFlow;
 
 /// After this many executions without a step, the empty schedule is taken to be the only one.
 const EMPTY_EXECUTIONS_MAX: u64 = 1_000;
+
+/// A task ends once its nodes have left this many threads behind. Only a new worker frees their memory, and a
+/// worker is replaced only between tasks.
+const LEFT_BEHIND_MAX: usize = 200;
 
 /// The strategy of a task. In `mixed`, the share of guided search grows with the generation, so this adjusts
 /// the generation to the target.
@@ -279,9 +284,11 @@ impl TaskRunner<'_> {
         let reached = |limit: Option<u64>, value| limit.is_some_and(|limit| value >= limit);
         let numbers = tactics_in(self.campaign.target.capabilities()).numbers();
         let mut work = 0;
+        let leaks_max = (sizing != TaskSizing::Whole).then(|| left_behind() + LEFT_BEHIND_MAX);
         while !reached(executions, self.progress.executions)
             && !sizing.is_spent(numbers, self.progress.executions, work)
             && !reached(steps, self.progress.steps)
+            && leaks_max.is_none_or(|most| left_behind() < most)
             && (failures == 0 || (self.counted < failures && !self.awaits_excuse()))
         {
             // Empty executions would never use up a budget of steps.
@@ -352,7 +359,13 @@ impl TaskRunner<'_> {
             self.result.last_new = self.result.summary.executions;
         }
         if let Some(violation) = &observed.execution.violation {
-            unless_error(violation)?;
+            unless_error(violation).map_err(|error| match error {
+                // The detail of an error names the failure that it replaces. The user needs that schedule.
+                CampaignError::Mapping(text) if !violation.detail.is_empty() => {
+                    CampaignError::Execution(text, KeptExecution::of(observed).into())
+                }
+                other => other,
+            })?;
             let fingerprint = Fingerprint::of(violation);
             let solution = is_solution.then(|| (violation.clone(), observed.choices()));
             let is_new = self.fuzz.seen(fingerprint) == 1;

@@ -44,6 +44,14 @@ pub(crate) fn conclude(
     })
 }
 
+/// Saves an execution that has ended in an error, and adds its path to the error's text.
+pub(crate) fn with_schedule(error: &str, saver: &Saver<'_>, execution: &KeptExecution) -> String {
+    match save(saver, execution) {
+        Ok(()) => format!("{error}\nThe execution is {}", saver.folder.shown.join(INCONCLUSIVE).display()),
+        Err(why) => format!("{error}\nThe execution is not saved: {why}"),
+    }
+}
+
 fn save(saver: &Saver<'_>, execution: &KeptExecution) -> Result<(), Error> {
     let saver = saver.of(Some(execution.seed), execution.combination);
     let origin = saver.own_origin(Expectation::None)?;

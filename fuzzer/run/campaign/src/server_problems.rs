@@ -2,14 +2,14 @@
 
 use crate::plan::Plan;
 use crate::vary;
-use misrule_report::terminal::grouped;
+use misrule_report::terminal::{counted, grouped};
 use misrule_search::{Conformance, Summary};
 use misrule_world::{Contract, FaultProfile, NodeFault, ServerCounts, ServerFault};
 
 /// Fewer requests are too few to say that none overlap.
 const REQUESTS_MIN: u64 = 100;
 
-/// Warnings about patterns that saw nothing, and about requests that never overlapped.
+/// Warnings about checks that saw nothing, and about errors that no fault explains.
 pub(crate) fn unexercised(counts: &ServerCounts, summary: &Summary) -> Vec<String> {
     let idle = counts.patterns.keys().filter(|name| !counts.matched.contains_key(*name));
     let warning = |name: &String| match name.as_str() {
@@ -21,6 +21,17 @@ pub(crate) fn unexercised(counts: &ServerCounts, summary: &Summary) -> Vec<Strin
     let mut warnings: Vec<_> = idle.map(warning).collect();
     if counts.overlapping == 0 && summary.calls.asked >= REQUESTS_MIN {
         warnings.push("no two requests ever overlapped, so races between requests are untested".to_owned());
+    }
+    warnings.extend(
+        counts
+            .errors_without_fault
+            .iter()
+            .map(|(what, count)| format!("{what} {} without any fault", counted(*count, "time"))),
+    );
+    if counts.outboxes > 0 && counts.outbox_writes == 0 {
+        let text = "a server opened the file for assertions but never wrote to it, so none of them was \
+                    checked; its SDK may not flush";
+        warnings.push(text.to_owned());
     }
     warnings
 }

@@ -13,6 +13,7 @@ use misrule_search::{
 use misrule_world::observe::{at_spec, spec_lens_name};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
 use misrule_world::{Contract, FaultProfile, Setting, Settings, TOKIO_RULES, Target, nearest};
+use serde_json::{Map, Value};
 use std::path::Path;
 
 /// The target's default settings, overridden by `given`.
@@ -22,22 +23,48 @@ pub fn settings(target: &Target, given: &[(String, String)]) -> Result<Settings,
     if let Some(at) = given.iter().enumerate().position(is_twice) {
         return Err(Error::Usage(format!("setting `{}` is given twice", given[at].0)));
     }
-    Settings::resolve(&target.settings, given).map_err(|error| {
+    Settings::resolve(&target.settings, &whole_tables(target, given)?).map_err(|error| {
         let known: Vec<&str> = target.settings.iter().map(|setting| setting.name).collect();
         let list = match error {
             misrule_world::SettingError::Unknown { .. } if known.is_empty() => {
                 format!("; target `{}` has no settings", target.name)
-            }
-            misrule_world::SettingError::Unknown { ref name, .. }
-                if name.split_once('.').is_some_and(|(table, _)| known.contains(&table)) =>
-            {
-                "; give a setting whole, and a table as JSON".to_owned()
             }
             misrule_world::SettingError::Unknown { .. } => format!("; known: {}", known.join(", ")),
             misrule_world::SettingError::Value { .. } => String::new(),
         };
         Error::Usage(format!("{error}{list}"))
     })
+}
+
+/// The settings with each entry such as `env.MODE=new` put into its table.
+pub fn whole_tables(target: &Target, given: &[(String, String)]) -> Result<Vec<(String, String)>, Error> {
+    let table_of = |name: &str| {
+        let (table, _) = name.split_once('.').filter(|_| target.settings.iter().all(|it| it.name != name))?;
+        target.settings.iter().map(|setting| setting.name).find(|known| *known == table)
+    };
+    let mut whole: Vec<_> = given.iter().filter(|(name, _)| table_of(name).is_none()).cloned().collect();
+    for (name, value) in given {
+        let Some(table) = table_of(name) else { continue };
+        let known = whole.extract_if(.., |(known, _)| known == table).next().filter(|(_, it)| !it.is_empty());
+        let entries = known.map_or(Some(Map::new()), |(_, text)| serde_json::from_str(&text).ok());
+        let changed = entries.and_then(|entries| with_entry(entries, &name[table.len() + 1..], value));
+        let wrong = || Error::Usage(format!("setting `{name}`: its start names no table"));
+        whole.push((table.to_owned(), Value::Object(changed.ok_or_else(wrong)?).to_string()));
+    }
+    Ok(whole)
+}
+
+/// `None` if a part of the path is no table. A known key may contain dots, as a file's name does.
+fn with_entry(mut table: Map<String, Value>, path: &str, value: &str) -> Option<Map<String, Value>> {
+    let (key, entry) = match path.split_once('.').filter(|_| !table.contains_key(path)) {
+        Some((key, rest)) => {
+            let inner = table.get(key).map_or(Some(Map::new()), |inner| inner.as_object().cloned())?;
+            (key, with_entry(inner, rest, value)?.into())
+        }
+        None => (path, value.into()),
+    };
+    table.insert(key.to_owned(), entry);
+    Some(table)
 }
 
 /// The settings that the header of a schedule states: those that differ from the defaults, and those whose

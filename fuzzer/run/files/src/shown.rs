@@ -80,6 +80,7 @@ fn event(Event { time, node, kind }: &Event) -> report::Event {
         EventKind::Crashed => Shown::Crashed,
         EventKind::Held { function, hold } => Shown::Held { function, milliseconds: hold.as_millis() as u64 },
         EventKind::Killed => Shown::Killed,
+        EventKind::Reported(text) => Shown::Reported(text),
     };
     report::Event { time: time.as_millis() as u64, node: *node, kind }
 }
@@ -179,6 +180,7 @@ pub fn replayed(
         settings: setup.settings.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
         seed,
         nodes: run.enabled().nodes,
+        roles: run.inspector().map(|servers| servers.roles()).unwrap_or_default(),
         violates: violation.and(steps.last()).map(|step| step.number),
         steps,
         ..report::Failure::default()

@@ -126,7 +126,7 @@ impl From<CampaignError> for Error {
     fn from(error: CampaignError) -> Self {
         match error {
             CampaignError::Setup(_) | CampaignError::Strategy(_) => Self::Usage(error.to_string()),
-            CampaignError::Mapping(text) => Self::Input(text),
+            CampaignError::Mapping(text) | CampaignError::Execution(text, _) => Self::Input(text),
             CampaignError::Machine(text) => Self::Write(text),
             CampaignError::Internal(text) => Self::Internal(text),
         }

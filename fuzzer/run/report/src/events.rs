@@ -3,6 +3,9 @@
 use serde::Serialize;
 use serde_json::{Value, json};
 
+/// Stands for the value of a read that has found none.
+const NO_VALUE: &str = "no value";
+
 /// What happened inside one step.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Events {
@@ -45,6 +48,8 @@ pub enum EventKind {
     Held { function: String, milliseconds: u64 },
     /// A failpoint kills the server.
     Killed,
+    /// A client program reports this event.
+    Reported(String),
 }
 
 /// How a request has ended.
@@ -89,6 +94,7 @@ impl Event {
                 json!({ "kind": "hold", "function": function, "hold_milliseconds": milliseconds })
             }
             EventKind::Killed => json!({ "kind": "kill" }),
+            EventKind::Reported(text) => json!({ "kind": "event", "text": text }),
         };
         object["milliseconds"] = self.time.into();
         object["node"] = (self.node + 1).into();
@@ -106,20 +112,43 @@ impl Events {
     /// a set in place of its elements.
     pub(crate) fn with_value(&self, effect: &str) -> Option<String> {
         let (call, _) = effect.split_once(" answered ").filter(|(_, answer)| !answer.contains(' '))?;
-        Some(format!("{call} answered {}", self.value_of(call)?))
+        let is_plain = effect.ends_with(" nothing");
+        Some(format!("{call} answered {}", self.value_of(call).filter(|it| !is_plain || *it != NO_VALUE)?))
     }
 
     /// What a call has returned, if it succeeded in this step.
     pub(crate) fn value_of(&self, answered: &str) -> Option<&str> {
         self.list.iter().find_map(|event| match &event.kind {
             EventKind::Ended { call, outcome: Outcome::Ok, value } if call == answered => value.as_deref(),
+            EventKind::Ended { call, outcome: Outcome::Missing, .. } if call == answered => Some(NO_VALUE),
             _ => None,
         })
     }
 
-    /// A line for each disk operation, and for the replies and crashes between them.
+    /// The calls whose replies a checker has rejected. The world has not seen those replies.
+    pub(crate) fn rejected(&self) -> impl Iterator<Item = &str> {
+        self.list
+            .iter()
+            .filter_map(|it| if let EventKind::Rejected(call) = &it.kind { Some(&**call) } else { None })
+    }
+
+    /// The events that clients have reported: `n1 reports delivered parcel=7`.
+    pub(crate) fn reported(&self) -> impl Iterator<Item = String> {
+        self.list.iter().filter_map(|Event { node, kind, .. }| {
+            if let EventKind::Reported(text) = kind {
+                Some(format!("n{} reports {text}", node + 1))
+            } else {
+                None
+            }
+        })
+    }
+
+    /// A line for each disk operation and reported event, and for the replies and crashes between them.
     pub(crate) fn disk_lines(&self) -> Vec<String> {
-        if !self.list.iter().any(|event| matches!(event.kind, EventKind::Disk(_) | EventKind::Held { .. })) {
+        let has_line = |it: &Event| {
+            matches!(it.kind, EventKind::Disk(_) | EventKind::Held { .. } | EventKind::Reported(_))
+        };
+        if !self.list.iter().any(has_line) {
             return Vec::new();
         }
         let lines = self.list.iter().filter_map(|Event { time, node, kind }| {
@@ -133,6 +162,7 @@ impl Events {
                     format!("is held for {milliseconds}ms in {function}")
                 }
                 EventKind::Killed => "is killed".to_owned(),
+                EventKind::Reported(text) => format!("reports {text}"),
                 EventKind::Asked { .. } | EventKind::Rejected(_) | EventKind::Started => return None,
             };
             Some(format!("n{} {}.{:03} {text}", node + 1, time / 1_000, time % 1_000))

@@ -4,6 +4,7 @@
 use crate::choice::Choice;
 use crate::clauses;
 use crate::crashes::crash_effects;
+use crate::events::Events;
 use crate::indices::note_on_indices;
 use crate::repeats::{Cycle, frequent};
 use crate::rows::{Rows, requests};
@@ -161,6 +162,10 @@ fn effect(step: &Step, failure: &Failure, rows: &Rows<'_>) -> String {
     let earlier = answers(step).count().saturating_sub(ANSWERS_MAX);
     parts.extend((earlier > 1).then(|| format!("{earlier} requests end")));
     parts.extend(answers(step).skip(if earlier > 1 { earlier } else { 0 }));
+    let reported: Vec<_> = step.events.iter().flat_map(Events::reported).collect();
+    let earlier = reported.len().saturating_sub(ANSWERS_MAX);
+    parts.extend((earlier > 0).then(|| counted(earlier as u64, "earlier event")));
+    parts.extend(reported.into_iter().skip(earlier));
     parts.extend(crash_effects(step));
     clean(&parts.join(", "))
 }
@@ -204,6 +209,11 @@ fn messages(late: &Late, out: &mut String) {
 
 fn facts(failure: &Failure, shown: usize, out: &mut String) {
     let explanation = &failure.explanation;
+    let roles = (1..).zip(&failure.roles).filter(|(_, role)| !role.is_empty());
+    let roles: Vec<_> = roles.map(|(number, role)| format!("n{number} {}", clean(role))).collect();
+    if !roles.is_empty() {
+        section("nodes", &roles.join(", "), out);
+    }
     if !failure.meaning.is_empty() {
         section("rule", &clean(&failure.meaning), out);
     }

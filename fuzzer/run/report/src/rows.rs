@@ -17,6 +17,9 @@ const MESSAGES_MAX: usize = 10;
 /// The same for crashes and restarts.
 const CRASHES_MAX: usize = 8;
 
+/// A liveness phase of servers with up to this many steps is not folded.
+const ROUNDS_WHOLE: usize = 12;
+
 /// The steps of a report, each list in order.
 pub(crate) struct Rows<'a> {
     /// The steps that the explanation names.
@@ -56,6 +59,9 @@ impl<'a> Rows<'a> {
         }
         printed.extend(all().filter(|step| matches!(step.typed, Some(Choice::Recover { .. }))).map(number));
         add_requests_and_cycle(failure, cycle, &mut printed);
+        if failure.steps.iter().filter(|step| step.recovery).count() > ROUNDS_WHOLE {
+            fold_rounds(failure, &mut printed);
+        }
         let steps = |numbers: &BTreeSet<usize>| {
             failure.steps.iter().filter(|step| numbers.contains(&step.number)).collect()
         };
@@ -63,6 +69,22 @@ impl<'a> Rows<'a> {
             relevant: steps(&relevant),
             printed: steps(&printed),
             receivers: steps(&(&relevant | &printed)),
+        }
+    }
+}
+
+/// The liveness phase of servers repeats its requests and waits. This leaves out all but the last of each.
+fn fold_rounds(failure: &Failure, printed: &mut BTreeSet<usize>) {
+    let is_of_round = |step: &&Step| {
+        step.recovery
+            && step.events.is_some()
+            && matches!(step.typed, Some(Choice::Request { .. } | Choice::Wait { .. }))
+    };
+    let mut later = BTreeSet::new();
+    for step in failure.steps.iter().rev().filter(is_of_round) {
+        let is_pause = matches!(step.typed, Some(Choice::Wait { time: Some(_) }));
+        if !later.insert(if is_pause { "pause" } else { &step.choice }) {
+            printed.remove(&step.number);
         }
     }
 }

@@ -32,6 +32,8 @@ pub struct Failure {
     pub unlike: Option<String>,
     /// What the base build does with its schedule.
     pub base: Option<String>,
+    /// For each node of servers, its role and its host name. A node without either has an empty text.
+    pub roles: Vec<String>,
     /// Target and version.
     pub target: String,
     /// Version and commit of misrule.

@@ -2,6 +2,7 @@
 
 use crate::choice::{Choice, Link, Sent};
 use crate::contrast::{contrast, window};
+use crate::events::Events;
 use crate::values::{Field, Step};
 
 /// The name of the draw that preempts threads. Its value says nothing to a reader.
@@ -113,7 +114,9 @@ fn disconnection(step: &Step) -> Option<&String> {
 
 /// The replies that clients got in a step: `c1#2 is answered 7`.
 pub(crate) fn answers(step: &Step) -> impl Iterator<Item = String> {
-    step.effects.iter().filter_map(|line| line.split_once(" answered ")).map(|(call, answer)| match answer {
+    let rejected = step.events.iter().flat_map(Events::rejected).map(|call| (call, "wrongly"));
+    let accepted = step.effects.iter().filter_map(|line| line.split_once(" answered "));
+    accepted.chain(rejected).map(|(call, answer)| match answer {
         "nothing" => format!("{call} is answered"),
         "failed" => format!("{call} fails"),
         _ => match step.events.as_ref().and_then(|events| events.value_of(call)) {

@@ -83,7 +83,15 @@ impl<'a> Response<'a> {
 
     /// The value of the first header with this name.
     pub fn header(&self, name: &str) -> Option<&'a [u8]> {
-        self.headers.iter().find(|header| header.name.eq_ignore_ascii_case(name)).map(|header| header.value)
+        self.headers_named(name).next()
+    }
+
+    /// The values of all headers with this name.
+    pub fn headers_named(&self, name: &str) -> impl Iterator<Item = &'a [u8]> {
+        self.headers
+            .iter()
+            .filter(move |header| header.name.eq_ignore_ascii_case(name))
+            .map(|header| header.value)
     }
 
     /// Whether the connection takes another request.

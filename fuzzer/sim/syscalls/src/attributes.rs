@@ -175,6 +175,7 @@ impl SimulatedSyscalls {
         let intent = if wanted & W_OK == 0 { Intent::Inspect } else { Intent::Change };
         let location = match self.follow_with(call, at, path, intent, flags & !libc::AT_EACCESS)? {
             Found::Real(real) if wanted & W_OK == 0 || is_sink(&real.path) => return real.leave(call),
+            Found::Real(real) if self.is_overlaid_directory(&real.path) => return DONE,
             Found::Synthetic(..) | Found::Open(_) if wanted & W_OK == 0 => return DONE,
             found => changed_location(found)?,
         };

@@ -29,6 +29,8 @@ pub(crate) struct Boot {
     pub(crate) passed: BTreeMap<u32, Passed>,
     /// How many random UUIDs programs have read.
     pub(crate) uuids: u64,
+    /// Whether a program has made the file [`OUTBOX`](crate::OUTBOX).
+    pub(crate) has_outbox: bool,
 }
 
 /// What a stand-in stood for when it was last sent.

@@ -33,6 +33,7 @@ dispatch! {
     // Reads and writes.
     read, readv, pread64, preadv, preadv2, write, writev, pwrite64, pwritev, pwritev2,
     sendfile, copy_file_range, splice, vmsplice | tee => lack_splice,
+    io_setup, io_destroy, io_submit, io_cancel, io_getevents,
 
     // Open files.
     lseek, fsync, fdatasync, sync, syncfs, ftruncate, fallocate, flock, getdents64,
@@ -54,7 +55,7 @@ dispatch! {
     setxattr, lsetxattr, fsetxattr, removexattr, lremovexattr, fremovexattr,
 
     // Programs expect that a kernel or a file system lacks these.
-    io_setup | inotify_init | inotify_init1 | fanotify_init | cachestat => lack_in_kernel,
+    inotify_init | inotify_init1 | fanotify_init | cachestat => lack_in_kernel,
     name_to_handle_at => lack_in_file_system,
 
     // Sockets.
@@ -70,6 +71,7 @@ dispatch! {
     shmget, shmat, shmdt, shmctl,
 
     // The machine and the process.
+    clone => clone_untraced,
     uname, getgroups, getpriority, setpriority,
     getuid | geteuid | getgid | getegid => getuid,
     getresuid | getresgid => getresuid,
@@ -109,6 +111,13 @@ impl SimulatedSyscalls {
     /// A call that only tunes the process succeeds without effect.
     fn tune(&mut self, _: &mut Call<'_>) -> Result {
         DONE
+    }
+
+    /// Only a call with `CLONE_UNTRACED` stops.
+    fn clone_untraced(&mut self, _: &mut Call<'_>) -> Result {
+        Err(Error::Unsupported(
+            "`CLONE_UNTRACED`; if a sanitizer needs it, set `LSAN_OPTIONS=detect_leaks=0`",
+        ))
     }
 
     fn lack_in_kernel(&mut self, call: &mut Call<'_>) -> Result {

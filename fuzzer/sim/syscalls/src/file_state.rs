@@ -1,5 +1,6 @@
 //! What the calls on files keep for one program.
 
+use crate::aio;
 use crate::host_tmp::HostTmp;
 use crate::mapping_filter::Stops;
 use libc::c_int;
@@ -62,4 +63,6 @@ pub(crate) struct FileState {
     /// The processes that have inherited mappings, and have made no call yet.
     pub(crate) unwatched: BTreeSet<u32>,
     pub(crate) host_tmp: HostTmp,
+    /// By process and ID.
+    pub(crate) contexts: BTreeMap<(u32, u64), aio::Context>,
 }

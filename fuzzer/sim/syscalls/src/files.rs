@@ -206,7 +206,13 @@ impl SimulatedSyscalls {
     fn sync_file(&self, call: &Call<'_>, number: c_int, with_metadata: bool) -> Result {
         let Some(file) = self.usable_file(call, number)?.filter(|file| file.file_type != FileType::Fifo)
         else {
-            return self.not_a_file(call, number, EINVAL);
+            let directory = match self.find(call, number) {
+                Some((fd, Kind::Synthetic)) => Some(self.open[&fd].listing.path.clone()),
+                Some(_) => None,
+                None => std::fs::read_link(call.memory.entry(format_args!("fd/{number}"))).ok(),
+            };
+            let synced = directory.and_then(|directory| self.sync_overlaid(&directory));
+            return synced.map_or_else(|| self.not_a_file(call, number, EINVAL), |synced| synced.and(DONE));
         };
         self.stall_of(call, file)
             .map_or_else(|| self.on(file.fd, OnDescriptor::Sync { with_metadata }).and(DONE), Ok)

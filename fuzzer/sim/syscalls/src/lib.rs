@@ -3,7 +3,7 @@
 //!
 //! A simulated socket or file has an eventfd as its stand-in, so Linux still picks the numbers of
 //! descriptors, and closes them at `execve`. Pipes and Unix sockets are real. So are the files outside
-//! [`DATA`] and `/tmp`, which can only be read.
+//! [`DATA`] and `/tmp`, which can only be read. [`Overlays`] let programs add files to some real directories.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
 #![expect(
@@ -18,6 +18,7 @@
     reason = "the method of each call has the form that the dispatch needs, and the arguments of Linux"
 )]
 
+mod aio;
 mod arguments;
 mod attributes;
 mod boot;
@@ -47,6 +48,7 @@ mod node;
 mod openat2;
 mod opening;
 mod option_names;
+mod overlays;
 mod passing;
 mod paths;
 mod polls;
@@ -64,5 +66,6 @@ mod transfer;
 mod unix;
 
 pub use node::{NodeState, NodeState as Locks};
+pub use overlays::Overlays;
 pub use site::{OUTBOX, OUTBOX_DIRECTORY, Site};
 pub use state::{DATA, SimulatedSyscalls};

@@ -4,6 +4,7 @@ use crate::arguments::PathArgument;
 use crate::call::{Call, Error, Result, count, fail};
 use crate::entry::{Entry, Purpose};
 use crate::host_tmp::{TEMPORARY, top};
+use crate::overlays::Overlaid;
 use crate::state::{DATA, Kind, SimulatedSyscalls};
 use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, ENOENT, c_int};
 use misrule_abi::Fd;
@@ -247,6 +248,12 @@ impl SimulatedSyscalls {
         let ends_in_slash = path.as_os_str().as_bytes().ends_with(b"/");
         let follows = ends_in_slash || matches!(follow, Follow::Always | Follow::WithoutSlash);
         for _ in 0..CROSSINGS_MAX {
+            // A project may lie in `/tmp`, so this comes first.
+            match from.map_or_else(|| self.overlaid(&plain(&path), intent), |_| Ok(None))? {
+                Some(Overlaid::Found(found)) => return Ok(found),
+                Some(Overlaid::Upper(upper)) => path = upper,
+                None => {}
+            }
             if from.is_some() || is_own(&path) {
                 if ends_in_slash {
                     path.push("");
@@ -254,8 +261,9 @@ impl SimulatedSyscalls {
                 path = match self.walk(call, from.take(), &path, intent, follow)? {
                     Walked::Own(location) => return Ok(Found::Own(location)),
                     Walked::Shown(path) => return real(path),
-                    Walked::Left(path) => path,
+                    Walked::Left(path) => plain(&path),
                 };
+                continue;
             }
             path = plain(&path);
             if is_own(&path) {

@@ -80,6 +80,8 @@ impl SimulatedSyscalls {
                 Some((number, rest)) if rest.as_os_str().is_empty() => self.reopen(call, number, flags),
                 _ if only_reads || is_sink(&real.path) => real.leave(call),
                 _ if self.site.has_outbox && real.path == *OUTBOX => {
+                    self.has_opened_outbox = true;
+                    self.node.shared().boot.has_outbox = true;
                     let fd = self.kernel(abi::Call::NewCounter { count: 0, flags: libc::EFD_NONBLOCK })?;
                     self.add(call, fd, Kind::Outbox, flags).map(count)
                 }
@@ -88,7 +90,11 @@ impl SimulatedSyscalls {
                 _ if real.path == *"/dev/ptmx" => {
                     self.fail_as_unavailable("pseudoterminals".to_owned(), libc::ENOENT)
                 }
-                _ => fail(libc::EROFS),
+                _ if has(O_CREAT | O_EXCL) && !real.is_missing() => fail(libc::EEXIST),
+                _ => {
+                    self.refused = Some(real.path);
+                    fail(libc::EROFS)
+                }
             },
         }
     }

@@ -40,6 +40,11 @@ impl SimulatedSyscalls {
     }
 
     fn make(&mut self, call: &Call<'_>, found: Found, file_type: FileType, mode: u32) -> Result<Status> {
+        if let Found::Real(real) = &found
+            && real.is_missing()
+        {
+            self.refused = Some(real.path.clone());
+        }
         let location = new_location(found)?;
         let permissions = self.masked(call, mode);
         let inode = self.on_files(|state| state.make_at(&location, file_type, permissions, &[]))?;

@@ -2,6 +2,7 @@
 
 use crate::entry::{Child, Entry};
 use crate::host_tmp::TEMPORARY;
+use crate::overlays::Overlays;
 use std::path::{Path, PathBuf};
 
 /// The directory of a node's own files, in which its programs start.
@@ -20,8 +21,12 @@ pub struct Site {
     pub hosts: Vec<String>,
     /// Paths, in their order, each with the real file or directory that shows there.
     pub mounts: Vec<(PathBuf, PathBuf)>,
-    /// Whether [`OUTBOX`] exists.
+    /// Whether programs can write to [`OUTBOX`].
     pub has_outbox: bool,
+    /// Whether `io_setup` works.
+    pub has_aio: bool,
+    /// The real directories in which programs can make files.
+    pub overlays: Overlays,
 }
 
 impl Site {

@@ -117,6 +117,16 @@ impl SimulatedSyscalls {
             Socket::Netlink(_) => return DONE,
             Socket::Unix => return self.connect_unix(call, number, &value_at(call, address, length)?),
         };
+        if value_at(call, address, length)?.starts_with(&(libc::AF_UNSPEC as u16).to_le_bytes()) {
+            let is_done =
+                self.machine.with(|state| state.socket_of(fd).is_some_and(|id| state.disconnect(id)));
+            let what = "connect(_, AF_UNSPEC) on TCP";
+            return if is_done {
+                DONE
+            } else {
+                self.fail_as_unavailable(what.to_owned(), libc::EAFNOSUPPORT)
+            };
+        }
         match self.on_socket(fd, OnSocket::Connect(address_at(call, address, length)?)) {
             Err(Error::Code(code @ (EINPROGRESS | EALREADY))) => {
                 let code = if call.since.is_some() { EINPROGRESS } else { code };

@@ -93,6 +93,10 @@ pub struct SimulatedSyscalls {
     pub site: Site,
     /// What it has written to [`OUTBOX`](crate::OUTBOX), until misrule takes that.
     pub outbox: Vec<u8>,
+    /// Whether it has opened that file, until misrule takes note.
+    pub has_opened_outbox: bool,
+    /// The last real path that it has tried to write.
+    pub refused: Option<PathBuf>,
     /// No sync finishes before this time.
     pub stalled_until: Duration,
     /// How long a write to a file or a sync takes.
@@ -129,6 +133,8 @@ impl SimulatedSyscalls {
             calls: 0,
             site: Site::default(),
             outbox: Vec::new(),
+            has_opened_outbox: false,
+            refused: None,
             stalled_until: Duration::ZERO,
             write_time: Duration::ZERO,
             crashed: None,
@@ -167,6 +173,7 @@ impl SimulatedSyscalls {
         self.leave_files(process);
         self.forget(process, |_| true);
         self.processes.remove(&process);
+        self.files.contexts.retain(|(owner, _), _| *owner != process);
     }
 
     pub(crate) fn kernel(&self, call: abi::Call<'_>) -> Result<usize> {
@@ -184,7 +191,7 @@ impl SimulatedSyscalls {
 
     pub(crate) fn process(&mut self, id: u32) -> &mut Process {
         self.processes.entry(id).or_insert_with(|| Process {
-            directory: DATA.into(),
+            directory: self.site.overlays.project().unwrap_or(DATA.as_ref()).into(),
             inherited: Inherited::default(),
             descriptors: BTreeMap::new(),
         })

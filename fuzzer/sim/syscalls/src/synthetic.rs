@@ -5,6 +5,7 @@ use crate::entry::{Child, Entry, Purpose};
 use crate::host_tmp::is_code;
 use crate::layout::NOBODY;
 use crate::proc_pid::children;
+use crate::site::OUTBOX;
 use crate::state::SimulatedSyscalls;
 use misrule_abi as abi;
 use misrule_kernel::net::{Family, Protocol};
@@ -19,7 +20,7 @@ use std::sync::LazyLock;
 /// Below these directories, only the synthetic files exist.
 const HIDDEN: [&str; 4] = ["/proc", "/sys", "/run", "/var/run"];
 /// The programs of a machine that runs Nix are here.
-const NIX_PROGRAMS: &str = "/run/current-system";
+pub(crate) const NIX_PROGRAMS: &str = "/run/current-system";
 
 const FIXED: &[(&str, &str)] = &[
     ("/proc/version", "Linux version 6.1.0 #1 SMP\n"),
@@ -174,6 +175,9 @@ impl SimulatedSyscalls {
     /// What is at a path outside the node's own files, such as one below `/proc` or `/sys`. Each call on such
     /// a path asks here. The path is absolute, and has no `.` or `..`.
     pub(crate) fn entry_at(&mut self, call: &Call<'_>, path: &Path, purpose: Purpose) -> Result<Entry> {
+        if path == OUTBOX && !self.node.shared().boot.has_outbox {
+            return fail(libc::ENOENT);
+        }
         if let Some(entry) = self.site.entry_at(path) {
             return Ok(entry);
         }

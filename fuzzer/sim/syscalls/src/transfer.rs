@@ -135,10 +135,24 @@ impl SimulatedSyscalls {
         let Some(file) = self.usable_file(call, number)? else {
             return self.write_from(call, number, buffer, at);
         };
-        // The flags are those of `open`, for one call.
+        self.write_with(call, file, number, buffer, at, flags)
+    }
+
+    /// The flags are those of `open`, for one call.
+    pub(crate) fn write_with(
+        &mut self,
+        call: &mut Call<'_>,
+        file: OpenFile,
+        number: c_int,
+        buffer: Buffer,
+        at: Option<u64>,
+        flags: c_int,
+    ) -> Result {
         let appends = file.mode.appends || flags & RWF_APPEND != 0;
         let syncs = file.mode.syncs || flags & (RWF_DSYNC | RWF_SYNC) != 0;
-        self.on_files(|state| state.mode(file.id).map(|mode| *mode = Mode { appends, syncs, ..file.mode }))?;
+        let syncs_metadata = file.mode.syncs_metadata || flags & RWF_SYNC != 0;
+        let changed = Mode { appends, syncs, syncs_metadata, ..file.mode };
+        self.on_files(|state| state.mode(file.id).map(|mode| *mode = changed))?;
         let result = self.write_from(call, number, buffer, at);
         self.on_files(|state| state.mode(file.id).map(|mode| *mode = file.mode)).and(result)
     }
@@ -162,7 +176,13 @@ impl SimulatedSyscalls {
         Ok(())
     }
 
-    fn read_into(&mut self, call: &mut Call<'_>, number: c_int, buffer: Buffer, at: Option<u64>) -> Result {
+    pub(crate) fn read_into(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        buffer: Buffer,
+        at: Option<u64>,
+    ) -> Result {
         let Some((fd, kind)) = self.find(call, number) else { return call.leave() };
         if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
             return self.read_socket(call, fd, buffer);

@@ -15,6 +15,8 @@ pub(crate) enum Prefix {
     Anytime,
     Eventually,
     Finally,
+    /// No prefix, but the command of the setting `tests`.
+    Suite,
 }
 
 impl Prefix {
@@ -32,7 +34,7 @@ impl Prefix {
     }
 
     fn is_driver(self) -> bool {
-        matches!(self, Self::Parallel | Self::Serial | Self::Singleton)
+        matches!(self, Self::Parallel | Self::Serial | Self::Singleton | Self::Suite)
     }
 
     /// Whether the search chooses when it runs.
@@ -56,6 +58,7 @@ pub(crate) struct Started {
     pub(crate) name: &'static str,
     pub(crate) prefix: Prefix,
     pub(crate) seed: u32,
+    pub(crate) is_after_faults: bool,
 }
 
 /// The commands of one execution.
@@ -66,6 +69,8 @@ pub(crate) struct Ledger {
     /// Whether a command has been cut short, so that its work may be half done.
     pub(crate) has_killed: bool,
     pub(crate) have_faults_stopped: bool,
+    /// Whether an assertion was checked since then.
+    pub(crate) has_checked_after_faults: bool,
 }
 
 impl Ledger {
@@ -77,7 +82,8 @@ impl Ledger {
             Prefix::First => self.started.is_empty(),
             Prefix::Parallel | Prefix::Serial if has_had(|it| it == Prefix::Singleton) => false,
             Prefix::Parallel => !runs(|it| it == Prefix::Serial),
-            Prefix::Serial => !runs(Prefix::is_driver),
+            Prefix::Suite if self.have_faults_stopped => return Some(0),
+            Prefix::Serial | Prefix::Suite => !runs(Prefix::is_driver),
             Prefix::Singleton => !has_had(Prefix::is_driver),
             Prefix::Anytime => true,
             // It kills all other commands, so any slot will do.

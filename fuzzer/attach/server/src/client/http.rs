@@ -51,9 +51,13 @@ pub(super) fn final_head(mut bytes: &[u8]) -> Result<(Response<'_>, &[u8]), Pars
 }
 
 /// The status, the body, and whether the connection takes another request.
-pub(super) fn response(bytes: &[u8], has_ended: bool) -> Result<(u16, Vec<u8>, bool), ParseError> {
+pub(super) fn response(
+    bytes: &[u8],
+    has_ended: bool,
+    is_for_head: bool,
+) -> Result<(u16, Vec<u8>, bool), ParseError> {
     let (head, rest) = final_head(bytes)?;
-    let body = head.framing()?.body(rest, has_ended, HEADERS_MAX)?;
+    let body = if is_for_head { Vec::new() } else { head.framing()?.body(rest, has_ended, HEADERS_MAX)? };
     Ok((head.status, body, head.keeps_alive()))
 }
 
@@ -64,6 +68,6 @@ mod tests {
     #[test]
     fn interim_responses_are_skipped() {
         let bytes = b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n7";
-        assert_eq!(response(bytes, false).ok(), Some((200, b"7".to_vec(), true)));
+        assert_eq!(response(bytes, false, false).ok(), Some((200, b"7".to_vec(), true)));
     }
 }

@@ -2,6 +2,7 @@
 
 mod http;
 mod redirect;
+mod session;
 mod template;
 
 pub(crate) use template::{Protocol, Template, error};
@@ -12,6 +13,7 @@ use misrule_protocols::ParseError;
 use misrule_world::NodeId;
 use redirect::Redirect;
 use serde_json::Value;
+use session::Session;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -26,8 +28,10 @@ pub(crate) struct Surroundings<'a> {
     pub(crate) protocol: Protocol,
     pub(crate) port: u16,
     pub(crate) me: NodeId,
-    /// The node that the client asks first.
-    pub(crate) server: NodeId,
+    /// The nodes that the client asks in turn.
+    pub(crate) servers: &'a [NodeId],
+    pub(crate) templates: &'a BTreeMap<String, Template>,
+    pub(crate) keeps_cookies: bool,
     /// The host name of each node.
     pub(crate) hosts: &'a [String],
     pub(crate) follows_redirects: bool,
@@ -48,6 +52,17 @@ struct Exchange {
     peer: SocketAddr,
     /// The peer's node, and how often its server had ended when the request began.
     server: (NodeId, Option<u32>),
+    /// Whether the connection has failed before a whole reply.
+    is_broken: bool,
+}
+
+/// How a request has ended.
+pub(crate) struct Ended {
+    pub(crate) id: u64,
+    /// In the format of a client program. Its field `text` has the server's own reply.
+    pub(crate) reply: Value,
+    /// Whether that reply only describes a failure of the connection.
+    pub(crate) is_broken: bool,
 }
 
 /// The connections of one node's client. Each has one request at a time.
@@ -56,6 +71,9 @@ pub(crate) struct Connections {
     /// These lead to the node's own server.
     idle: Vec<SocketId>,
     open: BTreeMap<u64, Exchange>,
+    session: Session,
+    /// How many requests were sent.
+    turn: usize,
 }
 
 fn connect(state: &mut State, ip: IpAddr, port: u16) -> Result<SocketId, Errno> {
@@ -84,15 +102,26 @@ impl Connections {
         state: &mut State,
         around: &Surroundings<'_>,
         id: u64,
-        template: &Template,
-        request: Value,
+        operation: &str,
+        mut request: Value,
     ) -> Result<(), String> {
-        let Surroundings { protocol, port, me, server, hosts, ends_of, .. } = *around;
-        let mut template = template.clone();
+        let Surroundings { protocol, port, me, servers, templates, hosts, ends_of, .. } = *around;
+        let server = servers[self.turn % servers.len()];
+        self.turn += 1;
+        let mut template = templates.get(operation).ok_or("no such request")?.clone();
+        for name in templates.values().flat_map(Template::kept_names).filter(|name| template.uses(name)) {
+            if request.get(name).is_none() {
+                let kept = self.session.kept.get(name);
+                request[name] = kept.ok_or_else(|| format!("no reply has given {{{name}}} yet"))?.clone();
+            }
+        }
+        if let Some(cookie) = self.session.cookie() {
+            template.add_header("cookie", cookie);
+        }
         // Servers build the address of a redirect from this header.
         if around.follows_redirects {
             let host = if server == me { "localhost" } else { &hosts[usize::from(server)] };
-            template.name_host(format!("{host}:{port}"));
+            template.add_header("host", format!("{host}:{port}"));
         }
         let bytes = template.encode(protocol, &request, me)?;
         let peer = (address_of(state, server.into()), port).into();
@@ -110,8 +139,12 @@ impl Connections {
             redirects: 0,
             peer,
             server: (server, ends_of(server)),
+            is_broken: false,
         };
-        self.open.insert(id, exchange);
+        // A request that is repeated gives up its earlier connection.
+        if let Some(earlier) = self.open.insert(id, exchange) {
+            state.close_socket(earlier.socket);
+        }
         Ok(())
     }
 
@@ -137,18 +170,24 @@ impl Connections {
         }
     }
 
-    /// The complete replies, in the format of a client program. Their field `text` has the server's own
-    /// reply.
-    pub(crate) fn replies(&mut self, state: &mut State, around: &Surroundings<'_>) -> Vec<(u64, Value)> {
+    pub(crate) fn replies(&mut self, state: &mut State, around: &Surroundings<'_>) -> Vec<Ended> {
         let mut replies = Vec::new();
         self.open.retain(|id, exchange| {
-            let Some((reply, is_reusable)) = exchange.poll(state, around) else { return true };
-            if is_reusable && exchange.redirects == 0 && around.server == around.me {
+            let Some((reply, is_reusable)) = exchange.poll(state, around, &mut self.session) else {
+                return true;
+            };
+            if is_reusable && exchange.redirects == 0 && exchange.server.0 == around.me {
                 self.idle.push(exchange.socket);
             } else {
                 state.close_socket(exchange.socket);
             }
-            replies.push((*id, reply));
+            if around.keeps_cookies && around.protocol == Protocol::Http {
+                self.session.take_cookies(&exchange.received);
+            }
+            if !exchange.is_broken {
+                self.session.kept.extend(exchange.template.kept_of(around.protocol, &exchange.received));
+            }
+            replies.push(Ended { id: *id, reply, is_broken: exchange.is_broken });
             false
         });
         replies
@@ -157,12 +196,18 @@ impl Connections {
 
 impl Exchange {
     /// The reply, once there is one, and whether the connection takes another request.
-    fn poll(&mut self, state: &mut State, around: &Surroundings<'_>) -> Option<(Value, bool)> {
+    fn poll(
+        &mut self,
+        state: &mut State,
+        around: &Surroundings<'_>,
+        session: &mut Session,
+    ) -> Option<(Value, bool)> {
         let ready = state.readiness(self.socket);
         if let Some(bytes) = self.unsent.take_if(|_| ready.is_writable || ready.is_readable) {
             let sent =
                 state.connect(self.socket, self.peer).and_then(|()| state.send(self.socket, &bytes, None));
             let why = io::Error::from(sent.err()?).kind();
+            self.is_broken = true;
             let is_first = self.redirects == 0;
             let how = if is_first { "connecting" } else { "redirected" };
             return Some((error(is_first, format_args!("{how} to {}: {why}", self.peer)), false));
@@ -177,8 +222,8 @@ impl Exchange {
                 other => break other,
             }
         };
-        if around.follows_redirects && self.follow_redirect(state, around).is_some() {
-            return self.poll(state, around);
+        if around.follows_redirects && self.follow_redirect(state, around, session).is_some() {
+            return self.poll(state, around, session);
         }
         let has_ended = last != Err(Errno::WOULD_BLOCK);
         // If the server has ended or is about to, a reply without a length may be truncated.
@@ -188,6 +233,7 @@ impl Exchange {
             Ok(decoded) => Some(decoded),
             Err(ParseError::Incomplete) if !has_ended && self.received.len() < REPLY_MAX => None,
             Err(_) => {
+                self.is_broken = true;
                 let start = self.received.escape_ascii().to_string();
                 Some((error(false, format_args!("the connection ended after \"{start:.200}\"")), false))
             }
@@ -195,9 +241,14 @@ impl Exchange {
     }
 
     /// Connects to the node that the reply names, if it names one.
-    fn follow_redirect(&mut self, state: &mut State, around: &Surroundings<'_>) -> Option<()> {
+    fn follow_redirect(
+        &mut self,
+        state: &mut State,
+        around: &Surroundings<'_>,
+        session: &mut Session,
+    ) -> Option<()> {
         // A status belongs to the node that was asked.
-        if self.redirects == REDIRECTS_MAX || self.request["type"] == "status" {
+        if self.redirects == REDIRECTS_MAX || self.request["type"] == "status" && !self.template.is_own {
             return None;
         }
         let redirect = match around.protocol {
@@ -213,6 +264,12 @@ impl Exchange {
             None => state.peer_address(self.socket).map_or(self.peer.ip(), |peer| peer.ip()),
         };
         let node = state.node_at(ip)?;
+        if around.keeps_cookies && around.protocol == Protocol::Http {
+            session.take_cookies(&self.received);
+        }
+        if let Some(cookie) = session.cookie() {
+            self.template.add_header("cookie", cookie);
+        }
         self.template.redirect(redirect.clone());
         self.unsent = Some(self.template.encode(around.protocol, &self.request, around.me).ok()?);
         self.peer = (ip, redirect.port.unwrap_or(self.peer.port())).into();

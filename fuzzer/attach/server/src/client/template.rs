@@ -114,11 +114,32 @@ pub(crate) struct Template {
     ok: Option<Pattern>,
     absent: Option<Pattern>,
     refused: Option<Pattern>,
+    /// The parts of a successful reply that later requests have as placeholders.
+    #[serde(default)]
+    keep: BTreeMap<String, Pointer>,
+    /// How often the client repeats a request that gets no reply.
+    #[serde(default)]
+    pub(crate) retries: Count,
+    #[serde(skip)]
+    added: BTreeMap<&'static str, String>,
     #[serde(skip)]
     redirect: Redirect,
     /// Whether the operation is the user's own, so that its name implies nothing about the reply.
     #[serde(skip)]
     pub(crate) is_own: bool,
+}
+
+/// A small number. `misrule.toml` gives numbers as strings.
+#[derive(Clone, Copy, Default, Deserialize)]
+#[serde(try_from = "Value")]
+pub(crate) struct Count(pub(crate) u8);
+
+impl TryFrom<Value> for Count {
+    type Error = &'static str;
+
+    fn try_from(value: Value) -> Result<Self, Self::Error> {
+        bare(&value).parse().ok().filter(|count| *count <= 9).map(Self).ok_or("`retries` must be from 0 to 9")
+    }
 }
 
 /// Maelstrom's codes.
@@ -158,22 +179,42 @@ fn commands(text: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Template {
+    /// Whether `send` or a header has this placeholder.
+    pub(super) fn uses(&self, name: &str) -> bool {
+        let has = |text: &String| ["}", "|"].iter().any(|end| text.contains(&format!("{{{name}{end}")));
+        self.headers.values().chain([&self.send]).any(has)
+    }
+
     /// Whether `value` selects a part of the reply.
     pub(crate) fn has_pointer(&self) -> bool {
         self.value.as_ref().is_some_and(|pointer| !pointer.path.is_empty())
     }
 
-    /// Sets the header `Host`, unless the template has one.
-    pub(super) fn name_host(&mut self, host: String) {
-        if !self.headers.keys().any(|name| name.eq_ignore_ascii_case("host")) {
-            self.headers.insert("host".to_owned(), host);
+    pub(crate) fn kept_names(&self) -> impl Iterator<Item = &str> {
+        self.keep.keys().map(String::as_str)
+    }
+
+    /// What a successful reply has for later requests.
+    pub(super) fn kept_of(&self, protocol: Protocol, bytes: &[u8]) -> Vec<(String, Value)> {
+        let response = (!self.keep.is_empty()).then(|| self.parse_response(protocol, bytes, true).ok());
+        let Some(Response { value, is_ok: true, .. }) = response.flatten() else { return Vec::new() };
+        let find = |(name, pointer): (&String, &Pointer)| {
+            (name.clone(), pointer.find(&pointer.path, &value, verbatim))
+        };
+        self.keep.iter().map(find).filter(|(_, value)| !value.is_null()).collect()
+    }
+
+    /// Adds a header that has no placeholders, unless the template has one of that name.
+    pub(super) fn add_header(&mut self, name: &'static str, value: String) {
+        if !self.headers.keys().any(|own| own.eq_ignore_ascii_case(name)) {
+            self.added.insert(name, value);
         }
     }
 
     /// Changes the request as a redirect asks.
     pub(super) fn redirect(&mut self, redirect: Redirect) {
         if let (Some(host), Some(port)) = (&redirect.host, redirect.port) {
-            self.headers.insert("host".to_owned(), format!("{host}:{port}"));
+            self.added.insert("host", format!("{host}:{port}"));
         }
         self.redirect = redirect;
     }
@@ -198,11 +239,9 @@ impl Template {
         let text = filled(&self.send)?;
         if protocol == Protocol::Http {
             let headers = self.headers.iter().map(|(name, value)| Ok((name.clone(), filled(value)?)));
-            return http::request(
-                &text,
-                &headers.collect::<Result<_, String>>()?,
-                self.redirect.path.as_deref(),
-            );
+            let added = self.added.iter().map(|(name, value)| Ok(((*name).to_owned(), value.clone())));
+            let headers = headers.chain(added).collect::<Result<_, String>>()?;
+            return http::request(&text, &headers, self.redirect.path.as_deref());
         }
         let mut out = String::new();
         for command in self.preface().chain(commands(&text)) {
@@ -224,7 +263,8 @@ impl Template {
         has_ended: bool,
     ) -> Result<Response, ParseError> {
         if protocol == Protocol::Http {
-            let (status, body, is_reusable) = http::response(bytes, has_ended)?;
+            let is_for_head = self.send.trim_start().starts_with("HEAD ");
+            let (status, body, is_reusable) = http::response(bytes, has_ended, is_for_head)?;
             let text = format!("{status} {}", String::from_utf8_lossy(&body).trim());
             // Without a pointer into it, a body such as `2.10` is text.
             let is_json =

@@ -1,5 +1,6 @@
 //! The settings of a cluster, read and checked before anything runs.
 
+mod date;
 mod node;
 mod operations;
 mod own;
@@ -9,9 +10,10 @@ mod roles;
 mod rules;
 mod settings;
 
-pub(crate) use node::{Client, NodeConfig};
+pub(crate) use node::{Client, NodeConfig, STOP_FAULTS};
 pub(crate) use operations::Action;
 pub(crate) use requests::{STATUS, is_write, sample};
+pub(crate) use roles::Kind;
 pub(crate) use rules::Rules;
 pub(crate) use settings::{settings, workloads};
 
@@ -19,12 +21,13 @@ use crate::antithesis::Prefix;
 use crate::client::Template;
 use crate::patterns::Patterns;
 use crate::verdict::OUTAGE_PATIENCE;
+use crate::waits;
 use misrule_kernel::Disorder;
 use misrule_launch::Program;
 use misrule_workloads::Entry;
 use misrule_world::{
-    Cluster, DrawName, Exclusions, NodeFault, NodeId, Numbering, ServerFault, Settings, Setup, SetupError,
-    Vocabulary, bits, did_you_mean, nearest,
+    DrawName, Exclusions, NodeFault, NodeId, Numbering, ServerFault, Settings, Setup, SetupError, Vocabulary,
+    bits, did_you_mean, nearest,
 };
 use operations::Operations;
 use own::{OwnOperation, When};
@@ -39,6 +42,7 @@ pub(crate) enum OwnChecker {
     Spec,
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "they are independent settings")]
 pub(crate) struct Config {
     pub(crate) settings: Settings,
     pub(crate) vocabulary: Vocabulary,
@@ -59,8 +63,10 @@ pub(crate) struct Config {
     /// The workload's first operation that writes.
     pub(crate) write_operation: Option<u8>,
     pub(crate) rules: Rules,
-    /// Whether the tracer records functions and sets failpoints.
-    pub(crate) has_breakpoints: bool,
+    allows_failpoints: bool,
+    pub(crate) tests_retry: bool,
+    /// The time of day of the first boot, if the user has chosen it.
+    pub(crate) date: Option<Duration>,
     /// Whether step 0 runs `prepare`, and no server.
     pub(crate) only_prepares: bool,
     pub(crate) timeout: Duration,
@@ -72,13 +78,18 @@ fn set_of<T>(items: &[T], is_meant: impl Fn(&T) -> bool) -> u64 {
     items.iter().enumerate().map(|(at, item)| u64::from(is_meant(item)) << at).sum()
 }
 
-fn read_nodes(reader: &Reader<'_>) -> Result<Vec<NodeConfig>, SetupError> {
-    let roles = reader.table("roles")?;
+fn read_nodes(reader: &Reader<'_>, rules: Rules) -> Result<Vec<NodeConfig>, SetupError> {
+    let mut roles = reader.table("roles")?;
+    roles::add_for_tests(&mut roles, reader);
     let (layout, readers) = roles::lay_out(reader.settings, &roles)?;
-    let nodes = (0..).zip(readers).map(|(node, reader)| NodeConfig::read(reader, &layout, node));
+    let nodes = (0..).zip(readers).map(|(node, reader)| NodeConfig::read(reader, &layout, node, rules));
     let mut nodes = nodes.collect::<Result<Vec<_>, _>>()?;
     if reader.settings.is_on("antithesis") || nodes.iter().any(|node| !node.commands.is_empty()) {
         nodes.iter_mut().for_each(NodeConfig::listen_to_assertions);
+    }
+    let commands: Vec<Prefix> = nodes.iter().flat_map(|node| node.commands.values()).map(|it| it.0).collect();
+    if commands.contains(&Prefix::Suite) && commands.len() > 1 {
+        return Err(invalid("tests", "a cluster can have only one such command, and then no `template`"));
     }
     Ok(nodes)
 }
@@ -117,13 +128,18 @@ fn read_checker(command: &str) -> Result<OwnChecker, SetupError> {
     Program::parse(command, &|_| false).map(OwnChecker::Program).map_err(|why| invalid("checker", why))
 }
 
+fn read_date(text: &str) -> Result<Duration, SetupError> {
+    date::end_of_day(text).ok_or_else(|| invalid("date", "it must be a day from 2000-01-01 to 2099-12-31"))
+}
+
 impl Config {
     pub(crate) fn read(Setup { settings, contract, .. }: &Setup) -> Result<Self, SetupError> {
         if !contract.connections || contract.loss || contract.duplication || contract.clock.within.is_some() {
             return Err(SetupError("servers need the links `tcp`, and have a clock of their own".to_owned()));
         }
         let reader = Reader { settings, role: None };
-        let nodes = read_nodes(&reader)?;
+        let rules = Rules::numbered(settings.integer("rules"));
+        let nodes = read_nodes(&reader, rules)?;
         let entry = read_workload(&reader, &nodes)?;
         let own = OwnOperation::all(&reader)?;
         let templates = requests::templates(&reader, entry, &own, &nodes)?;
@@ -134,7 +150,7 @@ impl Config {
         let (operations, actions): (Vec<_>, Vec<_>) = operations.0.into_iter().unzip();
         let vocabulary = Vocabulary {
             nodes: nodes.len() as NodeId,
-            timers: Cluster::WAITS.map(|(name, _)| name).into(),
+            timers: waits::names(),
             operators: set_of(&actions, |action| !action.has_client()),
             operations,
             draws: vec![
@@ -147,7 +163,6 @@ impl Config {
         };
         let [goals, never, view, events] =
             ["goals", "never", "view", "events"].map(|name| reader.patterns(name));
-        let rules = Rules::numbered(settings.integer("rules"));
         let config = Self {
             settings: settings.clone(),
             vocabulary: vocabulary.open_with(Numbering::FromOne),
@@ -164,8 +179,10 @@ impl Config {
             logs_packets: settings.word("packets") == "log",
             write_operation: requests::write_operation(entry, settings),
             rules,
-            has_breakpoints: rules.may_have_failpoints
+            allows_failpoints: rules.may_have_failpoints
                 && contract.allows_server_fault(ServerFault::Failpoint),
+            tests_retry: settings.is_on("tests-retry"),
+            date: reader.text("date").as_deref().map(read_date).transpose()?,
             only_prepares: false,
             timeout: Duration::from_millis(settings.integer("timeout")),
             patience: Duration::from_secs(settings.integer("patience")),
@@ -179,16 +196,39 @@ impl Config {
             return Ok(());
         }
         if self.operations_with(|action| matches!(action, Action::Own(own) if own.weight > 0)) == 0 {
-            return Err(invalid("workload", "`none` needs `operations` to request, or a `template`"));
+            return Err(invalid(
+                "workload",
+                "`none` needs `operations` to request, `tests`, or a `template`",
+            ));
         }
-        if self.checker.is_none() && !self.node(0).site.has_outbox {
-            return Err(invalid("workload", "with `none`, nothing checks the replies; set `checker`"));
+        if !self.relies_on_own_checks() && self.probe_operation().is_none() {
+            let why = "with `none`, nothing checks the replies; set `checker`, or give an operation \
+                       `when = \"end\"` to check that the server serves again";
+            return Err(invalid("workload", why));
         }
         Ok(())
     }
 
     pub(crate) fn node(&self, node: NodeId) -> &NodeConfig {
         &self.nodes[usize::from(node)]
+    }
+
+    /// Whether the tracer records the functions of the node's server, and sets failpoints.
+    pub(crate) fn has_breakpoints(&self, node: NodeId) -> bool {
+        let own = self.node(node);
+        let is_trusted = own.kind == Some(Kind::Dependency)
+            && !own.faults.contains(&NodeFault::Server(ServerFault::Failpoint));
+        self.allows_failpoints && !is_trusted
+    }
+
+    /// The node and the operation of the user's test suite.
+    pub(crate) fn suite(&self) -> Option<(NodeId, u8)> {
+        self.commands(|prefix| prefix == Prefix::Suite).first().copied()
+    }
+
+    /// Whether a built-in client asks for the server's status by itself.
+    pub(crate) fn polls_status(&self) -> bool {
+        self.templates.get(STATUS).is_some_and(|template| !template.is_own)
     }
 
     /// Bit set of the nodes that are meant.
@@ -232,7 +272,7 @@ impl Config {
 
     /// Whether a pass rests on the user's checker, assertions or commands.
     pub(crate) fn relies_on_own_checks(&self) -> bool {
-        self.checker.is_some() || self.entry.operations.is_empty()
+        self.checker.is_some() || self.entry.operations.is_empty() && self.node(0).site.has_outbox
     }
 
     /// The faults that the roles allow. A partition needs a node at each end of a link.
@@ -246,6 +286,7 @@ impl Config {
     /// Whether nothing but the SDK's `setup_complete` can tell that the servers are ready for the template.
     pub(crate) fn awaits_setup_complete(&self) -> bool {
         self.has_template()
+            && self.suite().is_none()
             && self.probe_operation().is_none()
             && self.nodes.iter().any(NodeConfig::has_server)
             && self.nodes.iter().all(|node| node.ready.is_none() && node.setup.is_none())

@@ -1,24 +1,31 @@
 //! Reads the settings of one node: its programs and its files.
 
 use super::reader::{Reader, invalid};
-use super::roles;
+use super::roles::{self, Kind};
+use super::rules::Rules;
 use crate::antithesis::Prefix;
 use crate::client::Protocol;
+use crate::suite::TESTS;
 use crate::template::Layout;
 use misrule_launch::{Program, located};
-use misrule_syscalls::{DATA, OUTBOX, OUTBOX_DIRECTORY, Site};
+use misrule_syscalls::{DATA, OUTBOX, OUTBOX_DIRECTORY, Overlays, Site};
 use misrule_world::{NodeFault, NodeId, SetupError};
 use regex_lite::Regex;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+/// The variable that names Antithesis's program for a period without faults.
+pub(crate) const STOP_FAULTS: &str = "ANTITHESIS_STOP_FAULTS";
+/// A larger command is no script, and is not searched for that name.
+const SCRIPT_BYTES_MAX: u64 = 1 << 18;
+
 pub(crate) enum Client {
     Program(Program),
-    /// `server` is the node that it asks.
+    /// `servers` are the nodes that it asks in turn.
     BuiltIn {
         protocol: Protocol,
-        server: NodeId,
+        servers: Vec<NodeId>,
         port: u16,
     },
 }
@@ -27,6 +34,9 @@ pub(crate) struct NodeConfig {
     /// The server, and then each of its upgrades. Empty if the node has no server.
     pub(crate) versions: Vec<Program>,
     pub(crate) first_of_role: NodeId,
+    /// Empty if the cluster has no roles.
+    pub(crate) role: String,
+    pub(crate) kind: Option<Kind>,
     pub(crate) prepare: Option<Program>,
     pub(crate) ready: Option<Regex>,
     pub(crate) setup: Option<Program>,
@@ -36,6 +46,8 @@ pub(crate) struct NodeConfig {
     pub(crate) operators: BTreeMap<String, Program>,
     /// The commands of its test template.
     pub(crate) commands: BTreeMap<String, (Prefix, Program)>,
+    /// Those of them that name [`STOP_FAULTS`].
+    pub(crate) stop_faults: Vec<String>,
     pub(crate) env: Vec<(String, String)>,
     pub(crate) site: Site,
     pub(super) faults: Vec<NodeFault>,
@@ -104,17 +116,18 @@ impl NodeReader<'_> {
         };
         let wrong = |why: String| self.reader.invalid("client", why);
         let address = self.filled("client", address)?;
-        let (server, port) = match address.rsplit_once(':') {
-            Some((host, port)) => {
-                (self.layout.node_named(host).ok_or_else(|| wrong(format!("`{host}` is no node")))?, port)
+        let named = |name| self.layout.nodes_named(name).ok_or_else(|| wrong(format!("`{name}` is no node")));
+        let (servers, port) = match address.rsplit_once(':') {
+            Some((names, port)) => {
+                (names.split(',').map(named).collect::<Result<Vec<_>, _>>()?.concat(), port)
             }
-            None => (self.node, address.as_str()),
+            None => (vec![self.node], address.as_str()),
         };
-        if server == self.node && self.reader.text("node").is_none() {
+        if servers.contains(&self.node) && self.reader.text("node").is_none() {
             return Err(wrong("a node without a server must name one, as in http:HOST:PORT".to_owned()));
         }
         let port = port.parse().map_err(|_| wrong(format!("`{port}` is no port")))?;
-        Ok(Client::BuiltIn { protocol, server, port })
+        Ok(Client::BuiltIn { protocol, servers, port })
     }
 
     fn operators(&self) -> Result<BTreeMap<String, Program>, SetupError> {
@@ -124,8 +137,18 @@ impl NodeReader<'_> {
         self.reader.named("operators")?.into_iter().map(read).collect()
     }
 
+    /// The command of the test suite, on the first node of its role or of a cluster without roles.
+    fn tests(&self) -> Option<String> {
+        let text =
+            if self.reader.role.is_some() { self.reader.own("tests") } else { self.reader.text("tests") };
+        text.filter(|text| !text.is_empty() && self.layout.role_of(self.node).start == self.node)
+    }
+
     fn commands(&self) -> Result<BTreeMap<String, (Prefix, Program)>, SetupError> {
         let mut commands = BTreeMap::new();
+        if let Some(text) = self.tests() {
+            commands.insert(TESTS.to_owned(), (Prefix::Suite, self.program("tests", &text)?));
+        }
         let Some(directory) = self.reader.text("template") else { return Ok(commands) };
         let wrong = |why: String| self.reader.invalid("template", why);
         let files = located(&directory).canonicalize().and_then(fs::read_dir);
@@ -154,6 +177,19 @@ impl NodeReader<'_> {
         self.reader.table("env")?.into_iter().map(read).collect()
     }
 
+    fn overlays(&self, kind: Option<Kind>, rules: Rules) -> Result<Overlays, SetupError> {
+        // The working directory belongs to the node, and a database must not find the data of a native run.
+        if self.tests().is_some() && kind != Some(Kind::App) && self.reader.text("node").is_some() {
+            let why = "they can share a node only with a server that has `kind = \"app\"`; or use `roles`";
+            return Err(self.reader.invalid("tests", why));
+        }
+        let runs_in_project = kind == Some(Kind::App) || self.tests().is_some();
+        let project = runs_in_project.then(project_directory).transpose();
+        let project =
+            project.map_err(|why| self.reader.invalid("kind", format_args!("the project: {why}")))?;
+        Ok(Overlays::new(rules.has_writable_run, rules.has_full_machine, project))
+    }
+
     fn mounts(&self) -> Result<Vec<(PathBuf, PathBuf)>, SetupError> {
         let read = |(place, real): (String, String)| {
             let wrong = |why: String| self.reader.invalid(&format!("mounts.{place}"), why);
@@ -167,13 +203,32 @@ impl NodeReader<'_> {
     }
 }
 
+fn project_directory() -> std::io::Result<PathBuf> {
+    std::path::absolute(located("misrule.toml"))?.with_file_name(".").canonicalize()
+}
+
+/// The commands of a template that are scripts, and ask for a period without faults.
+fn stopping_faults(commands: &BTreeMap<String, (Prefix, Program)>) -> Vec<String> {
+    let asks = |program: &Program| {
+        let path = program.to_string();
+        fs::metadata(&path).is_ok_and(|file| file.len() <= SCRIPT_BYTES_MAX)
+            && fs::read_to_string(path).is_ok_and(|text| text.contains(STOP_FAULTS))
+    };
+    commands.iter().filter(|(_, (_, program))| asks(program)).map(|(name, _)| name.clone()).collect()
+}
+
 impl NodeConfig {
-    pub(super) fn read(reader: Reader<'_>, layout: &Layout, node: NodeId) -> Result<Self, SetupError> {
+    pub(super) fn read(
+        reader: Reader<'_>,
+        layout: &Layout,
+        node: NodeId,
+        rules: Rules,
+    ) -> Result<Self, SetupError> {
         let lacks = |name| reader.text(name).is_none();
         match reader.role.map(|(name, _)| format!("roles.{name}")) {
-            _ if !lacks("node") || !lacks("template") => {}
-            Some(_) if !lacks("client") => {}
-            Some(role) => return Err(invalid(&role, "it needs `node`, `client` or `template`")),
+            _ if !lacks("node") || !lacks("template") || !lacks("tests") && reader.role.is_none() => {}
+            Some(_) if !lacks("client") || reader.own("tests").is_some() => {}
+            Some(role) => return Err(invalid(&role, "it needs `node`, `client`, `tests` or `template`")),
             None => {
                 let why = "say how to start the server; `misrule new --kind server` has an example";
                 return Err(invalid("node", why));
@@ -187,7 +242,11 @@ impl NodeConfig {
             );
         }
         let setup = reader.text("setup").filter(|_| runs_setup);
+        let kind = roles::kind(&reader)?;
+        let commands = own.commands()?;
         Ok(Self {
+            role: reader.role.map_or("", |(name, _)| name).to_owned(),
+            kind,
             versions: own.versions()?,
             first_of_role: layout.role_of(node).start,
             prepare: reader.text("prepare").map(|text| own.program("prepare", &text)).transpose()?,
@@ -196,13 +255,16 @@ impl NodeConfig {
             setup: setup.map(|text| own.program("setup", &text)).transpose()?,
             files: own.files()?,
             operators: own.operators()?,
-            commands: own.commands()?,
+            stop_faults: stopping_faults(&commands),
+            commands,
             env: own.env()?,
             site: Site {
                 host: Some(layout.hosts[usize::from(node)].clone()),
                 hosts: layout.hosts.clone(),
                 mounts: own.mounts()?,
                 has_outbox: false,
+                has_aio: rules.has_full_machine,
+                overlays: own.overlays(kind, rules)?,
             },
             faults: roles::faults(&reader)?,
         })
@@ -218,6 +280,11 @@ impl NodeConfig {
 
     pub(crate) fn has_server(&self) -> bool {
         !self.versions.is_empty()
+    }
+
+    /// How many nodes its client asks in turn.
+    pub(crate) fn servers_asked(&self) -> usize {
+        if let Some(Client::BuiltIn { servers, .. }) = &self.client { servers.len() } else { 1 }
     }
 
     pub(crate) fn has_built_in_client(&self) -> bool {

@@ -3,7 +3,7 @@
 use super::node::NodeConfig;
 use super::own::OwnOperation;
 use super::reader::invalid;
-use super::requests::{STATUS, sample};
+use super::requests::sample;
 use crate::antithesis::Prefix;
 use crate::client::Template;
 use crate::load;
@@ -133,7 +133,7 @@ impl Operations {
             let name = own.name;
             // A client program tells requests apart by their type.
             let has_type = |operation| sample(entry, settings, operation)["type"] == name;
-            if name == STATUS || (0..entry.operations.len() as u8).any(has_type) {
+            if (0..entry.operations.len() as u8).any(has_type) {
                 return Err(invalid("operations", format_args!("`{name}` is taken")));
             }
             let operation = Operation { name, argument: own.argument(), weight: own.weight * WEIGHT };

@@ -90,7 +90,7 @@ impl OwnOperation {
         let mut unique = Vec::new();
         for (field, text) in args {
             check_name(&field)?;
-            if matches!(field.as_str(), "type" | "client") {
+            if matches!(field.as_str(), "type" | "client" | "msg_id") {
                 return Err(format!("the name `{field}` is taken by a field of each request"));
             }
             match values(&text_of(&text)) {

@@ -4,6 +4,7 @@ use super::node::{Client, NodeConfig};
 use super::own::OwnOperation;
 use super::reader::{Reader, invalid};
 use crate::client::Template;
+use crate::template::check_name;
 use misrule_workloads::{Entry, Invocation};
 use misrule_world::{Numbering, Settings, SetupError};
 use serde_json::{Value, json};
@@ -54,8 +55,10 @@ pub(super) fn templates(
     }
     let built_in = || entry.operations.iter().map(|operation| operation.name);
     let own_names = || own.iter().map(|operation| operation.name);
+    let kept: Vec<String> = templates.values().flat_map(Template::kept_names).map(str::to_owned).collect();
+    kept.iter().try_for_each(|name| check_name(name)).map_err(|why| invalid("requests", why))?;
     for (name, template) in &mut templates {
-        let body = if let Some(operation) = built_in().position(|known| known == name) {
+        let mut body = if let Some(operation) = built_in().position(|known| known == name) {
             sample(entry, reader.settings, operation as u8)
         } else if let Some(operation) = own.iter().find(|known| known.name == name) {
             template.is_own = true;
@@ -66,6 +69,9 @@ pub(super) fn templates(
             let names = built_in().chain(own_names()).collect::<Vec<_>>().join(", ");
             return Err(invalid("requests", format_args!("{} has no `{name}`, only {names}", entry.name)));
         };
+        for name in &kept {
+            body[name] = 0.into();
+        }
         for node in nodes {
             if let Some(Client::BuiltIn { protocol, .. }) = node.client {
                 template

@@ -1,6 +1,7 @@
 //! Reads the setting `roles`: which nodes there are, what they are called, and which faults they get.
 
 use super::reader::{Reader, invalid, items};
+use crate::suite::TESTS;
 use crate::template::{Layout, check_name, is_placeholder};
 use misrule_world::{Exclusions, NodeFault, NodeId, ServerFault, Settings, SetupError};
 use serde_json::{Map, Value};
@@ -11,7 +12,8 @@ const NODES_MAX: usize = Exclusions::NODES_MAX;
 const NODES_USUAL: u64 = 3;
 
 /// The keys of a role. Each but `faults` is also a setting.
-const KEYS: [&str; 15] = [
+const KEYS: [&str; 17] = [
+    "kind",
     "nodes",
     "hosts",
     "faults",
@@ -27,9 +29,38 @@ const KEYS: [&str; 15] = [
     "operators",
     "client",
     "template",
+    "tests",
 ];
 
 pub(super) type Roles = BTreeMap<String, Map<String, Value>>;
+
+/// What a server is to the user.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// The user's own code, which a supervisor restarts.
+    App,
+    /// A server that the user trusts to keep its data.
+    Dependency,
+}
+
+pub(super) fn kind(reader: &Reader<'_>) -> Result<Option<Kind>, SetupError> {
+    match reader.text("kind").as_deref() {
+        None => Ok(None),
+        Some("app") => Ok(Some(Kind::App)),
+        Some("dependency") => Ok(Some(Kind::Dependency)),
+        Some(other) => Err(reader.invalid("kind", format_args!("`{other}` is not `app` or `dependency`"))),
+    }
+}
+
+/// Among roles, the setting `tests` gets a node of its own, so that no fault ends the tests.
+pub(super) fn add_for_tests(roles: &mut Roles, reader: &Reader<'_>) {
+    let Some(command) = reader.text("tests").filter(|_| !roles.is_empty()) else { return };
+    let role = roles.entry(TESTS.to_owned()).or_default();
+    let unused = ["kind", "hosts", "node", "client", "prepare", "template"].map(|key| (key, ""));
+    for (key, value) in [("tests", command.as_str()), ("faults", "partition")].into_iter().chain(unused) {
+        role.entry(key).or_insert_with(|| value.into());
+    }
+}
 
 /// The layout of the cluster, and a reader for each node.
 pub(super) fn lay_out<'a>(
@@ -72,7 +103,11 @@ pub(super) fn lay_out<'a>(
 }
 
 fn add_hosts(reader: &Reader<'_>, count: usize, hosts: &mut Vec<String>) -> Result<(), SetupError> {
-    let Some(text) = reader.text("hosts") else {
+    // As in a Compose file, the name of a service is its host name.
+    let role = reader.role.filter(|_| reader.text("kind").is_some()).map(|(name, _)| name);
+    let numbered = |name| (1..=count).map(|number| format!("{name}{number}")).collect::<Vec<_>>().join(",");
+    let of_role = role.map(|name| if count == 1 { name.to_owned() } else { numbered(name) });
+    let Some(text) = reader.text("hosts").or(of_role) else {
         hosts.extend((hosts.len() + 1..).take(count).map(|number| format!("n{number}")));
         return Ok(());
     };
@@ -98,10 +133,21 @@ fn add_hosts(reader: &Reader<'_>, count: usize, hosts: &mut Vec<String>) -> Resu
 
 /// The faults that a role allows.
 pub(super) fn faults(reader: &Reader<'_>) -> Result<Vec<NodeFault>, SetupError> {
+    use ServerFault::{Disorder, Failpoint, Kill, Pause, Stop};
     let Some(text) = reader.own("faults") else {
         let has_only_clients = reader.role.is_some() && reader.text("node").is_none();
-        let of_clients = [NodeFault::Partition, NodeFault::Server(ServerFault::Pause)];
-        return Ok(if has_only_clients { of_clients.into() } else { NodeFault::all().collect() });
+        let of_programs: &[ServerFault] = match kind(reader)? {
+            _ if has_only_clients => &[Pause],
+            Some(Kind::App) => &[Pause, Kill, Stop, Disorder, Failpoint],
+            Some(Kind::Dependency) => &[Pause, Stop],
+            None => return Ok(NodeFault::all().collect()),
+        };
+        return Ok(of_programs
+            .iter()
+            .copied()
+            .map(NodeFault::Server)
+            .chain([NodeFault::Partition])
+            .collect());
     };
     let find = |word| {
         NodeFault::all().find(|fault| fault.word() == word).ok_or_else(|| {

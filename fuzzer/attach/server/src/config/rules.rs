@@ -51,12 +51,25 @@ pub(crate) struct Rules {
     pub(crate) excuses_total_outage: bool,
     /// Whether a node that lacks data gets more time while another node may have it.
     pub(crate) waits_for_lagging_nodes: bool,
+    /// Whether missing data or progress gets [overtime](crate::overtime), and a command that hangs or a
+    /// server that keeps exiting is no pass.
+    pub(crate) has_overtime: bool,
+    /// Whether programs can write in `/run`.
+    pub(crate) has_writable_run: bool,
+    /// Whether they can make files in `/var` and the home directory, and have Linux's AIO.
+    pub(crate) has_full_machine: bool,
+    /// Whether a command of a template ends with its first process, and not with its last.
+    pub(crate) commands_leave_helpers: bool,
+    /// Whether the pause before a server restarts grows, and the server must stay up at the end.
+    pub(crate) watches_restarts: bool,
+    pub(crate) clients_keep_cookies: bool,
 }
 
 impl Rules {
     pub(crate) fn numbered(number: u64) -> Self {
-        assert!(matches!(number, 3 | 4), "the setting is checked");
+        assert!(matches!(number, 3..=5), "the setting is checked");
         let since_4 = number >= 4;
+        let since_5 = number >= 5;
         Self {
             kernel: KernelRules::V3,
             write_time: if since_4 { WRITE_TIME } else { Duration::ZERO },
@@ -77,6 +90,12 @@ impl Rules {
             service_ends_outage: since_4,
             excuses_total_outage: since_4,
             waits_for_lagging_nodes: since_4,
+            has_overtime: since_4,
+            has_writable_run: since_4,
+            has_full_machine: since_5,
+            commands_leave_helpers: since_5,
+            watches_restarts: since_5,
+            clients_keep_cookies: since_5,
         }
     }
 }

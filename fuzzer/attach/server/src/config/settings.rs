@@ -59,13 +59,7 @@ pub(crate) fn settings() -> Vec<Setting> {
             "quiet",
             "with log, it lists the system calls that Linux answers",
         ),
-        Setting::integer(
-            "rules",
-            3,
-            4,
-            4,
-            "with 3, clients have no latency and follow no redirects, as in old schedules",
-        ),
+        Setting::integer("rules", 3, 5, 5, "3 and 4 replay the schedules of earlier releases"),
     ];
     all.extend(of_own_system());
     for setting in workloads().flat_map(|entry| (entry.settings)()) {
@@ -77,9 +71,13 @@ pub(crate) fn settings() -> Vec<Setting> {
 }
 
 /// The settings for a system of several kinds of programs, and for a workload of the user's own.
-fn of_own_system() -> [Setting; 10] {
+fn of_own_system() -> [Setting; 14] {
     [
         Setting::text("roles", "table of groups of nodes, each with its own commands and faults"),
+        Setting::text("kind", "`app` for your application, or `dependency` for a server that you trust"),
+        Setting::text("tests", "command that runs your own test suite as the workload"),
+        Setting::switch("tests-retry", false, "whether those tests must pass during faults too"),
+        Setting::text("date", "the day at whose end nodes boot, such as 2027-01-31; by default one in 2030"),
         Setting::text("hosts", "host names of the nodes, separated by commas"),
         Setting::text("env", "table of environment variables for all programs of a node"),
         Setting::text("mounts", "table of paths on a node, each with the real directory that shows there"),

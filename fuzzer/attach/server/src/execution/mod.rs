@@ -15,6 +15,7 @@ use crate::antithesis::Ledger;
 use crate::config::{Action, Config};
 use crate::doubt::Doubt;
 use crate::history::{Entry, EntryType, History};
+use crate::suite::Suite;
 use coverage::Coverage;
 use diagnostics::Diagnostics;
 use excuses::Excuses;
@@ -31,6 +32,9 @@ use std::time::Duration;
 /// Timers fire and packets arrive at whole multiples of this, so that a node runs once for all of them.
 pub(crate) const TICK: Duration = Duration::from_millis(1);
 
+/// A server that exits this often after the faults have stopped is in a crash loop.
+const LOOP_EXITS: u32 = 3;
+
 #[derive(Clone)]
 pub(crate) struct Execution {
     pub(crate) startup: Startup,
@@ -42,6 +46,9 @@ pub(crate) struct Execution {
     pub(crate) now: Duration,
     /// Until when the step lets time pass, and whether it ends early once no client waits.
     pub(crate) wait: Option<(Duration, bool)>,
+    /// By how much the clocks skip ahead when the next wait begins, and the sum of such skips so far.
+    pub(crate) skip: Option<Duration>,
+    pub(crate) skipped: Duration,
     /// How many steps have let time pass.
     pub(crate) waits: u32,
     /// Whether the choice that runs is an inner one.
@@ -58,6 +65,7 @@ pub(crate) struct Execution {
     /// Kept only for a checker of the user's own.
     pub(crate) history: Option<History>,
     pub(crate) commands: Ledger,
+    pub(crate) suite: Suite,
     /// Whether the user's checker, assertions or commands have checked something.
     is_checked: bool,
     pub(crate) violation: Option<Violation>,
@@ -81,6 +89,8 @@ impl Execution {
             coverage: Coverage::new(config),
             now: Duration::ZERO,
             wait: None,
+            skip: None,
+            skipped: Duration::ZERO,
             waits: 0,
             is_inner: false,
             records: vec![NodeRecord::default(); config.vocabulary.nodes.into()],
@@ -90,6 +100,7 @@ impl Execution {
             workload: (config.entry.make)(&config.settings),
             history: config.checker.as_ref().map(|_| History::default()),
             commands: Ledger::default(),
+            suite: Suite::default(),
             is_checked: false,
             violation: None,
             digest: 0,
@@ -213,6 +224,22 @@ impl Execution {
 
     pub(crate) fn has_failed_disk(&self) -> bool {
         self.records.iter().any(NodeRecord::may_refuse)
+    }
+
+    /// Whether nothing has happened that could make a request fail.
+    pub(crate) fn is_calm(&self) -> bool {
+        !self.has_had_fault && !self.excuses.has_been_operated && self.skipped.is_zero()
+    }
+
+    pub(crate) fn has_crash_loop(&self) -> bool {
+        self.records.iter().any(|record| record.exits_after_faults >= LOOP_EXITS)
+    }
+
+    /// Counts something that has gone wrong, if no fault explains it. `what` begins a warning.
+    pub(crate) fn count_if_calm(&mut self, what: impl Display) {
+        if self.is_calm() && self.is_ready() {
+            *self.server_counts.errors_without_fault.entry(what.to_string()).or_default() += 1;
+        }
     }
 
     /// Whether step 0 has brought the cluster to serve.

@@ -30,6 +30,7 @@ pub(crate) enum Pending {
 }
 
 #[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each has its own cause")]
 pub(crate) struct NodeRecord {
     pub(crate) machine: Weak<Machine>,
     pub(crate) due: Option<Duration>,
@@ -50,6 +51,18 @@ pub(crate) struct NodeRecord {
     pub(crate) has_bad_data: bool,
     /// How often its server has exited since then.
     pub(crate) refusals: u32,
+    /// When its server last started.
+    pub(crate) started: Duration,
+    /// Whether it has made an allowed exit since.
+    pub(crate) has_exited: bool,
+    /// How often in a row its server has made an allowed exit soon after its start.
+    pub(crate) exits: u32,
+    /// How the last one went.
+    pub(crate) last_exit: String,
+    /// How long it had run by then.
+    pub(crate) last_life: Duration,
+    /// Its allowed exits since the faults have stopped.
+    pub(crate) exits_after_faults: u32,
     /// A count of the packets that the node has sent, which decays over time.
     pub(crate) sent: u32,
     /// The error of the node's last request.

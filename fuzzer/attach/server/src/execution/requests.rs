@@ -33,6 +33,10 @@ pub(crate) struct Open {
     pub(crate) until: Duration,
     /// The body, until a built-in client has sent it.
     pub(crate) unsent: Option<Value>,
+    /// The body, while a built-in client may repeat the request.
+    pub(crate) to_repeat: Option<Value>,
+    /// How often it was repeated.
+    pub(crate) repeats: u8,
 }
 
 #[derive(Clone, Default)]

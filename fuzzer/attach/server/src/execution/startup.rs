@@ -18,8 +18,8 @@ pub(crate) enum Stage {
     Probing(NodeId, Duration),
     /// All nodes are asked whether they serve, until enough do or until this time.
     Surveying(Duration),
-    /// This node is to start this `first_` command of the template.
-    StartingFirst(NodeId, u8),
+    /// This node is to start this `first_` command of the template or the test suite, from this time on.
+    StartingFirst(NodeId, u8, Duration),
     /// This node runs that command.
     RunningFirst(NodeId),
     /// Bit set of the nodes that have yet to sync their disks, as Linux would have long before a fault.
@@ -60,7 +60,9 @@ impl Startup {
             Stage::Logging(0) if self.awaits_setup_complete => "`setup_complete`",
             Stage::Logging(0) => "its programs",
             Stage::Logging(_) => "a line that matches `ready`",
-            Stage::StartingFirst(..) | Stage::RunningFirst(_) => "the `first_` command to end",
+            Stage::StartingFirst(..) | Stage::RunningFirst(_) => {
+                "the tests to pass, or the `first_` command to end"
+            }
             Stage::Setup(..) => "`setup` to succeed",
             Stage::Probing(..) => "a request to succeed",
             Stage::Surveying(_) => "the other nodes to serve",

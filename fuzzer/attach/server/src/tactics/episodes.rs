@@ -9,8 +9,9 @@
 //! would cost nearly as much, because of its restart and its liveness phase, and would fail no more often.
 
 use super::draw::draw_server_fault;
-use super::faults::{FAILPOINT, FAULTS, Fault, STALL};
+use super::faults::{FAILPOINT, FAULTS, Fault, KILL, PAUSE, STALL};
 use super::requests::Among;
+use crate::waits;
 use misrule_engine::sampler::{Chance, CompoundAction, Connections, Sampler, Tuning, one_of};
 use misrule_engine::{ChoiceGenerator, draw_keep, draw_outcome, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, Keep, NodeId, Rng, ServerFault, bits};
@@ -29,6 +30,10 @@ enum Action {
     /// A steady load begins.
     Load,
     Wait(u8),
+    /// Notes the cluster's system calls so far.
+    Measure,
+    /// A long wait, if the cost of the three seconds since `Measure` allows one.
+    Outlast,
     Deliver,
     Inject(Fault, NodeId),
     Heal,
@@ -71,6 +76,10 @@ const CRASH_IN_STALL: Odds = Odds(2, 3);
 const REQUESTS_WHEN_CUT_OFF: Odds = Odds(1, 2);
 /// The fault lasts while time passes and clients write and read.
 const FAULT_LASTS: Odds = Odds(3, 4);
+/// A pause or a partition that lasts goes on for much longer, so that leases and timeouts expire.
+const FAULT_OUTLASTS: Odds = Odds(1, 3);
+/// The system calls that such a wait may cost: mostly a third of a CPU second, and at times two seconds.
+const OUTLAST_WORK: [u64; 8] = [6_000, 6_000, 6_000, 6_000, 6_000, 6_000, 6_000, 40_000];
 /// The faults that accompany any other, each with its chance under the default profile.
 pub(super) const COMPANIONS: [(ServerFault, Chance); 2] =
     [(ServerFault::Disorder, Chance(11)), (ServerFault::ClockJump, Chance(32))];
@@ -93,6 +102,8 @@ pub(super) struct Episodes {
     connections: Connections,
     /// The node that a branch has chosen for the next fault.
     victim: Option<NodeId>,
+    /// The cluster's work at the last [`Action::Measure`].
+    measured: u64,
 }
 
 impl Episodes {
@@ -109,21 +120,44 @@ impl Episodes {
             actions: VecDeque::new(),
             connections,
             victim: None,
+            measured: 0,
         };
         episodes.retune(tuning, enabled, rng);
         episodes
     }
 
     fn draw_fault(&self, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) -> Option<Fault> {
+        let is_parallel = enabled.cluster()?.is_parallel;
+        // With one processor, a failpoint holds all goroutines.
+        let chance = |fault| match (fault, is_parallel) {
+            (FAILPOINT, true) => 48,
+            (FAILPOINT, false) => 8,
+            _ => 24,
+        };
+        let has_power_losses = Fault::PowerLoss.victims(enabled) != 0;
+        // An application that never loses power is killed in the midst of its work instead.
+        let fitted = |fault| if fault == Fault::CrashPoint && !has_power_losses { KILL } else { fault };
+        let emphasis = |fault: Fault| fault.emphasis(generator.faults());
+        let is_certain = |fault| chance(fault) * emphasis(fault) > Chance::WHOLE * Chance::WHOLE;
+        // Accepting or rejecting an even draw honors a weight only until it always accepts.
+        if FAULTS.iter().copied().any(is_certain) {
+            let least = FAULTS.iter().copied().map(emphasis).filter(|it| *it > 0).min()?;
+            let mut weights = Vec::new();
+            for (at, fault) in FAULTS.iter().copied().map(fitted).enumerate() {
+                let is_wanted = self.faults >> at & 1 != 0 || emphasis(fault) > least;
+                let is_possible = is_wanted && fault.is_possible(enabled, rng);
+                weights.push((fault, u32::from(is_possible) * chance(fault) * emphasis(fault)));
+            }
+            let drawn = rng.below(weights.iter().map(|(_, weight)| weight).sum());
+            let mut sum = 0;
+            return weights.into_iter().find_map(|(fault, weight)| {
+                sum += weight;
+                (drawn < sum).then_some(fault)
+            });
+        }
         (0..12).find_map(|_| {
-            let fault = FAULTS[usize::from(rng.bit_of(self.faults)?)];
-            // With one processor, a failpoint holds all goroutines.
-            let chance = match (fault, enabled.cluster()?.is_parallel) {
-                (FAILPOINT, true) => 48,
-                (FAILPOINT, false) => 8,
-                _ => 24,
-            };
-            fault.happens(Chance(chance), generator, enabled, rng).then_some(fault)
+            let fault = fitted(FAULTS[usize::from(rng.bit_of(self.faults)?)]);
+            fault.happens(Chance(chance(fault)), generator, enabled, rng).then_some(fault)
         })
     }
 
@@ -148,11 +182,15 @@ impl Episodes {
         self.actions.extend((0..rng.below(4)).map(|_| action));
     }
 
-    /// Plans a wait of 0.1 seconds, which triggers no timeout, up to 9 seconds.
-    fn pass_time(&mut self, rng: &mut Rng) {
+    /// Plans a wait of 0.1 seconds, which triggers no timeout, up to 9 seconds. A pause or a partition may
+    /// last much longer.
+    fn pass_time(&mut self, fault: Option<Fault>, rng: &mut Rng) {
         let (wait, times) =
             one_of([(MS_100, 1), (S_1, 1), (S_1, 2), (S_3, 1), (S_3, 1), (S_3, 2), (S_3, 3)], rng);
         self.actions.extend((0..times).map(|_| wait));
+        if matches!(fault, Some(PAUSE | Fault::Partition)) && FAULT_OUTLASTS.hit(rng) {
+            self.actions.extend([Action::Measure, S_3, Action::Outlast]);
+        }
     }
 
     fn plan(&mut self, cluster: &Cluster, generator: &ChoiceGenerator, enabled: &Enabled, rng: &mut Rng) {
@@ -168,6 +206,9 @@ impl Episodes {
         }
         if fault == Some(Fault::CrashPoint) && !is_steered && self.has_rounds {
             return self.plan_crash_points(enabled, rng);
+        }
+        if fault == Some(KILL) && !is_steered && self.has_rounds && Fault::PowerLoss.victims(enabled) == 0 {
+            return self.plan_kills(enabled, rng);
         }
         let others = fault.map(|fault| fault.victims(enabled)).filter(|victims| victims >> node & 1 == 0);
         let node = others.and_then(|victims| rng.bit_of(victims)).unwrap_or(node);
@@ -218,7 +259,7 @@ impl Episodes {
             self.ask(Some(node), rng);
         }
         if FAULT_LASTS.hit(rng) {
-            self.pass_time(rng);
+            self.pass_time(fault, rng);
             self.ask(None, rng);
             self.actions.extend([REPLIES, Action::Read, Action::Read, MS_1]);
         }
@@ -265,6 +306,18 @@ impl Episodes {
             // The crash point of an earlier round may have struck only now.
             self.actions.extend((0..enabled.nodes).map(Action::Restart));
             self.actions.push_back(S_1);
+        }
+    }
+
+    /// Plans rounds in which a server is killed a few packets after a request, such as between two writes to
+    /// its databases.
+    fn plan_kills(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        for _ in 0..one_of([2, 4, 8], rng) {
+            let Some(node) = rng.bit_of(KILL.victims(enabled)) else { return };
+            self.ask(Some(node), rng);
+            let wait = one_of([MS_1, MS_1, MS_10, MS_100], rng);
+            self.actions.extend((0..=rng.below(6)).map(|_| wait));
+            self.actions.extend([Action::Inject(KILL, node), S_1]);
         }
     }
 
@@ -318,6 +371,18 @@ impl Episodes {
             }
             Action::Wait(Cluster::REPLIES) if enabled.clients_waiting == 0 => None,
             Action::Wait(timer) => Some(Choice::Timer { node: bits(enabled.up).next()?, timer }),
+            Action::Measure => {
+                self.measured = enabled.cluster()?.work;
+                None
+            }
+            Action::Outlast => {
+                let each_second = enabled.cluster()?.work.saturating_sub(self.measured).div_ceil(3);
+                let budget = one_of(OUTLAST_WORK, rng);
+                let cheap =
+                    waits::long().filter(|timer| waits::length(*timer).as_secs() * each_second <= budget);
+                let timer = rng.bit_of(cheap.map(|timer| 1 << timer).sum())?;
+                self.choice(Action::Wait(timer), generator, enabled, rng)
+            }
             Action::Deliver => generator.of_kind(ChoiceKind::Deliver, enabled, rng),
             Action::Inject(fault, node) => self.inject(fault, node, enabled, rng),
             Action::Heal => {

@@ -2,7 +2,7 @@
 
 use misrule_engine::ChoiceGenerator;
 use misrule_engine::sampler::Chance;
-use misrule_world::{ChoiceKind, Enabled, NodeFault, Rng, ServerFault, bits};
+use misrule_world::{ChoiceKind, Enabled, FaultWeights, NodeFault, Rng, ServerFault, bits};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fault {
@@ -19,7 +19,14 @@ pub(super) enum Fault {
     DiskError,
 }
 
-const PAUSE: Fault = Fault::Server(ServerFault::Pause);
+/// What contracts and profiles call a fault.
+enum Source {
+    Server(ServerFault),
+    Choice(ChoiceKind),
+}
+
+pub(super) const PAUSE: Fault = Fault::Server(ServerFault::Pause);
+pub(super) const KILL: Fault = Fault::Server(ServerFault::Kill);
 /// The node may lose power before its syncs finish.
 pub(super) const STALL: Fault = Fault::Server(ServerFault::Stall);
 
@@ -35,7 +42,7 @@ pub(super) const FAULTS: &[Fault] = &[
     Fault::Delay,
     PAUSE,
     PAUSE,
-    Fault::Server(ServerFault::Kill),
+    KILL,
     Fault::PowerLoss,
     Fault::Outage,
     STALL,
@@ -65,6 +72,15 @@ impl Fault {
         enabled.exposed_to(kind)
     }
 
+    /// The fault's weight in a profile, in 64ths of its usual weight.
+    pub(super) fn emphasis(self, weights: &FaultWeights) -> u32 {
+        let of = |weights: &FaultWeights| match self.source() {
+            Source::Server(kind) => weights.of_server_fault(kind),
+            Source::Choice(kind) => weights.of_choice(kind),
+        };
+        Chance::WHOLE * of(weights) / of(&FaultWeights::default())
+    }
+
     /// Draws whether the fault happens. `chance` is for the default profile.
     pub(super) fn happens(
         self,
@@ -73,27 +89,41 @@ impl Fault {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> bool {
-        let kind = match self {
-            _ if self.victims(enabled) == 0 => return false,
-            FAILPOINT
-                if enabled
-                    .functions()
-                    .is_none_or(|all| bits(enabled.up).all(|node| all.draw(node, rng).is_none())) =>
-            {
-                return false;
+        self.is_possible(enabled, rng)
+            && match self.source() {
+                Source::Server(kind) => {
+                    let part = chance.0 * generator.faults().of_server_fault(kind);
+                    rng.chance(part, Chance::WHOLE * u32::from(ServerFault::WEIGHT))
+                }
+                Source::Choice(kind) => chance.hits_fault(kind, generator, rng),
             }
-            Self::Server(kind) => {
-                let part = chance.0 * generator.faults().of_server_fault(kind);
-                return enabled.contract.allows_server_fault(kind)
-                    && rng.chance(part, Chance::WHOLE * u32::from(ServerFault::WEIGHT));
-            }
-            Self::Partition | Self::Delay if enabled.nodes == 1 => return false,
-            Self::Partition => ChoiceKind::Cut,
-            Self::Delay => ChoiceKind::Clog,
-            Self::PowerLoss | Self::Outage | Self::CrashPoint => ChoiceKind::Crash,
-            Self::DiskError => ChoiceKind::Disk,
+    }
+
+    /// Whether the contract and the roles allow the fault, and it has a place to strike.
+    pub(super) fn is_possible(self, enabled: &Enabled, rng: &mut Rng) -> bool {
+        let has_place = match self {
+            _ if self.victims(enabled) == 0 => false,
+            FAILPOINT => enabled
+                .functions()
+                .is_some_and(|all| bits(enabled.up).any(|node| all.draw(node, rng).is_some())),
+            Self::Partition | Self::Delay => enabled.nodes > 1,
+            _ => true,
         };
-        enabled.contract.allows(kind) && chance.hits_fault(kind, generator, rng)
+        has_place
+            && match self.source() {
+                Source::Server(kind) => enabled.contract.allows_server_fault(kind),
+                Source::Choice(kind) => enabled.contract.allows(kind),
+            }
+    }
+
+    fn source(self) -> Source {
+        match self {
+            Self::Server(kind) => Source::Server(kind),
+            Self::Partition => Source::Choice(ChoiceKind::Cut),
+            Self::Delay => Source::Choice(ChoiceKind::Clog),
+            Self::PowerLoss | Self::Outage | Self::CrashPoint => Source::Choice(ChoiceKind::Crash),
+            Self::DiskError => Source::Choice(ChoiceKind::Disk),
+        }
     }
 }
 

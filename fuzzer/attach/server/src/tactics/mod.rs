@@ -147,6 +147,7 @@ impl Tactics for ServerTactics {
     fn simplify(&self, minimizer: &mut Minimizer<'_>) {
         passes::replace_inner_faults(minimizer);
         passes::drop_holds(minimizer);
+        passes::shorten_long_waits(minimizer);
     }
 
     fn unrolled(&self, minimizer: &Minimizer<'_>) -> Option<Vec<Choice>> {

@@ -1,5 +1,6 @@
 //! The passes of the minimizer that only servers have.
 
+use crate::waits::THREE_SECONDS;
 use misrule_engine::{Item, Minimizer};
 use misrule_world::{Choice, ClientEvent, Cluster, InjectedFault, Keep};
 
@@ -74,6 +75,22 @@ pub(super) fn drop_holds(minimizer: &mut Minimizer<'_>) {
         let others = minimizer.items().iter().filter(|item| !only_holds(item));
         let candidate: Vec<Item> = others.map(|item| shorter_wait(item).unwrap_or(*item)).collect();
         minimizer.propose(&candidate);
+    }
+}
+
+/// Makes each long wait as short as the failure allows, which tells the reader which timeout has expired.
+pub(super) fn shorten_long_waits(minimizer: &mut Minimizer<'_>) {
+    for at in (0..minimizer.items().len()).rev() {
+        let Some(Choice::Timer { node, timer }) = minimizer.items().get(at).map(|item| item.choice) else {
+            continue;
+        };
+        for shorter in THREE_SECONDS..timer {
+            let mut candidate = minimizer.items().to_vec();
+            candidate[at] = Item::new(Choice::Timer { node, timer: shorter });
+            if minimizer.exhausted() || minimizer.propose(&candidate) {
+                break;
+            }
+        }
     }
 }
 

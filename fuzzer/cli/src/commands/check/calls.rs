@@ -57,6 +57,11 @@ pub(super) fn cause(target: &Target, setup: &Setup, seed: u64, found: &Differenc
         None if first.is_empty() => lines.push("misrule cannot tell: the nodes run in real time".to_owned()),
         _ if lines.is_empty() => {
             lines.push("misrule cannot tell: no system call had another result".to_owned());
+            if std::fs::read_to_string("/proc/cpuinfo").is_ok_and(|text| !text.contains("cpuid_fault")) {
+                let text =
+                    "this processor cannot hide `rdrand`, which C++'s `std::random_device` and others use";
+                lines.push(text.to_owned());
+            }
         }
         _ => {}
     }

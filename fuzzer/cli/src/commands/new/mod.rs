@@ -61,6 +61,8 @@ enum Kind {
     Process,
     /// An unmodified server with a built-in client: here etcd, without Rust
     Server,
+    /// An application with a database, a worker, a migration and its own tests: in Python, without Rust
+    App,
 }
 
 impl Kind {
@@ -72,7 +74,7 @@ impl Kind {
             Self::Tokio => Some(template::TOKIO),
             Self::Tonic => Some(template::TONIC),
             Self::Model => Some(template::MODEL),
-            Self::Process | Self::Server => None,
+            Self::Process | Self::Server | Self::App => None,
         }
     }
 }
@@ -98,7 +100,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         (template.name, "cargo run --release -- fuzz".to_owned())
     } else {
         let source = if arguments.misrule.is_some() { Some(source?) } else { source.ok() };
-        let project = if is_server { programs::SERVER } else { programs::NODES };
+        let project = match arguments.kind {
+            Kind::Server => programs::SERVER,
+            Kind::App => programs::APP,
+            _ => programs::NODES,
+        };
         create(arguments, session, |folder| project.write(source.as_ref(), folder))?;
         (project.campaign, format!("misrule fuzz {}", project.campaign))
     };

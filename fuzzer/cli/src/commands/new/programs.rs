@@ -38,6 +38,21 @@ pub(super) const SERVER: Project = Project {
     prepare: "      - run: sudo apt-get update && sudo apt-get install -y etcd-server\n",
 };
 
+pub(super) const APP: Project = Project {
+    campaign: "shop",
+    files: &[
+        ("README.md", include_str!("app/README.md")),
+        ("api.py", include_str!("app/api.py")),
+        ("corpus/server/worker-is-killed.schedule", include_str!("app/worker-is-killed.schedule")),
+        ("migrate.py", include_str!("app/migrate.py")),
+        ("misrule.toml", include_str!("app/misrule.toml")),
+        ("postgres.sh", include_str!("app/postgres.sh")),
+        ("tests/test_shop.py", include_str!("app/tests/test_shop.py")),
+        ("worker.py", include_str!("app/worker.py")),
+    ],
+    prepare: "      - run: sudo apt-get update && sudo apt-get install -y postgresql python3-psycopg\n",
+};
+
 impl Project {
     /// Writes it into an empty directory. Only its CI file needs a `source`.
     pub(super) fn write(&self, source: Option<&Source>, folder: &Path) -> Result<(), Error> {

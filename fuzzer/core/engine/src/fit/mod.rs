@@ -233,11 +233,12 @@ impl Fitter {
     /// The translated choice, unless it is known not to apply.
     fn exact(&self, script: &Script, wanted: Choice, enabled: &Enabled) -> Option<Choice> {
         let choice = self.translated(wanted);
-        let has = |sets: &[u32], node: NodeId, at: u8| bits(sets[usize::from(node)]).any(|bit| bit == at);
         let applies = match (choice, choice.message()) {
             _ if name(choice).is_some_and(|name| script.is_gone(name)) => false,
-            (Choice::Timer { node, timer }, _) => has(&enabled.timers, node, timer),
-            (Choice::Local { node, step }, _) => has(&enabled.locals, node, step),
+            (Choice::Timer { node, timer }, _) => enabled.may_fire(node, timer),
+            (Choice::Local { node, step }, _) => {
+                bits(enabled.locals[usize::from(node)]).any(|bit| bit == step)
+            }
             (_, Some(id)) => {
                 enabled.links.position(id).is_some_and(|at| at < enabled.contract.reach().into())
             }

@@ -15,6 +15,9 @@ pub trait Inspector {
     /// Takes the events since the last call. Only a traced execution has any.
     fn take_events(&self) -> Events;
 
+    /// For each node, its role and its host name, as far as the user has chosen them.
+    fn roles(&self) -> Vec<String>;
+
     /// The bytes of memory that the last snapshot takes at most.
     ///
     /// # Errors
@@ -121,6 +124,8 @@ pub enum EventKind {
     Held { function: String, hold: Duration },
     /// A failpoint kills the server.
     Killed,
+    /// A client program reports this event.
+    Reported(String),
 }
 
 /// How a request has ended.

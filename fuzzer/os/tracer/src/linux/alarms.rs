@@ -137,8 +137,9 @@ impl Tracer {
                 return Ok(-i64::from(EINVAL));
             };
             let start = self.process_of(id).timers.time_of(source, now);
-            let deadline = if is_absolute { self.clock.when(time) } else { start.saturating_add(time) };
             let is_dated = is_absolute && self.clock.is_dated(time);
+            let deadline =
+                if is_absolute { self.clock.when(time, is_dated) } else { start.saturating_add(time) };
             setting = Some((!time.is_zero()).then_some(Timer { deadline, period, is_dated }));
         }
         if let (TimerId::File(_), Some(_)) = (source, setting) {
@@ -188,10 +189,18 @@ impl Tracer {
             libc::SYS_dup2 | libc::SYS_dup3 if call.rdi != call.rsi => call.rsi as u32..=call.rsi as u32,
             _ => return,
         };
-        let timers = &mut self.process_of(id).timers;
-        timers.cancel_if(
-            |source| matches!(source, TimerId::File(file) if closed.contains(&file.cast_unsigned())),
-        );
+        let process = self.thread(id).process;
+        self.close_timer_files(process, |file| closed.contains(&file.cast_unsigned()));
+    }
+
+    /// A process has lost these descriptors. Their timers go on in a child that has inherited them, as after
+    /// `daemon`.
+    pub(super) fn close_timer_files(&mut self, process: Id, is_closed: impl Fn(c_int) -> bool) {
+        let Some(own) = self.tasks.processes.get_mut(&process) else { return };
+        for (file, timer) in own.timers.close(is_closed) {
+            let mut children = self.tasks.processes.values_mut().filter(|child| child.parent == process);
+            children.any(|child| child.timers.take_over(file, timer));
+        }
     }
 
     pub(super) fn next_alarm(&self) -> Option<Duration> {

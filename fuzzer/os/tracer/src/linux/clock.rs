@@ -175,10 +175,7 @@ impl Clock {
     /// The nanoseconds that a clock shows at the start. Clocks of CPU time show the time since then.
     fn origin(&self, id: i32) -> u64 {
         match id {
-            libc::CLOCK_REALTIME
-            | libc::CLOCK_REALTIME_COARSE
-            | libc::CLOCK_REALTIME_ALARM
-            | libc::CLOCK_TAI => nanoseconds(self.date()),
+            _ if Self::shows_date(id) => nanoseconds(self.date()),
             ..0 | libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => 0,
             _ => self.0.uptime,
         }
@@ -200,14 +197,22 @@ impl Clock {
         Duration::from_nanos(self.origin(id).wrapping_add(nanoseconds(time)))
     }
 
-    /// Whether a program's deadline is a time of day. Monotonic time is always far smaller.
+    /// Whether the clock with this ID shows the time of day.
+    pub(super) fn shows_date(id: i32) -> bool {
+        matches!(
+            id,
+            libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_REALTIME_ALARM | libc::CLOCK_TAI
+        )
+    }
+
+    /// Whether the deadline of a timer is a time of day. Monotonic time is always far smaller.
     pub(super) fn is_dated(&self, shown: Duration) -> bool {
         shown > self.date() / 2
     }
 
     /// The time since the start at which a program's clock shows `shown`.
-    pub(super) fn when(&self, shown: Duration) -> Duration {
-        if self.is_dated(shown) {
+    pub(super) fn when(&self, shown: Duration, is_dated: bool) -> Duration {
+        if is_dated {
             return shown.saturating_sub(self.date());
         }
         (shown + self.now()).saturating_sub(self.uptime())

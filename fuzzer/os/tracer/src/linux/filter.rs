@@ -98,6 +98,9 @@ pub(super) fn for_server(address: u64, stops_allocations: bool) -> Vec<u8> {
     // A breakpoint destroys what these calls set, so the tracer has to see them.
     rules.add(&[libc::SYS_rt_sigaction], Equals { argument: 0, value: libc::SIGTRAP }, Stop);
     rules.add(&[libc::SYS_rt_sigprocmask, libc::SYS_rt_sigreturn], Always, Stop);
+    // The tracer could no longer read the memory of a process that is not dumpable.
+    rules.add(&[libc::SYS_prctl], Equals { argument: 0, value: libc::PR_SET_DUMPABLE }, Fail(0));
+    rules.add(&[libc::SYS_clone], HasAll { argument: 0, flags: libc::CLONE_UNTRACED }, Stop);
     rules.add(PROCESS_LOCAL, Always, Allow);
     // A fixed mapping may replace that of a file. It stops only if the handler's own filter asks for that.
     let flags = libc::MAP_ANONYMOUS | if stops_allocations { libc::MAP_FIXED } else { 0 };

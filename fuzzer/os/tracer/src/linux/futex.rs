@@ -1,5 +1,6 @@
 //! Futexes, which the tracer answers without the kernel.
 
+use super::robust;
 use super::sys::Registers;
 use super::thread::{Awaited, Id};
 use super::timeouts::Timeout;
@@ -21,8 +22,15 @@ impl Tracer {
                     (Err(_), _) => -EFAULT,
                     (_, None) if r10 != 0 => -EINVAL,
                     (Ok(value), _) if value != rdx as u32 => -EAGAIN,
-                    (_, timeout) => {
+                    (Ok(value), timeout) => {
+                        let owner = self.server.as_ref().and_then(|_| robust::owner(tid, address, value));
+                        if owner.is_some_and(|owner| self.release_if_abandoned(tid, address, owner)) {
+                            return self.answer(id, (-EAGAIN).into());
+                        }
                         self.block(id, Awaited::Futex { address, bits }, timeout);
+                        if owner.is_some() && timeout.is_none_or(|it| it.deadline > self.clock.now()) {
+                            self.retry_later(id);
+                        }
                         return;
                     }
                 }

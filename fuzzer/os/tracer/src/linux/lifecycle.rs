@@ -59,6 +59,7 @@ impl Tracer {
         let own = self.process_of(id);
         *own = Process {
             proxy: own.proxy,
+            timers: own.timers.for_new_program(),
             on_trap: own.on_trap.without_handler(),
             ..Process::new(own.tid, own.parent)
         };
@@ -68,6 +69,7 @@ impl Tracer {
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(process)));
         self.publish(process);
         // `execve` has closed the descriptors with `O_CLOEXEC`.
+        self.close_timer_files(process, |file| std::fs::read_link(tid.path_of(file as u64)).is_err());
         self.with_handler(|handler| handler.loaded(process, Memory(tid)));
         self.notify_change();
         self.install(process)?;
@@ -119,6 +121,7 @@ impl Tracer {
         self.tasks.early.remove(&tid);
         let Some(id) = self.tasks.ids.get(&tid).copied() else { return };
         self.forget(id);
+        self.close_timer_files(id, |_| true);
         let Some(process) = self.tasks.processes.remove(&id) else {
             self.tasks.ids.remove(&tid);
             return;

@@ -39,6 +39,7 @@ mod offer;
 mod pacing;
 mod processor;
 mod proxy;
+mod robust;
 mod running;
 mod scheduler;
 mod server;

@@ -18,6 +18,8 @@ const NAPS_MAX: u8 = 16;
 const NAPS_IN_ALL: u32 = 128;
 /// A deadline further off than this is a program's way to say "never".
 const SLEEP_MAX: Duration = Duration::from_hours(1);
+/// The same for a server, whose schedule may wait for hours.
+const SERVER_SLEEP_MAX: Duration = Duration::from_hours(24 * 365);
 /// After this many calls, a thread yields to the others.
 const TURN: u32 = 64;
 /// A thread that makes `CALLS_MAX.0` calls in one step is paused. If it polls, each consecutive pause halves
@@ -97,7 +99,7 @@ impl Tracer {
     }
 
     fn due(&self) -> Option<Duration> {
-        let never = self.clock.now() + SLEEP_MAX;
+        let never = self.clock.now() + if self.server.is_some() { SERVER_SLEEP_MAX } else { SLEEP_MAX };
         self.tasks
             .threads
             .values()

@@ -84,6 +84,7 @@ impl Process {
     /// What `fork` makes of this process, whose ID is `parent`.
     pub(super) fn child(&self, tid: Tid, parent: Id) -> Self {
         Self {
+            timers: self.timers.for_child(),
             on_fault: self.on_fault,
             vector: self.vector.clone(),
             on_trap: self.on_trap,

@@ -69,14 +69,17 @@ impl Timeout {
         use Unit::{Microseconds, Milliseconds, Nanoseconds};
         let Registers { rsi, rdx, r10, r8, .. } = *call;
         let mut is_absolute = false;
+        let mut is_dated = false;
         let (expiry, place, unit, left) = match number(call) {
             libc::SYS_nanosleep => (Expiry::Zero, 0, Nanoseconds, rsi),
             libc::SYS_clock_nanosleep => {
                 is_absolute = rsi as i32 & libc::TIMER_ABSTIME != 0;
+                is_dated = is_absolute && Clock::shows_date(call.rdi as i32);
                 (Expiry::Zero, 2, Nanoseconds, if is_absolute { 0 } else { r10 })
             }
             libc::SYS_futex => {
                 is_absolute = rsi as i32 & 0x7f == libc::FUTEX_WAIT_BITSET;
+                is_dated = is_absolute && rsi as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
                 (Expiry::Error(libc::ETIMEDOUT), 3, Nanoseconds, 0)
             }
             libc::SYS_rt_sigtimedwait => (Expiry::Error(libc::EAGAIN), 2, Nanoseconds, 0),
@@ -89,8 +92,8 @@ impl Timeout {
             _ => return None,
         };
         let time = unit.read(tid, *argument(&mut { *call }, place))?;
-        let deadline = if is_absolute { clock.when(time) } else { clock.now().saturating_add(time) };
-        let is_dated = is_absolute && clock.is_dated(time);
+        let deadline =
+            if is_absolute { clock.when(time, is_dated) } else { clock.now().saturating_add(time) };
         Some(Self { deadline, is_zero: time.is_zero(), is_dated, expiry, place, unit, left })
     }
 

@@ -3,7 +3,7 @@
 use super::clock::Jump;
 use super::thread::Id;
 use libc::c_int;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The shortest timer. Without this bound, time would hardly pass for a program that keeps setting short
@@ -40,6 +40,8 @@ pub(super) struct Timer {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timers {
     armed: BTreeMap<TimerId, Timer>,
+    /// The timerfds that the process has inherited, and whose timers its parent runs.
+    inherited: BTreeSet<c_int>,
     /// By the number of the POSIX timer.
     pub(super) signals: Vec<Option<TimerSignal>>,
     /// The clock of the timers of CPU time. Computing takes no simulated time, except while a busy thread is
@@ -70,8 +72,41 @@ impl Timers {
         };
     }
 
-    pub(super) fn cancel_if(&mut self, is_canceled: impl Fn(TimerId) -> bool) {
-        self.armed.retain(|id, _| !is_canceled(*id));
+    /// The timers of a child of `fork`.
+    pub(super) fn for_child(&self) -> Self {
+        let files =
+            self.armed.keys().filter_map(|id| if let TimerId::File(file) = id { Some(*file) } else { None });
+        Self { inherited: files.collect(), ..Self::default() }
+    }
+
+    /// What `execve` leaves: all but the POSIX timers.
+    pub(super) fn for_new_program(&self) -> Self {
+        let mut kept = Self { signals: Vec::new(), ..self.clone() };
+        kept.armed.retain(|id, _| !matches!(id, TimerId::Posix(_)));
+        kept
+    }
+
+    /// Removes and returns the timers of these timerfds.
+    pub(super) fn close(&mut self, is_closed: impl Fn(c_int) -> bool) -> Vec<(c_int, Timer)> {
+        self.inherited.retain(|file| !is_closed(*file));
+        let mut closed = Vec::new();
+        self.armed.retain(|id, timer| match *id {
+            TimerId::File(file) if is_closed(file) => {
+                closed.push((file, *timer));
+                false
+            }
+            _ => true,
+        });
+        closed
+    }
+
+    /// Runs the parent's timer from now on, if the process has its descriptor. Returns whether it does.
+    pub(super) fn take_over(&mut self, file: c_int, timer: Timer) -> bool {
+        let has_file = self.inherited.remove(&file);
+        if has_file {
+            self.armed.entry(TimerId::File(file)).or_insert(timer);
+        }
+        has_file
     }
 
     /// The next deadline. A timer of CPU time needs none, since the end of a pause is one.

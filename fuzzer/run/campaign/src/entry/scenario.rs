@@ -269,7 +269,7 @@ fn is_among(violation: &Violation, recorded: &[Expectation]) -> bool {
 
 fn as_error(error: CampaignError) -> Error {
     match error {
-        CampaignError::Mapping(text) => Error::Input(text),
+        CampaignError::Mapping(text) | CampaignError::Execution(text, _) => Error::Input(text),
         CampaignError::Machine(cause) => Error::Write(cause),
         other => other.into(),
     }

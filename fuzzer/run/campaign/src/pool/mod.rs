@@ -38,9 +38,6 @@ const TICK: Duration = Duration::from_millis(100);
 /// How often an order is retried after its worker was killed from outside. After that, the target is blamed.
 const KILLS_MAX: u32 = 8;
 
-/// A worker is replaced once its nodes have left this many threads behind, since only its end frees them.
-const LEFT_BEHIND_MAX: usize = 1_000;
-
 /// A worker whose nodes are processes may be silent this many times longer.
 const PROGRAMS_TIMEOUT_FACTOR: u32 = 60;
 
@@ -158,9 +155,9 @@ impl Pool {
             processes::Event::Progress(bytes) => Event::Progress(decode(&bytes).ok_or_else(unreadable)?),
             processes::Event::Done(bytes) => {
                 self.open.remove(&worker);
-                let (answer, left_behind): (Result<Answer, String>, usize) =
+                let (answer, has_leaked): (Result<Answer, String>, bool) =
                     decode(&bytes).ok_or_else(unreadable)?;
-                if left_behind > LEFT_BEHIND_MAX {
+                if has_leaked {
                     self.processes.reap(worker, true);
                 }
                 Event::Answer(answer.map_err(Error::Internal)?)
@@ -239,7 +236,8 @@ mod tests {
         let abort = |panic: &str| {
             let errors =
                 format!("{ABORTS_AFTER}src/b.rs:1: survived\n{ABORTS_AFTER}{panic}\nnon-unwinding panic");
-            violation(&Death { how: ExitCause::Signal(libc::SIGABRT), errors, was_ready: true }).fingerprint()
+            let death = Death { how: ExitCause::Signal(libc::SIGABRT), errors, was_ready: true };
+            misrule_engine::Fingerprint::of(&violation(&death))
         };
         assert_eq!(abort("src/a.rs:1: index 3"), abort("src/a.rs:1: index 4"));
         assert_ne!(abort("src/a.rs:1: index 3"), abort("src/a.rs:2: index 3"));

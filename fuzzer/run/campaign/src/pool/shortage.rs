@@ -1,12 +1,16 @@
-//! Decides whether a worker died because the machine ran out of a resource, or because of the target.
+//! Decides whether a worker died because the machine ran out of a resource, or because of the target, and
+//! whether it will soon run out of one.
 
 use super::processes::{Death, ExitCause};
 use misrule_host::exit::UNWRITTEN;
-use misrule_world::machine::NoThread;
+use misrule_world::machine::{NoThread, left_behind};
 use rustix::process::{Resource, getrlimit};
 
 /// What Rust prints before it aborts for lack of memory.
 pub(super) const NO_MEMORY: &str = "memory allocation of";
+
+/// A worker is replaced once its nodes have left this many threads behind, since only its end frees them.
+const LEFT_BEHIND_MAX: usize = 1_000;
 
 pub(super) struct Shortages {
     /// The MiB that `--memory` grants the target. The target is blamed only if it needs more.
@@ -57,6 +61,25 @@ fn lowest_limit() -> Option<(&'static str, u64)> {
     limits.into_iter().filter_map(|(flag, bytes)| Some((flag, bytes? >> 20))).min_by_key(|(_, limit)| *limit)
 }
 
+/// Whether this worker should be replaced before its next order.
+pub(super) fn has_leaked_too_much() -> bool {
+    is_too_much(left_behind(), addresses_used, getrlimit(Resource::As).current)
+}
+
+/// Abandoned code can hold megabytes for each thread, such as the stacks of others that it would have joined.
+/// So half of the limit on addresses is kept free for the next order.
+fn is_too_much(left_behind: usize, used: impl FnOnce() -> Option<u64>, limit: Option<u64>) -> bool {
+    left_behind > LEFT_BEHIND_MAX
+        || left_behind > 0 && used().zip(limit).is_some_and(|(used, limit)| used > limit / 2)
+}
+
+/// The bytes of this process that count towards its limit on addresses.
+fn addresses_used() -> Option<u64> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let size = status.lines().find_map(|line| line.strip_prefix("VmSize:")?.strip_suffix("kB"))?;
+    size.trim().parse::<u64>().ok().map(|kibibytes| kibibytes << 10)
+}
+
 /// How many processes Linux has killed for lack of memory, including kills for a container's limit.
 fn oom_kills() -> u64 {
     let counts = std::fs::read_to_string("/proc/vmstat").unwrap_or_default();
@@ -66,7 +89,23 @@ fn oom_kills() -> u64 {
 #[cfg(test)]
 mod tests {
     use super::super::KILLS_MAX;
-    use super::{Death, ExitCause, Shortages};
+    use super::{Death, ExitCause, LEFT_BEHIND_MAX, Shortages, is_too_much};
+
+    #[test]
+    fn a_worker_is_replaced_for_many_leaks_or_for_large_ones() {
+        assert!(is_too_much(LEFT_BEHIND_MAX + 1, || None, None));
+        assert!(is_too_much(1, || Some(51), Some(100)));
+        assert!(!is_too_much(LEFT_BEHIND_MAX, || Some(50), Some(100)));
+        // A new worker would need as much again.
+        assert!(!is_too_much(0, || Some(99), Some(100)));
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn addresses_are_counted_in_bytes() {
+        let reserved = std::hint::black_box(Vec::<u8>::with_capacity(64 << 20));
+        assert!(super::addresses_used().unwrap() > reserved.capacity() as u64);
+    }
 
     #[test]
     fn linux_is_blamed_only_if_it_has_killed_at_every_attempt() {

@@ -4,10 +4,12 @@ use super::frame::Kind;
 use super::journal::{journaled, note_finished};
 use super::pipes::{Pipes, limit_memory};
 use super::protocol::{Answer, CampaignConfig, Order, Progress, REPORT_EVERY, WorkerConfig};
+use super::shortage::has_leaked_too_much;
 use crate::base::Base;
 use crate::corpus;
 use crate::coverage::Opened;
 use crate::goals::{Aim, Reaching, Witness};
+use crate::inconclusive;
 use crate::plan::Plan;
 use misrule_engine::bugs::{Excuse, OnBase};
 use misrule_engine::{Attempts, Class, Combination, Execution, Failure, IfDisabled, Mode, execute_explicit};
@@ -96,6 +98,17 @@ impl<'a> Worker<'a> {
         }
     }
 
+    fn answer(self, done: Result<Done, CampaignError>, was_stopped: bool) -> Result<Answer, Error> {
+        Ok(match done {
+            Err(CampaignError::Mapping(text)) => Answer::NotEvaluated(text),
+            Err(CampaignError::Execution(text, execution)) => {
+                Answer::NotEvaluated(inconclusive::with_schedule(&text, self.saver, &execution))
+            }
+            Err(CampaignError::Machine(cause)) => Answer::MachineFailed(cause),
+            done => Answer::Done { done: done?, was_stopped },
+        })
+    }
+
     pub(crate) fn execute(
         self,
         order: Order,
@@ -150,11 +163,7 @@ impl<'a> Worker<'a> {
                     failure.excuse = Excuse::Untested(bug.clone());
                 }
                 let is_cut = matches!(&done, Ok(Done::Task(result)) if result.is_stopped);
-                match done {
-                    Err(CampaignError::Mapping(text)) => Ok(Answer::NotEvaluated(text)),
-                    Err(CampaignError::Machine(cause)) => Ok(Answer::MachineFailed(cause)),
-                    done => Ok(Answer::Done { done: done?, was_stopped: reporter.was_stopped || is_cut }),
-                }
+                self.answer(done, reporter.was_stopped || is_cut)
             }
             Order::Save(failure, number) => {
                 let saved = self.saver.of(failure.seed, failure.combination).save(&failure, number, deadline);
@@ -322,7 +331,7 @@ impl Process<'_, '_> {
                     ))
                 }
             };
-            self.pipes.write(Kind::Done, &encode(&(answer, misrule_world::machine::left_behind())));
+            self.pipes.write(Kind::Done, &encode(&(answer, has_leaked_too_much())));
         }
         // This waits for the snapshot process, so that its CPU time counts as the campaign's.
         drop(snapshots);

@@ -251,7 +251,7 @@ fn setup_of(target: &Target, header: &Header, lines: &HeaderLines) -> Result<Set
 impl Loaded<'_> {
     /// Opens the target again. The given settings and contract override those of the schedule.
     pub fn reopen(&mut self, set: &[(String, String)], contract: Option<&str>) -> Result<(), Error> {
-        let given = overridden(self.file.header.settings.clone(), set);
+        let given = resolve::whole_tables(self.target, &overridden(self.file.header.settings.clone(), set))?;
         let settings = resolve::settings(self.target, &given)?;
         let contract = resolve::contract(self.setup.contract, contract)?;
         self.setup = Setup { settings, contract, lenses: Vec::new() };

@@ -79,6 +79,11 @@ pub fn name_of(setting: &str) -> String {
     toml_file::key(setting.split('=').next().unwrap_or_default().trim())
 }
 
+/// The same, but `env` for `env.MODE=new`.
+pub fn table_of(setting: &str) -> String {
+    name_of(setting.split('.').next().unwrap_or_default())
+}
+
 /// The position of the key `NAME` or `NAME.KEY` in the file.
 pub fn position_of(table: &DeTable<'_>, path: &str) -> Option<Range<usize>> {
     let (name, inner) = path.split_once('.').unwrap_or((path, ""));

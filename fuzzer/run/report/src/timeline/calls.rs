@@ -72,7 +72,11 @@ impl<'a> Calls<'a> {
             }
             EventKind::Rejected(name) => self.blame(|call| call.name == name),
             EventKind::Crashed => self.crash(event.node, now),
-            EventKind::Disk(_) | EventKind::Started | EventKind::Held { .. } | EventKind::Killed => {}
+            EventKind::Disk(_)
+            | EventKind::Started
+            | EventKind::Held { .. }
+            | EventKind::Killed
+            | EventKind::Reported(_) => {}
         }
     }
 

@@ -87,6 +87,9 @@ mod tests {
             doubts: [("busy".to_owned(), 17 * times)].into(),
             to_check: 18 * times,
             checked: 19 * times,
+            errors_without_fault: [("exit".to_owned(), 24 * times)].into(),
+            outboxes: 25 * times,
+            outbox_writes: 26 * times,
         };
         let datagrams = DatagramFaults { lost: 20 * times, delayed: 21 * times, duplicated: 22 * times };
         ExtraCounts {

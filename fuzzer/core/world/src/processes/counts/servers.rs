@@ -30,6 +30,12 @@ pub struct ServerCounts {
     pub to_check: u64,
     /// Those of them in which these have checked something.
     pub checked: u64,
+    /// What has gone wrong before any fault, and how often.
+    pub errors_without_fault: BTreeMap<String, u64>,
+    /// How often a server has opened the file for assertions.
+    pub outboxes: u64,
+    /// How often one has written to that file.
+    pub outbox_writes: u64,
 }
 
 impl ServerCounts {
@@ -40,6 +46,9 @@ impl ServerCounts {
         sums::add(&mut self.matched, &other.matched);
         sums::add(&mut self.stayed_out, &other.stayed_out);
         sums::add(&mut self.doubts, &other.doubts);
+        sums::add(&mut self.errors_without_fault, &other.errors_without_fault);
+        self.outboxes += other.outboxes;
+        self.outbox_writes += other.outbox_writes;
         self.packets += other.packets;
         self.overlapping += other.overlapping;
         self.to_check += other.to_check;
@@ -54,6 +63,9 @@ impl ServerCounts {
             matched: sums::since(self.matched, &earlier.matched),
             stayed_out: sums::since(self.stayed_out, &earlier.stayed_out),
             doubts: sums::since(self.doubts, &earlier.doubts),
+            errors_without_fault: sums::since(self.errors_without_fault, &earlier.errors_without_fault),
+            outboxes: self.outboxes.saturating_sub(earlier.outboxes),
+            outbox_writes: self.outbox_writes.saturating_sub(earlier.outbox_writes),
             packets: self.packets.saturating_sub(earlier.packets),
             overlapping: self.overlapping.saturating_sub(earlier.overlapping),
             to_check: self.to_check.saturating_sub(earlier.to_check),

@@ -80,7 +80,10 @@ impl Environment {
     #[inline]
     pub(super) fn check_timer(&self, node: NodeId, timer: u8) -> Checked {
         self.check_up(node)?;
-        if contains(self.enabled.timers[usize::from(node)], timer) {
+        // Long waits are not listed as enabled, so that no strategy draws them blindly.
+        let is_wait =
+            || self.enabled.capabilities().has_waits && usize::from(timer) < self.vocabulary.timers.len();
+        if contains(self.enabled.timers[usize::from(node)], timer) || is_wait() {
             return Ok(());
         }
         // With a clock, a timer that is set must also wait for its turn.

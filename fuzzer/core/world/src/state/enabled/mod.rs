@@ -306,6 +306,14 @@ impl Enabled {
         if has_written { self.links.extras.servers.writes[usize::from(node)] } else { 0 }
     }
 
+    /// Whether the timer is enabled, or is a wait that is not listed as such. For misrule's other crates; it
+    /// may change in any release.
+    #[doc(hidden)]
+    pub fn may_fire(&self, node: NodeId, timer: u8) -> bool {
+        let set = self.timers[usize::from(node)];
+        set.unbounded_shr(timer.into()) & 1 != 0 || set != 0 && self.capabilities().has_waits
+    }
+
     /// Whether a node may crash now: it runs, and the contract lets one more be down.
     pub fn may_crash(&self, node: NodeId) -> bool {
         self.is_up(node)

@@ -115,9 +115,17 @@ impl<'a> OpenFiles<'a> {
         for numbers in numbers.chunks(BATCH) {
             let mut places = Vec::new();
             let mut flags = Vec::new();
+            let mut owned = Vec::new();
             for (file, number) in channel.fetch(numbers)?.into_iter().zip(numbers) {
                 let original = Original::of(file, process, *number)?;
                 flags.push(field(&original.info, "flags:", 8)? & CLOSES_ON_EXEC);
+                // Linux sends `SIGIO` to the owner, whose own copy makes it that again.
+                if original.flags.contains(OFlags::ASYNC)
+                    && process.call(libc::SYS_fcntl, &[*number, libc::F_GETOWN as u64])?
+                        == process.tid.0 as u64
+                {
+                    owned.push(*number);
+                }
                 let known = self.place_of(&original)?;
                 places.push(known.unwrap_or(self.copies.len()));
                 if known.is_none() {
@@ -130,6 +138,9 @@ impl<'a> OpenFiles<'a> {
             for ((given, number), flags) in channel.give(&copies)?.into_iter().zip(numbers).zip(flags) {
                 fork.call(libc::SYS_dup3, &[given, *number, flags])?;
                 fork.call(libc::SYS_close, &[given])?;
+            }
+            for number in owned {
+                fork.call(libc::SYS_fcntl, &[number, libc::F_SETOWN as u64, fork.tid.0 as u64])?;
             }
         }
         channel.close()
@@ -149,7 +160,8 @@ impl<'a> OpenFiles<'a> {
         if flags.contains(OFlags::PATH) {
             return Ok(file.try_clone()?.into());
         }
-        let is_plain = !flags.contains(OFlags::ASYNC) && !info.contains("\nlock:");
+        let is_socket = FileType::from_raw_mode(status.st_mode) == FileType::Socket;
+        let is_plain = (is_socket || !flags.contains(OFlags::ASYNC)) && !info.contains("\nlock:");
         copyable_if(is_plain, format_args!("a lock or `O_ASYNC` on {name}"))?;
         let copy =
             match (self.tracer.streams.which(status), &name[..], FileType::from_raw_mode(status.st_mode)) {
@@ -177,7 +189,8 @@ impl<'a> OpenFiles<'a> {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(place) => {
                 let (reader, writer) = pipe()?;
-                fcntl_setpipe_size(&writer, fcntl_getpipe_size(file)?)?;
+                let is_sized = fcntl_setpipe_size(&writer, fcntl_getpipe_size(file)?).is_ok();
+                copyable_if(is_sized, "a pipe, and its user has used up /proc/sys/fs/pipe-user-pages-soft")?;
                 place.insert(Pipe { reader, writer, has_content: false })
             }
         };

@@ -77,6 +77,7 @@ impl Sockets {
         }
         // Linux doubles the size that it is given.
         sockopt::set_socket_send_buffer_size(&copy, sockopt::socket_send_buffer_size(original)? / 2)?;
+        sockopt::set_socket_recv_buffer_size(&copy, sockopt::socket_recv_buffer_size(original)? / 2)?;
         sockopt::set_socket_passcred(&copy, sockopt::socket_passcred(original)?)?;
         for timeout in [Timeout::Recv, Timeout::Send] {
             sockopt::set_socket_timeout(&copy, timeout, sockopt::socket_timeout(original, timeout)?)?;

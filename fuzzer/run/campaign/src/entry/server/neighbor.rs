@@ -125,7 +125,7 @@ impl Neighbor {
             (Choice::Timer { timer: Cluster::SECOND.., .. }, Pace::Longer | Pace::Patient) => {
                 self.actions.push_back(Action::Wait(S_3));
             }
-            (Choice::Timer { timer: timer @ MS_1.., .. }, Pace::Jittered) => match rng.below(4) {
+            (Choice::Timer { timer: timer @ MS_1..=S_3, .. }, Pace::Jittered) => match rng.below(4) {
                 0 => *timer = (*timer - 1).max(MS_1),
                 1 => *timer = (*timer + 1).min(S_3),
                 2 => self.actions.push_back(Action::Wait(*timer)),

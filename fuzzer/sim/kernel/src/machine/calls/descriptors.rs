@@ -86,9 +86,7 @@ impl Machine {
             OnDescriptor::Write { bytes, at } => {
                 self.before_file_call();
                 let count = self.with(|state| state.write(id, bytes, at))?;
-                if self.with(|state| state.mode(id).is_ok_and(|mode| mode.syncs)) {
-                    self.sync(id, false)?;
-                }
+                self.sync_after_write(id, at, count)?;
                 return Ok(count);
             }
             OnDescriptor::Seek { by, from } => {
@@ -128,6 +126,18 @@ impl Machine {
             OnDescriptor::Close | OnDescriptor::Control { .. } | OnDescriptor::SetNonblocking(_) => {}
         }
         Ok(0)
+    }
+
+    /// `O_SYNC` includes an `fsync`, but `O_DSYNC` covers only the written range. A service's sync is a step
+    /// of its own, which takes the whole file.
+    fn sync_after_write(&self, id: FileId, at: Option<u64>, count: usize) -> Result<(), Errno> {
+        let Some(mode) = self.with(|state| state.mode(id).ok().copied()).filter(|mode| mode.syncs) else {
+            return Ok(());
+        };
+        if !mode.syncs_metadata && self.with(|state| state.files.is_for_processes) {
+            return self.with(|state| state.sync_written(id, at, count as u64));
+        }
+        self.sync(id, mode.syncs_metadata && self.with(|state| state.has_links_and_holes()))
     }
 
     /// The main thread cannot wait for a later step, so its syncs are done at once.

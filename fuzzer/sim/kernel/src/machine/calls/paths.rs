@@ -111,6 +111,7 @@ impl Mode {
             is_exclusive: has(libc::O_EXCL),
             is_directory: has(libc::O_DIRECTORY),
             syncs: has(libc::O_DSYNC),
+            syncs_metadata: flags & libc::O_SYNC == libc::O_SYNC,
         }
     }
 }

@@ -32,6 +32,8 @@ pub struct Mode {
     pub is_directory: bool,
     /// `O_SYNC` or `O_DSYNC`.
     pub syncs: bool,
+    /// `O_SYNC`.
+    pub syncs_metadata: bool,
 }
 
 /// A lock of `flock`.

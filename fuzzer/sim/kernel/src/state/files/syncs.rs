@@ -2,8 +2,9 @@
 //! other things first.
 
 use super::Files;
+use super::content::Content;
 use super::names::{Entry, escape};
-use super::open::FileId;
+use super::open::{FileId, Open};
 use super::tree::{Device, Inode, ROOT, TEMPORARY, VAR_TMP};
 use crate::state::{Result, State};
 use misrule_world::DiskError;
@@ -41,6 +42,15 @@ impl State {
     pub fn sync(&mut self, id: FileId, with_metadata: bool) -> Result<()> {
         let inode = self.opened(id)?.inode;
         self.sync_inode(inode, with_metadata)
+    }
+
+    /// Syncs the bytes of the last write, which had this offset and length.
+    pub fn sync_written(&mut self, id: FileId, at: Option<u64>, count: u64) -> Result<()> {
+        let Open { inode, mode, position, .. } = *self.opened(id)?;
+        let Content::Disk(file) = self.content(inode)? else { return Ok(()) };
+        let end =
+            if mode.appends { self.status_of(inode)?.len } else { at.map_or(position, |at| at + count) };
+        self.change(|_| file.sync_range(end - count..end))
     }
 
     /// Requests a sync, which a later [`sync_next`](Self::sync_next) performs.

@@ -119,6 +119,8 @@ pub(super) struct Socket {
     pub(super) family: Family,
     pub(super) local: Option<SocketAddr>,
     pub(super) peer: Option<SocketAddr>,
+    /// Whether `connect` has chosen the IP address of `local`.
+    pub(super) has_routed_address: bool,
     pub(super) options: Options,
     /// A pending error, which the next call reports.
     pub(super) error: Option<Errno>,
@@ -144,6 +146,7 @@ impl Socket {
             family,
             local: None,
             peer: None,
+            has_routed_address: false,
             options: Options::default(),
             error: None,
             is_read_shut: false,

@@ -11,9 +11,20 @@ impl State {
     pub(super) fn connect_datagrams(&mut self, id: SocketId, to: SocketAddr) -> Result<()> {
         let (from, to) = self.route(id, to)?;
         let socket = self.net.get(id)?;
+        socket.has_routed_address |= socket.local != Some(from);
         socket.local = Some(from);
         socket.peer = Some(to);
         Ok(())
+    }
+
+    /// `connect` with `AF_UNSPEC`. Returns false unless the socket is one of UDP.
+    pub fn disconnect(&mut self, id: SocketId) -> bool {
+        let Ok(socket @ Socket { role: Role::Datagrams(_), .. }) = self.net.get(id) else { return false };
+        socket.peer = None;
+        if let (true, Some(local)) = (std::mem::take(&mut socket.has_routed_address), &mut socket.local) {
+            local.set_ip(socket.family.any());
+        }
+        true
     }
 
     pub(super) fn send_datagram(

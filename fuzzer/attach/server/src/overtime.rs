@@ -1,0 +1,101 @@
+//! Gives the servers' own timers their turn before the liveness phase blames them for missing data or
+//! progress.
+//!
+//! A job queue may hand a task to another worker only after an hour. Simulating that hour would cost minutes,
+//! so all clocks skip ahead, as if the whole cluster were suspended. No role has agreed to that fault. So a
+//! skip can clear the servers, but nothing that goes wrong after one is blamed on them.
+
+use crate::doubt::Doubt;
+use crate::execution::Execution;
+use crate::waits::THREE_SECONDS;
+use misrule_world::{Cluster, Direction};
+use std::time::Duration;
+
+/// The first skips double, from 2 to 2,048 seconds, so that a short timer expires before a long one.
+const DOUBLINGS: u32 = 11;
+/// Skips of a minute follow. A periodic task fires once in each, and may look for expired work only at every
+/// tenth turn.
+const TURNS: u32 = 12;
+
+/// What the servers owe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Missing {
+    Data,
+    Progress,
+}
+
+#[derive(Default)]
+pub(crate) struct Overtime {
+    /// The verdict that waits for the end of the overtime.
+    suspended: Option<(Missing, Direction)>,
+    /// Whether what was missing has come.
+    is_settled: bool,
+    skips: u32,
+    /// After the last skip, time passes as usual until then.
+    ends: Option<Duration>,
+}
+
+fn skip_number(number: u32) -> Option<Duration> {
+    let seconds = if number < DOUBLINGS { 2 << number } else { 60 };
+    (number < DOUBLINGS + TURNS).then_some(Duration::from_secs(seconds))
+}
+
+impl Overtime {
+    pub(crate) fn has_begun(&self) -> bool {
+        self.suspended.is_some()
+    }
+
+    pub(crate) fn settle(&mut self) {
+        self.is_settled = self.has_begun();
+    }
+
+    /// Puts a verdict off. A later loss replaces an earlier one, since it names the data that is still
+    /// missing.
+    pub(crate) fn suspend(&mut self, missing: Missing, verdict: Direction) {
+        match (self.suspended.as_ref().map(|(earlier, _)| *earlier), missing) {
+            _ if self.is_settled => {}
+            (None, _) | (Some(Missing::Data), Missing::Data) => self.suspended = Some((missing, verdict)),
+            // The nodes serve again, and a skip may have made their data expire.
+            (Some(Missing::Progress), Missing::Data) => self.is_settled = true,
+            (Some(_), Missing::Progress) => {}
+        }
+    }
+
+    /// The timer of the next step, whose skip this arranges. `None` once the overtime is over.
+    pub(crate) fn next(&mut self, patience: Duration, execution: &mut Execution) -> Option<u8> {
+        if self.is_settled || !self.has_begun() {
+            return None;
+        }
+        if let Some(skip) = skip_number(self.skips) {
+            self.skips += 1;
+            execution.skip = Some(skip);
+            return Some(Cluster::SECOND);
+        }
+        (execution.now < *self.ends.get_or_insert(execution.now + patience)).then_some(THREE_SECONDS)
+    }
+
+    /// The verdict of a phase that would end like this.
+    pub(crate) fn conclude(&self, end: Direction, execution: &mut Execution) -> Direction {
+        let Some((missing, suspended)) = &self.suspended else { return end };
+        let may_have_come = matches!(execution.excuses.doubt, Some(Doubt::CatchesUp | Doubt::FinalRequests));
+        match end {
+            Direction::Step(_) | Direction::Request { .. } => end,
+            _ if let Some(doubt) = execution.excuses.unwatched => execution.give_up(doubt),
+            Direction::Progressed if *missing == Missing::Data => end,
+            Direction::Progressed => execution.give_up(Doubt::Late),
+            _ if self.is_settled || may_have_come => execution.give_up(Doubt::Late),
+            _ => suspended.clone(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Duration, skip_number};
+
+    #[test]
+    fn the_skips_pass_an_hour_and_end_before_the_keepalives_of_tcp() {
+        let all: Duration = (0..).map_while(skip_number).sum();
+        assert_eq!(all.as_secs() / 60, 80);
+    }
+}

@@ -1,0 +1,204 @@
+//! Lets programs make files in `/run`, `/var`, the home directory and the project, whose real files stay
+//! read-only. A new file lies in a directory of the node, its *upper* directory.
+
+use crate::call::{Error, Result};
+use crate::entry::{Child, Entry};
+use crate::host_tmp::{TEMPORARY, is_code};
+use crate::lookup::{Found, Intent, RealPath};
+use crate::site::{DATA, OUTBOX, OUTBOX_DIRECTORY};
+use crate::state::SimulatedSyscalls;
+use crate::synthetic::NIX_PROGRAMS;
+use misrule_kernel::files::{FileType, Follow, Location, Lookup, Mode};
+use std::collections::BTreeMap;
+use std::fs;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+/// As on Linux, `/run` is in memory, so a power loss empties it.
+const UPPER_OF_RUN: &str = "/dev/shm/.run";
+const UPPER_OF_LOCKS: &str = "/dev/shm/.run/lock";
+
+/// Campaigns write in this directory of a project while nodes run. A program that saw it would not replay.
+const RUNS: &str = "runs";
+
+#[derive(Clone)]
+struct Overlay {
+    place: PathBuf,
+    upper: PathBuf,
+    /// Whether the real machine's files show through.
+    shows_real: bool,
+}
+
+/// The directories outside a node's own in which its programs can write.
+#[derive(Clone, Default)]
+pub struct Overlays {
+    /// An overlay inside another one comes before it.
+    all: Vec<Overlay>,
+    project: Option<PathBuf>,
+}
+
+/// What an overlay makes of a path.
+pub(crate) enum Overlaid {
+    /// It stands for this path among the node's own files.
+    Upper(PathBuf),
+    Found(Found),
+}
+
+impl Overlays {
+    /// Programs start in the `project`, if there is one, and its new files go to [`DATA`].
+    pub fn new(has_run: bool, has_var_and_home: bool, project: Option<PathBuf>) -> Self {
+        let mut all = Vec::new();
+        let mut add = |place: &Path, upper: &str, shows_real| {
+            let is_above_own = TEMPORARY.iter().chain([&DATA]).any(|own| Path::new(own).starts_with(place));
+            if place.is_absolute() && (!is_above_own || place == "/var") {
+                all.push(Overlay { place: place.into(), upper: upper.into(), shows_real });
+            }
+        };
+        if let Some(project) = &project {
+            add(project, DATA, true);
+        }
+        if has_run {
+            add("/run".as_ref(), UPPER_OF_RUN, false);
+            add("/var/run".as_ref(), UPPER_OF_RUN, false);
+            add("/var/lock".as_ref(), UPPER_OF_LOCKS, false);
+        }
+        if has_var_and_home {
+            add(&PathBuf::from(std::env::var_os("HOME").unwrap_or_default()), "/var/tmp/.home", true);
+            add("/var".as_ref(), "/var/tmp/.var", true);
+        }
+        Self { all, project }
+    }
+
+    /// The working directory of programs, unless that is [`DATA`].
+    pub fn project(&self) -> Option<&Path> {
+        self.project.as_deref()
+    }
+
+    fn hides(&self, path: &Path) -> bool {
+        self.project()
+            .and_then(|project| path.strip_prefix(project).ok())
+            .is_some_and(|it| it.starts_with(RUNS))
+    }
+
+    /// The overlay that has a path, and the path in its upper directory.
+    fn of(&self, path: &Path) -> Option<(&Overlay, PathBuf)> {
+        let is_own = |overlay: &Overlay| path.starts_with("/var/tmp") && overlay.place == *"/var";
+        self.all.iter().filter(|overlay| !is_own(overlay)).find_map(|overlay| {
+            Some((overlay, overlay.upper.iter().chain(path.strip_prefix(&overlay.place).ok()?).collect()))
+        })
+    }
+}
+
+impl SimulatedSyscalls {
+    fn locate_upper(&self, path: &Path) -> Result<Lookup> {
+        self.on_files(|state| state.locate(None, path.as_os_str().as_bytes(), Follow::Never))
+    }
+
+    fn upper_directory(&self, path: &Path) -> Option<Location> {
+        let Ok(Lookup::Inside(location)) = self.locate_upper(path) else { return None };
+        (FileType::of(self.status_at(&location).ok()?.mode) == FileType::Directory).then_some(location)
+    }
+
+    /// Makes an upper directory and those above it. The program believes them to be old, so they are synced.
+    fn make_upper(&self, path: &Path) -> Result<()> {
+        let Some(parent) = path.parent().filter(|_| self.upper_directory(path).is_none()) else {
+            return Ok(());
+        };
+        self.make_upper(parent)?;
+        let Lookup::Inside(location) = self.locate_upper(path)? else {
+            return Err(Error::Code(libc::ENOENT));
+        };
+        self.on_files(|state| state.make_at(&location, FileType::Directory, 0o755, &[]))?;
+        self.sync_upper(parent)
+    }
+
+    fn sync_upper(&self, path: &Path) -> Result<()> {
+        let Some(location) = self.upper_directory(path) else { return Ok(()) };
+        self.on_files(|state| {
+            let id = state.open_at(&location, Mode { reads: true, ..Mode::default() }, 0)?;
+            let synced = state.sync(id, true);
+            state.close_file(id);
+            synced
+        })
+    }
+
+    /// Syncs the names that the node has added to a real directory. `None` if no overlay has that.
+    pub(crate) fn sync_overlaid(&self, directory: &Path) -> Option<Result<()>> {
+        let (_, upper) = self.site.overlays.of(directory)?;
+        Some(self.sync_upper(&upper))
+    }
+
+    /// Whether a program can make files in this directory, which is none of the node's own.
+    pub(crate) fn is_overlaid_directory(&self, path: &Path) -> bool {
+        self.site.overlays.of(path).is_some() && self.site.entry_at(path).is_none() && path.is_dir()
+    }
+
+    /// `None` if no overlay has the path, which has no `.` or `..`.
+    pub(crate) fn overlaid(&self, path: &Path, intent: Intent) -> Result<Option<Overlaid>> {
+        let Some((overlay, upper)) = self.site.overlays.of(path) else { return Ok(None) };
+        if !overlay.shows_real {
+            return self.overlaid_in_run(path, upper, intent);
+        }
+        if self.site.entry_at(path).is_some() {
+            return Ok(None);
+        }
+        let is_made = match self.locate_upper(&upper)? {
+            Lookup::Inside(location) => location.exists(),
+            Lookup::Outside(_) => true,
+            Lookup::Broken { .. } => false,
+        };
+        let directory = self.upper_directory(&upper).filter(|_| is_made);
+        let is_real = |path: &Path| !self.site.overlays.hides(path) && path.symlink_metadata().is_ok();
+        if !is_real(path) || is_made && directory.is_none() {
+            if intent == Intent::Change
+                && path.parent().is_some_and(|parent| is_real(parent) && parent.is_dir())
+            {
+                upper.parent().map_or(Ok(()), |parent| self.make_upper(parent))?;
+            }
+            return Ok(Some(Overlaid::Upper(upper)));
+        }
+        let merged =
+            directory.filter(|_| intent == Intent::Read).map(|it| self.merged(path, &it)).transpose()?;
+        Ok(Some(Overlaid::Found(match merged.flatten() {
+            Some(children) => Found::Synthetic(path.to_owned(), Entry::Directory(children)),
+            None => Found::Real(RealPath { path: path.to_owned(), rewritten: None, is_by_link: false }),
+        })))
+    }
+
+    /// The upper directory of `/run` is made at the first write, since most programs only look there.
+    fn overlaid_in_run(&self, path: &Path, upper: PathBuf, intent: Intent) -> Result<Option<Overlaid>> {
+        let is_mounted = self.site.mounts.iter().any(|(place, _)| path.starts_with(place));
+        if is_mounted || path == OUTBOX || path.starts_with(NIX_PROGRAMS) || is_code(path) {
+            return Ok(None);
+        }
+        if intent == Intent::Change || upper == *UPPER_OF_LOCKS {
+            self.make_upper(UPPER_OF_LOCKS.as_ref())?;
+            let outboxes = self.site.overlays.of(OUTBOX_DIRECTORY.as_ref()).filter(|_| self.site.has_outbox);
+            outboxes.map_or(Ok(()), |(_, directory)| self.make_upper(&directory))?;
+        }
+        Ok(self.upper_directory(UPPER_OF_RUN.as_ref()).map(|_| Overlaid::Upper(upper)))
+    }
+
+    /// The names in a real directory and in its upper one. `None` if the real one can stand for both.
+    fn merged(&self, real: &Path, upper: &Location) -> Result<Option<Vec<Child>>> {
+        let mut own = self.on_files(|state| {
+            let id = state.open_at(upper, Mode { reads: true, ..Mode::default() }, 0)?;
+            let listed = state.list_for_program(id);
+            state.close_file(id);
+            listed
+        })?;
+        own.retain(|(name, _)| !matches!(&name[..], b"." | b".."));
+        let overlays = &self.site.overlays;
+        let differs = !own.is_empty() || overlays.project() == Some(real);
+        let Some(entries) = differs.then(|| fs::read_dir(real).ok()).flatten() else { return Ok(None) };
+        let real = entries
+            .flatten()
+            .filter(|it| !overlays.hides(&it.path()))
+            .filter_map(|it| Some((it.file_name().into_string().ok()?, it.metadata().ok()?.mode())));
+        let own =
+            own.into_iter().map(|(name, status)| (String::from_utf8_lossy(&name).into_owned(), status.mode));
+        let all: BTreeMap<_, _> = real.chain(own).collect();
+        Ok(Some(all.into_iter().map(|(name, mode)| Child { name, file_type: mode & libc::S_IFMT }).collect()))
+    }
+}
