@@ -9,17 +9,6 @@ use misrule_world::Violation;
 use std::time::Duration;
 
 pub(crate) const PASS: (&str, &str) = ("tests-pass", "The tests pass without faults, and again after them.");
-/// The name of the suite's operation.
-pub(crate) const TESTS: &str = "tests";
-
-/// What the runs of the suite have shown.
-#[derive(Clone, Default)]
-pub(crate) struct Suite {
-    /// Whether it has passed in step 0.
-    has_passed: bool,
-    /// How the last run has failed. `None` if it has passed, or still runs.
-    pub(crate) failure: Option<String>,
-}
 
 pub(crate) fn violation(text: String) -> Violation {
     Violation::new("workload", PASS.0, text)

@@ -1,11 +1,10 @@
 //! Reads the settings of one node: its programs and its files.
 
 use super::reader::{Reader, invalid};
-use super::roles::{self, Kind};
+use super::roles::{self, Kind, TESTS};
 use super::rules::Rules;
 use crate::antithesis::Prefix;
 use crate::client::Protocol;
-use crate::suite::TESTS;
 use crate::template::Layout;
 use misrule_launch::{Program, located};
 use misrule_syscalls::{DATA, OUTBOX, OUTBOX_DIRECTORY, Overlays, Site};

@@ -1,7 +1,6 @@
 //! Reads the setting `roles`: which nodes there are, what they are called, and which faults they get.
 
 use super::reader::{Reader, invalid, items};
-use crate::suite::TESTS;
 use crate::template::{Layout, check_name, is_placeholder};
 use misrule_world::{Exclusions, NodeFault, NodeId, ServerFault, Settings, SetupError};
 use serde_json::{Map, Value};
@@ -10,6 +9,8 @@ use std::collections::BTreeMap;
 const NODES_MAX: usize = Exclusions::NODES_MAX;
 /// The default of the setting `nodes`.
 const NODES_USUAL: u64 = 3;
+/// The name of the role and of the operation that run the user's test suite.
+pub(super) const TESTS: &str = "tests";
 
 /// The keys of a role. Each but `faults` is also a setting.
 const KEYS: [&str; 17] = [

@@ -15,7 +15,6 @@ use crate::antithesis::Ledger;
 use crate::config::{Action, Config};
 use crate::doubt::Doubt;
 use crate::history::{Entry, EntryType, History};
-use crate::suite::Suite;
 use coverage::Coverage;
 use diagnostics::Diagnostics;
 use excuses::Excuses;
@@ -34,6 +33,15 @@ pub(crate) const TICK: Duration = Duration::from_millis(1);
 
 /// A server that exits this often after the faults have stopped is in a crash loop.
 const LOOP_EXITS: u32 = 3;
+
+/// What the runs of the user's test suite have shown.
+#[derive(Clone, Default)]
+pub(crate) struct Suite {
+    /// Whether it has passed in step 0.
+    pub(crate) has_passed: bool,
+    /// How the last run has failed. `None` if it has passed, or still runs.
+    pub(crate) failure: Option<String>,
+}
 
 #[derive(Clone)]
 pub(crate) struct Execution {

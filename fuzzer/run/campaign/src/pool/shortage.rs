@@ -66,6 +66,12 @@ pub(super) fn has_leaked_too_much() -> bool {
     is_too_much(left_behind(), addresses_used, getrlimit(Resource::As).current)
 }
 
+/// Whether minimizing must stop with the schedule that it has, because each attempt may leak more.
+pub(super) fn is_about_to_run_out() -> bool {
+    let limit = || getrlimit(Resource::As).current;
+    left_behind() > 0 && addresses_used().zip(limit()).is_some_and(|(used, limit)| used > limit / 4 * 3)
+}
+
 /// Abandoned code can hold megabytes for each thread, such as the stacks of others that it would have joined.
 /// So half of the limit on addresses is kept free for the next order.
 fn is_too_much(left_behind: usize, used: impl FnOnce() -> Option<u64>, limit: Option<u64>) -> bool {

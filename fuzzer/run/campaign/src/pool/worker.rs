@@ -4,7 +4,7 @@ use super::frame::Kind;
 use super::journal::{journaled, note_finished};
 use super::pipes::{Pipes, limit_memory};
 use super::protocol::{Answer, CampaignConfig, Order, Progress, REPORT_EVERY, WorkerConfig};
-use super::shortage::has_leaked_too_much;
+use super::shortage::{has_leaked_too_much, is_about_to_run_out};
 use crate::base::Base;
 use crate::corpus;
 use crate::coverage::Opened;
@@ -244,7 +244,9 @@ impl Observer for Reporter<'_> {
     }
 
     fn minimizing(&mut self, attempts: &Attempts<'_>) -> bool {
-        self.tick(|| Progress::Shortest(attempts.choices())) || self.deadline.is_expired()
+        self.tick(|| Progress::Shortest(attempts.choices()))
+            || self.deadline.is_expired()
+            || is_about_to_run_out()
     }
 
     fn on_base(&mut self, failure: &Failure, effort: Effort) -> Option<OnBase> {
