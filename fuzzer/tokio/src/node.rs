@@ -12,11 +12,6 @@ pub struct Node {
 }
 
 impl Node {
-    /// The node whose code runs, as in a [view](crate::Service::view). `None` outside of nodes.
-    pub fn current() -> Option<Self> {
-        crate::running::with(|process| process.node.clone())?
-    }
-
     /// Its position among the nodes, from 0.
     pub fn number(&self) -> usize {
         self.number.into()

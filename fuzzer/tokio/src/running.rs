@@ -228,6 +228,13 @@ impl Hooks for KernelHooks {
     }
 }
 
+impl Node {
+    /// The node whose code runs, as in a [view](crate::Service::view). `None` outside of nodes.
+    pub fn current() -> Option<Self> {
+        with(|process| process.node.clone())?
+    }
+}
+
 /// The node that runs; `None` outside of nodes.
 pub(crate) fn current() -> Option<Arc<Running>> {
     // A socket in a thread-local of the service may be dropped after `CURRENT`.

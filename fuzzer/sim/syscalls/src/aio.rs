@@ -3,11 +3,11 @@
 
 use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::file_state::AioContext;
 use crate::layout::field;
 use crate::state::SimulatedSyscalls;
 use libc::{EAGAIN, EINVAL, c_int};
 use misrule_tracer::{OnSignal, Outcome};
-use std::collections::VecDeque;
 use std::time::Duration;
 use syscalls::Sysno;
 
@@ -24,16 +24,8 @@ const PAGE: u64 = 4_096;
 /// The default of `fs.aio-max-nr`.
 const EVENTS_MAX: u32 = 65_536;
 
-/// A `struct io_event`: the caller's own word, the address of the request, and two results.
-type Event = [u64; 4];
-
-#[derive(Clone, Default)]
-pub(crate) struct Context {
-    complete: VecDeque<Event>,
-}
-
 impl SimulatedSyscalls {
-    fn context(&mut self, call: &Call<'_>, id: Address) -> Result<&mut Context> {
+    fn context(&mut self, call: &Call<'_>, id: Address) -> Result<&mut AioContext> {
         self.files.contexts.get_mut(&(call.process, id)).ok_or(Error::Code(EINVAL))
     }
 
@@ -50,7 +42,7 @@ impl SimulatedSyscalls {
         // The ID is the address of a ring that libaio reads. Without Linux's magic number, it makes the call.
         let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS) as u64;
         let id = call.real(Sysno::mmap, &[0, PAGE, libc::PROT_READ as u64, flags, u64::MAX, 0])? as u64;
-        self.files.contexts.insert((call.process, id), Context::default());
+        self.files.contexts.insert((call.process, id), AioContext::default());
         call.write(out, &id.to_le_bytes()).and(DONE)
     }
 

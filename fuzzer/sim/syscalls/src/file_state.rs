@@ -1,12 +1,11 @@
 //! What the calls on files keep for one program.
 
-use crate::aio;
 use crate::host_tmp::HostTmp;
 use crate::mapping_filter::Stops;
 use libc::c_int;
 use misrule_abi::Fd;
 use misrule_kernel::files::{FileId, FileType, Inode, Mode};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The length of the largest file on ext4.
 pub(crate) const LENGTH_MAX: u64 = (16 << 40) - 4_096;
@@ -20,6 +19,13 @@ pub(crate) struct OpenFile {
     pub(crate) file_type: FileType,
     pub(crate) mode: Mode,
     pub(crate) flags: c_int,
+}
+
+/// A context of `io_setup(2)`.
+#[derive(Clone, Default)]
+pub(crate) struct AioContext {
+    /// Each is a `struct io_event`: the caller's own word, the address of the request, and two results.
+    pub(crate) complete: VecDeque<[u64; 4]>,
 }
 
 /// What a new process takes over from its parent.
@@ -64,5 +70,5 @@ pub(crate) struct FileState {
     pub(crate) unwatched: BTreeSet<u32>,
     pub(crate) host_tmp: HostTmp,
     /// By process and ID.
-    pub(crate) contexts: BTreeMap<(u32, u64), aio::Context>,
+    pub(crate) contexts: BTreeMap<(u32, u64), AioContext>,
 }

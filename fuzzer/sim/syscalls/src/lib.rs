@@ -66,6 +66,6 @@ mod transfer;
 mod unix;
 
 pub use node::{NodeState, NodeState as Locks};
-pub use overlays::Overlays;
+pub use site::overlays::Overlays;
 pub use site::{OUTBOX, OUTBOX_DIRECTORY, Site};
 pub use state::{DATA, SimulatedSyscalls};

@@ -4,7 +4,6 @@ use crate::arguments::PathArgument;
 use crate::call::{Call, Error, Result, count, fail};
 use crate::entry::{Entry, Purpose};
 use crate::host_tmp::{TEMPORARY, top};
-use crate::overlays::Overlaid;
 use crate::state::{DATA, Kind, SimulatedSyscalls};
 use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, ENOENT, c_int};
 use misrule_abi::Fd;
@@ -32,6 +31,13 @@ pub(crate) enum Found {
     Open(Fd),
     Synthetic(PathBuf, Entry),
     Real(RealPath),
+}
+
+/// What an overlay makes of a path.
+pub(crate) enum Overlaid {
+    /// It stands for this path among the node's own files.
+    Upper(PathBuf),
+    Found(Found),
 }
 
 /// The directory at which a path starts.

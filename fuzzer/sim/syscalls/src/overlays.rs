@@ -3,9 +3,10 @@
 
 use crate::call::{Error, Result};
 use crate::entry::{Child, Entry};
-use crate::host_tmp::{TEMPORARY, is_code};
-use crate::lookup::{Found, Intent, RealPath};
-use crate::site::{DATA, OUTBOX, OUTBOX_DIRECTORY};
+use crate::host_tmp::is_code;
+use crate::lookup::{Found, Intent, Overlaid, RealPath};
+use crate::site::overlays::{UPPER_OF_LOCKS, UPPER_OF_RUN};
+use crate::site::{OUTBOX, OUTBOX_DIRECTORY};
 use crate::state::SimulatedSyscalls;
 use crate::synthetic::NIX_PROGRAMS;
 use misrule_kernel::files::{FileType, Follow, Location, Lookup, Mode};
@@ -14,81 +15,6 @@ use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-
-/// As on Linux, `/run` is in memory, so a power loss empties it.
-const UPPER_OF_RUN: &str = "/dev/shm/.run";
-const UPPER_OF_LOCKS: &str = "/dev/shm/.run/lock";
-
-/// Campaigns write in this directory of a project while nodes run. A program that saw it would not replay.
-const RUNS: &str = "runs";
-
-#[derive(Clone)]
-struct Overlay {
-    place: PathBuf,
-    upper: PathBuf,
-    /// Whether the real machine's files show through.
-    shows_real: bool,
-}
-
-/// The directories outside a node's own in which its programs can write.
-#[derive(Clone, Default)]
-pub struct Overlays {
-    /// An overlay inside another one comes before it.
-    all: Vec<Overlay>,
-    project: Option<PathBuf>,
-}
-
-/// What an overlay makes of a path.
-pub(crate) enum Overlaid {
-    /// It stands for this path among the node's own files.
-    Upper(PathBuf),
-    Found(Found),
-}
-
-impl Overlays {
-    /// Programs start in the `project`, if there is one, and its new files go to [`DATA`].
-    pub fn new(has_run: bool, has_var_and_home: bool, project: Option<PathBuf>) -> Self {
-        let mut all = Vec::new();
-        let mut add = |place: &Path, upper: &str, shows_real| {
-            let is_above_own = TEMPORARY.iter().chain([&DATA]).any(|own| Path::new(own).starts_with(place));
-            if place.is_absolute() && (!is_above_own || place == "/var") {
-                all.push(Overlay { place: place.into(), upper: upper.into(), shows_real });
-            }
-        };
-        if let Some(project) = &project {
-            add(project, DATA, true);
-        }
-        if has_run {
-            add("/run".as_ref(), UPPER_OF_RUN, false);
-            add("/var/run".as_ref(), UPPER_OF_RUN, false);
-            add("/var/lock".as_ref(), UPPER_OF_LOCKS, false);
-        }
-        if has_var_and_home {
-            add(&PathBuf::from(std::env::var_os("HOME").unwrap_or_default()), "/var/tmp/.home", true);
-            add("/var".as_ref(), "/var/tmp/.var", true);
-        }
-        Self { all, project }
-    }
-
-    /// The working directory of programs, unless that is [`DATA`].
-    pub fn project(&self) -> Option<&Path> {
-        self.project.as_deref()
-    }
-
-    fn hides(&self, path: &Path) -> bool {
-        self.project()
-            .and_then(|project| path.strip_prefix(project).ok())
-            .is_some_and(|it| it.starts_with(RUNS))
-    }
-
-    /// The overlay that has a path, and the path in its upper directory.
-    fn of(&self, path: &Path) -> Option<(&Overlay, PathBuf)> {
-        let is_own = |overlay: &Overlay| path.starts_with("/var/tmp") && overlay.place == *"/var";
-        self.all.iter().filter(|overlay| !is_own(overlay)).find_map(|overlay| {
-            Some((overlay, overlay.upper.iter().chain(path.strip_prefix(&overlay.place).ok()?).collect()))
-        })
-    }
-}
 
 impl SimulatedSyscalls {
     fn locate_upper(&self, path: &Path) -> Result<Lookup> {

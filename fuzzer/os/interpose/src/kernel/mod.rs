@@ -5,8 +5,6 @@ mod abandon;
 mod holes;
 pub(crate) mod ids;
 pub mod points;
-#[cfg_attr(not(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64")), path = "no_spins.rs")]
-mod spins;
 pub(crate) mod threads;
 #[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
 mod trap;
@@ -17,7 +15,7 @@ pub use abandon::{abandon, abandonable};
 pub use holes::{next_data, punch_hole};
 pub use ids::can_repeat_thread_ids;
 use misrule_abi::{Call, Error};
-pub use spins::watch as watch_for_spins;
+pub use points::spins::watch as watch_for_spins;
 use std::cell::Cell;
 use std::ptr::NonNull;
 use std::sync::Arc;

@@ -12,8 +12,6 @@ mod layout;
 mod local;
 mod release;
 mod statics;
-#[cfg(all(target_os = "linux", target_env = "gnu"))]
-mod symbols;
 
 use crate::context::{CONTEXT, ThreadContext};
 use layout::{Layout, Path};

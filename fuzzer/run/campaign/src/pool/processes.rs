@@ -1,7 +1,7 @@
 //! How workers are spawned, watched and reaped. Orders and answers are bytes here.
 
 use super::frame::{Kind, read_frame, write_frame};
-use super::worker::ARGUMENT;
+use super::protocol::ARGUMENT;
 use crate::log;
 use crossbeam_channel::{Receiver, Select, unbounded};
 use misrule_host::clock::{pause, time_waited_by};

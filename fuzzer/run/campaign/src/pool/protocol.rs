@@ -16,6 +16,9 @@ use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 use std::time::Duration;
 
+/// The only argument of a worker process.
+pub(super) const ARGUMENT: &str = "--misrule-worker";
+
 /// How often a job reports its progress.
 pub(super) const REPORT_EVERY: Duration = Duration::from_millis(200);
 

@@ -3,7 +3,7 @@
 use super::frame::Kind;
 use super::journal::{journaled, note_finished};
 use super::pipes::{Pipes, limit_memory};
-use super::protocol::{Answer, CampaignConfig, Order, Progress, REPORT_EVERY, WorkerConfig};
+use super::protocol::{ARGUMENT, Answer, CampaignConfig, Order, Progress, REPORT_EVERY, WorkerConfig};
 use super::shortage::{has_leaked_too_much, is_about_to_run_out};
 use crate::base::Base;
 use crate::corpus;
@@ -31,9 +31,6 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::exit;
 use std::time::Duration;
-
-/// The only argument of a worker process.
-pub(super) const ARGUMENT: &str = "--misrule-worker";
 
 /// The interface through which a running order reaches its supervisor.
 pub(crate) trait Supervision {

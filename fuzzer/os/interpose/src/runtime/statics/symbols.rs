@@ -1,6 +1,6 @@
 //! Reads the program's symbol table. A stripped program has none.
 
-use super::statics::{Group, Static, Statics};
+use super::{Group, Static, Statics};
 use object::read::elf::ElfFile64;
 use object::{Endianness, Object, ObjectSection, ObjectSegment, ObjectSymbol, SymbolKind};
 use std::fs::File;
@@ -53,7 +53,7 @@ fn search(program: &[u8]) -> Option<Statics> {
         found.collect()
     };
     let mut counters = named(&["10rayon_core8registry", "14XorShift64Star", "7COUNTER"]);
-    if super::untested_tokio().is_none() {
+    if crate::runtime::untested_tokio().is_none() {
         counters.extend(named(&["5tokio4loom3std4rand7COUNTER"]));
     }
     let mut pool = named(&["10rayon_core8registry12THE_REGISTRY"]);

@@ -7,6 +7,9 @@
 //! A schedule names a point by its number in the step, so the count must not depend on earlier executions.
 //! Operations that often do are no points; see `Operation::is_point`.
 
+#[cfg_attr(not(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64")), path = "no_spins.rs")]
+pub(super) mod spins;
+
 use crate::record::caller;
 use std::cell::Cell;
 use std::ffi::{c_int, c_void};
@@ -148,7 +151,7 @@ pub fn place() -> String {
 }
 
 fn begin_slice() {
-    super::spins::begin_turn();
+    spins::begin_turn();
     OWN.with(|own| {
         own.points.set(0);
         own.others.set(0);

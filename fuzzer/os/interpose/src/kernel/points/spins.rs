@@ -4,8 +4,8 @@
 //! `spin_loop`, again and again with the same registers. Each round of such a loop is like the last, so the
 //! execution does not depend on the round in which the switch comes.
 
-use super::points;
 use crate::context::outside;
+use crate::kernel::{self, points};
 use libc::{c_int, c_void};
 use std::cell::Cell;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -55,7 +55,7 @@ fn is_at_pause(address: usize) -> bool {
 
 /// At a `pause` the thread is in no function of libc, so the kernel may be called as from ordinary code.
 extern "C" fn on_tick(_: c_int, _: *mut libc::siginfo_t, context: *mut c_void) {
-    if !super::is_present() || points::is_unpreempted() {
+    if !kernel::is_present() || points::is_unpreempted() {
         return;
     }
     // SAFETY: Linux passes the registers of the interrupted code.
@@ -75,7 +75,7 @@ extern "C" fn on_tick(_: c_int, _: *mut libc::siginfo_t, context: *mut c_void) {
         begin_turn();
         // SAFETY: the variable belongs to this thread.
         let errno = unsafe { libc::__errno_location().read() };
-        super::current(|kernel| kernel.spins());
+        kernel::current(|kernel| kernel.spins());
         // SAFETY: as above.
         unsafe { libc::__errno_location().write(errno) };
     }

@@ -1,8 +1,10 @@
 //! What the settings of a cluster add to a node: host names, mounts, and a file for assertions.
 
+pub(crate) mod overlays;
+
 use crate::entry::{Child, Entry};
 use crate::host_tmp::TEMPORARY;
-use crate::overlays::Overlays;
+use overlays::Overlays;
 use std::path::{Path, PathBuf};
 
 /// The directory of a node's own files, in which its programs start.

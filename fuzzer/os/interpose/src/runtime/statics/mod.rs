@@ -1,5 +1,8 @@
 //! The private statics of other crates that nodes must not share.
 
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod symbols;
+
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering::Relaxed};
 
@@ -65,7 +68,7 @@ pub(super) struct Statics {
 pub(super) fn found() -> &'static Statics {
     static FOUND: OnceLock<Statics> = OnceLock::new();
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    let find = || crate::outside(super::symbols::statics).unwrap_or_default();
+    let find = || crate::outside(symbols::statics).unwrap_or_default();
     #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
     let find = Statics::default;
     FOUND.get_or_init(find)
