@@ -5,6 +5,7 @@ Each request changes all that state and logs it, so a wrong copy logs something 
 
 import contextlib
 import ctypes
+import fcntl
 import mmap
 import os
 import select
@@ -88,6 +89,7 @@ def stir():
     seen += [os.lseek(twin, 0, os.SEEK_CUR), os.get_inheritable(twin), sorted(signal.sigpending())]
     seen += [signal.sigtimedwait([signal.SIGRTMIN], 0), os.listdir("/proc/self/fd"), time.time()]
     seen += [datagrams[0].send(b"d"), datagrams[1].recv(9), [it.getsockname() for it in unbound]]
+    seen += [levels.poll(0, 1), fcntl.fcntl(sealed, fcntl.F_GET_SEALS)]
     os.kill(os.getpid(), signal.SIGRTMIN)
     with socket.socket(socket.AF_UNIX) as caller:
         caller.connect("\0door")
@@ -119,6 +121,11 @@ unbound = [socket.socket(socket.AF_UNIX) for _ in range(2)]
 event = os.eventfd(0)
 edges = select.epoll()
 edges.register(event, select.EPOLLIN | select.EPOLLET)
+levels = select.epoll()
+for _ in range(5):
+    levels.register(os.eventfd(1), select.EPOLLIN)
+sealed = os.memfd_create("sealed", os.MFD_ALLOW_SEALING)
+fcntl.fcntl(sealed, fcntl.F_ADD_SEALS, fcntl.F_SEAL_SHRINK)
 child(counts)
 family = relatives()
 threading.Thread(target=ticks, daemon=True).start()

@@ -107,7 +107,8 @@ def judge(output: str) -> tuple[str, str]:
     """The result of a run in a node, and the reason for it."""
     if has_passed(output):
         return "agrees", ""
-    if lacking := re.findall(r"(?:misrule lacks |^error: )([^;\n]*)", output, re.MULTILINE):
+    # libuv tries io_uring in each test, and does without it.
+    if lacking := re.findall(r"(?:misrule lacks (?!io_uring_setup)|^error: )([^;\n]*)", output, re.MULTILINE):
         return "reported", ", ".join(dict.fromkeys(lacking))
     complaints = (line.split("command: ")[-1].strip() for line in output.splitlines() if COMPLAINT.search(line))
     return "differs", next(complaints, "it does not end")

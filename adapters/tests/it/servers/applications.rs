@@ -49,6 +49,58 @@ fn data_that_a_timer_brings_back_is_not_lost() {
 
 #[test]
 #[ignore = "slow"]
+fn minimizing_does_not_turn_a_loss_into_a_delay() {
+    // One kill only delays the sum, and a second one loses it.
+    let store = counter("time.sleep(3700); os.rename('late', 'sum')");
+    let steps = "request 1 add 3 client=1; timer 1 replies; kill 1; timer 1 1s; kill 1; recover 1";
+    let output = store.on_steps("minimize --out small.schedule", steps);
+    let small = fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
+    assert_eq!(small.matches("\nkill 1").count(), 2, "{output:?}");
+    assert_eq!(json(&store.folder.run("replay --json small.schedule"))["property"], "writes-survive");
+}
+
+#[test]
+#[ignore = "slow"]
+fn minimizing_waits_out_only_the_last_loss_and_starts_at_the_request_that_it_names() {
+    let requests = json!({ "put": { "send": "PUT /1/{id}" }, "dump": { "send": "GET /1" } });
+    let operations = json!({ "put": { "args": { "id": "unique" } }, "dump": { "when": "end" } });
+    let store = Store::moody("").with("workload", &"none").with("checker", &"sh check.sh");
+    let store = store.with("requests", &requests).with("operations", &operations).with("patience", &4);
+    // The last order before a kill never ships.
+    let checker = r#"history=$(cat)
+        id=$(echo "$history" | sed '/"kill"/q' | grep -o '"id":[0-9]*' | tail -n 1 | cut -d : -f 2)
+        echo "$history" | grep -q '"kill"' && [ "$id" ] || { echo '{"verdict":"pass"}'; exit; }
+        echo >>asked
+        echo '{"verdict":"pending","property":"ships","message":"order '$id' is missing"}'"#;
+    fs::write(store.folder.path().join("check.sh"), checker).unwrap();
+    let puts = "request 1 put client=1; timer 1 replies; ".repeat(15);
+    let steps = format!("{puts}kill 1; {puts}recover 1");
+    let asked = || fs::read_to_string(store.folder.path().join("asked")).unwrap().len();
+    assert_eq!(store.verdict(&steps), "ships");
+    let whole_phase = asked();
+    let told = json(&store.on_steps("minimize --json --out small.schedule", &steps));
+    assert!(told["minimal"] == true && told["executions"].as_u64() < Some(20), "{told}");
+    assert!(asked() < 7 * whole_phase, "{} against {whole_phase}", asked());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_quiet_wait_ends_after_the_last_line_or_after_a_second() {
+    let ticks = |count: u32| {
+        let worker = format!(
+            "[ -e again ] && for i in $(seq {count}); do sleep 0.1; echo tick; done\n: >again\n\
+             sleep 0.3; echo late; exec sleep 9999"
+        );
+        let output = tested(&worker, "true").on_steps("replay --log", "timer 1 1s; kill 2; timer 1 quiet");
+        let log = text(&output.stdout);
+        (log.matches(" tick").count(), log.matches(" late").count())
+    };
+    assert_eq!(ticks(4), (4, 1), "only the first start says `late`");
+    assert!(matches!(ticks(30), (9 | 10, 1)));
+}
+
+#[test]
+#[ignore = "slow"]
 fn service_that_returns_only_after_a_skip_is_neither_a_pass_nor_a_failure() {
     let store = after(Store::moody(""), "if again: time.sleep(600)");
     store.expect("kill 1; recover 1", 2, &["only after the clocks had skipped"]);

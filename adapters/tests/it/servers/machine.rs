@@ -33,10 +33,9 @@ fn from_shell(store: &Store, commands: &str) -> Command {
     shell
 }
 
-#[test]
-#[ignore = "slow"]
-fn processes_clocks_and_sockets_behave_as_on_linux() {
-    let program = format!("{ROOT}/tests/servers/machine.py");
+/// Runs a program of `tests/servers` natively and in a node, and compares the output.
+fn agrees_with_linux(name: &str) {
+    let program = format!("{ROOT}/tests/servers/{name}");
     let store = Store::new("syncs");
     let real = Command::new("python3").arg(&program).current_dir(store.folder.path()).output().unwrap();
     assert!(real.status.success(), "{real:?}");
@@ -48,6 +47,18 @@ fn processes_clocks_and_sockets_behave_as_on_linux() {
         assert_eq!(simulated, real);
     }
     assert_eq!(simulated.len(), real.lines().count());
+}
+
+#[test]
+#[ignore = "slow"]
+fn processes_clocks_and_sockets_behave_as_on_linux() {
+    agrees_with_linux("machine.py");
+}
+
+#[test]
+#[ignore = "slow"]
+fn invalid_and_rare_calls_behave_as_on_linux() {
+    agrees_with_linux("corners.py");
 }
 
 #[test]

@@ -9,12 +9,15 @@ use crate::node::STAYS_UP;
 use crate::overtime::Missing;
 use crate::own_checker::{self, Verdict};
 use crate::suite;
+use misrule_engine::may_hurry;
 use misrule_world::{Choice, Cluster, Direction, Enabled, NO_CLIENT, NodeId, bits, unsupported};
 use std::collections::VecDeque;
 use std::time::Duration;
 
 /// Without a request that shows when servers are back, they get this long.
 const SETTLING: Duration = Duration::from_secs(5);
+/// While a failure is minimized, a check gets only this long to pass.
+const HURRIED: Duration = Duration::from_secs(2);
 /// A checker gets this many times `patience`, in real time.
 const CHECKER_PATIENCE: u32 = 3;
 /// A checker that expects the last replies would otherwise seem to have found a loss.
@@ -80,6 +83,13 @@ pub(crate) fn check_history(
         _ => {}
     }
     Ok(verdict)
+}
+
+/// Whether a check that has failed for this long gets another try.
+fn is_patient(passed: Duration, config: &Config, execution: &Execution) -> bool {
+    // With an excuse, the end of the wait would be no failure.
+    let is_excused = execution.has_failed_disk() || execution.excuses.has_been_operated;
+    passed < config.outage_max() && (passed < HURRIED || is_excused || !may_hurry())
 }
 
 impl Ending {
@@ -187,7 +197,7 @@ impl Ending {
         match hangs.or_else(|| execution.suite.failure.clone()) {
             None => {}
             // The pauses double, since each run is costly.
-            Some(_) if passed < config.outage_max() => {
+            Some(_) if is_patient(passed, config, execution) => {
                 self.stage = Stage::BeforeTests(now + passed.max(Duration::from_secs(1)));
                 return None;
             }
@@ -304,7 +314,7 @@ impl Ending {
             Ok(_) if execution.excuses.doubt.is_some() => Some(Direction::Inconclusive),
             Ok(_) if !has_replies => Some(execution.give_up(Doubt::FinalRequests)),
             Ok(Verdict::Pass) => Some(Direction::Progressed),
-            Ok(Verdict::Pending(_)) if passed < config.outage_max() => None,
+            Ok(Verdict::Pending(_)) if is_patient(passed, config, execution) => None,
             Ok(Verdict::Pending(complaint)) if is_whole && !execution.has_failed_disk() => {
                 Some(self.blame(Missing::Data, Direction::Failed(complaint.violation())))
             }

@@ -37,6 +37,7 @@ mod own_checker;
 mod patterns;
 mod prepare;
 mod probes;
+mod quiet;
 mod recovery;
 mod running;
 mod snapshot;

@@ -145,6 +145,8 @@ impl NodeStep<'_> {
             number,
             lists_calls,
             yields_in_spins: role == Role::Server && rules.yields_in_spins,
+            reads_date_quickly: rules.reads_date_quickly,
+            shares_futexes_exactly: rules.has_full_machine,
             ..Identity::default()
         };
         // Servers seed their timeouts with the time. Two that started at once would tie in every election.
@@ -371,6 +373,9 @@ impl NodeStep<'_> {
             self.execution.log(self.node.me, format_args!("{from}{line}"));
         }
         self.execution.coverage.shapes.insert((LINES, shape(line)));
+        if let Some(wait) = self.execution.wait.as_mut().filter(|_| role != Role::Client) {
+            wait.active = self.execution.now;
+        }
         self.node.may_exit |= role == Role::Server
             && self.config.may_exit.as_ref().is_some_and(|pattern| pattern.is_match(line));
         self.read(role, line);

@@ -13,6 +13,7 @@ use crate::overtime::{Missing, Overtime};
 use crate::verdict::{Facts, Round, Source, Verdict, judge};
 use crate::waits::THREE_SECONDS;
 use misrule_engine::MAY_LAG;
+use misrule_engine::may_hurry;
 use misrule_world::{
     Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
 };
@@ -92,7 +93,9 @@ impl RecoveryDriver {
             return self.wait(timer);
         }
         let direction = self.next_in_time(config, execution, enabled);
-        if let Some(missing) = self.missing(&direction).filter(|_| config.rules.has_overtime) {
+        if let Some(missing) = self.missing(&direction).filter(|_| config.rules.has_overtime)
+            && !may_hurry()
+        {
             self.overtime.suspend(missing, direction.clone());
             if let Some(timer) = self.overtime.next(config.patience, execution) {
                 self.repeat(config, execution);

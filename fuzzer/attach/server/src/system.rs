@@ -230,7 +230,8 @@ impl NodeStep<'_> {
             execution.skipped += skip;
         }
         let time = waits::length(timer);
-        execution.wait = Some((execution.now + time, timer == Cluster::REPLIES));
+        execution.wait =
+            Some(waits::Wait { timer, until: execution.now + time, active: execution.now, writes: 0 });
         for record in &mut execution.records {
             record.sent = record.sent.unbounded_shr(time.as_millis() as u32 / 500);
         }
@@ -349,8 +350,9 @@ fn inner_choice(
     }
     let until = match execution.wait {
         _ if !execution.is_ready() => Duration::MAX,
-        Some((_, true)) if enabled.clients_waiting == 0 => execution.now,
-        wait => wait?.0,
+        Some(wait) if wait.timer == Cluster::REPLIES && enabled.clients_waiting == 0 => execution.now,
+        Some(wait) if wait.timer == waits::QUIET => crate::quiet::end(execution, enabled)?,
+        wait => wait?.until,
     };
     let event = next_event(execution, enabled, links).filter(|(time, _)| *time <= until);
     if let Some(request) = load_request(execution, enabled, event.map_or(until, |(time, _)| time)) {

@@ -11,8 +11,23 @@ const LONG: [(&str, u64); 4] = [("10s", 10_000), ("1m", 60_000), ("10m", 600_000
 /// The timer `3s`.
 pub(crate) const THREE_SECONDS: u8 = Cluster::SECOND + 1;
 
+/// The timer that ends once the cluster is [quiet](crate::quiet), and after a second at the latest. It is not
+/// listed as enabled either.
+pub(crate) const QUIET: u8 = (Cluster::WAITS.len() + LONG.len()) as u8;
+
+/// A step that lets time pass.
+#[derive(Clone, Copy)]
+pub(crate) struct Wait {
+    pub(crate) timer: u8,
+    /// When it ends at the latest.
+    pub(crate) until: Duration,
+    /// When the cluster last did something, and its count of writes to disks then.
+    pub(crate) active: Duration,
+    pub(crate) writes: u64,
+}
+
 fn all() -> impl Iterator<Item = (&'static str, u64)> {
-    Cluster::WAITS.into_iter().chain(LONG)
+    Cluster::WAITS.into_iter().chain(LONG).chain([("quiet", 1_000)])
 }
 
 pub(crate) fn names() -> Vec<&'static str> {

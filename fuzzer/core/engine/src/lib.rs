@@ -59,7 +59,7 @@ pub use fingerprint::Fingerprint;
 pub use fit::{Fitter, Script};
 pub use minimize::item::Item;
 pub use minimize::{
-    Attempt, Attempts, Budget, Minimized, Minimizer, ShouldContinue, minimize, minimize_with,
+    Attempt, Attempts, Budget, Minimized, Minimizer, ShouldContinue, may_hurry, minimize, minimize_with,
 };
 pub use numbers::Numbers;
 pub use recover::recover;

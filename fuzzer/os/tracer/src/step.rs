@@ -13,6 +13,7 @@ pub const BYTES_MAX: usize = 64 << 20;
 
 /// What makes one start of a program differ from another.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a behavior of its own")]
 pub struct Identity {
     /// Decides its random bytes.
     pub seed: u64,
@@ -27,6 +28,10 @@ pub struct Identity {
     /// `GOMAXPROCS` is above 1, or a garbage collection may end in [`Inexact::Spin`]. It changes the order of
     /// threads.
     pub yields_in_spins: bool,
+    /// Whether `gettimeofday` and `time` stop as seldom as `clock_gettime`. It changes the order of threads.
+    pub reads_date_quickly: bool,
+    /// Whether a futex in shared memory wakes only its own waiters in other processes, and no more than asked.
+    pub shares_futexes_exactly: bool,
 }
 
 /// All that programs can learn from a clock at one moment.

@@ -133,7 +133,11 @@ fn route(step: &Step, sent: &Sent) -> String {
 }
 
 fn span(time: Option<&str>) -> String {
-    time.map_or_else(|| "until replies".to_owned(), |time| format!("for {time}"))
+    match time {
+        None => "until replies".to_owned(),
+        Some("quiet") => "until quiet".to_owned(),
+        Some(time) => format!("for {time}"),
+    }
 }
 
 fn disk(outcome: &str, at: u16) -> String {

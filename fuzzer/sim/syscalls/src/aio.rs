@@ -30,7 +30,7 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn io_setup(&mut self, call: &mut Call<'_>, events: u32, out: Address) -> Result {
-        if !self.site.has_aio {
+        if !self.site.is_full {
             return self.fail_as_unavailable(call.name.to_string(), libc::ENOSYS);
         }
         if events == 0 || call.array(out)? != [0; 8] {

@@ -28,6 +28,10 @@ impl Buffer {
             return fail(libc::EINVAL);
         }
         let vectors = call.bytes(list, count * size_of::<libc::iovec>())?;
+        let is_negative = |vector: &[u8]| field!(vector, libc::iovec, iov_len).cast_signed() < 0;
+        if vectors.chunks(size_of::<libc::iovec>()).any(is_negative) {
+            return fail(libc::EINVAL);
+        }
         let parts = vectors.chunks(size_of::<libc::iovec>()).map(|vector| Part {
             address: field!(vector, libc::iovec, iov_base),
             length: field!(vector, libc::iovec, iov_len).min(PART_MAX),

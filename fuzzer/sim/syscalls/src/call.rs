@@ -115,7 +115,7 @@ impl Call<'_> {
         if address == 0 {
             return Ok(());
         }
-        let room = u32::from_le_bytes(self.array(length)?) as usize;
+        let room = usize::try_from(c_int::from_le_bytes(self.array(length)?)).or(fail(libc::EINVAL))?;
         self.write(address, &value[..value.len().min(room)])?;
         self.write(length, &(value.len() as u32).to_le_bytes())
     }

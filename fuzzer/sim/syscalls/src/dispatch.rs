@@ -3,6 +3,7 @@
 use crate::arguments::Function;
 use crate::call::{Call, DONE, Error, Result};
 use crate::state::{Kind, SimulatedSyscalls};
+use crate::validity;
 use libc::c_int;
 use misrule_tracer::Outcome;
 use syscalls::Sysno;
@@ -86,9 +87,13 @@ impl SimulatedSyscalls {
     pub(crate) fn answer(&mut self, call: &mut Call<'_>) -> Result {
         if call.since.is_none() {
             self.abandon_wait(call.thread);
+            self.let_socket_go(call.thread);
         }
+        validity::check(call)?;
         self.watch_new_process(call)?;
-        let outcome = self.dispatch(call)?;
+        let outcome = self.dispatch(call);
+        self.hold_socket(call, &outcome);
+        let outcome = outcome?;
         if matches!(outcome, Outcome::Return(0..)) {
             self.trim_page_table(call)?;
             if self.writes_or_syncs(call) {

@@ -21,6 +21,7 @@
 mod aio;
 mod arguments;
 mod attributes;
+mod blocked;
 mod boot;
 mod buffer;
 mod call;
@@ -64,6 +65,7 @@ mod status;
 mod synthetic;
 mod transfer;
 mod unix;
+mod validity;
 
 pub use node::{NodeState, NodeState as Locks};
 pub use site::overlays::Overlays;

@@ -252,6 +252,9 @@ impl SimulatedSyscalls {
         if self.open[&fd].kind == Kind::Netlink {
             return Ok((self.answer_netlink(call, fd, bytes)?, false));
         }
+        if message.flags & libc::MSG_MORE != 0 && !self.is_stream(fd) {
+            return Err(Error::Unsupported("`MSG_MORE` on UDP"));
+        }
         let to = (to != 0 && length != 0).then(|| address_at(call, to, length)).transpose()?;
         let sent = self.on_socket(fd, OnSocket::Send { bytes, to, flags: message.flags })?;
         Ok((sent, self.open[&fd].blocks))
@@ -272,7 +275,10 @@ impl SimulatedSyscalls {
         let flags = message.flags & !MSG_WAITALL | MSG_TRUNC;
         let whole = self.on_socket(fd, OnSocket::Receive { out: &mut out, from: &mut from, flags })?;
         out.truncate(whole);
-        message.buffer.scatter(call, &out)?;
+        // On TCP, this flag discards the bytes.
+        if message.flags & MSG_TRUNC == 0 || !self.is_stream(fd) {
+            message.buffer.scatter(call, &out)?;
+        }
         let sender =
             if self.open[&fd].kind == Kind::Netlink { netlink::address(0) } else { layout::of_address(from) };
         call.write_sized(sender_at, length_at, &sender)?;

@@ -7,7 +7,7 @@ use crate::layout::{field, record};
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{c_int, ifinfomsg, nlattr, nlmsghdr};
 use misrule_abi::{self as abi, Fd, OnSocket};
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 const HEADER: usize = size_of::<nlmsghdr>();
 
@@ -68,6 +68,18 @@ fn address_of(it: &Interface) -> Reply {
     (libc::RTM_NEWADDR, parts.concat())
 }
 
+/// The only address of IPv6 that a node lists. Programs look for it before they use IPv6 on loopback.
+fn loopback_of_ipv6(it: &Interface) -> Reply {
+    let header = record!(libc::ifaddrmsg {
+        ifa_family: libc::AF_INET6,
+        ifa_prefixlen: Ipv6Addr::BITS,
+        ifa_flags: libc::IFA_F_PERMANENT,
+        ifa_scope: it.scope,
+        ifa_index: it.index
+    });
+    (libc::RTM_NEWADDR, [header, attribute(libc::IFA_ADDRESS, &Ipv6Addr::LOCALHOST.octets())].concat())
+}
+
 /// Whether the body of a request for one link names this interface.
 fn is_named(interface: &Interface, body: &[u8]) -> bool {
     let Some((link, mut attributes)) = body.split_at_checked(size_of::<ifinfomsg>()) else { return false };
@@ -102,6 +114,10 @@ impl SimulatedSyscalls {
             }
             _ => Vec::new(),
         };
+        if kind == libc::RTM_GETADDR && family != libc::AF_INET && self.site.is_full {
+            let [loopback, _] = self.interfaces();
+            replies.push(loopback_of_ipv6(&loopback));
+        }
         replies.push((libc::NLMSG_DONE as u16, vec![0; size_of::<c_int>()]));
         replies
     }

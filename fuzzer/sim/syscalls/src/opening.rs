@@ -27,6 +27,8 @@ pub(crate) fn is_sink(path: &Path) -> bool {
     ["/dev/null", "/dev/zero", "/dev/full", "/dev/urandom", "/proc/self/coredump_filter"]
         .iter()
         .any(|sink| path == *sink)
+        // Linux lets a process name only its own threads.
+        || path.starts_with("/proc") && path.ends_with("comm")
 }
 
 impl SimulatedSyscalls {
@@ -165,8 +167,13 @@ impl SimulatedSyscalls {
     }
 
     /// Opens a path such as `/dev/stdout` by duplicating its descriptor. Linux would reopen the file, which
-    /// could give write access to a real one.
+    /// could give write access to a real one. A file in memory is safe to reopen.
     fn reopen(&mut self, call: &mut Call<'_>, number: c_int, flags: c_int) -> Result {
+        let link = std::fs::read_link(call.memory.entry(format_args!("fd/{number}"))).unwrap_or_default();
+        if link.to_string_lossy().starts_with("/memfd:") {
+            let path = call.put(format!("/proc/thread-self/fd/{number}").as_bytes())?;
+            return call.real(S::open, &[path, flags as u64, 0]).map(count);
+        }
         let command = if flags & O_CLOEXEC == 0 { libc::F_DUPFD } else { libc::F_DUPFD_CLOEXEC };
         let copy = call.real(S::fcntl, &[number as u64, command as u64, 0])?;
         if let Some((fd, _)) = self.find(call, number) {

@@ -5,6 +5,7 @@
 use crate::call::{Address, Call, Error, Result, count, fail};
 use crate::layout::{field, record};
 use crate::state::{Kind, SimulatedSyscalls};
+use crate::validity::DESCRIPTORS_MAX;
 use libc::{EINVAL, POLLERR, POLLHUP, POLLIN, POLLOUT, POLLPRI, c_int};
 use misrule_abi::{self as abi, Event, Fd, Polled};
 use misrule_tracer::{OnSignal, Outcome};
@@ -15,7 +16,6 @@ const EVENT: usize = size_of::<libc::epoll_event>();
 const POLLED: usize = size_of::<libc::pollfd>();
 /// How many descriptors one real `poll` checks.
 const CHUNK: usize = 256;
-const DESCRIPTORS_MAX: u32 = 1 << 20;
 /// For each set of `select`: the event that it asks for, and the other events that count as ready.
 const SETS: [(i16, i16); 3] = [(POLLIN, POLLHUP | POLLERR), (POLLOUT, POLLERR), (POLLPRI, 0)];
 
@@ -30,18 +30,21 @@ enum Timeout {
 impl Timeout {
     /// When the call gives up.
     fn deadline(self, call: &Call<'_>) -> Result<Option<Duration>> {
+        let unsigned = |number: i64| u64::try_from(number).or(fail(EINVAL));
         let timeout = match self {
             Self::Milliseconds(..0) | Self::Timeval(0) | Self::Timespec(0) => return Ok(None),
             Self::Milliseconds(count) => Duration::from_millis(count as u64),
             Self::Timeval(address) => {
                 let time = call.record::<libc::timeval>(address)?;
-                let fraction = Duration::from_micros(field!(time, libc::timeval, tv_usec) as u64);
-                Duration::from_secs(field!(time, libc::timeval, tv_sec) as u64).saturating_add(fraction)
+                let fraction = Duration::from_micros(unsigned(field!(time, libc::timeval, tv_usec))?);
+                Duration::from_secs(unsigned(field!(time, libc::timeval, tv_sec))?).saturating_add(fraction)
             }
             Self::Timespec(address) => {
                 let time = call.record::<libc::timespec>(address)?;
-                let fraction = Duration::from_nanos(field!(time, libc::timespec, tv_nsec) as u64);
-                Duration::from_secs(field!(time, libc::timespec, tv_sec) as u64).saturating_add(fraction)
+                let fraction @ 0..1_000_000_000 = field!(time, libc::timespec, tv_nsec) else {
+                    return fail(EINVAL);
+                };
+                Duration::new(unsigned(field!(time, libc::timespec, tv_sec))?, fraction as u32)
             }
         };
         Ok(Some(call.since.unwrap_or(call.now).saturating_add(timeout)))
@@ -82,8 +85,11 @@ impl SimulatedSyscalls {
         if self.polled_at.insert(call.thread, call.changes) == Some(call.changes) && call.since.is_some() {
             return Ok(false);
         }
-        if mask != 0 && !call.try_real(S::ppoll, &[0, 0, call.put(&[0; 16])?, mask, 8])? {
-            return fail(libc::EINTR);
+        if mask != 0 {
+            call.real(S::ppoll, &[0, 0, call.put(&[0; 16])?, mask, 8]).map_err(|error| match error {
+                Error::Code(code) if code != libc::EFAULT => Error::Code(libc::EINTR),
+                other => other,
+            })?;
         }
         Ok(true)
     }
@@ -170,17 +176,18 @@ impl SimulatedSyscalls {
         let Some((epoll, Kind::Epoll)) = self.find(call, number) else { return Ok(Outcome::Unhandled) };
         let room = usize::try_from(room).ok().filter(|room| *room > 0).ok_or(Error::Code(EINVAL))?;
         let mut real = 0;
-        if self.may_have_real_events(call, mask)? && self.opened(epoll).quiet_at != Some(call.changes) {
-            real = call.real(S::epoll_wait, &[number as u64, buffer, room as u64, 0])?;
-            self.opened(epoll).quiet_at = (real == 0).then_some(call.changes);
+        let may_have_real_events = self.may_have_real_events(call, mask)?;
+        // Linux serves ready descriptors in turns, so that a busy one cannot starve the others.
+        let goes_first = std::mem::take(&mut self.opened(epoll).was_crowded);
+        let mut out = if goes_first { self.simulated_events(epoll, room)? } else { Vec::new() };
+        if out.is_empty() {
+            if may_have_real_events && self.opened(epoll).quiet_at != Some(call.changes) {
+                real = call.real(S::epoll_wait, &[number as u64, buffer, room as u64, 0])?;
+                self.opened(epoll).quiet_at = (real == 0).then_some(call.changes);
+                self.opened(epoll).was_crowded = real == room && self.site.is_full;
+            }
+            out = self.simulated_events(epoll, room - real)?;
         }
-        let mut out = Vec::new();
-        self.kernel(abi::Call::Events {
-            epoll,
-            out: &mut out,
-            room: room - real,
-            timeout: Some(Duration::ZERO),
-        })?;
         if real > 0 && !out.is_empty() {
             // Both halves of an inner epoll may be ready, but it has one entry.
             let reported = call.bytes(buffer, real * EVENT)?;
@@ -196,6 +203,12 @@ impl SimulatedSyscalls {
             call.write(buffer + (real * EVENT) as u64, &bytes.collect::<Vec<_>>())?;
         }
         outcome(call, timeout, real + out.len())
+    }
+
+    fn simulated_events(&self, epoll: Fd, room: usize) -> Result<Vec<Event>> {
+        let mut out = Vec::new();
+        self.kernel(abi::Call::Events { epoll, out: &mut out, room, timeout: Some(Duration::ZERO) })?;
+        Ok(out)
     }
 
     pub(crate) fn events_of(&self, fd: Fd, wanted: i16) -> Result<i16> {
@@ -252,7 +265,7 @@ impl SimulatedSyscalls {
         timeout: Timeout,
         mask: Address,
     ) -> Result {
-        let bytes = call.bytes(list, DESCRIPTORS_MAX.min(length) as usize * POLLED)?;
+        let bytes = call.bytes(list, length as usize * POLLED)?;
         let mut files: Vec<Polled> = bytes.chunks(POLLED).map(polled).collect();
         if !self.find_ready(call, &mut files, mask)? {
             return Ok(Outcome::Unhandled);

@@ -49,6 +49,8 @@ pub(crate) struct Open {
     pub(crate) listing: Listing,
     /// The tracer's count of changes when a real epoll instance last had no event.
     pub(crate) quiet_at: Option<u64>,
+    /// Whether the real events of an epoll instance left no room for the simulated ones in the last call.
+    pub(crate) was_crowded: bool,
 }
 
 #[derive(Clone)]
@@ -57,6 +59,15 @@ pub(crate) struct Process {
     pub(crate) inherited: Inherited,
     /// The kernel's descriptor for each stand-in.
     pub(crate) descriptors: BTreeMap<c_int, Fd>,
+}
+
+/// The socket on which a thread waits.
+#[derive(Clone)]
+pub(crate) struct Blocked {
+    pub(crate) process: u32,
+    /// The descriptor that the call names, which may be closed by now.
+    pub(crate) number: c_int,
+    pub(crate) fd: Fd,
 }
 
 /// Shared memory of System V.
@@ -82,6 +93,8 @@ pub struct SimulatedSyscalls {
     pub(crate) progress: BTreeMap<u32, (u64, usize)>,
     /// For each thread that waits in a poll: the tracer's count of changes when it last asked Linux.
     pub(crate) polled_at: BTreeMap<u32, u64>,
+    /// By the IDs of the threads.
+    pub(crate) blocked: BTreeMap<u32, Blocked>,
     pub(crate) node: NodeState,
     pub(crate) segments: Vec<Segment>,
     /// Whether the program keeps running after a crash point. A client does: it stands for a program on
@@ -127,6 +140,7 @@ impl SimulatedSyscalls {
             files: FileState::default(),
             progress: BTreeMap::new(),
             polled_at: BTreeMap::new(),
+            blocked: BTreeMap::new(),
             node,
             segments: Vec::new(),
             outlives_disk: false,
@@ -172,6 +186,9 @@ impl SimulatedSyscalls {
     pub(crate) fn end(&mut self, process: u32) {
         self.leave_files(process);
         self.forget(process, |_| true);
+        for (_, blocked) in self.blocked.extract_if(.., |_, it| it.process == process).collect::<Vec<_>>() {
+            self.release(process, blocked.fd);
+        }
         self.processes.remove(&process);
         self.files.contexts.retain(|(owner, _), _| *owner != process);
     }
@@ -203,7 +220,10 @@ impl SimulatedSyscalls {
 
     /// The simulated descriptor behind one of the caller's. `None` for a real descriptor.
     pub(crate) fn find(&self, call: &Call<'_>, number: c_int) -> Option<(Fd, Kind)> {
-        let fd = *self.processes.get(&call.process)?.descriptors.get(&number)?;
+        let fd = match self.blocked.get(&call.thread) {
+            Some(blocked) if blocked.number == number => blocked.fd,
+            _ => *self.processes.get(&call.process)?.descriptors.get(&number)?,
+        };
         Some((fd, self.open[&fd].kind))
     }
 
@@ -221,7 +241,10 @@ impl SimulatedSyscalls {
         // The caller gets the first error.
         let number = made.inspect_err(|_| _ = self.on(fd, OnDescriptor::Close))?;
         let blocks = flags & libc::O_NONBLOCK == 0;
-        self.open.insert(fd, Open { kind, copies: 0, blocks, listing: Listing::default(), quiet_at: None });
+        self.open.insert(
+            fd,
+            Open { kind, copies: 0, blocks, listing: Listing::default(), quiet_at: None, was_crowded: false },
+        );
         self.copy(call.process, number as c_int, fd);
         Ok(number)
     }

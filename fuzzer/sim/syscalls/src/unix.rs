@@ -13,6 +13,7 @@ use misrule_tracer::{OnSignal, Outcome};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
+use syscalls::Sysno;
 
 const FAMILY: [u8; 2] = [libc::AF_UNIX as u8, 0];
 
@@ -25,6 +26,16 @@ fn path_in(address: &[u8]) -> Result<Option<&Path>> {
 
 fn name_of(file: Status) -> UnixName {
     UnixName::File { device: file.device, inode: file.inode }
+}
+
+/// Fails as Linux does for an address of another family, which checks the descriptor first.
+fn check_family(call: &mut Call<'_>, socket: c_int, address: &[u8]) -> Result<()> {
+    // No socket has this mode of `shutdown`, so the call fails with `EBADF`, `ENOTSOCK` or `EINVAL`.
+    if address.starts_with(&FAMILY) {
+        Ok(())
+    } else {
+        call.real(Sysno::shutdown, &[socket as u64, u64::MAX]).map(drop)
+    }
 }
 
 /// Makes the caller's own call with these arguments. If it would block, it waits for the next change.
@@ -63,6 +74,7 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn bind_unix(&mut self, call: &mut Call<'_>, socket: c_int, given: &[u8]) -> Result {
+        check_family(call, socket, given)?;
         let mut number = self.node.shared().boot.unix.bindings.len() as u32;
         let mut address = given.to_vec();
         let name = if let Some(path) = path_in(given)? {
@@ -100,6 +112,7 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn connect_unix(&mut self, call: &mut Call<'_>, socket: c_int, address: &[u8]) -> Result {
+        check_family(call, socket, address)?;
         let real = self.reach(call, address)?;
         attempt(call, &[socket as u64, call.put(&real)?, real.len() as u64])
     }

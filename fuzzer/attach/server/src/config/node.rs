@@ -262,7 +262,7 @@ impl NodeConfig {
                 hosts: layout.hosts.clone(),
                 mounts: own.mounts()?,
                 has_outbox: false,
-                has_aio: rules.has_full_machine,
+                is_full: rules.has_full_machine,
                 overlays: own.overlays(kind, rules)?,
             },
             faults: roles::faults(&reader)?,

@@ -56,8 +56,11 @@ pub(crate) struct Rules {
     pub(crate) has_overtime: bool,
     /// Whether programs can write in `/run`.
     pub(crate) has_writable_run: bool,
-    /// Whether they can make files in `/var` and the home directory, and have Linux's AIO.
+    /// Whether they can make files in `/var` and the home directory, and have a
+    /// [full machine](misrule_syscalls::Site::is_full) with exact futexes in shared memory.
     pub(crate) has_full_machine: bool,
+    /// Whether reading the time of day seldom ends a thread's turn.
+    pub(crate) reads_date_quickly: bool,
     /// Whether a command of a template ends with its first process, and not with its last.
     pub(crate) commands_leave_helpers: bool,
     /// Whether the pause before a server restarts grows, and the server must stay up at the end.
@@ -93,6 +96,7 @@ impl Rules {
             has_overtime: since_4,
             has_writable_run: since_4,
             has_full_machine: since_5,
+            reads_date_quickly: since_5,
             commands_leave_helpers: since_5,
             watches_restarts: since_5,
             clients_keep_cookies: since_5,

@@ -15,6 +15,7 @@ use crate::antithesis::Ledger;
 use crate::config::{Action, Config};
 use crate::doubt::Doubt;
 use crate::history::{Entry, EntryType, History};
+use crate::waits::Wait;
 use coverage::Coverage;
 use diagnostics::Diagnostics;
 use excuses::Excuses;
@@ -52,8 +53,7 @@ pub(crate) struct Execution {
     pub(crate) coverage: Coverage,
 
     pub(crate) now: Duration,
-    /// Until when the step lets time pass, and whether it ends early once no client waits.
-    pub(crate) wait: Option<(Duration, bool)>,
+    pub(crate) wait: Option<Wait>,
     /// By how much the clocks skip ahead when the next wait begins, and the sum of such skips so far.
     pub(crate) skip: Option<Duration>,
     pub(crate) skipped: Duration,

@@ -78,11 +78,18 @@ const REQUESTS_WHEN_CUT_OFF: Odds = Odds(1, 2);
 const FAULT_LASTS: Odds = Odds(3, 4);
 /// A pause or a partition that lasts goes on for much longer, so that leases and timeouts expire.
 const FAULT_OUTLASTS: Odds = Odds(1, 3);
-/// The system calls that such a wait may cost: mostly a third of a CPU second, and at times two seconds.
+/// A wait of seconds ends once the cluster is quiet, if no fault is in place. The others let slow timers fire.
+const ENDS_QUIETLY: Odds = Odds(3, 4);
+/// The system calls that a long wait may cost: mostly a third of a CPU second, and at times two seconds.
 const OUTLAST_WORK: [u64; 8] = [6_000, 6_000, 6_000, 6_000, 6_000, 6_000, 6_000, 40_000];
 /// The faults that accompany any other, each with its chance under the default profile.
 pub(super) const COMPANIONS: [(ServerFault, Chance); 2] =
     [(ServerFault::Disorder, Chance(11)), (ServerFault::ClockJump, Chance(32))];
+
+/// Whether no node is down, paused or cut off, so that no peer waits for a timeout.
+fn is_whole(enabled: &Enabled) -> bool {
+    enabled.up == enabled.all_nodes() && enabled.paused() == 0 && enabled.cuts + enabled.clogs == 0
+}
 
 #[derive(Clone, Debug)]
 pub(super) struct Episodes {
@@ -370,6 +377,11 @@ impl Episodes {
                 self.choice(MS_100, generator, enabled, rng)
             }
             Action::Wait(Cluster::REPLIES) if enabled.clients_waiting == 0 => None,
+            Action::Wait(Cluster::SECOND | waits::THREE_SECONDS)
+                if is_whole(enabled) && ENDS_QUIETLY.hit(rng) =>
+            {
+                self.choice(Action::Wait(waits::QUIET), generator, enabled, rng)
+            }
             Action::Wait(timer) => Some(Choice::Timer { node: bits(enabled.up).next()?, timer }),
             Action::Measure => {
                 self.measured = enabled.cluster()?.work;

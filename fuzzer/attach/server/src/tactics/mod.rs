@@ -141,6 +141,7 @@ impl Tactics for ServerTactics {
     }
 
     fn delete_large_parts(&self, minimizer: &mut Minimizer<'_>) {
+        passes::keep_named_request(minimizer);
         passes::delete_episodes(minimizer);
     }
 

@@ -1,8 +1,11 @@
 //! The passes of the minimizer that only servers have.
 
-use crate::waits::THREE_SECONDS;
+use crate::waits::{self, THREE_SECONDS};
 use misrule_engine::{Item, Minimizer};
 use misrule_world::{Choice, ClientEvent, Cluster, InjectedFault, Keep};
+
+/// Any number of a message may equal that of a call by chance, so only the first few are tried.
+const NAMED_MAX: usize = 2;
 
 /// The wait that ends at the clients' replies, if the item is another wait of servers.
 fn shorter_wait(item: &Item) -> Option<Item> {
@@ -17,6 +20,41 @@ fn with_shorter_wait(items: &[Item], place: usize) -> Option<Vec<Item>> {
     let mut shorter = items.to_vec();
     shorter[at] = shorter_wait(&items[at])?;
     Some(shorter)
+}
+
+/// The positions of the requests that the failure's message seems to name, such as by the ID of a lost order.
+/// A `unique` field holds the number of its call.
+fn named_requests(minimizer: &Minimizer<'_>) -> Vec<usize> {
+    let (Some(violation), Some(trace)) = (minimizer.violation(), minimizer.trace()) else {
+        return Vec::new();
+    };
+    let words = violation.message.split(|sign: char| !sign.is_ascii_alphanumeric());
+    let position = |number: u32| {
+        let is_named =
+            |event: &ClientEvent| matches!(event, ClientEvent::Asked { call, .. } if call.number() == number);
+        let mut steps = trace.steps.iter().filter(|step| !step.recovery && step.choice.is_some());
+        let at = steps.position(|step| step.details.clients.iter().any(is_named))?;
+        matches!(minimizer.items().get(at)?.choice, Choice::Request { .. }).then_some(at)
+    };
+    words.filter_map(|word| position(word.parse().ok()?)).take(NAMED_MAX).collect()
+}
+
+/// Keeps only the steps around a request that the failure names. Those candidates are short, and the others
+/// would have to find that place by halving.
+pub(super) fn keep_named_request(minimizer: &mut Minimizer<'_>) {
+    let items = minimizer.items().to_vec();
+    let recovery = items.last().filter(|item| matches!(item.choice, Choice::Recover { .. }));
+    let steps = &items[..items.len() - usize::from(recovery.is_some())];
+    let named = named_requests(minimizer);
+    for reach in [4, 12].into_iter().filter(|reach| 4 * reach < steps.len()) {
+        for at in &named {
+            let near = &steps[at.saturating_sub(reach)..steps.len().min(at + 1 + reach)];
+            let candidate: Vec<Item> = near.iter().chain(recovery).copied().collect();
+            if minimizer.exhausted() || minimizer.propose(&candidate) {
+                return;
+            }
+        }
+    }
 }
 
 /// Deletes halves and quarters of the schedule, and then the requests of each operation. A candidate of
@@ -84,7 +122,7 @@ pub(super) fn shorten_long_waits(minimizer: &mut Minimizer<'_>) {
         let Some(Choice::Timer { node, timer }) = minimizer.items().get(at).map(|item| item.choice) else {
             continue;
         };
-        for shorter in THREE_SECONDS..timer {
+        for shorter in (THREE_SECONDS..timer).filter(|_| waits::long().contains(&timer)) {
             let mut candidate = minimizer.items().to_vec();
             candidate[at] = Item::new(Choice::Timer { node, timer: shorter });
             if minimizer.exhausted() || minimizer.propose(&candidate) {

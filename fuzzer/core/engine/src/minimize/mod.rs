@@ -14,6 +14,7 @@ mod candidate;
 mod cone;
 mod delete;
 mod expand;
+mod haste;
 pub(crate) mod item;
 mod missing;
 mod mutate;
@@ -29,6 +30,7 @@ mod simpler;
 mod slow_targets;
 mod unroll;
 
+pub use haste::may_hurry;
 pub(crate) use settings::{ShrunkSetup, minimize_with_settings};
 
 use crate::capture::Capture;
@@ -37,6 +39,7 @@ use crate::fingerprint::Fingerprint;
 use crate::replay::Trace;
 use crate::{examination_of, tactics_of};
 use candidate::{Candidate, ItemRun, Pick, Repair};
+use haste::Haste;
 use item::{Item, choices_of, items_of};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Enabled, Run, Violation, Watch};
@@ -117,7 +120,16 @@ pub fn minimize(
     let prefixes = tactics_of(run.enabled()).copier().map(Prefixes::new);
     let mut search = Minimizer::new(run, executor, choices, budget, should_continue);
     search.items.prefixes = prefixes;
-    let minimized = search.minimize()?;
+    let haste = Haste::begin();
+    let mut started = search.start();
+    if let Some(haste) = haste.if_used() {
+        if let Some(minimized) = started.and_then(|()| search.minimize_hastily(haste, choices)) {
+            return Some(minimized);
+        }
+        started = search.start_over(choices);
+    }
+    started?;
+    let minimized = search.finish();
     if !search.items.prefixes.take().is_some_and(|prefixes| prefixes.was_used) {
         return Some(minimized);
     }
@@ -126,10 +138,8 @@ pub fn minimize(
     if search.fails(&Candidate::of(&best, Repair::InFront, usize::MAX)) || search.items.was_cut_short() {
         return Some(minimized);
     }
-    search.current = items_of(choices);
-    search.best = items_of(choices);
-    search.tried.clear();
-    search.minimize()
+    search.start_over(choices)?;
+    Some(search.finish())
 }
 
 /// Deletes choices until that gets hard, and looks for no other way to the failure. Returns the rest, and the
@@ -214,6 +224,8 @@ pub struct Minimizer<'a> {
     current: Vec<Item>,
     /// The simplest schedule so far. It only changes to one that [`is_simpler`].
     best: Vec<Item>,
+    /// What the caller sees in its place, while `best` rests on [early verdicts](haste).
+    confirmed: Option<Vec<Item>>,
     /// The kinds of faults in the schedule that was found, as a bit set. The search adds no others: they
     /// could lead to another bug.
     faults: u32,
@@ -249,6 +261,7 @@ impl<'a> Minimizer<'a> {
             executions: 0,
             current: items_of(choices),
             best: items_of(choices),
+            confirmed: None,
             faults: item::faults(choices.iter().copied()),
             patience_divisor: 1,
             is_pinned: false,
@@ -270,8 +283,38 @@ impl<'a> Minimizer<'a> {
         Some(())
     }
 
+    fn start_over(&mut self, found: &[Choice]) -> Option<()> {
+        self.current = items_of(found);
+        self.best = items_of(found);
+        self.tried.clear();
+        self.start()
+    }
+
+    /// Minimizes with early verdicts. Returns `None` if a complete execution of the result does not fail.
+    fn minimize_hastily(&mut self, haste: Haste, found: &[Choice]) -> Option<Minimized> {
+        self.confirmed = Some(items_of(found));
+        let guess = self.finish();
+        drop(haste);
+        // The same execution shows that the result does not depend on snapshots.
+        let prefixes = self.items.prefixes.take();
+        let fails = self.fails(&Candidate::of(&items_of(&guess.choices), Repair::InFront, usize::MAX));
+        self.items.prefixes = prefixes;
+        self.confirmed = None;
+        let executions = self.executions;
+        if fails {
+            self.accept();
+            return Some(Minimized { executions, captured: self.captured.take(), ..guess });
+        }
+        let unchanged = Minimized { choices: found.to_vec(), executions, minimal: false, captured: None };
+        self.items.was_cut_short().then_some(unchanged)
+    }
+
     fn minimize(&mut self) -> Option<Minimized> {
-        self.start()?;
+        self.start().map(|()| self.finish())
+    }
+
+    /// Runs the passes, after the [start](Self::start).
+    fn finish(&mut self) -> Minimized {
         let first = self.best.clone();
         let minimal = if let Executor::External(_) = self.executor {
             self.reduce_by_deletion()
@@ -286,7 +329,7 @@ impl<'a> Minimizer<'a> {
         }
         let choices = choices_of(&self.best);
         let captured = self.captured.take();
-        Some(Minimized { choices, executions: self.executions, minimal, captured })
+        Minimized { choices, executions: self.executions, minimal, captured }
     }
 
     /// Like [`minimize`](Self::minimize), but pauses after this many steps. Another call goes on from the
@@ -374,6 +417,11 @@ impl<'a> Minimizer<'a> {
         self.captured.as_ref().map(|(_, capture)| capture.trace(self.run.vocabulary()))
     }
 
+    /// How that schedule fails, if candidates are traced.
+    pub fn violation(&self) -> Option<&Violation> {
+        self.captured.as_ref().map(|(violation, _)| violation)
+    }
+
     /// The world's state after the last candidate.
     pub fn enabled(&self) -> &Enabled {
         self.run.enabled()
@@ -417,7 +465,8 @@ impl<'a> Minimizer<'a> {
         self.executions += 1;
         // The start counts as a step, so that even empty executions use up the budget.
         self.steps += steps + 1;
-        let attempts = Attempts { executions: self.executions, best: &self.best };
+        let best = self.confirmed.as_ref().unwrap_or(&self.best);
+        let attempts = Attempts { executions: self.executions, best };
         self.stopped |= !(self.should_continue)(&attempts);
     }
 

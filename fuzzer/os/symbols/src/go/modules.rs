@@ -17,6 +17,19 @@ fn publisher(path: &str) -> &str {
     ends.find(|start| !SHARED_HOSTS.contains(start)).unwrap_or(path)
 }
 
+/// Whether an account on a shared host has the name of a domain, as `github.com/temporalio` has that of
+/// `go.temporal.io`. A publisher often uses both.
+fn is_named_after(account: &str, domain: &str) -> bool {
+    let Some((_, name)) = account.split_once('/') else { return false };
+    let letters = |text: &str| text.replace('-', "").to_ascii_lowercase();
+    match domain.rsplit('.').collect::<Vec<_>>()[..] {
+        [top, own, ..] if !domain.contains('/') => {
+            [letters(own), letters(own) + top].contains(&letters(name))
+        }
+        _ => false,
+    }
+}
+
 /// The text that `go version -m` prints, amid other bytes.
 fn build_info<'a>(elf: &Elf<'a>) -> Option<&'a [u8]> {
     const FLAGS: usize = 15;
@@ -66,12 +79,32 @@ impl Modules {
 
     pub(super) fn origin(&self, package: &str) -> Origin {
         let publisher = publisher(package);
-        if package == "main" || publisher == self.main || self.local.iter().any(|it| it == publisher) {
+        let is_alias = is_named_after(&self.main, publisher) || is_named_after(publisher, &self.main);
+        if package == "main"
+            || publisher == self.main
+            || is_alias
+            || self.local.iter().any(|it| it == publisher)
+        {
             Origin::Own
         } else if publisher.contains('.') {
             Origin::Library
         } else {
             Origin::Runtime
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Modules, Origin};
+
+    #[test]
+    fn a_publisher_may_use_an_account_and_a_domain() {
+        let origin = |main: &str, package| Modules { main: main.into(), local: Vec::new() }.origin(package);
+        assert_eq!(origin("github.com/temporalio", "go.temporal.io/server/history"), Origin::Own);
+        assert_eq!(origin("go.etcd.io", "github.com/etcd-io/gofail"), Origin::Own);
+        assert_eq!(origin("github.com/example", "example.org/server"), Origin::Own);
+        assert_eq!(origin("github.com/temporalio", "go.uber.org/zap"), Origin::Library);
+        assert_eq!(origin("github.com/github", "github.com/other/module"), Origin::Library);
     }
 }

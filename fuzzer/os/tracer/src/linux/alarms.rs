@@ -3,13 +3,13 @@
 //! writes.
 
 use super::attempt::POLL;
-use super::clock::{Jump, SCRATCH};
+use super::clock::{Clock, Jump, SCRATCH};
 use super::sys::{Registers, SignalInfo, number, with_arguments};
 use super::thread::{Awaited, Id, Next, State};
 use super::timeouts::Unit;
 use super::timers::{Timer, TimerId, TimerSignal};
 use super::tracer::{Signals, Tracer};
-use libc::{EINVAL, c_int, sigevent};
+use libc::{EFAULT, EINVAL, c_int, sigevent};
 use std::io;
 use std::mem::offset_of;
 use std::time::Duration;
@@ -78,17 +78,11 @@ impl Tracer {
                 let event = Registers { orig_rax: libc::SYS_eventfd2 as u64, rdi: 0, ..call };
                 self.make(id, &event, false)?
             }
-            libc::SYS_timer_create => self.create_timer(id).map_or(-i64::from(libc::EFAULT), |()| 0),
-            libc::SYS_timer_delete => {
-                let timers = &mut self.process_of(id).timers;
-                timers.set(TimerId::Posix(call.rdi as c_int), None, now);
-                timers
-                    .signals
-                    .get_mut(call.rdi as u32 as usize)
-                    .and_then(Option::take)
-                    .map_or(-i64::from(EINVAL), |_| 0)
-            }
-            libc::SYS_timer_getoverrun => 0,
+            libc::SYS_timer_create => self.create_timer(id).map_or_else(|error| -i64::from(error), |()| 0),
+            libc::SYS_timer_delete
+            | libc::SYS_timer_getoverrun
+            | libc::SYS_timer_settime
+            | libc::SYS_timer_gettime => self.use_posix_timer(id)?,
             _ => match Access::of(&call) {
                 Some(access) => self.access(id, &access)?,
                 None => return Ok(false),
@@ -98,27 +92,52 @@ impl Tracer {
         Ok(true)
     }
 
-    fn create_timer(&mut self, id: Id) -> Option<()> {
+    fn use_posix_timer(&mut self, id: Id) -> io::Result<i64> {
+        let call = self.thread(id).call;
+        let now = self.clock.now();
+        let timers = &mut self.process_of(id).timers;
+        let Some(timer) = timers.posix(call.rdi as c_int) else { return Ok(-i64::from(EINVAL)) };
+        if number(&call) == libc::SYS_timer_delete {
+            timers.set(timer.id, None, now);
+            timers.signals[call.rdi as u32 as usize] = None;
+        }
+        Access::of(&call).map_or(Ok(0), |access| self.access(id, &Access { source: timer.id, ..access }))
+    }
+
+    fn create_timer(&mut self, id: Id) -> Result<(), c_int> {
         let thread = self.thread(id);
-        let Registers { rsi, rdx, .. } = thread.call;
+        let Registers { rdi, rsi, rdx, .. } = thread.call;
         let tid = thread.tid;
+        // Stored schedules of programs other than servers rely on timers of CPU time that fire in a sleep.
+        let counts_cpu = self.server.is_some() && Clock::shows_cpu_time(rdi as c_int);
         let timer_signals = &mut self.process_of(id).timers.signals;
         let own = timer_signals.iter().position(Option::is_none).unwrap_or(timer_signals.len());
-        let mut timer_signal = TimerSignal { signal: libc::SIGALRM, value: own as u64, thread: None };
+        let number = c_int::try_from(own).or(Err(libc::EAGAIN))?;
+        let id = if counts_cpu { TimerId::PosixCpu(number) } else { TimerId::Posix(number) };
+        let mut timer_signal = TimerSignal { id, signal: libc::SIGALRM, value: own as u64, thread: None };
         if rsi != 0 {
-            let int = |offset: usize| tid.read(rsi + offset as u64).ok().map(c_int::from_le_bytes);
+            let int = |offset: usize| tid.read(rsi + offset as u64).map(c_int::from_le_bytes).or(Err(EFAULT));
             let how = int(offset_of!(sigevent, sigev_notify))?;
+            if !matches!(
+                how,
+                libc::SIGEV_SIGNAL | libc::SIGEV_NONE | libc::SIGEV_THREAD | libc::SIGEV_THREAD_ID
+            ) {
+                return Err(EINVAL);
+            }
             let thread = int(offset_of!(sigevent, sigev_notify_thread_id))?.cast_unsigned();
             timer_signal = TimerSignal {
-                value: u64::from_le_bytes(tid.read(rsi + offset_of!(sigevent, sigev_value) as u64).ok()?),
+                id,
+                value: u64::from_le_bytes(
+                    tid.read(rsi + offset_of!(sigevent, sigev_value) as u64).or(Err(EFAULT))?,
+                ),
                 signal: if how == libc::SIGEV_NONE { 0 } else { int(offset_of!(sigevent, sigev_signo))? },
                 thread: (how == libc::SIGEV_THREAD_ID).then_some(thread),
             };
         }
-        tid.write(rdx, &(own as u32).to_le_bytes()).ok()?;
+        tid.write(rdx, &number.to_le_bytes()).or(Err(EFAULT))?;
         timer_signals.resize(timer_signals.len().max(own + 1), None);
         timer_signals[own] = Some(timer_signal);
-        Some(())
+        Ok(())
     }
 
     fn access(
@@ -138,8 +157,12 @@ impl Tracer {
             };
             let start = self.process_of(id).timers.time_of(source, now);
             let is_dated = is_absolute && self.clock.is_dated(time);
-            let deadline =
-                if is_absolute { self.clock.when(time, is_dated) } else { start.saturating_add(time) };
+            let deadline = match (is_absolute, source.counts_cpu()) {
+                (false, _) => start.saturating_add(time),
+                (true, false) => self.clock.when(time, is_dated),
+                // A program's clock of CPU time shows the time since the start.
+                (true, true) => start.saturating_add(time.saturating_sub(now)),
+            };
             setting = Some((!time.is_zero()).then_some(Timer { deadline, period, is_dated }));
         }
         if let (TimerId::File(_), Some(_)) = (source, setting) {
@@ -158,7 +181,7 @@ impl Tracer {
             timers.set(source, timer, now);
         }
         let is_written = old == 0 || tid.write(old, &[unit.bytes(period), unit.bytes(left)].concat()).is_ok();
-        Ok(if is_written { 0 } else { -i64::from(libc::EFAULT) })
+        Ok(if is_written { 0 } else { -i64::from(EFAULT) })
     }
 
     /// Moves the deadlines that are times of day, if the clock has jumped since the last step.
@@ -221,11 +244,8 @@ impl Tracer {
         match source {
             TimerId::Alarm => process.tid.kill(libc::SIGALRM),
             TimerId::Cpu(signal) => process.tid.kill(signal),
-            TimerId::Posix(timer) => {
-                let Some(Some(timer_signal)) = process.timers.signals.get(timer.cast_unsigned() as usize)
-                else {
-                    return Ok(());
-                };
+            TimerId::Posix(timer) | TimerId::PosixCpu(timer) => {
+                let Some(timer_signal) = process.timers.posix(timer) else { return Ok(()) };
                 if let (Some(server), libc::SIGKILL) = (&mut self.server, timer_signal.signal) {
                     server.kills.arranged.insert(id);
                 }

@@ -20,6 +20,9 @@ const LENGTH: u64 = 0x2000;
 pub(super) const GET_TIME: u64 = START;
 /// The instruction `syscall`.
 pub(super) const SYSCALL: u64 = START + 0x100;
+/// The code that can take the place of `gettimeofday`, and of `time`.
+pub(super) const TIME_OF_DAY: u64 = START + 0x200;
+pub(super) const SECONDS: u64 = START + 0x280;
 /// Nanoseconds that the caller has let pass.
 const PASSED: u64 = START + 0x1000;
 /// Nanoseconds that readings have added.
@@ -117,7 +120,12 @@ impl Clock {
         file.set_len(LENGTH)?;
         let words = Words::map(&file, PASSED - START)?;
         let clock = Self(Arc::new(Pages { file, words, date: nanoseconds(date).into(), uptime, counter }));
-        for (address, bytes) in [(GET_TIME, get_time()), (SYSCALL, vec![0x0f, 0x05])] {
+        for (address, bytes) in [
+            (GET_TIME, get_time()),
+            (SYSCALL, vec![0x0f, 0x05]),
+            (TIME_OF_DAY, time_of_day()),
+            (SECONDS, seconds()),
+        ] {
             clock.0.file.write_all_at(&bytes, address - START)?;
         }
         clock.shift_date(0).map(|()| clock)
@@ -176,7 +184,7 @@ impl Clock {
     fn origin(&self, id: i32) -> u64 {
         match id {
             _ if Self::shows_date(id) => nanoseconds(self.date()),
-            ..0 | libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => 0,
+            _ if Self::shows_cpu_time(id) => 0,
             _ => self.0.uptime,
         }
     }
@@ -203,6 +211,11 @@ impl Clock {
             id,
             libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_REALTIME_ALARM | libc::CLOCK_TAI
         )
+    }
+
+    /// Whether it shows the CPU time of a process or a thread.
+    pub(super) fn shows_cpu_time(id: i32) -> bool {
+        matches!(id, ..0 | libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID)
     }
 
     /// Whether the deadline of a timer is a time of day. Monotonic time is always far smaller.
@@ -270,6 +283,46 @@ fn get_time() -> Vec<u8> {
         vec![0x74, skip], // jz stop
         read,
         system_call(libc::SYS_clock_gettime).to_vec(), // stop:
+    ]
+    .concat()
+}
+
+/// The machine code that calls `clock_gettime(CLOCK_REALTIME, rsi)`.
+fn get_date() -> Vec<u8> {
+    // xor edi, edi; mov eax, GET_TIME; call rax
+    [&[0x31, 0xff, 0xb8][..], &(GET_TIME as u32).to_le_bytes(), &[0xff, 0xd0]].concat()
+}
+
+/// The machine code of `gettimeofday(rdi, rsi)`. It leaves the obsolete time zone to the tracer.
+fn time_of_day() -> Vec<u8> {
+    let read = [
+        vec![0x57, 0x48, 0x89, 0xfe], // push rdi; mov rsi, rdi
+        get_date(),
+        vec![0x5e, 0x8b, 0x46, 0x08], // pop rsi; mov eax, [rsi + 8]
+        vec![0xb9, 0xe8, 0x03, 0, 0], // mov ecx, 1000
+        vec![0x31, 0xd2, 0xf7, 0xf1], // xor edx, edx; div ecx
+        vec![0x48, 0x89, 0x46, 0x08], // mov [rsi + 8], rax
+        vec![0x31, 0xc0, 0xc3],       // xor eax, eax; ret
+    ]
+    .concat();
+    let skip = read.len() as u8;
+    [
+        vec![0x48, 0x85, 0xff, 0x74, 5 + skip], // test rdi, rdi; jz stop
+        vec![0x48, 0x85, 0xf6, 0x75, skip],     // test rsi, rsi; jnz stop
+        read,
+        system_call(libc::SYS_gettimeofday).to_vec(), // stop:
+    ]
+    .concat()
+}
+
+/// The machine code of `time(rdi)`.
+fn seconds() -> Vec<u8> {
+    [
+        vec![0x57, 0x50, 0x50, 0x48, 0x89, 0xe6], // push rdi; push rax; push rax; mov rsi, rsp
+        get_date(),
+        vec![0x58, 0x5f, 0x5f],             // pop rax; pop rdi; pop rdi
+        vec![0x48, 0x85, 0xff, 0x74, 0x03], // test rdi, rdi; jz done
+        vec![0x48, 0x89, 0x07, 0xc3],       // mov [rdi], rax; done: ret
     ]
     .concat()
 }

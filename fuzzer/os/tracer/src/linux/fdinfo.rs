@@ -8,6 +8,7 @@ use std::fmt::Display;
 use std::{fs, io};
 
 pub(super) const CLOSES_ON_EXEC: u64 = libc::O_CLOEXEC as u64;
+const EVENT: u64 = size_of::<libc::epoll_event>() as u64;
 
 /// The numbers of a process's descriptors, in order.
 pub(super) fn numbers(process: Tid) -> io::Result<Vec<u64>> {
@@ -59,6 +60,23 @@ impl Interest {
         self.events & libc::EPOLLET as u32 != 0
     }
 
+    /// Puts the ready ones first, in the order in which the instance reports them. All must be level-triggered.
+    pub(super) fn sort_by_readiness(all: &mut [Self], epoll: u64, process: &Injector) -> io::Result<()> {
+        // Linux queues the events again in the same order, so the original does not change.
+        let count = drain_events(epoll, process)?;
+        let data = |at| process.tid.read(SCRATCH + at * EVENT + 4).map(u64::from_le_bytes);
+        let ready = (0..count).map(data).collect::<io::Result<Vec<_>>>()?;
+        all.sort_by_key(|interest| {
+            ready.iter().position(|data| *data == interest.data).unwrap_or(usize::MAX)
+        });
+        Ok(())
+    }
+
+    /// Whether reporting its event leaves it as it was.
+    pub(super) fn is_level_triggered(&self) -> bool {
+        self.events & (libc::EPOLLET | libc::EPOLLONESHOT) as u32 == 0
+    }
+
     pub(super) fn add_to(&self, epoll: u64, process: &Injector) -> io::Result<()> {
         let event = process.put(&[&self.events.to_le_bytes()[..], &self.data.to_le_bytes()].concat())?;
         let add = libc::EPOLL_CTL_ADD as u64;
@@ -66,9 +84,10 @@ impl Interest {
     }
 }
 
-/// Takes the edge-triggered events out of a new epoll instance. The original program has already seen them.
-pub(super) fn drain_events(epoll: u64, process: &Injector) -> io::Result<()> {
-    let room = (SCRATCH_BYTES / size_of::<libc::epoll_event>()) as u64;
+/// Takes the edge-triggered events out of an epoll instance. Leaves all events in the scratch memory, and
+/// returns their number.
+pub(super) fn drain_events(epoll: u64, process: &Injector) -> io::Result<u64> {
+    let room = SCRATCH_BYTES as u64 / EVENT;
     let count = process.call(libc::SYS_epoll_wait, &[epoll, SCRATCH, room, 0])?;
-    copyable_if(count < room, "an epoll instance with hundreds of pipes or Unix sockets")
+    copyable_if(count < room, "an epoll instance with hundreds of pipes or Unix sockets").and(Ok(count))
 }

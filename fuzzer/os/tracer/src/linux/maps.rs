@@ -26,6 +26,13 @@ impl Mapping {
         Ok(String::from_utf8_lossy(&text).lines().filter_map(Self::parse).collect())
     }
 
+    /// The inode and the offset that an address shows, if it is in shared memory.
+    pub(super) fn shared_place(tid: Tid, address: u64) -> Option<(u64, u64)> {
+        let all = Self::all_of(tid).ok()?;
+        let mapping = all.iter().find(|it| it.range.contains(&address) && it.has('s'))?;
+        Some((mapping.inode, mapping.offset + (address - mapping.range.start)))
+    }
+
     pub(super) fn parse(line: &str) -> Option<Self> {
         let [_range, access, offset, _device, inode, name] = line.splitn(6, ' ').collect::<Vec<_>>()[..]
         else {

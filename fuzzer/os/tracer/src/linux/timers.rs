@@ -17,13 +17,22 @@ pub(super) enum TimerId {
     Alarm,
     File(c_int),
     Posix(c_int),
+    /// A POSIX timer that counts CPU time.
+    PosixCpu(c_int),
     /// A timer of `setitimer` that counts CPU time, and sends this signal.
     Cpu(c_int),
+}
+
+impl TimerId {
+    pub(super) fn counts_cpu(self) -> bool {
+        matches!(self, Self::Cpu(_) | Self::PosixCpu(_))
+    }
 }
 
 /// The signal that a POSIX timer sends when it expires.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TimerSignal {
+    pub(super) id: TimerId,
     pub(super) signal: c_int,
     pub(super) value: u64,
     pub(super) thread: Option<Id>,
@@ -52,7 +61,12 @@ pub(super) struct Timers {
 impl Timers {
     /// The time on a timer's own clock.
     pub(super) fn time_of(&self, id: TimerId, now: Duration) -> Duration {
-        if let TimerId::Cpu(_) = id { self.computed } else { now }
+        if id.counts_cpu() { self.computed } else { now }
+    }
+
+    /// The POSIX timer with this number, if the process has it.
+    pub(super) fn posix(&self, number: c_int) -> Option<TimerSignal> {
+        *self.signals.get(number.cast_unsigned() as usize)?
     }
 
     /// The time until a timer expires, and its period. Both are zero if it is off.
@@ -82,7 +96,7 @@ impl Timers {
     /// What `execve` leaves: all but the POSIX timers.
     pub(super) fn for_new_program(&self) -> Self {
         let mut kept = Self { signals: Vec::new(), ..self.clone() };
-        kept.armed.retain(|id, _| !matches!(id, TimerId::Posix(_)));
+        kept.armed.retain(|id, _| !matches!(id, TimerId::Posix(_) | TimerId::PosixCpu(_)));
         kept
     }
 
@@ -111,14 +125,14 @@ impl Timers {
 
     /// The next deadline. A timer of CPU time needs none, since the end of a pause is one.
     pub(super) fn due(&self) -> Option<Duration> {
-        let timed = self.armed.iter().filter(|(id, _)| !matches!(id, TimerId::Cpu(_)));
+        let timed = self.armed.iter().filter(|(id, _)| !id.counts_cpu());
         timed.map(|(_, timer)| timer.deadline).min()
     }
 
     /// Calls `each` with each timer that has expired, and with how often it has.
     pub(super) fn expire(&mut self, now: Duration, mut each: impl FnMut(TimerId, u32)) {
         self.armed.retain(|id, Timer { deadline, period, .. }| {
-            let now = if let TimerId::Cpu(_) = id { self.computed } else { now };
+            let now = if id.counts_cpu() { self.computed } else { now };
             if *deadline > now {
                 return true;
             }

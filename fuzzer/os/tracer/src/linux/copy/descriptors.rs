@@ -208,7 +208,10 @@ impl<'a> OpenFiles<'a> {
 
 impl Epoll {
     fn of(original: &Original, number: u64, process: &Injector, fork: &Injector) -> io::Result<Option<Self>> {
-        let interests = Interest::all_in(&original.info, process.tid)?;
+        let mut interests = Interest::all_in(&original.info, process.tid)?;
+        if interests.len() > 1 && interests.iter().all(Interest::is_level_triggered) {
+            Interest::sort_by_readiness(&mut interests, number, process)?;
+        }
         let has_edges = interests.iter().any(Interest::is_edge_triggered);
         let has_seen_edges = has_edges && process.readiness(number)? == 0;
         // Linux shows that an event waits, but not which.
@@ -220,6 +223,9 @@ impl Epoll {
     /// Call it once the watched files are in their final state.
     pub(super) fn fill(&self) -> io::Result<()> {
         self.interests.iter().try_for_each(|interest| interest.add_to(self.number, &self.fork))?;
-        if self.has_seen_edges { drain_events(self.number, &self.fork) } else { Ok(()) }
+        if self.has_seen_edges {
+            drain_events(self.number, &self.fork)?;
+        }
+        Ok(())
     }
 }

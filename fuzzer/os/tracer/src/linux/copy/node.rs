@@ -1,7 +1,9 @@
 //! The real objects that the programs of a node may share.
 
 use super::sockets::Sockets;
-use rustix::fs::{MemfdFlags, SeekFrom, memfd_create, seek, sendfile};
+use rustix::fs::{
+    MemfdFlags, SealFlags, SeekFrom, fcntl_add_seals, fcntl_get_seals, memfd_create, seek, sendfile,
+};
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,6 +50,9 @@ impl Shared {
         copy.set_len(metadata.len())?;
         // Looking for holes moves the position, so this needs an open file of its own.
         copy_data(&File::open(path)?, &copy)?;
+        // This seal would keep the copy's processes from mapping it as their originals have.
+        let seals = fcntl_get_seals(original).unwrap_or(SealFlags::empty()) - SealFlags::FUTURE_WRITE;
+        fcntl_add_seals(&copy, seals)?;
         Ok(Arc::clone(self.files.entry(metadata.ino()).or_insert(copy.into())))
     }
 }
