@@ -135,7 +135,7 @@ impl Image {
     /// # Errors
     /// Disk errors; the image is then as before.
     pub(crate) fn write(&mut self, change: Change) -> Result<(), DiskError> {
-        let record = postcard::to_allocvec(&change).expect("every change has an encoding");
+        let record = postcard::to_vec(&change).expect("every change has an encoding");
         let result = self.disk.append(&record);
         self.disk_failed |= result.is_err();
         result?;

@@ -87,7 +87,7 @@ impl Machine {
 
     /// Stores a snapshot of the current state, and returns its data.
     pub(crate) fn store_built(&self, meta: &SnapshotMeta) -> Result<Vec<u8>, DiskError> {
-        let data = postcard::to_allocvec(&self.registers).expect("registers have an encoding");
+        let data = postcard::to_vec(&self.registers).expect("registers have an encoding");
         // The library builds snapshots in a task of their own, so a leader's may have come first.
         let is_stale = meta.last_log_id < lock(&self.store.image).in_snapshot();
         if !is_stale || self.store.bug.stores_stale_snapshot() {

@@ -86,7 +86,7 @@ mod tests {
             registers.apply(command);
             assert_eq!(registers.answered(command), answer, "{command:?}");
             assert_eq!(registers.get(1), Answer::Number(now), "{command:?}");
-            let bytes = postcard::to_allocvec(&registers).unwrap();
+            let bytes = postcard::to_vec(&registers).unwrap();
             assert_eq!(postcard::from_bytes(&bytes), Ok(registers));
         }
         assert_eq!(registers.get(0), Answer::Nothing);

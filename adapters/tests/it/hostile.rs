@@ -82,7 +82,7 @@ fn mutate(bytes: &mut Vec<u8>, rng: &mut Rng) {
             4 => bytes.truncate(at),
             // Names beyond 16 bits, and nesting beyond any stack.
             5 if rng.chance(1, 4) => {
-                let letter = [b'a', b'[', b'9', b' '][rng.below(4) as usize];
+                let letter = b"a[9 "[rng.below(4) as usize];
                 bytes.splice(at..at, vec![letter; 70_000]);
             }
             _ => {

@@ -17,7 +17,7 @@ fn root() -> &'static Path {
 fn ignored() -> Vec<PathBuf> {
     let arguments = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory"];
     let listed = Command::new("git").args(arguments).current_dir(root()).output();
-    let listed = listed.map(|output| output.stdout).unwrap_or_default();
+    let listed = listed.map_or_default(|output| output.stdout);
     String::from_utf8_lossy(&listed).split_terminator('\0').map(|path| root().join(path)).collect()
 }
 

@@ -113,7 +113,7 @@ fn workers_change_no_verdict() {
     for target in targets() {
         for _ in 0..4 {
             let bug = target.bugs.get(rng.below(target.bugs.len() as u32 + 1) as usize);
-            let bug = bug.map(|(bug, _)| format!("--set bug={bug}")).unwrap_or_default();
+            let bug = bug.map_or_default(|(bug, _)| format!("--set bug={bug}"));
             let guidance = ["mixed", "rounds", "frontier"][rng.below(3) as usize];
             let line = format!(
                 "fuzz {} {bug} --seed {all} --guidance {guidance} --faults heavy --executions 60 \

@@ -168,8 +168,7 @@ impl Executor {
                 task: pending
                     .task
                     .and_then(|task| self.tasks.get(&task))
-                    .map(|task| task.name.clone())
-                    .unwrap_or_default(),
+                    .map_or_default(|task| task.name.clone()),
             })
             .collect();
         listed.sort_by_key(|event| match event.kind {

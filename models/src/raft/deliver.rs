@@ -199,7 +199,7 @@ impl Raft {
                 }
                 let term = state.node(me).term;
                 let read = if is_stale { 0 } else { read };
-                state.asked_for = Some((me, envelope.from, term, read)).filter(|_| self.is_open());
+                state.asked_for = self.is_open().then_some((me, envelope.from, term, read));
                 Message::HeartbeatReply { term, read }
             }
             Message::Snapshot { last, .. } => {

@@ -214,7 +214,7 @@ impl Cluster {
     /// The coverage point of [`BACKLOG`].
     pub(super) fn backlog(&self, node: NodeId) -> u64 {
         let me = &self.nodes[usize::from(node)];
-        let doublings = u64::from(u64::BITS - backlog(me).leading_zeros());
+        let doublings = u64::from(backlog(me).bit_width());
         doublings << 2 | (self.conflicts >> node & 1) << 1 | u64::from(me.leads)
     }
 }

@@ -210,7 +210,7 @@ impl Replicated for Cluster {
         };
         let heartbeat = matches!(message, Message::AppendEntries(append) if append.entries.is_empty());
         // A pre-vote names a term that its sender does not have yet.
-        let term = Some(message.term()).filter(|_| !matches!(message, Message::PreVote(_)));
+        let term = (!matches!(message, Message::PreVote(_))).then(|| message.term());
         Facts { term, index, heartbeat, promise }
     }
 }

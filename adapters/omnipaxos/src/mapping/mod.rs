@@ -146,7 +146,7 @@ impl Mapping<Omnipaxos> for Steps {
             let seen = model::Projection {
                 up,
                 promise: promise(view),
-                accepted_round: image.accepted_round().map(ballot).unwrap_or_default(),
+                accepted_round: image.accepted_round().map_or_default(ballot),
                 decided: image.decided() as u32,
                 log: image.values(),
                 role,
@@ -168,7 +168,7 @@ impl Mapping<Omnipaxos> for Steps {
 }
 
 fn promise(view: &View) -> Ballot {
-    view.image().promise().map(ballot).unwrap_or_default()
+    view.image().promise().map_or_default(ballot)
 }
 
 fn role(role: Role) -> (model::Role, Phase) {
@@ -219,7 +219,7 @@ fn wrong_variable(seen: &Seen<'_, Omnipaxos>, state: &State, node: NodeId) -> Op
     let image = view.image();
     let up = seen.up & (1 << node) != 0;
     let accepting = up && view.is_accepting();
-    let accepted_round = image.accepted_round().map(ballot).unwrap_or_default();
+    let accepted_round = image.accepted_round().map_or_default(ballot);
     let length = image.length() as u32;
     let log = (length, image.prefix_hash(image.length()));
     differ(node, "up", &up, &ours.up)

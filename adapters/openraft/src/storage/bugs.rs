@@ -36,6 +36,7 @@ pub(crate) fn before_request(bug: Bug, raft: &Raft, request: &Body) {
 }
 
 /// Returns the membership that [`after_install`] puts back, if any.
+#[allow(clippy::result_large_err, reason = "openraft defines the error")]
 pub(super) async fn before_install(
     machine: &Machine,
     meta: &SnapshotMeta,
@@ -57,7 +58,7 @@ pub(super) fn after_install(machine: &mut Machine, old_membership: Option<Stored
 /// Stores a snapshot's metadata with the data of the previous snapshot.
 fn store_with_old_data(store: &Store, meta: &SnapshotMeta) -> Result<(), DiskError> {
     let old = lock(&store.image).snapshot.as_ref().map(|(_, data)| data.clone());
-    let empty = || postcard::to_allocvec(&Registers::default()).expect("registers have an encoding");
+    let empty = || postcard::to_vec(&Registers::default()).expect("registers have an encoding");
     store.write(Change::Snapshot(meta.clone(), old.unwrap_or_else(empty)))?;
     store.flush()
 }

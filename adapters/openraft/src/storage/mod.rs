@@ -26,6 +26,7 @@ fn snapshot_failed(meta: &SnapshotMeta, error: DiskError) -> StorageError {
 
 impl Store {
     /// Waits until an installed snapshot covers the entries up to `upto`.
+    #[allow(clippy::result_large_err, reason = "openraft defines the error")]
     async fn wait_for_snapshot(&self, upto: LogId) -> Result<(), StorageError> {
         let receiver = {
             let mut image = lock(&self.image);

@@ -56,6 +56,6 @@ mod tests {
     #[test]
     fn only_the_start_of_a_long_line_is_kept() {
         let long = "x".repeat(LINE_MAX);
-        assert!(lines(&[b"x", long.as_bytes(), b"x\nnext\n"]) == [&long, "next\n"]);
+        assert_eq!(lines(&[b"x", long.as_bytes(), b"x\nnext\n"]), [&long, "next\n"]);
     }
 }

@@ -106,7 +106,7 @@ impl NodeStep<'_> {
     fn replace_silent_client(&mut self) {
         let me = self.node.me;
         if self.execution.record(me).client_health == ClientHealth::ToReplace {
-            let log = self.program(Role::Client).as_ref().map(Running::last_lines).unwrap_or_default();
+            let log = self.program(Role::Client).as_ref().map_or_default(Running::last_lines);
             self.execution.record(me).client_health = ClientHealth::Replaced(log);
             self.execution.log(me, "the client has not replied, so misrule tries a new one");
             self.kill_client();

@@ -27,7 +27,7 @@ pub(crate) struct ClusterInspector<'a> {
 impl Inspector for ClusterInspector<'_> {
     fn take_events(&self) -> Events {
         let execution = &mut *self.execution.borrow_mut();
-        let checker_input = execution.history.as_mut().map(History::take_new).unwrap_or_default();
+        let checker_input = execution.history.as_mut().map_or_default(History::take_new);
         Events { checker_input, ..execution.diagnostics.events.take(execution.now) }
     }
 
@@ -58,13 +58,7 @@ impl Inspector for ClusterInspector<'_> {
     }
 
     fn take_packets(&self, step: u32) -> Vec<u8> {
-        self.execution
-            .borrow_mut()
-            .diagnostics
-            .capture
-            .as_mut()
-            .map(|capture| capture.take(step))
-            .unwrap_or_default()
+        self.execution.borrow_mut().diagnostics.capture.as_mut().map_or_default(|capture| capture.take(step))
     }
 
     fn tree_of(&self, files: &[StoredFile]) -> Vec<DiskEntry> {

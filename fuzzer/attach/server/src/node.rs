@@ -408,9 +408,8 @@ impl NodeStep<'_> {
         let is_allowed = may_exit || record.may_refuse() || self.cx.disk().has_met_fault();
         let is_stopping = record.stops_by.is_some()
             && self.program(role).as_ref().is_some_and(|it| it.syscalls().crashed.is_none());
-        let (tail, log) =
-            self.program(role).as_ref().map(|it| (it.tail(), it.last_lines())).unwrap_or_default();
-        let stack = self.program(role).as_ref().map(Running::stack).unwrap_or_default();
+        let (tail, log) = self.program(role).as_ref().map_or_default(|it| (it.tail(), it.last_lines()));
+        let stack = self.program(role).as_ref().map_or_default(Running::stack);
         if let Role::Template(slot) = role
             && self.config.rules.commands_leave_helpers
         {

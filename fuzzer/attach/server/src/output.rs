@@ -89,7 +89,7 @@ impl Output {
     }
 
     pub(crate) fn tail(&self) -> String {
-        let last = self.tail.back().map(|(time, _)| *time).unwrap_or_default();
+        let last = self.tail.back().map_or_default(|(time, _)| *time);
         let first = self.tail.partition_point(|(time, _)| *time + TAIL.1 < last);
         self.tail.range(first..).map(|(_, line)| line.as_str()).collect::<Vec<_>>().join("\n")
     }
@@ -107,7 +107,7 @@ impl Output {
             end = format!("\n{line:.300}{end}");
         }
         // The reason may stand before a long stack.
-        let excerpt = lines.next().map(|_| excerpt(&self.tail())).unwrap_or_default();
+        let excerpt = lines.next().map_or_default(|_| excerpt(&self.tail()));
         format!("{}; the end of its log:{end}", excerpt.lines().next().unwrap_or_default())
     }
 }

@@ -320,7 +320,7 @@ impl NodeStep<'_> {
             _ if self.config.node(me).has_server() => Role::Server,
             _ => Role::Client,
         };
-        let log = self.program(role).as_ref().map(Running::last_lines).unwrap_or_default();
+        let log = self.program(role).as_ref().map_or_default(Running::last_lines);
         let why = match stage {
             Stage::Preparing(nodes) if nodes >> me & 1 != 0 => format!("`prepare` has not ended{log}"),
             Stage::Logging(_) if self.execution.startup.awaits_setup_complete => {

@@ -74,7 +74,7 @@ impl Workload for Queue {
             .filter(|value| is_dequeue && !value.is_null())
             .map(|value| value.as_i64().ok_or_else(|| malformed(invocation, reply, "a number or null")))
             .transpose()?;
-        self.end(invocation, Outcome::Ok(element.map(Into::into).unwrap_or_default()));
+        self.end(invocation, Outcome::Ok(element.map_or_default(Into::into)));
         if element.is_some() && self.length_max > 0 {
             self.length_max -= 1;
             self.unfinished = Some(invocation.node);

@@ -282,7 +282,7 @@ fn tie_to_project(session: &Session<'_>, loaded: &mut Loaded<'_>, source: &Path)
     let of_run = Tie::of_failure(&session.at(source), &loaded.setup.settings);
     let project = project::here(session).unwrap_or_default();
     if !loaded.target.is_of_servers() {
-        return of_run.map(|_| project).unwrap_or_default();
+        return of_run.map_or_default(|_| project);
     }
     let campaigns = project::named_targets(session, &project).unwrap_or_default();
     // The run may come from another project.

@@ -216,7 +216,7 @@ fn properties(target: &Target) -> Vec<String> {
 }
 
 fn default_lenses(target: &Target) -> Vec<String> {
-    resolve::settings(target, &[]).map(|settings| lenses_with(target, &settings)).unwrap_or_default()
+    resolve::settings(target, &[]).map_or_default(|settings| lenses_with(target, &settings))
 }
 
 /// The lenses that guide with these settings, unless the user names others.

@@ -39,7 +39,7 @@ fn an_exported_test_fails_until_the_bug_is_fixed() {
     let text = sandbox.read(&sandbox.found());
     let fails = |text: &str| {
         let panic = catch_unwind(|| assert_passes(toy(), text)).err();
-        panic.map(|panic| panic.downcast_ref::<String>().unwrap().clone()).unwrap_or_default()
+        panic.map_or_default(|panic| panic.downcast_ref::<String>().unwrap().clone())
     };
     let shown = fails(&text);
     assert!(shown.starts_with("count-bounded: a node counts 5") && shown.contains("<- violates"), "{shown}");

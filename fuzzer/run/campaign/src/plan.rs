@@ -99,13 +99,13 @@ impl<'a> Plan<'a> {
         };
         let options = Options {
             lens: Some(spelled(&lenses, adapts)),
-            spec: spec.as_ref().map(Spec::given).unwrap_or_default(),
+            spec: spec.as_ref().map_or_default(Spec::given),
             spec_text: spec,
             views: if following.is_some() { asked.views.clone() } else { Vec::new() },
             ..with_results(asked, &setup, &search)
         };
         setup.lenses = lenses;
-        let skipped = options.spec_text.as_ref().map(Spec::skipped).unwrap_or_default();
+        let skipped = options.spec_text.as_ref().map_or_default(Spec::skipped);
         // On a slow target, the few seconds after `--time` would not do for the scenario's schedule.
         let fifths_to_minimize = u32::from(attached.watched().is_some() && target.capabilities().is_slow);
         let is_plain_goal = asked.goal.is_some() && attached.watched().is_none();

@@ -231,9 +231,7 @@ pub(crate) fn never_drawn(summary: &Summary, plan: &Plan<'_>) -> Vec<String> {
                 let can_run =
                     || vary::probes(&plan.search.varied).any(|it| plan.open(it.with(at, value)).is_ok());
                 let refusal = plan.open(Combination::default().with(at, value)).err().filter(|_| !can_run());
-                missing.push(
-                    axis.assignment(value) + &refusal.map(|why| format!(" ({why})")).unwrap_or_default(),
-                );
+                missing.push(axis.assignment(value) + &refusal.map_or_default(|why| format!(" ({why})")));
             } else if counts.recoveries == 0 && plan.search.recovery == RecoveryWhen::Always {
                 unchecked.push(axis.assignment(value));
             }

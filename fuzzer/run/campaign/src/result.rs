@@ -99,7 +99,7 @@ impl CampaignResult {
         self.missed_goal = finished.goal().filter(|(_, count)| *count == 0).map(|(goal, _)| goal.to_owned());
         self.scenario = finished.reach().map(|reach| reach.in_words(None));
         let is_reached = self.missed_goal.is_none();
-        self.never_taken = finished.followed.as_ref().map(Followed::never_taken).unwrap_or_default();
+        self.never_taken = finished.followed.as_ref().map_or_default(Followed::never_taken);
         let Finished { plan, folder, outcome, saved, unreached, witness, verdict, problems, error, .. } =
             finished;
         error.map_or(Ok(()), Err)?;

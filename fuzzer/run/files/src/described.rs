@@ -131,7 +131,7 @@ impl Described {
     /// Finds the server of a schedule among the campaigns of its project. `None` if the schedule names none,
     /// and no single one has its commands.
     pub fn find(text: &str, target: &Target, campaigns: &[NamedTarget]) -> Result<Option<Self>, String> {
-        let header = parse_header(text).map(|(header, _)| header).unwrap_or_default();
+        let header = parse_header(text).map_or_default(|(header, _)| header);
         // The replay reports a wrong header, with its position.
         let Ok(recorded) = Settings::resolve(&target.settings, &header.settings) else { return Ok(None) };
         let schedule = Recorded { target, header: &header, settings: recorded };

@@ -29,7 +29,7 @@ pub fn cpu_seconds() -> f64 {
     let own = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
     let others = ORPHANS_CPU_TIME.get().map_or_else(snapshots::cpu_time, |of_orphans| {
         let process = std::process::id();
-        of_orphans() + Stat::of(process).map(|stat| cpu_time_below(process, &stat)).unwrap_or_default()
+        of_orphans() + Stat::of(process).map_or_default(|stat| cpu_time_below(process, &stat))
     });
     (own + others).as_secs_f64()
 }

@@ -35,7 +35,7 @@ struct FirstStartup {
 impl FirstStartup {
     /// Shows the state, and the last `lines` of the log.
     fn note(&mut self, state: &str, lines: usize) {
-        let elapsed = self.since.map(Stopwatch::elapsed).unwrap_or_default();
+        let elapsed = self.since.map_or_default(Stopwatch::elapsed);
         let mut text = format!(
             "the cluster {state} after {} s ({:.3} simulated seconds), waiting for {}",
             elapsed.as_secs(),

@@ -45,7 +45,7 @@ pub fn compare(a: &[Step], b: &[Step], style: Style) -> String {
             (Some(_), None) => "<",
             (None, _) => ">",
         };
-        let cell = |step: Option<&Step>| step.map(row).unwrap_or_default();
+        let cell = |step: Option<&Step>| step.map_or_default(row);
         let line = format!("{:<HALF$} {} {}", cell(left), style.paint(RED, mark), cell(right));
         let _ = writeln!(out, "{}", line.trim_end());
     }

@@ -188,7 +188,7 @@ impl Table {
         out.truncate(end);
         out.push('\n');
         if self.detail == Detail::Full {
-            let timed = step.events.as_ref().map(Events::disk_lines).unwrap_or_default();
+            let timed = step.events.as_ref().map_or_default(Events::disk_lines);
             // Step 0 installs the nodes' files before any time passes.
             let installed = step.effects.iter().take_while(|effect| effect.starts_with("disk ")).count();
             let (before, after) = step.effects.split_at(installed);

@@ -160,7 +160,7 @@ fn client(client: u8) -> String {
 
 /// The name of the message that a step delivers, drops or duplicates: `Vote@8`. Empty for other steps.
 pub fn message(step: &Step) -> String {
-    step.message().map(Sent::name).unwrap_or_default()
+    step.message().map_or_default(Sent::name)
 }
 
 /// A change without its node: `log 1 -> 1 2`.

@@ -35,7 +35,8 @@ struct ListEntry {
 fn as_permissions(list: &[u8]) -> Option<u32> {
     const VERSION: u32 = 2;
     const OWNER_GROUP_OTHERS: [u16; 3] = [0x01, 0x04, 0x20];
-    let entries = list.strip_prefix(&VERSION.to_le_bytes())?.chunks_exact(size_of::<ListEntry>());
+    let entries =
+        list.strip_prefix(&VERSION.to_le_bytes())?.as_chunks::<{ size_of::<ListEntry>() }>().0.iter();
     let is_plain = entries.clone().map(|entry| field!(entry, ListEntry, tag)).eq(OWNER_GROUP_OTHERS);
     is_plain.then(|| {
         entries.fold(0, |all, entry| all << 3 | u32::from(field!(entry, ListEntry, permissions) & 0o7))

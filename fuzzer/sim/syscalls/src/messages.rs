@@ -271,7 +271,7 @@ impl SimulatedSyscalls {
     ) -> Result<(usize, bool)> {
         let mut out = vec![0; message.buffer.len().min(RECEIVED_MAX)];
         let mut from = None;
-        let reports = header.map(|_| self.reports_on_next(fd)).unwrap_or_default();
+        let reports = header.map_or_default(|_| self.reports_on_next(fd));
         let flags = message.flags & !MSG_WAITALL | MSG_TRUNC;
         let whole = self.on_socket(fd, OnSocket::Receive { out: &mut out, from: &mut from, flags })?;
         out.truncate(whole);

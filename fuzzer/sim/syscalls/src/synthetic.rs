@@ -151,7 +151,7 @@ impl SimulatedSyscalls {
             for node in 0..usize::from(state.nodes()) {
                 let name = format!("n{}", node + 1);
                 let chosen = self.site.hosts.get(node).filter(|host| **host != name);
-                let chosen = chosen.map(|host| format!("{host} ")).unwrap_or_default();
+                let chosen = chosen.map_or_default(|host| format!("{host} "));
                 _ = writeln!(lines, "{} {chosen}{name}", state.addresses(&name)[0]);
             }
             lines

@@ -25,7 +25,7 @@ impl<S: Replicated> Recovers<S> for Replication<S> {
 
     fn waits_for(&self, _: &Recovering<'_, S>, node: NodeId) -> String {
         let progress = self.state.progress.as_ref();
-        progress.map(|progress| progress.waits_for(&self.state.cluster, node)).unwrap_or_default()
+        progress.map_or_default(|progress| progress.waits_for(&self.state.cluster, node))
     }
 
     fn duty(&self, now: &Recovering<'_, S>, operation: u8, node: NodeId) -> Duty {

@@ -25,7 +25,7 @@ fn snapshot(index: u64, data: u32) -> NodeStates {
 /// The failure, or an empty text.
 fn shows(states: &mut States, node: u8, shown: NodeStates) -> String {
     let violation = states.check(node, &shown, COMMITTED);
-    violation.map(|it| format!("{}: {}", it.property, it.message)).unwrap_or_default()
+    violation.map_or_default(|it| format!("{}: {}", it.property, it.message))
 }
 
 #[test]

@@ -113,8 +113,7 @@ impl Assertion {
             _ => return None,
         };
         let file = self.location["file"].as_str().and_then(|path| path.rsplit('/').next());
-        let place =
-            file.map(|file| format!(", in {file}:{}", self.location["begin_line"])).unwrap_or_default();
+        let place = file.map_or_default(|file| format!(", in {file}:{}", self.location["begin_line"]));
         let details = if self.details.is_null() { String::new() } else { format!(": {}", self.details) };
         let text = format!("`{}` {what} at n{}{place}{details:.500}", self.name(), node + 1);
         // A property that began with a dash would read as a flag.

@@ -51,7 +51,7 @@ impl Layout {
                 }
             }
         }
-        layout.start = states.first().map(|values| layout.parts(values)).unwrap_or_default();
+        layout.start = states.first().map_or_default(|values| layout.parts(values));
         layout
     }
 

@@ -203,7 +203,7 @@ impl Context<'_> {
             match node.op {
                 Op::Mapped(refinement, _) if self.free != Some(refinement) => node = &node.children[0],
                 Op::Variable(index) | Op::Mapped(_, index) => {
-                    return Some(index).filter(|_| primed && (self.changed | self.kept) & 1 << index == 0);
+                    return (primed && (self.changed | self.kept) & 1 << index == 0).then_some(index);
                 }
                 Op::Once(_) => node = &node.children[0],
                 Op::Prime if !primed => (node, primed) = (&node.children[0], true),

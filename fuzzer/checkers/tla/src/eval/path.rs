@@ -89,7 +89,7 @@ impl Drop for History {
 /// Paths to different states, in the order in which they were found.
 #[derive(Clone, Default)]
 pub(crate) struct Paths {
-    pub all: SmallVec<[Path; 1]>,
+    pub all: SmallVec<Path, 1>,
     index: Option<Box<Index>>,
 }
 

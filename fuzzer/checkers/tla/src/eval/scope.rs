@@ -179,7 +179,7 @@ pub(crate) fn with_values<'v, T>(
     values: impl IntoIterator<Item = &'v Value>,
     work: impl FnOnce(Env<'_>) -> T,
 ) -> T {
-    let bindings: SmallVec<[_; 2]> = values.into_iter().map(|value| Binding::Value(value, 0)).collect();
+    let bindings: SmallVec<_, 2> = values.into_iter().map(|value| Binding::Value(value, 0)).collect();
     work(Some(&Scope { bindings: &bindings, outer: None }))
 }
 

@@ -21,7 +21,7 @@ pub(super) fn within_limit(size: usize, span: Span) -> Fallible<()> {
 }
 
 /// Sorts the elements of a set, which TLC must be able to compare.
-fn normalized(mut elements: SmallVec<[Value; 8]>, span: Span) -> Fallible<Set> {
+fn normalized(mut elements: SmallVec<Value, 8>, span: Span) -> Fallible<Set> {
     elements.sort_unstable();
     elements.dedup();
     if let Some((last, others)) = elements.split_last() {

@@ -81,8 +81,8 @@ pub struct Follower {
     /// The copies by key, which is `None` without `Copies`. A copy starts when a step first names it.
     copies: BTreeMap<Option<Value>, Copy>,
     /// The copies of the last step that had any.
-    touched: SmallVec<[Option<Value>; 1]>,
-    taken: SmallVec<[usize; 16]>,
+    touched: SmallVec<Option<Value>, 1>,
+    taken: SmallVec<usize, 16>,
     steps: u64,
     work: u64,
     /// The work budget of the invariants. It is negative after they have overspent it.
@@ -241,7 +241,7 @@ impl Follower {
                 .digest([&value])
                 .map_err(|_| ErrorKind::Limit.at(view.span, "the value of this view is too large"))
         };
-        let digests = self.current().flatten().map(&mut digest).collect::<Fallible<SmallVec<[_; 2]>>>();
+        let digests = self.current().flatten().map(&mut digest).collect::<Fallible<SmallVec<_, 2>>>();
         let mut digests = digests.map_err(|problem| self.mapping.spec.locate(&problem))?;
         digests.sort_unstable();
         digests.dedup();
@@ -275,7 +275,7 @@ impl Follower {
         }
     }
 
-    fn keys(&self, machine: &Machine<'_>, record: &Value) -> Fallible<SmallVec<[Option<Value>; 1]>> {
+    fn keys(&self, machine: &Machine<'_>, record: &Value) -> Fallible<SmallVec<Option<Value>, 1>> {
         let Some(copies) = &self.mapping.copies else { return Ok([None].into()) };
         let keys = with_values([record], |env| machine.before(&Path::at(Rc::new([]))).value(copies, env))?;
         let wrong = || {
@@ -322,7 +322,7 @@ impl Follower {
                 unchecked: Variables::MAX,
             },
         };
-        let mut survivors = SmallVec::<[Path; 2]>::new();
+        let mut survivors = SmallVec::<Path, 2>::new();
         for path in
             self.mapping.successors(machine, &candidates, input).map_err(|problem| self.stop(&problem))?.all
         {

@@ -238,7 +238,7 @@ impl Mapping {
         let probe = Probe::default();
         let mut machine = self.machine(FUEL);
         machine.probe = Some(&probe);
-        let reached = self.successors(&machine, candidates, input).map(|paths| paths.all).unwrap_or_default();
+        let reached = self.successors(&machine, candidates, input).map_or_default(|paths| paths.all);
         let disagreement = |path: Path| {
             let agrees = self.agrees.as_ref()?;
             let steps = path.progress;

@@ -5,13 +5,13 @@ use super::{Part, Properties, is_uncheckable};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
 use crate::eval::{Machine, Path, Route};
 use crate::program::{Node, Program};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 /// The maximum number of cases into which fairness and one negated conjunct may split.
 const MAX_CASES: usize = 4096;
 
 /// A bit set of the atoms that hold of a step. State predicates refer to the state before the step.
-pub(crate) type Letter = SmallVec<[u64; 2]>;
+pub(crate) type Letter = SmallVec<u64, 2>;
 
 fn has(letter: &Letter, atom: usize) -> bool {
     letter[atom / 64] >> (atom % 64) & 1 == 1
@@ -268,7 +268,7 @@ impl Liveness {
         successors: &[Path],
     ) -> Fallible<Vec<Letter>> {
         let random = machine.random.get();
-        let mut of_state: Letter = smallvec![0; self.atoms.len().div_ceil(64)];
+        let mut of_state: Letter = std::iter::repeat_n(0, self.atoms.len().div_ceil(64)).collect();
         for (place, atom) in self.atoms.iter().enumerate() {
             let holds = match atom {
                 Atom::State(route) => machine.at(from).holds(route)?,

@@ -40,7 +40,7 @@ pub(crate) fn union(a: &Set, b: &Set) -> Set {
         let Err(place) = search(large, element) else { return Rc::clone(large) };
         return large[..place].iter().chain(small.iter()).chain(&large[place..]).cloned().collect();
     }
-    let mut elements = SmallVec::<[&Value; 16]>::new();
+    let mut elements = SmallVec::<&Value, 16>::new();
     zip(a, b, |i, j| {
         i.map(|i| &a[i]).or(j.map(|j| &b[j])).into_iter().for_each(|element| elements.push(element));
     });
@@ -48,13 +48,13 @@ pub(crate) fn union(a: &Set, b: &Set) -> Set {
 }
 
 pub(crate) fn intersection(a: &Set, b: &Set) -> Set {
-    let mut elements = SmallVec::<[&Value; 16]>::new();
+    let mut elements = SmallVec::<&Value, 16>::new();
     zip(a, b, |i, j| j.and(i).into_iter().for_each(|i| elements.push(&a[i])));
     shared(a, &elements)
 }
 
 pub(crate) fn difference(a: &Set, b: &Set) -> Set {
-    let mut elements = SmallVec::<[&Value; 16]>::new();
+    let mut elements = SmallVec::<&Value, 16>::new();
     zip(a, b, |i, j| i.filter(|_| j.is_none()).into_iter().for_each(|i| elements.push(&a[i])));
     shared(a, &elements)
 }
@@ -70,7 +70,7 @@ pub(crate) fn merge(
     let b = g.domain()?;
     let of_f = f.values()?;
     let of_g = g.values()?;
-    let mut pairs = SmallVec::<[(&Value, Value); 12]>::new();
+    let mut pairs = SmallVec::<(&Value, Value), 12>::new();
     let mut all_of_f = true;
     let mut all_of_g = true;
     zip(&a, &b, |i, j| {

@@ -103,7 +103,7 @@ enum Format {
 
 impl Format {
     fn name(self) -> String {
-        self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+        self.to_possible_value().map_or_default(|value| value.get_name().to_owned())
     }
 
     fn is_for_servers(self) -> bool {

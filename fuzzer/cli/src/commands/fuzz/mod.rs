@@ -283,10 +283,7 @@ fn one_of<T: Copy + Default + Send + Sync>(
     all: &'static [(T, &'static str)],
 ) -> impl TypedValueParser<Value = T> {
     PossibleValuesParser::new(all.iter().map(|(_, word)| *word)).map(|given| {
-        all.iter()
-            .find(|(_, word)| word.eq_ignore_ascii_case(&given))
-            .map(|(value, _)| *value)
-            .unwrap_or_default()
+        all.iter().find(|(_, word)| word.eq_ignore_ascii_case(&given)).map_or_default(|(value, _)| *value)
     })
 }
 

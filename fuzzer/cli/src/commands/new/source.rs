@@ -117,7 +117,7 @@ pub(super) fn install_step(source: Option<&Source>) -> (String, String) {
 }
 
 fn step(name: &str, when: &str, url: Option<&str>, script: &str) -> String {
-    let env = url.map(|url| format!("        env:\n          MISRULE_URL: {url}\n")).unwrap_or_default();
+    let env = url.map_or_default(|url| format!("        env:\n          MISRULE_URL: {url}\n"));
     let script = script.replace('\n', "\n          ");
     format!("      - name: {name}\n{when}{env}        run: |\n          {script}\n")
 }

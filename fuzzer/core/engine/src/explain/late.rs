@@ -50,7 +50,7 @@ fn difference(old: &str, new: &str) -> Vec<[String; 3]> {
     let old = parts(old);
     let new = parts(new);
     let value = |of: &[(String, String)], name: &str| {
-        of.iter().find(|(known, _)| known == name).map(|(_, value)| value.clone()).unwrap_or_default()
+        of.iter().find(|(known, _)| known == name).map_or_default(|(_, value)| value.clone())
     };
     let mut names: Vec<&String> = old.iter().chain(&new).map(|(name, _)| name).collect();
     let mut seen = std::collections::BTreeSet::new();

@@ -29,7 +29,7 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
             Decoded::Clog { from, to } if from == to && own_link_pauses => ("a pause", numbering.name(to)),
             Decoded::Server(fault) => {
                 let named = fault.failpoint().filter(|_| failpoints <= FUNCTIONS_MAX);
-                let function = named.map(|it| format!(" in {}", it.name())).unwrap_or_default();
+                let function = named.map_or_default(|it| format!(" in {}", it.name()));
                 (fault.kind.phrase(), numbering.name(fault.node) + &function)
             }
             _ => (phrase(choice.kind()), place(*choice, numbering)),

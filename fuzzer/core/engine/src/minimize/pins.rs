@@ -96,7 +96,7 @@ pub(super) fn without_orphaned_pins(mut items: Vec<Item>) -> Vec<Item> {
     items.retain(|item| {
         let is_next = |next: Item| next.step == item.step + 1 && next.choice.node() == item.choice.node();
         let stays = !is_draw(item.choice) || next.is_some_and(is_next);
-        next = Some(*item).filter(|_| stays);
+        next = stays.then_some(*item);
         stays
     });
     items.reverse();

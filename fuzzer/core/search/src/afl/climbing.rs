@@ -34,7 +34,7 @@ pub(super) fn turn_of(rung: Rung, attempt: Attempt, archive: &Archive) -> Turn {
 
 /// The mutations of an execution from the start. `attempt` is set if it belongs to a climb.
 pub(super) fn root_mutations(attempt: Option<Attempt>, settings: &Settings, rng: &mut Rng) -> Vec<Mutation> {
-    let mut mutations = attempt.map(|it| it.mutations(None, settings.numbers, rng)).unwrap_or_default();
+    let mut mutations = attempt.map_or_default(|it| it.mutations(None, settings.numbers, rng));
     if settings.has_scenario && !attempt.is_some_and(Attempt::is_short) {
         mutations.push(draw_aim(rng));
     }

@@ -113,7 +113,7 @@ impl Climber {
         let claim = self.claim?;
         let is_same = self.path.last().map(|rung| rung.cell) == claim.summit;
         if !is_same {
-            self.path = claim.summit.map(|summit| path_to(summit, archive)).unwrap_or_default();
+            self.path = claim.summit.map_or_default(|summit| path_to(summit, archive));
         }
         let summit = claim.summit.map(|at| &archive.cells()[at as usize]);
         let is_fresh = summit

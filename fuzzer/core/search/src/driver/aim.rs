@@ -68,8 +68,7 @@ impl Driver {
             }
             Subject::Choice(ChoiceKind::Request, name) | Subject::Answer(name) => {
                 let operations = vocabulary.operations.iter();
-                let offered =
-                    operations.map(|operation| Some(operation.name).filter(|_| operation.weight > 0));
+                let offered = operations.map(|operation| (operation.weight > 0).then_some(operation.name));
                 let Some(operation) = self.rng.bit_of(named(offered, name.as_deref())) else { return };
                 if let Some(node) = self.rng.bit_of(nodes & enabled.up & enabled.takers_of(operation)) {
                     self.request(node, operation, enabled);

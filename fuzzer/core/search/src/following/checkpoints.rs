@@ -39,11 +39,11 @@ impl Checkpoints {
         choices: &[Choice],
         origin: usize,
     ) -> CheckpointCursor<'_> {
-        let link = |key: &mut u64, part: &[Choice]| {
-            *key = stable_hash(&(*key, part));
+        let link = |key: &mut u64, part: &[Choice; SPACING]| {
+            *key = stable_hash(&(*key, part.as_slice()));
             Some(*key)
         };
-        let keys = choices.chunks_exact(SPACING).scan(stable_hash(&start), link).collect();
+        let keys = choices.as_chunks().0.iter().scan(stable_hash(&start), link).collect();
         CheckpointCursor { checkpoints: self, keys, origin, resumed: 0 }
     }
 }

@@ -80,7 +80,7 @@ impl<S: Clone> Cache<S> {
         let Branch { origin, archive, .. } = *branch;
         loop {
             let (mut sections, from) = self.route(origin, archive)?;
-            let path = from.as_ref().map(|saved| saved.path.clone()).unwrap_or_default();
+            let path = from.as_ref().map_or_default(|saved| saved.path.clone());
             let mut point = origin;
             match from {
                 Some(saved) if path.len() == origin.depth => return Ok(saved),

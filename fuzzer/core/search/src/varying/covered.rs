@@ -64,7 +64,7 @@ impl Covered {
 
     /// The counts for a value of an axis.
     pub fn of(&self, axis: usize, value: usize) -> ValueCounts {
-        self.values.get(&(axis, value)).map(|value| value.counts).unwrap_or_default()
+        self.values.get(&(axis, value)).map_or_default(|value| value.counts)
     }
 
     /// How many pairs of values ran together, and how many there are. The target may refuse some.

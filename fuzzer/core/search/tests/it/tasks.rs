@@ -23,9 +23,9 @@ fn told(tasks: &Tasks<'_>) -> Told {
 
 /// As a worker does it: all that goes in and comes out is bytes.
 fn done(campaign: &Campaign<'_>, tasks: &mut Tasks<'_>, work: Work, snapshots: &mut Snapshots) -> Vec<u8> {
-    let job = postcard::to_allocvec(&tasks.job(work).unwrap()).unwrap();
+    let job = postcard::to_vec(&tasks.job(work).unwrap()).unwrap();
     let job: misrule_search::Job = postcard::from_bytes(&job).unwrap();
-    postcard::to_allocvec(&job.run(campaign, snapshots, &mut ()).unwrap()).unwrap()
+    postcard::to_vec(&job.run(campaign, snapshots, &mut ()).unwrap()).unwrap()
 }
 
 /// Runs a campaign with this many workers that finish in random order, and now and then loses all but what
@@ -50,7 +50,7 @@ fn with_workers(campaign: &Campaign<'_>, workers: usize, seed: u64, kills: bool)
         tasks.put(work, postcard::from_bytes(&bytes).unwrap(), Duration::ZERO);
         stored.insert(work, bytes);
         if rng.chance(1, 4) {
-            checkpoint = tasks.checkpoint().map(|one| postcard::to_allocvec(&one).unwrap());
+            checkpoint = tasks.checkpoint().map(|one| postcard::to_vec(&one).unwrap());
         }
         if kills && rng.chance(1, 6) {
             running.clear();
@@ -187,7 +187,7 @@ fn a_checkpoint_resumes_to_the_same_result() {
         stored.push((work, bytes));
         last_checkpoint = tasks.checkpoint().or(last_checkpoint);
     }
-    let bytes = postcard::to_allocvec(&last_checkpoint.unwrap()).unwrap();
+    let bytes = postcard::to_vec(&last_checkpoint.unwrap()).unwrap();
     let mut resumed = Tasks::resume(campaign, postcard::from_bytes(&bytes).unwrap());
     assert!(resumed.totals().0 > 0, "the checkpoint holds executions");
     for (work, bytes) in &stored {

@@ -29,7 +29,8 @@ impl<T> Hidden<T> {
 /// A clone that lacks nothing, for a snapshot. `None` if the value has a [`Hidden`] part.
 pub(crate) fn whole_clone<T: Clone>(value: &T) -> Option<T> {
     WAS_CLONED.set(false);
-    Some(value.clone()).filter(|_| !WAS_CLONED.get())
+    let copy = value.clone();
+    (!WAS_CLONED.get()).then_some(copy)
 }
 
 impl<T> Clone for Hidden<T> {

@@ -52,7 +52,7 @@ impl<S: System> Transition<'_, S> {
     /// The name of the timer that fired.
     pub fn timer(&self) -> Option<&'static str> {
         let Choice::Timer { timer, .. } = self.seen.choice else { return None };
-        Some(self.seen.system.vocabulary().timers[usize::from(timer)]).filter(|_| !self.seen.died)
+        (!self.seen.died).then(|| self.seen.system.vocabulary().timers[usize::from(timer)])
     }
 }
 

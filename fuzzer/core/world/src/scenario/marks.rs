@@ -74,7 +74,7 @@ pub(crate) fn swap(other: &mut Option<Marks>) {
 
 /// The subjects of the scenario that watches this step.
 pub fn with_subjects<R: Default>(read: impl FnOnce(&[Subject]) -> R) -> R {
-    MARKS.with_borrow(|marks| marks.as_ref().map(|it| read(it.scenario.subjects())).unwrap_or_default())
+    MARKS.with_borrow(|marks| marks.as_ref().map_or_default(|it| read(it.scenario.subjects())))
 }
 
 /// Notes an event for each subject that `is_it` accepts.

@@ -213,7 +213,7 @@ impl Target {
 
     /// The predicates that the lens `predicates` picks from, with the default settings.
     pub fn predicate_names(&self) -> Vec<PredicateName> {
-        self.setup(&[], "", &[]).map(|setup| (self.predicates)(&setup)).unwrap_or_default()
+        self.setup(&[], "", &[]).map_or_default(|setup| (self.predicates)(&setup))
     }
 
     /// Builds the target's world.

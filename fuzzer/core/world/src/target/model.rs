@@ -191,7 +191,7 @@ impl Target {
     pub fn model_properties(&self) -> Vec<&'static str> {
         let Some(attached) = &self.model else { return Vec::new() };
         let model = self.setup(&[], "", &[]).and_then(|setup| (attached.model)(&setup));
-        model.map(|model| model.invariants()).unwrap_or_default()
+        model.map_or_default(|model| model.invariants())
     }
 
     /// The model that follows a run with this setup.

@@ -130,7 +130,7 @@ impl Fixture {
     fn step(&mut self, choice: Choice) -> Vec<String> {
         self.run.step(choice, &mut self.report);
         assert_eq!(self.report.effect, Effect::Applied, "{choice:?}");
-        self.report.trace.take().map(|step| step.effects).unwrap_or_default()
+        self.report.trace.take().map_or_default(|step| step.effects)
     }
 
     fn put(&mut self) -> Vec<String> {
@@ -210,7 +210,7 @@ fn starts_crash_too() {
     // Only the start that died behind its sync counts.
     fixture.run.step(Choice::Crash { node: 0, keep: Keep::NONE }, &mut fixture.report);
     fixture.run.step(RESTART, &mut fixture.report);
-    let changes = fixture.report.trace.take().map(|step| step.changes).unwrap_or_default();
+    let changes = fixture.report.trace.take().map_or_default(|step| step.changes);
     assert!(changes.iter().any(|change| change.before == "3" && change.after == "4"), "{changes:?}");
     assert_eq!(fixture.count(ChoiceKind::Crash), FaultCount { drawn: 5, applied: 5 });
 }

@@ -146,7 +146,7 @@ simulate! {
         if is_simulated(epoll) => {
             let given = event.as_ref().filter(|_| operation != libc::EPOLL_CTL_DEL);
             let event =
-                given.map(|event| Event { events: event.events, data: event.u64 }).unwrap_or_default();
+                given.map_or_default(|event| Event { events: event.events, data: event.u64 });
             ask(Call::Watch { epoll, operation, fd, event })
         }
     }

@@ -92,18 +92,23 @@ macro_rules! replace {
 ///
 /// The body gives a `Result<usize, Error>`. Libc answers if the condition is false or the error is
 /// [`Error::Real`]. In front of the condition, `reads path as "name",` is for a path that may be a real one,
-/// and `else expression,` replaces libc's answer.
+/// and `else expression,` replaces libc's answer. An argument after `;` is variadic, with the condition
+/// under which it is passed.
 macro_rules! simulate {
     ($($($name:ident)|+: $arguments:tt -> $result:ty, $rule:tt)*) => {
         $($(simulate!(@ $name $arguments $result, $rule);)+)*
     };
-    (@ $name:ident ($($argument:ident: $type:ty),*) $result:ty, {
+    (@ $name:ident (
+        $($argument:ident: $type:ty),* $(; $last:ident: $last_type:ty, if $is_passed:expr)?
+    ) $result:ty, {
         $(reads $path:ident as $call:literal,)? $(else $real:expr,)? if $is_ours:expr => $body:expr
     }) => {
         #[unsafe(no_mangle)]
         #[allow(unused_unsafe, unused_variables, reason = "it depends on the body")]
         #[allow(clippy::unnecessary_wraps, reason = "it depends on the body")]
-        unsafe extern "C" fn $name($($argument: $type),*) -> $result {
+        unsafe extern "C" fn $name($($argument: $type),* $(, mut $last: ...)?) -> $result {
+            // SAFETY: the caller passes this argument where libc would read it.
+            $(let $last: $last_type = if $is_passed { unsafe { $last.next_arg() } } else { 0 };)?
             // SAFETY: the caller passes what libc requires, and the bodies rely on nothing else.
             let elsewhere = match unsafe { $is_ours.then(|| super::answer(stringify!($name), || $body)) } {
                 Some(Ok(result)) => return result,
@@ -116,7 +121,7 @@ macro_rules! simulate {
                     super::note(crate::Kind::File, stringify!($name), $call);
                 }
             )?
-            simulate!(@real $name ($($argument: $type),*) $result $(, $real)?)
+            simulate!(@real $name ($($argument: $type),* $(, $last: $last_type)?) $result $(, $real)?)
         }
     };
     (@real $name:ident $arguments:tt $result:ty) => { next!($name $arguments -> $result) };

@@ -13,11 +13,18 @@ use misrule_abi::{Call, Error, OnDescriptor, OnPath, Place, Status};
 use std::ffi::CStr;
 use std::ptr;
 
+/// Whether an `open` with these flags may make a file, and so has a mode.
+fn creates(flags: c_int) -> bool {
+    flags & libc::O_CREAT != 0 || flags & libc::O_TMPFILE == libc::O_TMPFILE
+}
+
 simulate! {
-    open | open64: (path: *const c_char, flags: c_int, mode: mode_t) -> c_int, {
+    open | open64: (path: *const c_char, flags: c_int; mode: mode_t, if creates(flags)) -> c_int, {
         reads path as "File::open", if kernel::is_present() => at(AT_FDCWD, path, OnPath::Open(flags))
     }
-    openat | openat64: (folder: c_int, path: *const c_char, flags: c_int, mode: mode_t) -> c_int, {
+    openat | openat64: (
+        folder: c_int, path: *const c_char, flags: c_int; mode: mode_t, if creates(flags)
+    ) -> c_int, {
         reads path as "File::open", if kernel::is_present() => at(folder, path, OnPath::Open(flags))
     }
     // An old libc lacks these as functions, so they go to Linux directly.

@@ -307,7 +307,7 @@ unsafe fn with_address(
     let mut address = None;
     let result = call(&mut address)?;
     // SAFETY: as the caller says.
-    unsafe { put(&address.map(raw_address).unwrap_or_default(), out, length) };
+    unsafe { put(&address.map_or_default(raw_address), out, length) };
     Ok(result)
 }
 

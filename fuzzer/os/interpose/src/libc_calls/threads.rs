@@ -82,7 +82,7 @@ replace! {
         kernel::current(|kernel| kernel.before_exit(true));
         next()
     };
-    fn exit(code: c_int) -> c_int, |_here, next| {
+    fn exit(code: c_int) -> !, |_here, next| {
         // Rust lets only one thread exit, and would block the process's own exit behind this one.
         kernel::current(|kernel| kernel.before_exit(false));
         if kernel::is_present() {

@@ -222,6 +222,6 @@ impl Namespace {
     }
 
     pub(super) fn take_inbox(&self, program: Id) -> Inbox {
-        self.lock().inboxes.get_mut(&program).map(std::mem::take).unwrap_or_default()
+        self.lock().inboxes.get_mut(&program).map_or_default(std::mem::take)
     }
 }

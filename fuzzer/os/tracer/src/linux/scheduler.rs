@@ -85,7 +85,7 @@ impl Tracer {
             switches: take(&mut self.streams.switches),
             output: take(&mut self.streams.written),
             log: take(&mut self.streams.logged),
-            calls: self.findings.journal.as_mut().map(take).unwrap_or_default(),
+            calls: self.findings.journal.as_mut().map_or_default(take),
             due: self.due(),
             probed: self.breakpoints.end_step(),
             has_input: self.streams.has_input(),

@@ -72,10 +72,7 @@ impl Timers {
     /// The time until a timer expires, and its period. Both are zero if it is off.
     pub(super) fn setting(&self, id: TimerId, now: Duration) -> (Duration, Duration) {
         let now = self.time_of(id, now);
-        self.armed
-            .get(&id)
-            .map(|timer| (timer.deadline.saturating_sub(now), timer.period))
-            .unwrap_or_default()
+        self.armed.get(&id).map_or_default(|timer| (timer.deadline.saturating_sub(now), timer.period))
     }
 
     pub(super) fn set(&mut self, id: TimerId, timer: Option<Timer>, now: Duration) {

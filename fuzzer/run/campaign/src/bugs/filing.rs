@@ -83,7 +83,7 @@ impl Filing {
         let may_join = self.may_join && !starts_programs;
         let asked = all.iter().filter(|bug| bug.name == self.bug || (may_join && bug.state == State::Open));
         let asked: Vec<Bug> = asked.map(BugFile::as_bug).collect();
-        let excuse = case.as_ref().map(|case| bench(loaded).excuse(&asked, case)).unwrap_or_default();
+        let excuse = case.as_ref().map_or_default(|case| bench(loaded).excuse(&asked, case));
         let unexcused = case.as_ref().filter(|_| excuse.bug().is_none());
         let proposal = match unexcused {
             Some(case) => Some(Proposal::of(loaded, case, depth)),

@@ -84,7 +84,7 @@ pub(crate) fn name(text: &str) -> String {
 
 /// Whether a file's name has the form that [`name`] returns.
 pub(crate) fn is_named_by_content(path: &Path) -> bool {
-    let stem = path.file_stem().map(OsStr::as_encoded_bytes).unwrap_or_default();
+    let stem = path.file_stem().map_or_default(OsStr::as_encoded_bytes);
     stem.len() == 16 && stem.iter().all(u8::is_ascii_hexdigit)
 }
 

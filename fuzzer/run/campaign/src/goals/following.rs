@@ -139,7 +139,7 @@ pub(crate) fn unreproduced(reading: &Reading, scenario: &Scenario, staged: &Stag
 /// The lines that tell before a campaign what it follows.
 pub(crate) fn in_words(file: &Counterexample, reading: &Reading) -> String {
     let steps = counted(reading.steps as u64, "step");
-    let end = reading.property.as_ref().map(|name| format!(" to a violation of {name}")).unwrap_or_default();
+    let end = reading.property.as_ref().map_or_default(|name| format!(" to a violation of {name}"));
     let renamed: Vec<String> =
         reading.renamed.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let lines = [

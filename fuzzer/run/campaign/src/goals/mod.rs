@@ -35,7 +35,7 @@ pub fn counted(target: &Target, tally: &Tally) -> Vec<(&'static str, u64)> {
 /// The goals that the target has with its default settings, without running it.
 pub fn names(target: &Target) -> Vec<&'static str> {
     let run = target.setup(&[], "", &[]).and_then(|setup| target.open(&setup));
-    let tally = run.map(|run| run.about().tally).unwrap_or_default();
+    let tally = run.map_or_default(|run| run.about().tally);
     counted(target, &tally).into_iter().map(|(name, _)| name).collect()
 }
 

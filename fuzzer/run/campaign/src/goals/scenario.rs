@@ -137,7 +137,7 @@ fn parse_as_known(
     let tally = run.about().tally;
     let is_modelled = target.has_model() && target.is_modelled(&setup.settings);
     let of_model = tally.without_spec().transitions;
-    let of_spec = tally.of_spec().map(|counts| counts.actions).unwrap_or_default();
+    let of_spec = tally.of_spec().map_or_default(|counts| counts.actions);
     let has_lens = resolve::usable(target, &setup.settings).into_iter().any(is_of_predicates);
     let predicates = if has_lens { target.predicates_with(setup) } else { Vec::new() };
     let vocabulary = run.vocabulary();

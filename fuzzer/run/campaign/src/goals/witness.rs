@@ -112,7 +112,7 @@ impl Shortened {
             let text = scenario.text(stage).replace(char::is_control, " ");
             Comment { after: step, place, text: format!("# {STAGE} {}: {text:.200}", stage + 1) }
         };
-        let bindings = run.enabled().scenario().map(|matcher| matcher.bindings()).unwrap_or_default();
+        let bindings = run.enabled().scenario().map_or_default(|matcher| matcher.bindings());
         let named = |(name, node): (&str, _)| (name.to_owned(), run.vocabulary().numbering().name(node));
         (
             Matcher::places(&history.0).into_iter().enumerate().map(comment).collect(),
@@ -162,7 +162,7 @@ impl Witness {
             }
         };
         origin.comments.push(Comment { after: 0, place: CommentPlace::OwnLine, text: heading });
-        let (comments, nodes) = scenario.map(|it| shortened.stages(it, saver.seed)).unwrap_or_default();
+        let (comments, nodes) = scenario.map_or_default(|it| shortened.stages(it, saver.seed));
         origin.comments.extend(comments);
         let Shortened { mut run, minimized: Minimized { choices, minimal, .. }, watch } = shortened;
         let text = recorded(origin, saver, &mut *run, &choices);

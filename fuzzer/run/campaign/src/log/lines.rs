@@ -74,7 +74,7 @@ impl<P: Fn(&str) + 'static> Subscriber for Lines<P> {
         let time = clock::timestamp();
         let level = event.metadata().level().as_str();
         let target = event.metadata().target();
-        let path = self.path(event.parent()).map(|path| path + " ").unwrap_or_default();
+        let path = self.path(event.parent()).map_or_default(|path| path + " ");
         let mut fields = Fields::default();
         event.record(&mut fields);
         (self.print)(&format!("{time} {level:>5} {path}{target}:{}\n", fields.0));

@@ -203,7 +203,7 @@ fn violation(death: &Death) -> Violation {
     let abort = lines().rfind(|line| line.starts_with(ABORTS_AFTER));
     let abort = abort.filter(|_| death.how == ExitCause::Signal(libc::SIGABRT));
     let last_line = lines().find(|line| line.contains(NO_MEMORY)).or(abort).or_else(|| lines().next_back());
-    let last_line = last_line.map(|line| format!(": {line}")).unwrap_or_default();
+    let last_line = last_line.map_or_default(|line| format!(": {line}"));
     let (property, what) = match death.how {
         _ if death.errors.contains("has overflowed its stack") => {
             ("stack-bounded", "the stack overflows".to_owned())
@@ -223,7 +223,7 @@ fn violation(death: &Death) -> Violation {
     };
     // Like other panics, one that ends in an abort has a fingerprint for its place.
     let panic = abort.and_then(|line| line.strip_prefix(ABORTS_AFTER)?.split_once(": "));
-    let detail = panic.map(|(place, _)| place.to_owned()).unwrap_or_default();
+    let detail = panic.map_or_default(|(place, _)| place.to_owned());
     Violation { detail, ..Violation::new(Source::Process.checker(), property, what) }
 }
 

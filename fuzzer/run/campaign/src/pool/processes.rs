@@ -152,7 +152,7 @@ impl Processes {
 
     /// How long a worker has been silent. Zero until it is ready for orders.
     pub(super) fn silence(&self, slot: usize) -> Duration {
-        self.workers[slot].as_ref().filter(|worker| worker.is_ready).map(Worker::silence).unwrap_or_default()
+        self.workers[slot].as_ref().filter(|worker| worker.is_ready).map_or_default(Worker::silence)
     }
 
     /// Whether [`next`](Self::next) has a frame of this worker to read, or the end of its output.

@@ -72,7 +72,8 @@ mod tests {
 
     /// A terminal, and what has left it at the top.
     fn terminal(size: Size) -> vt100::Parser {
-        vt100::Parser::new(size.rows as u16, size.columns as u16, 1_000)
+        let [rows, columns] = [size.rows, size.columns].map(|count| (count as u16).try_into().unwrap());
+        vt100::Parser::new(rows, columns, 1_000)
     }
 
     #[test]

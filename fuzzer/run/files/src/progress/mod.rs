@@ -98,12 +98,12 @@ impl Recorder {
 /// Appends a line. First ends the previous line, if a crash or a full disk has truncated it.
 fn append(path: &Path, line: &str) -> io::Result<()> {
     let mut file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
-    let mut last = [b'\n'];
+    let mut last = *b"\n";
     if file.seek(SeekFrom::End(0))? > 0 {
         file.seek(SeekFrom::End(-1))?;
         file.read_exact(&mut last)?;
     }
-    let end = if last == [b'\n'] { "" } else { "\n" };
+    let end = if last == *b"\n" { "" } else { "\n" };
     file.write_all(format!("{end}{line}\n").as_bytes())
 }
 

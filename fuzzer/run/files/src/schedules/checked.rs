@@ -53,7 +53,7 @@ impl Loaded<'_> {
     /// Why the specification has stopped following executions, and how often.
     fn out_of_bounds(&self) -> Vec<(&'static str, u64)> {
         let counts = self.spec.as_ref().and_then(|_| self.run.about().tally.of_spec());
-        counts.map(|counts| counts.out_of_bounds).unwrap_or_default()
+        counts.map_or_default(|counts| counts.out_of_bounds)
     }
 
     /// Compares a replay with the header. `gave_up` says why the specification has stopped following it.

@@ -66,7 +66,7 @@ impl Record {
 pub(crate) fn cores() -> Vec<usize> {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let list = status.lines().find_map(|line| line.strip_prefix("Cpus_allowed_list:"));
-    let cores = list.map(|list| parse_cores(list.trim())).unwrap_or_default();
+    let cores = list.map_or_default(|list| parse_cores(list.trim()));
     if cores.is_empty() {
         (0..std::thread::available_parallelism().map_or(1, std::num::NonZero::get)).collect()
     } else {

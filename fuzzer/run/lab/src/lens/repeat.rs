@@ -80,7 +80,7 @@ impl Manifest {
 }
 
 fn named<T: Copy + Default>(all: &[(T, &str)], word: &str) -> T {
-    all.iter().find(|(_, known)| *known == word).map(|(value, _)| *value).unwrap_or_default()
+    all.iter().find(|(_, known)| *known == word).map_or_default(|(value, _)| *value)
 }
 
 /// What the first `steps` of the run reached: the states of those of the lenses `names` that did not guide

@@ -407,7 +407,7 @@ fn row_from_summary(planned: &Planned<'_>, summary: &Value, is_spent: bool, row:
     let bug = planned.cell.cell.bug;
     let number = |value: &Value| value.as_u64().unwrap_or_default();
     let is_bug = |failure: &&Value| bug.shows_in(failure);
-    let failures = summary["failures"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let failures = summary["failures"].as_array().map_or_default(Vec::as_slice);
     let counts_cpu = matches!(planned.budget, Budget::CpuMilliseconds(_));
     let [seconds, seconds_found] =
         if counts_cpu { ["cpu_seconds", "cpu_seconds_found"] } else { ["seconds", "seconds_found"] };

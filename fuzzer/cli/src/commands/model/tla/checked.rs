@@ -283,7 +283,7 @@ impl Checked<'_> {
                 format!("(this is state {place} again; the steps from there repeat forever)")
             }
             (.., Broken::Assertion(error)) => error.to_string(),
-            _ => found.reason.as_ref().map(ToString::to_string).unwrap_or_default(),
+            _ => found.reason.as_ref().map_or_default(ToString::to_string),
         };
         Ok(end.lines().try_for_each(|line| writeln!(session.out, "        {}", clean(line)))?)
     }

@@ -33,11 +33,11 @@ impl Environment {
     }
 
     pub(crate) fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
-        self.disk(node).map(|disk| disk.crash_states(limit)).unwrap_or_default()
+        self.disk(node).map_or_default(|disk| disk.crash_states(limit))
     }
 
     pub(crate) fn stored_files(&self, node: NodeId) -> Vec<crate::state::disk::StoredFile> {
-        self.disk(node).map(Disk::stored_files).unwrap_or_default()
+        self.disk(node).map_or_default(Disk::stored_files)
     }
 
     /// The node's disk as a start without any operation would leave it.

@@ -174,7 +174,7 @@ impl Faults {
         self.injected += u32::from(found.is_some());
         self.injected_media += u32::from(found.is_some_and(DiskOutcome::is_media));
         self.events_before = self.events;
-        self.events.insert(found.map(DiskEvents::from).unwrap_or_default());
+        self.events.insert(found.map_or_default(DiskEvents::from));
         found
     }
 

@@ -61,7 +61,7 @@ fn change<R>(class: Class, act: impl FnOnce(&mut Disk, u64) -> Result<R, DiskErr
 impl DiskHandle {
     /// Copies of all files. This is no operation, so it does not change the execution.
     pub fn stored_files(self) -> Vec<StoredFile> {
-        CURRENT.with_borrow(|disk| disk.as_ref().map(|disk| disk.stored_files()).unwrap_or_default())
+        CURRENT.with_borrow(|disk| disk.as_ref().map_or_default(|disk| disk.stored_files()))
     }
 
     /// Creates a file without a name, and [holds](DiskFile::hold) it.

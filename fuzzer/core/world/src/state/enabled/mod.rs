@@ -449,7 +449,7 @@ impl Enabled {
 fn replace(set: &mut u32, with: u32, sum: &mut u32) {
     let mut differ = *set ^ with;
     while differ != 0 {
-        let bit = differ & differ.wrapping_neg();
+        let bit = differ.isolate_lowest_one();
         if with & bit != 0 {
             *sum += 1;
         } else {

@@ -65,7 +65,7 @@ impl Tracer {
                 life: Life::Alive,
                 memory: Memory(process.tid),
                 threads: threads(),
-                limits: namespace.member(process.parent).map(|parent| parent.limits).unwrap_or_default(),
+                limits: namespace.member(process.parent).map_or_default(|parent| parent.limits),
             });
         }
     }

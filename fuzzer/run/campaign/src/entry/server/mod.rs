@@ -218,7 +218,7 @@ impl Testing<'_, '_> {
             loaded.file.header.trace_hash = loaded.target.recorded_of(&*loaded.run, &replay.trace_hash);
             rewrite(&self.session.at(self.path), &loaded.text_in_place())?;
         }
-        let spec = self.loaded.spec_note().map(|note| format!("; {note}")).unwrap_or_default();
+        let spec = self.loaded.spec_note().map_or_default(|note| format!("; {note}"));
         Ok((outcome, format!("{}: {text}{spec}", self.loaded.path)))
     }
 

@@ -243,7 +243,7 @@ impl Random {
 fn every_line_fits() {
     let mut random = Random(0);
     // Wide enough to show a line that is too long, and to tell how long it is.
-    let mut terminal = vt100::Parser::new(2, 300, 0);
+    let mut terminal = vt100::Parser::new(2.try_into().unwrap(), 300.try_into().unwrap(), 0);
     for at in 0..10_000 {
         let status = random.status();
         let width = if at % 2 == 0 { 80 } else { random.below(100) };

@@ -174,7 +174,7 @@ impl Behavior {
     }
 
     pub(super) fn note_others(&mut self) {
-        let of = self.property.as_ref().map(|name| format!(", which violates {name}")).unwrap_or_default();
+        let of = self.property.as_ref().map_or_default(|name| format!(", which violates {name}"));
         self.notes.push(format!("the file has several counterexamples; this follows the first{of}"));
     }
 

@@ -282,7 +282,7 @@ impl Tree {
 
     /// Whether a directory is `outer`, or below it.
     pub(super) fn is_within(&self, inner: Inode, outer: Inode) -> bool {
-        let above = |inode: &Inode| Some(self.directory(*inode).ok()?.parent).filter(|_| *inode != ROOT);
+        let above = |inode: &Inode| (*inode != ROOT).then_some(self.directory(*inode).ok()?.parent);
         std::iter::successors(Some(inner), above).any(|inode| inode == outer)
     }
 

@@ -23,7 +23,7 @@ impl State {
 
     /// Takes those copies, in order.
     pub fn take_arrivals(&mut self) -> Vec<Arrival> {
-        self.net.tap.as_mut().map(std::mem::take).unwrap_or_default()
+        self.net.tap.as_mut().map_or_default(std::mem::take)
     }
 
     pub(super) fn tap(&mut self, sender: NodeId, packet: &Packet) {

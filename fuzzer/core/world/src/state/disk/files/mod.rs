@@ -295,7 +295,7 @@ impl Files {
         };
         let commits_journal = includes && names == Namespace::Journalled;
         self.attributes.commit(|change| durable && (commits_journal || change.inode == inode));
-        let left = range.map(|range| writes_outside(&self.ops, inode, range)).unwrap_or_default();
+        let left = range.map_or_default(|range| writes_outside(&self.ops, inode, range));
         self.settle(durable, |op| match (op.is_name(), names) {
             (false, _) => op.inode == inode && !left.contains(&op.number),
             (true, Namespace::WithFile) => includes && op.inodes().contains(&inode),
