@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 # The format of the release of Rust in rust-toolchain.toml. The crate rustdoc-types documents each format.
-FORMAT = 57
+FORMAT = 61
 
 Json = Any
 # Identifies an item in all crates: its kind, and the path of its definition, which may be private.

@@ -22,6 +22,8 @@ fn tested(worker: &str, tests: &str) -> Store {
     project(&roles, &[("worker.sh", worker), ("tests.sh", tests)]).with("tests", &"sh tests.sh")
 }
 
+const RESTORES_LATE: &str = "time.sleep(3700); save('sum', str(int(load('sum') or 0) + int(load('late'))))";
+
 /// A counter that forgets its sum at each start, unless this code brings it back.
 fn counter(code: &str) -> Store {
     let moody = format!("exec(open('{ROOT}/tests/servers/moody.py').read())");
@@ -41,7 +43,7 @@ fn counter(code: &str) -> Store {
 fn data_that_a_timer_brings_back_is_not_lost() {
     let steps = "request 1 add 3 client=1; timer 1 replies; request 1 read client=1; timer 1 replies; \
                  kill 1; recover 1";
-    counter("time.sleep(3700); os.rename('late', 'sum')").expect(steps, 0, &["all clocks skip"]);
+    counter(RESTORES_LATE).expect(steps, 0, &["all clocks skip"]);
     counter("pass").expect(steps, 1, &["writes-survive", "also skipped 80 minutes"]);
     // The skip may have caused this exit, so the first verdict stands.
     counter("time.sleep(600); os._exit(1)").expect(steps, 1, &["FAILED  writes-survive"]);
@@ -51,7 +53,7 @@ fn data_that_a_timer_brings_back_is_not_lost() {
 #[ignore = "slow"]
 fn minimizing_does_not_turn_a_loss_into_a_delay() {
     // One kill only delays the sum, and a second one loses it.
-    let store = counter("time.sleep(3700); os.rename('late', 'sum')");
+    let store = counter(RESTORES_LATE);
     let steps = "request 1 add 3 client=1; timer 1 replies; kill 1; timer 1 1s; kill 1; recover 1";
     let output = store.on_steps("minimize --out small.schedule", steps);
     let small = fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();

@@ -168,7 +168,7 @@ fn a_campaign_minimizes_own_arguments_and_saves_what_the_checker_read() {
 fn crash_points_go_to_a_rare_operation_too() {
     let operations = json!({ "common": { "weight": 100 }, "rare": {}, "dump": { "when": "end" } });
     let store = checked_by(&prints(&json!({ "verdict": "pass" }))).with("operations", &operations);
-    let output = store.fuzz("--executions 8 --faults crash=80 --workers 1 --out run");
+    let output = store.fuzz("--executions 20 --faults crash=80 --workers 1 --out run");
     assert!(output.status.success(), "{output:?}");
     let mut aimed = [0, 0];
     for file in fs::read_dir(store.folder.path().join("run/corpus")).unwrap() {

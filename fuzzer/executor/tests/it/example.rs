@@ -2,14 +2,12 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use std::path::PathBuf;
 use std::process::Command;
 
 fn example() -> Command {
     let test = std::env::current_exe().unwrap();
-    let path: PathBuf = test.parent().unwrap().parent().unwrap().join("examples/two-tasks");
-    assert!(path.exists(), "not built: cargo build -p misrule-executor --example two-tasks");
-    Command::new(path)
+    let path = test.ancestors().map(|folder| folder.join("examples/two-tasks")).find(|path| path.is_file());
+    Command::new(path.expect("not built: cargo build -p misrule-executor --example two-tasks"))
 }
 
 /// The exit code of a campaign, and what it printed.

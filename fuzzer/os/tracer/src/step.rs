@@ -30,7 +30,8 @@ pub struct Identity {
     pub yields_in_spins: bool,
     /// Whether `gettimeofday` and `time` stop as seldom as `clock_gettime`. It changes the order of threads.
     pub reads_date_quickly: bool,
-    /// Whether a futex in shared memory wakes only its own waiters in other processes, and no more than asked.
+    /// Whether a futex in shared memory wakes only its own waiters in other processes, and no more than
+    /// asked.
     pub shares_futexes_exactly: bool,
 }
 

@@ -78,7 +78,8 @@ const REQUESTS_WHEN_CUT_OFF: Odds = Odds(1, 2);
 const FAULT_LASTS: Odds = Odds(3, 4);
 /// A pause or a partition that lasts goes on for much longer, so that leases and timeouts expire.
 const FAULT_OUTLASTS: Odds = Odds(1, 3);
-/// A wait of seconds ends once the cluster is quiet, if no fault is in place. The others let slow timers fire.
+/// A wait of seconds ends once the cluster is quiet, if no fault is in place. The others let slow timers
+/// fire.
 const ENDS_QUIETLY: Odds = Odds(3, 4);
 /// The system calls that a long wait may cost: mostly a third of a CPU second, and at times two seconds.
 const OUTLAST_WORK: [u64; 8] = [6_000, 6_000, 6_000, 6_000, 6_000, 6_000, 6_000, 40_000];

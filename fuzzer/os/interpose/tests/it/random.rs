@@ -11,8 +11,8 @@ const EXAMPLE: &str = include_str!("../../examples/random.rs");
 /// Checks the example with one source.
 fn check(source: &str) -> Value {
     let test = std::env::current_exe().unwrap();
-    let program = test.parent().unwrap().parent().unwrap().join("examples/random");
-    assert!(program.exists(), "not built: cargo build -p misrule-interpose --example random");
+    let program = test.ancestors().map(|folder| folder.join("examples/random")).find(|path| path.is_file());
+    let program = program.expect("not built: cargo build -p misrule-interpose --example random");
     let setting = format!("source={source}");
     let words = ["doctor", "--executions", "3", "--steps", "40", "--json", "--set", &setting];
     let output = Command::new(program).args(words).output().unwrap();

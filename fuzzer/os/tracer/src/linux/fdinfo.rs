@@ -60,7 +60,8 @@ impl Interest {
         self.events & libc::EPOLLET as u32 != 0
     }
 
-    /// Puts the ready ones first, in the order in which the instance reports them. All must be level-triggered.
+    /// Puts the ready ones first, in the order in which the instance reports them. All must be
+    /// level-triggered.
     pub(super) fn sort_by_readiness(all: &mut [Self], epoll: u64, process: &Injector) -> io::Result<()> {
         // Linux queues the events again in the same order, so the original does not change.
         let count = drain_events(epoll, process)?;
