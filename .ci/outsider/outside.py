@@ -67,6 +67,8 @@ class Project:
     def write(self, dependencies: str, *, is_locked: bool = True) -> None:
         """Replaces the project. With our lock file, no release of another crate changes the result."""
         package = '[package]\nname = "outsider"\nversion = "0.0.0"\nedition = "2024"\n\n'
+        # The library is empty.
+        package += '[lints.cargo]\nunused_dependencies = "allow"\n\n'
         shutil.rmtree(self.directory, ignore_errors=True)
         (self.directory / "src").mkdir(parents=True)
         (self.directory / "Cargo.toml").write_text(package + dependencies)

@@ -8,6 +8,7 @@ import select
 import signal
 import socket
 import struct
+import sys
 import threading
 import time
 
@@ -47,6 +48,9 @@ def invalid_arguments():
             ("futex", ctypes.addressof(ROOM) + 1, 1, 1),
             ("futex", ROOM, 4, 1, 1, ROOM, 77),
             ("sched_getaffinity", 0, 0, ROOM),
+            ("timer_create", 99, 0, ROOM),
+            ("timer_create", 1, -1, ROOM),
+            ("timer_create", 1, struct.pack("qii48x", 0, 999, 0), ROOM),
             ("timer_gettime", 99, ROOM),
             ("tgkill", os.getpid(), -1, 0),
             ("ppoll", polled, 1, struct.pack("2q", 0, 10**9), 0, 8),
@@ -72,6 +76,37 @@ def shared_futex():
         while not (woken := call("futex", address, 1, most)):
             time.sleep(0.01)
         yield woken, os.wait()[1]
+
+
+def stopped_waiter():
+    """A stopped child does not take the wake-up of another."""
+    page = mmap.mmap(-1, 4096)
+    address = ctypes.addressof(ctypes.c_int.from_buffer(page))
+    children = []
+    for _ in range(2):
+        children.append(os.fork())
+        if children[-1] == 0:
+            call("futex", address, 0, 0, 0)
+            os._exit(0)
+        time.sleep(0.2)
+    os.kill(children[0], signal.SIGSTOP)
+    time.sleep(0.2)
+    page[0] = 1
+    call("futex", address, 1, 1)
+    yield os.waitpid(children[1], 0)[1]
+    os.kill(children[0], signal.SIGKILL)
+    yield os.wait()[1]
+
+
+def executed():
+    """`execve` ends a thread that waits in `accept`, and so frees the port."""
+    sys.stdout.flush()
+    if os.fork() == 0:
+        listener = socket.create_server(("127.0.0.1", 0))
+        threading.Thread(target=listener.accept).start()
+        time.sleep(0.05)
+        os.execv(sys.executable, [sys.executable, "-Sc", f"import _socket; _socket.socket().bind({listener.getsockname()})"])
+    yield os.wait()[1]
 
 
 def dates():
@@ -126,6 +161,6 @@ def sockets():
     yield got, near.recv(1)
 
 
-for part in invalid_arguments, shared_futex, dates, cpu_timer, files_of_process, sockets:
+for part in invalid_arguments, shared_futex, stopped_waiter, executed, dates, cpu_timer, files_of_process, sockets:
     for result in part():
         print(part.__name__, result, flush=True)

@@ -21,6 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from shlex import quote
 
+REFERENCE = Path(__file__).resolve().parents[3] / "docs/reference"
 GO_PACKAGES = ["os", "net", "syscall", "time"]
 ENVIRONMENT = {"PATH": "/usr/bin:/usr/sbin", "HOME": "/nonexistent"}
 # A test sees only loopback, and can signal only its own processes.
@@ -42,6 +43,10 @@ SECONDS_MAX = 30
 PASSED = "the test exits with 0"
 # Go and libuv exit with 0 after a test that they skip.
 SKIPPED = re.compile(r"(^|command: )--- SKIP|# SKIP", re.MULTILINE)
+# libuv tries io_uring in each test, and does without it.
+REPORT = re.compile(
+    r"(?:misrule lacks (?!io_uring_setup)|^error: |^warning: (?=a program was too busy))([^;\n]*)", re.MULTILINE
+)
 COMPLAINT = re.compile(r"TFAIL|TBROK|TCONF|TWARN|Assertion failed|_test\.go:\d+:|panic:|not ok|SKIP")
 
 
@@ -107,8 +112,7 @@ def judge(output: str) -> tuple[str, str]:
     """The result of a run in a node, and the reason for it."""
     if has_passed(output):
         return "agrees", ""
-    # libuv tries io_uring in each test, and does without it.
-    if lacking := re.findall(r"(?:misrule lacks (?!io_uring_setup)|^error: )([^;\n]*)", output, re.MULTILINE):
+    if lacking := REPORT.findall(output):
         return "reported", ", ".join(dict.fromkeys(lacking))
     complaints = (line.split("command: ")[-1].strip() for line in output.splitlines() if COMPLAINT.search(line))
     return "differs", next(complaints, "it does not end")
@@ -125,6 +129,9 @@ def main() -> None:
     if (asked.source is None) != (asked.suite == "go"):
         parser.error("libuv and ltp need their built source, and go needs none")
     areas = tomllib.loads(Path(__file__).with_name("documented.toml").read_text())
+    pages = "".join(page.read_text() for page in REFERENCE.glob("server-*.md"))
+    if unknown := [area for suite in areas.values() for area in suite if f"\n| {area} |" not in pages]:
+        parser.error(f"the reference has no rows {unknown}")
     documented = {test: area for area, tests in areas.get(asked.suite, {}).items() for test in tests}
     out = csv.writer(sys.stdout, lineterminator="\n")
     out.writerow(["test", "result", "reason"])

@@ -44,6 +44,10 @@ fn data_that_a_timer_brings_back_is_not_lost() {
     let steps = "request 1 add 3 client=1; timer 1 replies; request 1 read client=1; timer 1 replies; \
                  kill 1; recover 1";
     counter(RESTORES_LATE).expect(steps, 0, &["all clocks skip"]);
+    // Without that read, the phase first tests whether reads can find a value at all.
+    let unread = "request 1 add 1 client=1; timer 1 replies; kill 1; recover 1";
+    counter(RESTORES_LATE).expect(unread, 0, &["all clocks skip"]);
+    counter("pass").expect(unread, 1, &["lacks the sum 1"]);
     counter("pass").expect(steps, 1, &["writes-survive", "also skipped 80 minutes"]);
     // The skip may have caused this exit, so the first verdict stands.
     counter("time.sleep(600); os._exit(1)").expect(steps, 1, &["FAILED  writes-survive"]);
@@ -99,6 +103,8 @@ fn a_quiet_wait_ends_after_the_last_line_or_after_a_second() {
     };
     assert_eq!(ticks(4), (4, 1), "only the first start says `late`");
     assert!(matches!(ticks(30), (9 | 10, 1)));
+    let store = Store::new("syncs").running("import time\ntime.sleep(0.5)\nprint('done')");
+    assert_eq!(store.printed("request 1 run; timer 1 quiet"), ["done"], "a silent operator is at work");
 }
 
 #[test]

@@ -168,8 +168,9 @@ fn nightly_each_fault_that_the_fault_model_allows_happens() {
 #[ignore = "slow"]
 fn a_node_reaches_other_nodes_and_nothing_of_the_machine() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let store = Store::new("syncs").with("nodes", &2);
-    let real = store.folder.path().join("real");
+    let store = Store::new("syncs").with("nodes", &2).with("rules", &5);
+    let real = store.folder.path().join("comm");
+    // A program may write to the file of this name in `/proc`.
     fs::write(&real, "kept").unwrap();
     let unix = store.folder.path().join("unix");
     let _listens = std::os::unix::net::UnixListener::bind(&unix).unwrap();

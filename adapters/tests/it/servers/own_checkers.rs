@@ -179,7 +179,8 @@ fn crash_points_go_to_a_rare_operation_too() {
         }
     }
     let [others, rare] = aimed;
-    assert!(rare >= 3 && 4 * rare > others, "{aimed:?}");
+    // By its weight, it would get one in a hundred.
+    assert!(rare >= 3 && 10 * rare > others, "{aimed:?}");
 }
 
 #[test]

@@ -15,6 +15,7 @@ pub(crate) fn end(execution: &mut Execution, enabled: &Enabled) -> Option<Durati
     let has_work = |record: &NodeRecord| {
         record.load.as_ref().is_some_and(|load| load.due(enabled).is_some())
             || record.has_exited
+            || record.is_operated
             || record.stops_by.is_some()
             || record.stalled_until > now
             || record.failpoints.iter().any(|(_, state)| *state == Pending::Holding)

@@ -278,6 +278,12 @@ impl RecoveryDriver {
         let round = match self.stage {
             Stage::Reading => self.take_reads(config, execution),
             Stage::Writing => Round::Writes,
+            // The missing data may still come in the overtime.
+            Stage::TestingPointer(_) if self.overtime.has_begun() => match self.take_reads(config, execution)
+            {
+                Round::EnoughServe => Round::EnoughServe,
+                _ => Round::TestsPointer,
+            },
             Stage::TestingPointer(_) => Round::TestsPointer,
         };
         let facts = self.facts(config, execution);

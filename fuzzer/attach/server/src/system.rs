@@ -195,6 +195,7 @@ impl NodeStep<'_> {
             self.transmit(to, packet);
         }
         self.execution.record(self.node.me).due = self.due();
+        self.execution.record(self.node.me).is_operated = self.program(Role::Command).is_some();
         self.set_timers();
         let Execution { now, digest, ref records, .. } = *self.execution;
         let busiest = (0..).zip(records).max_by_key(|(_, record)| record.sent).map_or(0, |(node, _)| node);

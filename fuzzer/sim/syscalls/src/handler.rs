@@ -75,6 +75,7 @@ impl SyscallHandler for SimulatedSyscalls {
 
     fn loaded(&mut self, process: u32, memory: Memory) {
         self.first.get_or_insert(process);
+        self.let_sockets_go(process);
         self.forget(process, |number| fs::read_link(memory.entry(format_args!("fd/{number}"))).is_err());
     }
 

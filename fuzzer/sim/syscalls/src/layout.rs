@@ -71,7 +71,7 @@ macro_rules! record {
 /// `address_of!(header, libc::msghdr, msg_flags)` is the address of a field of the struct at `header`.
 macro_rules! address_of {
     ($start:expr, $type:ty, $($name:ident).+) => {
-        $start + std::mem::offset_of!($type, $($name).+) as u64
+        u64::wrapping_add($start, std::mem::offset_of!($type, $($name).+) as u64)
     };
 }
 

@@ -252,7 +252,7 @@ impl SimulatedSyscalls {
         if self.open[&fd].kind == Kind::Netlink {
             return Ok((self.answer_netlink(call, fd, bytes)?, false));
         }
-        if message.flags & libc::MSG_MORE != 0 && !self.is_stream(fd) {
+        if message.flags & libc::MSG_MORE != 0 && self.site.is_full && !self.is_stream(fd) {
             return Err(Error::Unsupported("`MSG_MORE` on UDP"));
         }
         let to = (to != 0 && length != 0).then(|| address_at(call, to, length)).transpose()?;

@@ -22,16 +22,24 @@ use syscalls::Sysno as S;
 /// Linux sets this flag on each file of a 64-bit program, whose C library defines it as 0.
 const O_LARGEFILE: c_int = 0o100_000;
 
-/// Whether writing to this real file changes nothing on the machine.
-pub(crate) fn is_sink(path: &Path) -> bool {
-    ["/dev/null", "/dev/zero", "/dev/full", "/dev/urandom", "/proc/self/coredump_filter"]
-        .iter()
-        .any(|sink| path == *sink)
-        // Linux lets a process name only its own threads.
-        || path.starts_with("/proc") && path.ends_with("comm")
+/// Whether this is the file with the name of a thread. Other paths below `/proc` can lead to any real file.
+fn is_name_of_thread(path: &Path) -> bool {
+    let is_id = |id: &str| matches!(id, "self" | "thread-self") || id.parse::<u32>().is_ok();
+    match path.to_string_lossy().split('/').collect::<Vec<_>>()[..] {
+        ["", "proc", process, "comm"] => is_id(process),
+        ["", "proc", process, "task", thread, "comm"] => is_id(process) && is_id(thread),
+        _ => false,
+    }
 }
 
 impl SimulatedSyscalls {
+    /// Whether writing to this real file changes nothing on the machine.
+    pub(crate) fn is_sink(&self, path: &Path) -> bool {
+        let sinks = ["/dev/null", "/dev/zero", "/dev/full", "/dev/urandom", "/proc/self/coredump_filter"];
+        // Linux lets a process name only its own threads.
+        sinks.iter().any(|sink| path == *sink) || self.site.is_full && is_name_of_thread(path)
+    }
+
     pub(crate) fn open(
         &mut self,
         call: &mut Call<'_>,
@@ -80,7 +88,7 @@ impl SimulatedSyscalls {
             Found::Synthetic(path, entry) => self.open_synthetic(call, path, entry, flags).map(count),
             Found::Real(real) => match descriptor_at(call, &real.path) {
                 Some((number, rest)) if rest.as_os_str().is_empty() => self.reopen(call, number, flags),
-                _ if only_reads || is_sink(&real.path) => real.leave(call),
+                _ if only_reads || self.is_sink(&real.path) => real.leave(call),
                 _ if self.site.has_outbox && real.path == *OUTBOX => {
                     self.has_opened_outbox = true;
                     self.node.shared().boot.has_outbox = true;

@@ -186,6 +186,12 @@ impl SimulatedSyscalls {
                 self.opened(epoll).quiet_at = (real == 0).then_some(call.changes);
                 self.opened(epoll).was_crowded = real == room && self.site.is_full;
             }
+            if real > 1 && self.site.is_full {
+                // Linux's order depends on events that are over, which a snapshot does not keep.
+                let mut events = call.bytes(buffer, real * EVENT)?;
+                events.as_chunks_mut::<EVENT>().0.sort_by_key(|it| field!(it, libc::epoll_event, u64));
+                call.write(buffer, &events)?;
+            }
             out = self.simulated_events(epoll, room - real)?;
         }
         if real > 0 && !out.is_empty() {

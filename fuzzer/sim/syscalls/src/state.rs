@@ -183,12 +183,17 @@ impl SimulatedSyscalls {
         }
     }
 
-    pub(crate) fn end(&mut self, process: u32) {
-        self.leave_files(process);
-        self.forget(process, |_| true);
+    /// Releases the sockets on which threads of a process wait, because those threads have ended.
+    pub(crate) fn let_sockets_go(&mut self, process: u32) {
         for (_, blocked) in self.blocked.extract_if(.., |_, it| it.process == process).collect::<Vec<_>>() {
             self.release(process, blocked.fd);
         }
+    }
+
+    pub(crate) fn end(&mut self, process: u32) {
+        self.leave_files(process);
+        self.forget(process, |_| true);
+        self.let_sockets_go(process);
         self.processes.remove(&process);
         self.files.contexts.retain(|(owner, _), _| *owner != process);
     }

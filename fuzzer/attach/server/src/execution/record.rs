@@ -41,6 +41,8 @@ pub(crate) struct NodeRecord {
     /// How often its server has ended while the node had power.
     pub(crate) ends: u32,
     pub(crate) stalled_until: Duration,
+    /// Whether the command of an operator runs.
+    pub(crate) is_operated: bool,
     /// During a graceful stop, when the server gets `SIGKILL`.
     pub(crate) stops_by: Option<Duration>,
     /// Whether the disk has failed since the server last started.

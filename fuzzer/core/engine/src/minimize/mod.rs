@@ -39,7 +39,7 @@ use crate::fingerprint::Fingerprint;
 use crate::replay::Trace;
 use crate::{examination_of, tactics_of};
 use candidate::{Candidate, ItemRun, Pick, Repair};
-use haste::Haste;
+use haste::{Confirmed, Haste};
 use item::{Item, choices_of, items_of};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Enabled, Run, Violation, Watch};
@@ -123,10 +123,11 @@ pub fn minimize(
     let haste = Haste::begin();
     let mut started = search.start();
     if let Some(haste) = haste.if_used() {
-        if let Some(minimized) = started.and_then(|()| search.minimize_hastily(haste, choices)) {
-            return Some(minimized);
+        match started.map(|()| search.minimize_hastily(haste, choices)) {
+            Some(Ok(minimized)) => return Some(minimized),
+            Some(Err(confirmed)) => started = search.start_over(&confirmed),
+            None => started = search.start_over(choices),
         }
-        started = search.start_over(choices);
     }
     started?;
     let minimized = search.finish();
@@ -225,7 +226,7 @@ pub struct Minimizer<'a> {
     /// The simplest schedule so far. It only changes to one that [`is_simpler`].
     best: Vec<Item>,
     /// What the caller sees in its place, while `best` rests on [early verdicts](haste).
-    confirmed: Option<Vec<Item>>,
+    confirmed: Option<Confirmed>,
     /// The kinds of faults in the schedule that was found, as a bit set. The search adds no others: they
     /// could lead to another bug.
     faults: u32,
@@ -288,25 +289,6 @@ impl<'a> Minimizer<'a> {
         self.best = items_of(found);
         self.tried.clear();
         self.start()
-    }
-
-    /// Minimizes with early verdicts. Returns `None` if a complete execution of the result does not fail.
-    fn minimize_hastily(&mut self, haste: Haste, found: &[Choice]) -> Option<Minimized> {
-        self.confirmed = Some(items_of(found));
-        let guess = self.finish();
-        drop(haste);
-        // The same execution shows that the result does not depend on snapshots.
-        let prefixes = self.items.prefixes.take();
-        let fails = self.fails(&Candidate::of(&items_of(&guess.choices), Repair::InFront, usize::MAX));
-        self.items.prefixes = prefixes;
-        self.confirmed = None;
-        let executions = self.executions;
-        if fails {
-            self.accept();
-            return Some(Minimized { executions, captured: self.captured.take(), ..guess });
-        }
-        let unchanged = Minimized { choices: found.to_vec(), executions, minimal: false, captured: None };
-        self.items.was_cut_short().then_some(unchanged)
     }
 
     fn minimize(&mut self) -> Option<Minimized> {
@@ -403,6 +385,7 @@ impl<'a> Minimizer<'a> {
     /// Whether the budget is spent, or the caller has stopped the minimization.
     pub fn exhausted(&self) -> bool {
         self.stopped
+            || self.confirmed.as_ref().is_some_and(|confirmed| confirmed.is_last)
             || self.steps >= self.budget.stop_after_steps
             || self.executions >= self.budget.stop_after_executions
     }
@@ -465,7 +448,7 @@ impl<'a> Minimizer<'a> {
         self.executions += 1;
         // The start counts as a step, so that even empty executions use up the budget.
         self.steps += steps + 1;
-        let best = self.confirmed.as_ref().unwrap_or(&self.best);
+        let best = self.confirmed.as_ref().map_or(&self.best, |confirmed| &confirmed.items);
         let attempts = Attempts { executions: self.executions, best };
         self.stopped |= !(self.should_continue)(&attempts);
     }
@@ -505,6 +488,7 @@ impl<'a> Minimizer<'a> {
             if self.fails(&Candidate::of(items, now, limit)) {
                 if better(&self.items.executed, &self.current) {
                     self.accept();
+                    self.confirm_large_gain();
                     return true;
                 }
                 has_failed = true;

@@ -108,6 +108,9 @@ impl Tracer {
         let thread = self.thread(id);
         let Registers { rdi, rsi, rdx, .. } = thread.call;
         let tid = thread.tid;
+        if rdi as c_int > libc::CLOCK_TAI {
+            return Err(EINVAL);
+        }
         // Stored schedules of programs other than servers rely on timers of CPU time that fire in a sleep.
         let counts_cpu = self.server.is_some() && Clock::shows_cpu_time(rdi as c_int);
         let timer_signals = &mut self.process_of(id).timers.signals;
@@ -116,7 +119,8 @@ impl Tracer {
         let id = if counts_cpu { TimerId::PosixCpu(number) } else { TimerId::Posix(number) };
         let mut timer_signal = TimerSignal { id, signal: libc::SIGALRM, value: own as u64, thread: None };
         if rsi != 0 {
-            let int = |offset: usize| tid.read(rsi + offset as u64).map(c_int::from_le_bytes).or(Err(EFAULT));
+            let at = |offset: usize| rsi.wrapping_add(offset as u64);
+            let int = |offset| tid.read(at(offset)).map(c_int::from_le_bytes).or(Err(EFAULT));
             let how = int(offset_of!(sigevent, sigev_notify))?;
             if !matches!(
                 how,
@@ -127,12 +131,13 @@ impl Tracer {
             let thread = int(offset_of!(sigevent, sigev_notify_thread_id))?.cast_unsigned();
             timer_signal = TimerSignal {
                 id,
-                value: u64::from_le_bytes(
-                    tid.read(rsi + offset_of!(sigevent, sigev_value) as u64).or(Err(EFAULT))?,
-                ),
+                value: u64::from_le_bytes(tid.read(at(offset_of!(sigevent, sigev_value))).or(Err(EFAULT))?),
                 signal: if how == libc::SIGEV_NONE { 0 } else { int(offset_of!(sigevent, sigev_signo))? },
                 thread: (how == libc::SIGEV_THREAD_ID).then_some(thread),
             };
+            if how != libc::SIGEV_NONE && !(1..=libc::SIGRTMAX()).contains(&timer_signal.signal) {
+                return Err(EINVAL);
+            }
         }
         tid.write(rdx, &number.to_le_bytes()).or(Err(EFAULT))?;
         timer_signals.resize(timer_signals.len().max(own + 1), None);
@@ -151,7 +156,7 @@ impl Tracer {
         let now = self.clock.now();
         let mut setting = None;
         if new != 0 {
-            let value = new + offset_of!(libc::itimerspec, it_value) as u64;
+            let value = new.wrapping_add(offset_of!(libc::itimerspec, it_value) as u64);
             let (Some(period), Some(time)) = (unit.read(tid, new), unit.read(tid, value)) else {
                 return Ok(-i64::from(EINVAL));
             };

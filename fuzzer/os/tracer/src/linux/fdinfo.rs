@@ -63,7 +63,8 @@ impl Interest {
     /// Puts the ready ones first, in the order in which the instance reports them. All must be
     /// level-triggered.
     pub(super) fn sort_by_readiness(all: &mut [Self], epoll: u64, process: &Injector) -> io::Result<()> {
-        // Linux queues the events again in the same order, so the original does not change.
+        // Linux queues the ready events again in the same order. It forgets the places of those that are
+        // over, which shows only if more are ready later than one call takes.
         let count = drain_events(epoll, process)?;
         let data = |at| process.tid.read(SCRATCH + at * EVENT + 4).map(u64::from_le_bytes);
         let ready = (0..count).map(data).collect::<io::Result<Vec<_>>>()?;

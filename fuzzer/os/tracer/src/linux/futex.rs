@@ -52,7 +52,11 @@ impl Tracer {
                     self.wake_futex(process, address, bits, most)
                 } else if let Some(waiters) = self.waiters_of_shared(tid, process, address, bits) {
                     self.wake_in_other_programs(address);
-                    self.wake_oldest(waiters, most)
+                    // Linux takes a stopped thread off the queue, and it waits anew when it continues.
+                    let is_stopped = |(_, id): &(u64, Id)| self.tasks.threads[id].is_stopped;
+                    let (stopped, others) = waiters.into_iter().partition(is_stopped);
+                    self.wake_oldest(stopped, u32::MAX);
+                    self.wake_oldest(others, most)
                 } else {
                     self.wake_in_others(Some(process), address);
                     self.wake_in_other_programs(address);

@@ -122,7 +122,7 @@ impl Tracer {
             let known = self.tasks.ids.get(&Tid(result as c_int)).copied().or_else(of_node);
             self.answer(id, known.unwrap_or(OUTER_GROUP).into());
         }
-        let place = call.rdx + offset_of!(SignalInfo, sender) as u64;
+        let place = call.rdx.wrapping_add(offset_of!(SignalInfo, sender) as u64);
         if number(&call) == libc::SYS_waitid
             && let Some(child) =
                 tid.read(place).ok().and_then(|real| self.tasks.id_of(c_int::from_le_bytes(real)))

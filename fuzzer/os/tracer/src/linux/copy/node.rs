@@ -50,6 +50,8 @@ impl Shared {
         copy.set_len(metadata.len())?;
         // Looking for holes moves the position, so this needs an open file of its own.
         copy_data(&File::open(path)?, &copy)?;
+        // Sealing the mode of an executable file would also forbid writes.
+        copy.set_permissions(metadata.permissions())?;
         // This seal would keep the copy's processes from mapping it as their originals have.
         let seals = fcntl_get_seals(original).unwrap_or(SealFlags::empty()) - SealFlags::FUTURE_WRITE;
         fcntl_add_seals(&copy, seals)?;

@@ -74,7 +74,7 @@ impl Tracer {
 
     /// `adjtimex` shows a clock that NTP keeps within a millisecond. It knows nothing of jumps.
     fn adjust_clock(&self, tid: Tid, clock: c_int, address: u64) -> Result<i64, c_int> {
-        let modes = tid.read(address + offset_of!(libc::timex, modes) as u64).or(Err(EFAULT))?;
+        let modes = tid.read(address.wrapping_add(offset_of!(libc::timex, modes) as u64)).or(Err(EFAULT))?;
         if clock != libc::CLOCK_REALTIME {
             return Err(libc::EOPNOTSUPP);
         }
