@@ -242,3 +242,16 @@ fn an_error_that_may_hide_a_failure_has_a_schedule() {
     let replay = store.folder.run("replay run/inconclusive.schedule");
     assert!(text(&replay.stderr).contains("may be sound"), "{replay:?}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn rounds_of_crash_points_do_not_undo_a_raised_weight() {
+    let store = Store::moody("").with("rules", &5);
+    let flags = "--executions 24 --strategy rounds --liveness never --faults kill=2000 --workers 1";
+    let told = json(&store.fuzz(flags));
+    let applied = |kind: &str| {
+        let faults = told["faults"].as_array().unwrap().iter();
+        faults.filter(|it| it["kind"] == kind).filter_map(|it| it["applied"].as_u64()).sum::<u64>()
+    };
+    assert!(applied("kill") > 8 * applied("crash"), "{}", told["faults"]);
+}

@@ -5,6 +5,7 @@ use crate::call::{Address, Call, DONE, Result, count, fail};
 use crate::entry::Entry;
 use crate::layout::{NOBODY, field};
 use crate::lookup::{Found, Intent};
+use crate::opening::is_sink;
 use crate::paths::changed_location;
 use crate::state::SimulatedSyscalls;
 use crate::status::{self, SECOND};
@@ -173,7 +174,7 @@ impl SimulatedSyscalls {
         }
         let intent = if wanted & W_OK == 0 { Intent::Inspect } else { Intent::Change };
         let location = match self.follow_with(call, at, path, intent, flags & !libc::AT_EACCESS)? {
-            Found::Real(real) if wanted & W_OK == 0 || self.is_sink(&real.path) => return real.leave(call),
+            Found::Real(real) if wanted & W_OK == 0 || is_sink(&real.path) => return real.leave(call),
             Found::Real(real) if self.is_overlaid_directory(&real.path) => return DONE,
             Found::Synthetic(..) | Found::Open(_) if wanted & W_OK == 0 => return DONE,
             found => changed_location(found)?,

@@ -25,7 +25,7 @@ impl SimulatedSyscalls {
                 | S::sendmsg
                 | S::sendmmsg
         );
-        let waits = self.site.is_full && transfers && matches!(outcome, Ok(Outcome::Wait(..)));
+        let waits = transfers && matches!(outcome, Ok(Outcome::Wait(..)));
         let number = call.arguments[0] as c_int;
         match self.find(call, number).filter(|_| waits) {
             Some(_) if self.blocked.contains_key(&call.thread) => {}

@@ -32,14 +32,14 @@ fn is_name_of_thread(path: &Path) -> bool {
     }
 }
 
-impl SimulatedSyscalls {
-    /// Whether writing to this real file changes nothing on the machine.
-    pub(crate) fn is_sink(&self, path: &Path) -> bool {
-        let sinks = ["/dev/null", "/dev/zero", "/dev/full", "/dev/urandom", "/proc/self/coredump_filter"];
-        // Linux lets a process name only its own threads.
-        sinks.iter().any(|sink| path == *sink) || self.site.is_full && is_name_of_thread(path)
-    }
+/// Whether writing to this real file changes nothing on the machine.
+pub(crate) fn is_sink(path: &Path) -> bool {
+    let sinks = ["/dev/null", "/dev/zero", "/dev/full", "/dev/urandom", "/proc/self/coredump_filter"];
+    // Linux lets a process name only its own threads.
+    sinks.iter().any(|sink| path == *sink) || is_name_of_thread(path)
+}
 
+impl SimulatedSyscalls {
     pub(crate) fn open(
         &mut self,
         call: &mut Call<'_>,
@@ -88,7 +88,7 @@ impl SimulatedSyscalls {
             Found::Synthetic(path, entry) => self.open_synthetic(call, path, entry, flags).map(count),
             Found::Real(real) => match descriptor_at(call, &real.path) {
                 Some((number, rest)) if rest.as_os_str().is_empty() => self.reopen(call, number, flags),
-                _ if only_reads || self.is_sink(&real.path) => real.leave(call),
+                _ if only_reads || is_sink(&real.path) => real.leave(call),
                 _ if self.site.has_outbox && real.path == *OUTBOX => {
                     self.has_opened_outbox = true;
                     self.node.shared().boot.has_outbox = true;

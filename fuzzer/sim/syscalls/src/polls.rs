@@ -184,7 +184,7 @@ impl SimulatedSyscalls {
             if may_have_real_events && self.opened(epoll).quiet_at != Some(call.changes) {
                 real = call.real(S::epoll_wait, &[number as u64, buffer, room as u64, 0])?;
                 self.opened(epoll).quiet_at = (real == 0).then_some(call.changes);
-                self.opened(epoll).was_crowded = real == room && self.site.is_full;
+                self.opened(epoll).was_crowded = real == room;
             }
             if real > 1 && self.site.is_full {
                 // Linux's order depends on events that are over, which a snapshot does not keep.

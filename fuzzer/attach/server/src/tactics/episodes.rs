@@ -92,6 +92,13 @@ fn is_whole(enabled: &Enabled) -> bool {
     enabled.up == enabled.all_nodes() && enabled.paused() == 0 && enabled.cuts + enabled.clogs == 0
 }
 
+/// Whether the user has raised another fault's weight far more. This one then comes only as often as it is
+/// drawn, since a round has about nine faults and would undo that.
+fn is_outweighed(fault: Fault, generator: &ChoiceGenerator) -> bool {
+    let emphasis = |fault: &Fault| fault.emphasis(generator.faults());
+    FAULTS.iter().any(|other| emphasis(other) > 9 * emphasis(&fault))
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct Episodes {
     /// Bit set of the [`FAULTS`] of this execution. Some bugs need one kind several times, and no other.
@@ -209,14 +216,13 @@ impl Episodes {
             return self.plan_loads(node, rng);
         }
         let fault = self.draw_fault(generator, enabled, rng);
-        if fault == Some(FAILPOINT) && !is_steered && self.has_rounds {
-            return self.plan_failpoints(enabled, rng);
-        }
-        if fault == Some(Fault::CrashPoint) && !is_steered && self.has_rounds {
-            return self.plan_crash_points(enabled, rng);
-        }
-        if fault == Some(KILL) && !is_steered && self.has_rounds && Fault::PowerLoss.victims(enabled) == 0 {
-            return self.plan_kills(enabled, rng);
+        let in_rounds =
+            !is_steered && self.has_rounds && !fault.is_some_and(|it| is_outweighed(it, generator));
+        match fault.filter(|_| in_rounds) {
+            Some(FAILPOINT) => return self.plan_failpoints(enabled, rng),
+            Some(Fault::CrashPoint) => return self.plan_crash_points(enabled, rng),
+            Some(KILL) if Fault::PowerLoss.victims(enabled) == 0 => return self.plan_kills(enabled, rng),
+            _ => {}
         }
         let others = fault.map(|fault| fault.victims(enabled)).filter(|victims| victims >> node & 1 == 0);
         let node = others.and_then(|victims| rng.bit_of(victims)).unwrap_or(node);
@@ -345,7 +351,9 @@ impl Episodes {
         let resume = Fault::Server(ServerFault::Resume);
         self.actions.extend((0..enabled.nodes).map(|node| Action::Inject(resume, node)));
         // A node repairs its files when it starts.
-        if Chance(8).hits_fault(ChoiceKind::Crash, generator, rng) {
+        if !is_outweighed(Fault::CrashPoint, generator)
+            && Chance(8).hits_fault(ChoiceKind::Crash, generator, rng)
+        {
             self.actions.extend([Action::Inject(Fault::CrashPoint, victim), Action::Restart(victim), MS_100]);
         }
         self.actions.extend((0..enabled.nodes).map(Action::Restart));
