@@ -9,7 +9,7 @@ copy=$root/target/services/older
 names="chitchat fjall quinn"
 releases="chitchat@0.10.0 fjall@3.1.4 lsm-tree@3.1.4 quinn@0.11.1 quinn-proto@0.11.2"
 # Only the tests need the newest object_store.
-unused='object_store\|canopydb\|rumqtt'
+unused='object_store\|rumqtt'
 if [ $# -eq 0 ]; then
     names="slatedb $names"
     releases="slatedb@0.13.1 $releases"
