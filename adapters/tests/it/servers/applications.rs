@@ -255,3 +255,25 @@ fn rounds_of_crash_points_do_not_undo_a_raised_weight() {
     };
     assert!(applied("kill") > 8 * applied("crash"), "{}", told["faults"]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_stall_names_connections_that_a_power_loss_has_left_half_open() {
+    // n2 holds two connections to n1, which does not serve after a restart.
+    let server = "import socket
+if socket.gethostname() == 'n1':
+    door = socket.create_server(('', 81))
+else:
+    time.sleep(1)
+    held = [socket.create_connection(('n1', 81)) for _ in range(2)]
+";
+    let moody = format!("exec(open('{ROOT}/tests/servers/moody.py').read())");
+    let store = Store::moody("").with("nodes", &2).running(&format!("import time\n{server}{moody}"));
+    let node = format!("{} run.py stays-out", store.python);
+    let store = store.with("node", &node);
+    let told = |steps| text(&store.on_steps("replay --json", steps).stdout);
+    let after_crash = told("crash 1; recover 1,2");
+    assert!(after_crash.contains("2 half-open connections to n1"), "{after_crash}");
+    let after_kill = told("kill 1; recover 1,2");
+    assert!(after_kill.contains("waits for") && !after_kill.contains("half-open"), "{after_kill}");
+}

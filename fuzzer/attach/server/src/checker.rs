@@ -2,6 +2,7 @@
 
 use crate::config::{Action, Config};
 use crate::execution::Execution;
+use crate::half_open;
 use crate::history::{Entry, EntryType};
 use crate::lenses::Lens;
 use crate::recovery::RecoveryDriver;
@@ -201,14 +202,15 @@ impl Recovers<Servers> for ServerChecker {
     fn waits_for(&self, _now: &Recovering<'_, Servers>, node: NodeId) -> String {
         let record = self.execution.borrow_mut().record(node).clone();
         let what = if self.driver.borrow().is_writing() { "write" } else { "request" };
-        match record.error {
+        let wait = match record.error {
             _ if record.exits_after_faults > 0 => {
                 format!("its server to stay up (it {:.200})", record.last_exit.replace('\n', " "))
             }
             _ if self.config.node(node).client.is_none() => "nothing: it has no client".to_owned(),
             Some(error) => format!("a {what} that succeeds (its last got: {error:.200})"),
             None => "nothing: it serves".to_owned(),
-        }
+        };
+        wait + &half_open::describe(&self.execution.borrow(), node)
     }
 
     fn direct(&self, _now: &Recovering<'_, Servers>, enabled: &Enabled) -> Option<Direction> {

@@ -24,6 +24,7 @@ mod execution;
 mod failpoints;
 mod faults;
 mod functions;
+mod half_open;
 mod hints;
 mod history;
 mod inspector;
