@@ -13,5 +13,8 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: taiki-e/install-action@nextest
+      - uses: actions/setup-node@v6
+        with:
+          node-version-file: .node-version
       - uses: Swatinem/rust-cache@v2
       - run: .ci/run

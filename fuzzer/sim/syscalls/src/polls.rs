@@ -186,8 +186,9 @@ impl SimulatedSyscalls {
                 self.opened(epoll).quiet_at = (real == 0).then_some(call.changes);
                 self.opened(epoll).was_crowded = real == room;
             }
-            if real > 1 && self.site.is_full {
-                // Linux's order depends on events that are over, which a snapshot does not keep.
+            if (2..room).contains(&real) && self.site.is_full {
+                // Linux's order depends on events that are over, which a snapshot does not keep. A full
+                // buffer stays as it is, because its order tells whose turn it is.
                 let mut events = call.bytes(buffer, real * EVENT)?;
                 events.as_chunks_mut::<EVENT>().0.sort_by_key(|it| field!(it, libc::epoll_event, u64));
                 call.write(buffer, &events)?;

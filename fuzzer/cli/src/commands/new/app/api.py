@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import psycopg
@@ -12,6 +13,8 @@ class Shop(BaseHTTPRequestHandler):
         order = self.path.removeprefix("/orders/")
         with psycopg.connect(os.environ["DATABASE_URL"], autocommit=True) as db:
             if db.execute("insert into orders values (%s) on conflict do nothing", [order]).rowcount:
+                # This stands for a call to a payment service.
+                time.sleep(0.1)
                 db.execute("insert into jobs values (%s)", [order])
         self.reply(order)
 
