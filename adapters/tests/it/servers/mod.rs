@@ -149,7 +149,7 @@ fn nightly_each_fault_that_the_fault_model_allows_happens() {
         Store::new("draws").with("nodes", &2).with("workload", &"unique-ids").with("requests", &requests);
     for strategy in ["mixed", "rounds"] {
         let summary = json(
-            &store.fuzz(&format!("--strategy {strategy} --contract media=no-space --steps 2000 --workers 0")),
+            &store.fuzz(&format!("--strategy {strategy} --contract media=no-space --steps 6000 --workers 0")),
         );
         // An interpreter gets no failpoints.
         assert_eq!(summary["faults_untested"], json!(["failpoint"]), "{summary}");
