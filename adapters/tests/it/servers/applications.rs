@@ -38,6 +38,13 @@ fn counter(code: &str) -> Store {
     store.with("node", &node)
 }
 
+/// A sound counter whose reads show 0 for an hour after each restart.
+fn slow_reader() -> Store {
+    let moody = format!("open('{ROOT}/tests/servers/moody.py').read()");
+    let late = "{0 if has_restarted and time.monotonic() < begun + 3600 else load(key) or 0}";
+    counter("pass").running(&format!("exec({moody}.replace('{{load(key) or \"null\"}}', '{late}'))"))
+}
+
 #[test]
 #[ignore = "slow"]
 fn data_that_a_timer_brings_back_is_not_lost() {
@@ -51,6 +58,30 @@ fn data_that_a_timer_brings_back_is_not_lost() {
     counter("pass").expect(steps, 1, &["writes-survive", "also skipped 80 minutes"]);
     // The skip may have caused this exit, so the first verdict stands.
     counter("time.sleep(600); os._exit(1)").expect(steps, 1, &["FAILED  writes-survive"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn minutes_pass_before_any_skip_and_a_pass_after_one_gets_a_warning() {
+    // Like a job with a lease, the repair begins after 30 seconds, and gives up if it takes too long.
+    let leased = "time.sleep(30); begun = time.time(); time.sleep(4); \
+                  time.time() < begun + 5 and os.rename('late', 'sum')";
+    let steps = "request 1 add 3 client=1; timer 1 replies; request 1 read client=1; timer 1 replies; \
+                 kill 1; recover 1";
+    let output = counter(leased).on_steps("replay --log", steps);
+    assert!(output.status.success() && !text(&output.stdout).contains("clocks skip"), "{output:?}");
+    let flags = "--executions 6 --steps-max 20 --faults kill=2000,crash=0 --workers 1";
+    let output = slow_reader().fuzz(flags);
+    assert!(text(&output.stderr).contains("only after all clocks had skipped"), "{output:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_dependency_that_is_stopped_refuses_its_clients_for_a_while() {
+    let roles = json!({ "db": { "kind": "dependency", "node": "sh -c 'echo up; exec sleep 9999'" } });
+    let store = project(&roles, &[]).with("tests", &"true");
+    let starts = |steps| text(&store.on_steps("replay --log", steps).stdout).matches(" up\n").count();
+    assert_eq!([starts("stop 1; timer 1 1s"), starts("stop 1; timer 1 3s")], [1, 2]);
 }
 
 #[test]

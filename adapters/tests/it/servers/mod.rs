@@ -151,8 +151,8 @@ fn nightly_each_fault_that_the_fault_model_allows_happens() {
         let summary = json(
             &store.fuzz(&format!("--strategy {strategy} --contract media=no-space --steps 6000 --workers 0")),
         );
-        // An interpreter gets no failpoints.
-        assert_eq!(summary["faults_untested"], json!(["failpoint"]), "{summary}");
+        // An interpreter gets no failpoints, which the line `functions` says.
+        assert_eq!(summary["faults_untested"], json!([]), "{summary}");
         // These nodes send each other nothing, so faults of links have no effect to count.
         for kind in ["cut", "clog"] {
             let mut faults = summary["faults"].as_array().unwrap().iter();

@@ -204,8 +204,12 @@ impl Recovers<Servers> for ServerChecker {
         let what = if self.driver.borrow().is_writing() { "write" } else { "request" };
         let wait = match record.error {
             _ if record.exits_after_faults > 0 => {
-                format!("its server to stay up (it {:.200})", record.last_exit.replace('\n', " "))
+                // The first line says how it ended, and the last one mostly says why.
+                let mut lines = record.last_exit.lines();
+                let [how, why] = [lines.next(), lines.next_back()].map(Option::unwrap_or_default);
+                format!("its server to stay up (it {})", format!("{how:.200} {why:.200}").trim_end())
             }
+            _ if self.config.suite().is_some_and(|(at, _)| at == node) => "its tests to pass".to_owned(),
             _ if self.config.node(node).client.is_none() => "nothing: it has no client".to_owned(),
             Some(error) => format!("a {what} that succeeds (its last got: {error:.200})"),
             None => "nothing: it serves".to_owned(),
@@ -219,6 +223,9 @@ impl Recovers<Servers> for ServerChecker {
         if let (Direction::Inconclusive, Some(doubt)) = (&direction, execution.excuses.doubt) {
             *execution.server_counts.doubts.entry(doubt.text().to_owned()).or_default() += 1;
         }
+        let has_skipped = !execution.skipped.is_zero();
+        execution.server_counts.passed_after_skips +=
+            u64::from(matches!(direction, Direction::Progressed) && has_skipped);
         Some(execution.excuses.blame.judge_recovery(direction))
     }
 }

@@ -58,7 +58,7 @@ impl NodeStep<'_> {
         let me = self.node.me;
         let started = self.program(Role::Server).as_ref().map(|server| server.started);
         let execution = &mut *self.execution;
-        if execution.coverage.reach.lacks_any(me, probed) {
+        if self.config.has_breakpoints(me) && execution.coverage.reach.lacks_any(me, probed) {
             let is_restarting = execution.record(me).starts[Role::Server.slot()] > 1
                 && started.is_some_and(|started| execution.now < started + STARTING);
             let is_ready = execution.is_ready();

@@ -8,7 +8,7 @@ pub(crate) fn for_error(error: &str, config: &Config, node: NodeId) -> String {
     let error = error.to_ascii_lowercase();
     let all: [(bool, &[&str], &str); 3] = [
         (
-            config.node(node).kind != Some(Kind::App),
+            config.node(node).kind != Some(Kind::App) && config.suite().is_none_or(|(at, _)| at != node),
             &["no module named", "cannot find module", "could not import"],
             "The working directory is /node. With `kind = \"app\"`, it is the project's.",
         ),

@@ -30,6 +30,9 @@ pub(crate) const PACKETS: u8 = 2;
 const RESTART_AFTER: Duration = Duration::from_secs(1);
 /// If it keeps exiting, that pause doubles this often, since each start costs CPU time.
 const RESTART_DOUBLINGS: u32 = 4;
+/// A dependency that is stopped stays down this long. A start takes no simulated time, so its clients would
+/// otherwise never be refused.
+const DOWNTIME: Duration = Duration::from_secs(5);
 /// A server that has run for this long has started successfully.
 pub(crate) const STAYS_UP: Duration = Duration::from_secs(5);
 /// A server that has exited this often over bad data is not restarted, since each start costs CPU time.
@@ -425,7 +428,9 @@ impl NodeStep<'_> {
             // A server that was told to end may do so with any status, but it may not crash.
             Role::Server if is_stopping => {
                 self.execution.log(me, "the server has stopped");
-                self.node.starts_at = Some(self.execution.now + TICK);
+                let is_dependency = self.config.node(me).kind == Some(Kind::Dependency);
+                let downtime = if is_dependency { DOWNTIME.min(self.config.patience) } else { TICK };
+                self.node.starts_at = Some(self.execution.now + downtime);
             }
             Role::Server if is_allowed => {
                 self.execution.log(me, format_args!("the server {}", describe_exit(status)));

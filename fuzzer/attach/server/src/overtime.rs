@@ -1,16 +1,20 @@
 //! Gives the servers' own timers their turn before the liveness phase blames them for missing data or
 //! progress.
 //!
-//! A job queue may hand a task to another worker only after an hour. Simulating that hour would cost minutes,
-//! so all clocks skip ahead, as if the whole cluster were suspended. No role has agreed to that fault. So a
-//! skip can clear the servers, but nothing that goes wrong after one is blamed on them.
+//! First some minutes pass as usual, in which most leases expire. But a job queue may hand a task to another
+//! worker only after an hour. Simulating that hour would cost minutes, so all clocks then skip ahead, as if
+//! the whole cluster were suspended. No role has agreed to that fault. So a skip can clear the servers, but
+//! nothing that goes wrong after one is blamed on them.
 
 use crate::doubt::Doubt;
 use crate::execution::Execution;
-use crate::waits::THREE_SECONDS;
+use crate::waits::{TEN_SECONDS, THREE_SECONDS};
 use misrule_world::{Cluster, Direction};
 use std::time::Duration;
 
+/// This long passes before the first skip, unless that takes more system calls than these. A skip could end
+/// the lease of a job that has just begun again, and so lose what was only late.
+const BEFORE_SKIPS: (Duration, u64) = (Duration::from_mins(3), 40_000);
 /// The first skips double, from 2 to 2,048 seconds, so that a short timer expires before a long one.
 const DOUBLINGS: u32 = 11;
 /// Skips of a minute follow. A periodic task fires once in each, and may look for expired work only at every
@@ -24,12 +28,24 @@ pub(crate) enum Missing {
     Progress,
 }
 
+/// The run of the user's checks that comes just before the first skip.
+#[derive(Default, PartialEq, Eq)]
+enum Interim {
+    #[default]
+    Due,
+    Running,
+    Failed,
+}
+
 #[derive(Default)]
 pub(crate) struct Overtime {
     /// The verdict that waits for the end of the overtime.
     suspended: Option<(Missing, Direction)>,
     /// Whether what was missing has come.
     is_settled: bool,
+    /// The time and the cluster's system calls when it began.
+    begun: Option<(Duration, u64)>,
+    interim: Interim,
     skips: u32,
     /// After the last skip, time passes as usual until then.
     ends: Option<Duration>,
@@ -52,6 +68,9 @@ impl Overtime {
     /// Puts a verdict off. A later loss replaces an earlier one, since it names the data that is still
     /// missing.
     pub(crate) fn suspend(&mut self, missing: Missing, verdict: Direction) {
+        if self.interim == Interim::Running {
+            self.interim = Interim::Failed;
+        }
         match (self.suspended.as_ref().map(|(earlier, _)| *earlier), missing) {
             _ if self.is_settled => {}
             (None, _) | (Some(Missing::Data), Missing::Data) => self.suspended = Some((missing, verdict)),
@@ -61,10 +80,36 @@ impl Overtime {
         }
     }
 
+    fn is_before_skips(&mut self, execution: &Execution) -> bool {
+        let (time, work) = *self.begun.get_or_insert((execution.now, execution.work));
+        execution.now < time + BEFORE_SKIPS.0 && execution.work < work + BEFORE_SKIPS.1
+    }
+
+    /// Like [`next`](Self::next), for checks that are too costly to run after each step. `None` also once
+    /// before the first skip.
+    pub(crate) fn next_between_checks(
+        &mut self,
+        patience: Duration,
+        execution: &mut Execution,
+    ) -> Option<u8> {
+        if self.has_begun()
+            && self.skips == 0
+            && self.interim != Interim::Failed
+            && !self.is_before_skips(execution)
+        {
+            self.interim = Interim::Running;
+            return None;
+        }
+        self.next(patience, execution)
+    }
+
     /// The timer of the next step, whose skip this arranges. `None` once the overtime is over.
     pub(crate) fn next(&mut self, patience: Duration, execution: &mut Execution) -> Option<u8> {
         if self.is_settled || !self.has_begun() {
             return None;
+        }
+        if self.is_before_skips(execution) {
+            return Some(TEN_SECONDS);
         }
         if let Some(skip) = skip_number(self.skips) {
             self.skips += 1;

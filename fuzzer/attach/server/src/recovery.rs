@@ -86,9 +86,8 @@ impl RecoveryDriver {
         if self.overtime.has_begun() && execution.violation.is_some() {
             return self.overtime.conclude(Direction::Inconclusive, execution);
         }
-        // The user's checks are costly, so they run again only after the whole overtime.
         if self.ending.is_some()
-            && let Some(timer) = self.overtime.next(config.patience, execution)
+            && let Some(timer) = self.overtime.next_between_checks(config.patience, execution)
         {
             return self.wait(timer);
         }

@@ -186,7 +186,7 @@ impl NodeStep<'_> {
         self.execution.startup.stage = match (self.execution.startup.stage, &config.node(me).setup) {
             (Stage::Ready, ..) => return,
             (Stage::Syncing(nodes), ..) => {
-                self.execution.report_startup();
+                self.execution.report_startup(config);
                 // Only a start that misrule has given up can still be here when faults come.
                 if !self.execution.is_over() {
                     self.sync_disk();

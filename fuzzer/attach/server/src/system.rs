@@ -319,6 +319,7 @@ fn load_request(execution: &mut Execution, enabled: &Enabled, before: Duration) 
 }
 
 fn inner_choice(
+    config: &Config,
     execution: &mut Execution,
     enabled: &Enabled,
     links: &Messages<'_, Message>,
@@ -327,7 +328,7 @@ fn inner_choice(
         execution.excuses.unwatched.get_or_insert(Doubt::Unwatched);
     }
     if !execution.is_ready() {
-        execution.report_startup();
+        execution.report_startup(config);
     }
     if execution.is_over() {
         return None;
@@ -455,7 +456,7 @@ impl System for Servers {
 
     fn inner_choice(&self, enabled: &Enabled, links: &Messages<'_, Message>) -> Option<Choice> {
         let execution = &mut *self.execution.borrow_mut();
-        let choice = inner_choice(execution, enabled, links);
+        let choice = inner_choice(&self.config, execution, enabled, links);
         self.series.set(choice.map(|_| self.series.take().unwrap_or_else(Series::begin)));
         choice
     }

@@ -10,6 +10,8 @@ const LONG: [(&str, u64); 4] = [("10s", 10_000), ("1m", 60_000), ("10m", 600_000
 
 /// The timer `3s`.
 pub(crate) const THREE_SECONDS: u8 = Cluster::SECOND + 1;
+/// The first of the long timers.
+pub(crate) const TEN_SECONDS: u8 = Cluster::WAITS.len() as u8;
 
 /// The timer that ends once the cluster is [quiet](crate::quiet), and after a second at the latest. It is not
 /// listed as enabled either.

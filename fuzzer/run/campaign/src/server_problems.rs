@@ -28,6 +28,13 @@ pub(crate) fn unexercised(counts: &ServerCounts, summary: &Summary) -> Vec<Strin
             .iter()
             .map(|(what, count)| format!("{what} {} without any fault", counted(*count, "time"))),
     );
+    if counts.passed_after_skips > 0 {
+        warnings.push(format!(
+            "in {}, missing data came only after all clocks had skipped ahead; a skip also ends the leases of \
+             live workers, so that may hide a loss",
+            counted(counts.passed_after_skips, "liveness phase")
+        ));
+    }
     if counts.outboxes > 0 && counts.outbox_writes == 0 {
         let text = "a server opened the file for assertions but never wrote to it, so none of them was \
                     checked; its SDK may not flush";

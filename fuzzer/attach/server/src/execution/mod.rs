@@ -279,8 +279,10 @@ impl Execution {
     }
 
     /// Tells a user who waits how far step 0 has come.
-    pub(crate) fn report_startup(&self) {
+    pub(crate) fn report_startup(&self, config: &Config) {
         let state = match self.startup.awaited().filter(|_| self.violation.is_none()) {
+            // `prepare` runs in a cluster of its own, and the real start follows.
+            None if config.only_prepares => return,
             None => programs::Startup::Ended,
             Some(_) if self.is_over() => programs::Startup::Stopped,
             Some(awaited) => programs::Startup::Waits { now: self.now, awaited },

@@ -151,7 +151,12 @@ impl Episodes {
         };
         let has_power_losses = Fault::PowerLoss.victims(enabled) != 0;
         // An application that never loses power is killed in the midst of its work instead.
-        let fitted = |fault| if fault == Fault::CrashPoint && !has_power_losses { KILL } else { fault };
+        // Its dependencies are restarted.
+        let fitted = |fault| match fault {
+            Fault::CrashPoint if !has_power_losses => KILL,
+            Fault::PowerLoss | Fault::Outage if !has_power_losses => Fault::Server(ServerFault::Stop),
+            _ => fault,
+        };
         let emphasis = |fault: Fault| fault.emphasis(generator.faults());
         let is_certain = |fault| chance(fault) * emphasis(fault) > Chance::WHOLE * Chance::WHOLE;
         // Accepting or rejecting an even draw honors a weight only until it always accepts.

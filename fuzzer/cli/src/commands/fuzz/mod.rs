@@ -133,7 +133,7 @@ pub(super) struct Arguments {
     #[arg(value_parser = one_of(&SnapshotUse::ALL), ignore_case = true)]
     #[arg(help_heading = WORKERS)]
     snapshots: SnapshotUse,
-    /// Exit with 2 instead of 0 if the campaign missed something, e.g. a goal or a fault
+    /// Exit with 2 instead of 0 if the campaign missed something, e.g. a goal, or a fault that you asked for
     #[arg(long, help_heading = OUTPUT)]
     strict: bool,
     /// Exit with 1 only for new failures, not for those that the corpus records

@@ -15,7 +15,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use template::Template;
 
-/// Makes a project with a target to start from: code with a planted bug, a test, a corpus, a CI file
+/// Makes a project with a target to start from: an example with a bug, a test, a corpus, a CI file
 ///
 /// The project depends on misrule the way this program was installed: on the same commit of the git URL, on
 /// the same version of the packages, or on the path of the clone. In the last case it builds in the clone's
