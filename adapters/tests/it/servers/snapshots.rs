@@ -56,6 +56,20 @@ fn the_minimizer_and_crash_states_begin_from_copies() {
 
 #[test]
 #[ignore = "slow"]
+fn crash_states_restarts_a_single_server_once_from_each_disk_and_still_finds_a_loss() {
+    let steps = "request 1 put k0=7 client=1; timer 1 replies";
+    let told = |how| json(&Store::new(how).on_steps("crash-states server --json --schedule", steps));
+    let count = |told: &Value, name: &str| told[name].as_u64().unwrap();
+    let sound = told("syncs");
+    assert_eq!(sound["verdict"], "pass", "{sound}");
+    // Each of the two steps has the first image.
+    assert!(count(&sound, "states") <= count(&sound, "images") + 1, "{sound}");
+    assert!(count(&sound, "states") < count(&sound, "sets"), "{sound}");
+    assert_eq!(told("lazy")["verdict"], "fail");
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_minimizer_and_crash_states_trust_no_failure_that_only_a_copy_has() {
     let store = tangled("tells");
     let get = "request 1 get k0 client=1; timer 1 replies";

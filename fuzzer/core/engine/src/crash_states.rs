@@ -8,7 +8,9 @@ use crate::execute::{IfDisabled, Mode, apart, execute_explicit, follow};
 use crate::execution::{Execution, RecoveryEnd, Unwatched};
 use crate::fingerprint::Fingerprint;
 use crate::{examination_of, tactics_of};
-use misrule_world::{Choice, DiskEvents, Keep, NodeFault, NodeId, Report, Run, Snapshot, Violation, Watch};
+use misrule_world::{
+    Choice, CrashState, DiskEvents, Keep, NodeFault, NodeId, Report, Run, Snapshot, Violation, Watch,
+};
 use std::collections::BTreeSet;
 
 /// Bounds of an exploration.
@@ -36,6 +38,7 @@ pub struct CrashCounts {
     /// Sets of surviving units that the contract permits, summed over all crash points.
     pub sets: u64,
     /// States that a node restarted from. Sets of one crash point that leave the same disk image count once.
+    /// On a single server, so do those of consecutive points.
     pub states: u64,
     /// Distinct pairs of node and disk image among those states.
     pub images: u64,
@@ -99,6 +102,7 @@ pub fn crash_states(
         stopped: false,
         base: None,
         has_snapshots: false,
+        later_crash_suffices: false,
     };
     explorer.report.counts.complete = true;
     execute_explicit(explorer.run, mode, workload, &mut explorer.execution);
@@ -109,6 +113,7 @@ pub fn crash_states(
     let workload = explorer.execution.choices.clone();
     let enabled = explorer.run.enabled();
     explorer.has_snapshots = tactics_of(enabled).copier().is_some() && enabled.is_exact();
+    explorer.later_crash_suffices = tactics_of(enabled).later_crash_suffices(&workload, enabled);
     let mut before = Vec::with_capacity(workload.len() + 4);
     for (at, choice) in workload.iter().enumerate() {
         explorer.move_base(&before);
@@ -132,6 +137,8 @@ struct Explorer<'a> {
     /// A copy of processes after the steps with which all further executions begin.
     base: Option<(Snapshot, Execution)>,
     has_snapshots: bool,
+    /// Whether the states of a crash point wait for the next point, which may have the same ones.
+    later_crash_suffices: bool,
 }
 
 impl Explorer<'_> {
@@ -156,6 +163,18 @@ impl Explorer<'_> {
         crashes: u32,
     ) {
         let start = before.len();
+        // The previous crash point, and those of its states that are still to be recovered from.
+        let mut waiting: Option<(u16, Vec<CrashState>)> = None;
+        let mut recover_waiting = |explorer: &mut Self,
+                                   next: Option<(u16, Vec<CrashState>)>,
+                                   later: &[CrashState],
+                                   prefix: &[Choice]| {
+            let Some((at, mut states)) = std::mem::replace(&mut waiting, next) else { return };
+            states.retain(|state| later.iter().all(|it| it.image != state.image));
+            let point = |keep| Choice::CrashAt { node, at, keep };
+            let mut choices = [prefix, &[point(Keep::NONE), call]].concat();
+            explorer.recover_all(&mut choices, node, (start, &point), &states, rest, crashes);
+        };
         // The number of operations is not known in advance. The node survives the first point beyond the last
         // one.
         for at in 1..=u16::MAX {
@@ -167,7 +186,12 @@ impl Explorer<'_> {
             let dies = holds && self.run.enabled().up & (1 << node) == 0;
             let has_sent_early = self.run.enabled().last().disk_events.contains(DiskEvents::EARLY_SEND);
             if dies {
-                self.states(before, node, start, &point, rest, crashes);
+                let states = self.states(node);
+                if self.later_crash_suffices {
+                    recover_waiting(self, Some((at, states.clone())), &states, &before[..start]);
+                } else {
+                    self.recover_all(before, node, (start, &point), &states, rest, crashes);
+                }
             }
             before.truncate(start);
             // One more state: the disk is as at the previous crash point, but the node has already sent its
@@ -182,30 +206,45 @@ impl Explorer<'_> {
             }
         }
         before.extend([call, Choice::Crash { node, keep: Keep::NONE }]);
-        if !self.stopped && self.execute(before) && self.execution.skipped == 0 {
-            self.states(before, node, start + 1, &|keep| Choice::Crash { node, keep }, rest, crashes);
+        let last =
+            (!self.stopped && self.execute(before) && self.execution.skipped == 0).then(|| self.states(node));
+        recover_waiting(self, None, last.as_deref().unwrap_or_default(), &before[..start]);
+        if let Some(states) = last {
+            self.recover_all(
+                before,
+                node,
+                (start + 1, &|keep| Choice::Crash { node, keep }),
+                &states,
+                rest,
+                crashes,
+            );
         }
         before.truncate(start);
     }
 
-    /// Recovers from every state of one crash point. For each state, `point` makes the choice that replaces
-    /// the one at `crash` in `choices`.
-    fn states(
-        &mut self,
-        choices: &mut Vec<Choice>,
-        node: NodeId,
-        crash: usize,
-        point: &dyn Fn(Keep) -> Choice,
-        rest: &[Choice],
-        crashes: u32,
-    ) {
-        debug_assert!(matches!(choices[crash], Choice::Crash { .. } | Choice::CrashAt { .. }));
+    /// The states that the crash of the last execution may leave.
+    fn states(&mut self, node: NodeId) -> Vec<CrashState> {
         let found = self.run.crash_states(node, self.options.sets_max);
         let counts = &mut self.report.counts;
         counts.points += 1;
         counts.sets += found.sets as u64;
         counts.complete &= found.complete;
-        for state in found.states {
+        found.states
+    }
+
+    /// Recovers from states of one crash point. For each state, `point` makes the choice that replaces the
+    /// one at `crash` in `choices`.
+    fn recover_all(
+        &mut self,
+        choices: &mut Vec<Choice>,
+        node: NodeId,
+        (crash, point): (usize, &dyn Fn(Keep) -> Choice),
+        states: &[CrashState],
+        rest: &[Choice],
+        crashes: u32,
+    ) {
+        debug_assert!(matches!(choices[crash], Choice::Crash { .. } | Choice::CrashAt { .. }));
+        for state in states {
             if self.stopped {
                 break;
             }

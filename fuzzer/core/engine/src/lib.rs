@@ -140,6 +140,12 @@ pub trait Tactics: Send + Sync + RefUnwindSafe {
         None
     }
 
+    /// Whether a crash later in a step of this workload shows each failure of an earlier one that leaves the
+    /// same disk.
+    fn later_crash_suffices(&self, _workload: &[Choice], _enabled: &Enabled) -> bool {
+        false
+    }
+
     /// The first pass of the minimizer, if the nodes are processes. It should gain much in few executions.
     fn delete_large_parts(&self, minimizer: &mut Minimizer<'_>) {
         minimizer.delete_large_parts();

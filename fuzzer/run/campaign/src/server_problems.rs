@@ -30,8 +30,8 @@ pub(crate) fn unexercised(counts: &ServerCounts, summary: &Summary) -> Vec<Strin
     );
     if counts.passed_after_skips > 0 {
         warnings.push(format!(
-            "in {}, missing data came only after all clocks had skipped ahead; a skip also ends the leases of \
-             live workers, so that may hide a loss",
+            "in {}, missing data came only after all clocks had skipped ahead; a skip also ends the \
+             leases of live workers, so that may hide a loss",
             counted(counts.passed_after_skips, "liveness phase")
         ));
     }

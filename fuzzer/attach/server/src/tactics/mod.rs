@@ -140,6 +140,17 @@ impl Tactics for ServerTactics {
         Some(&ServerCopier)
     }
 
+    /// Clients only get more replies meanwhile. But a peer could learn more, and a new request of a load or a
+    /// command could excuse a loss.
+    fn later_crash_suffices(&self, workload: &[Choice], enabled: &Enabled) -> bool {
+        let Some(cluster) = enabled.cluster() else { return false };
+        let is_load = |choice: &Choice| match choice {
+            Choice::Request { operation, .. } => Some(*operation) == cluster.load,
+            _ => false,
+        };
+        enabled.nodes == 1 && cluster.commands == 0 && !workload.iter().any(is_load)
+    }
+
     fn delete_large_parts(&self, minimizer: &mut Minimizer<'_>) {
         passes::keep_named_request(minimizer);
         passes::delete_episodes(minimizer);
