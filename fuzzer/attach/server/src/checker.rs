@@ -5,6 +5,7 @@ use crate::execution::Execution;
 use crate::half_open;
 use crate::history::{Entry, EntryType};
 use crate::lenses::Lens;
+use crate::output::END_OF_LOG;
 use crate::recovery::RecoveryDriver;
 use crate::system::Servers;
 use misrule_history::specifications::Cell;
@@ -207,7 +208,11 @@ impl Recovers<Servers> for ServerChecker {
                 // The first line says how it ended, and the last one mostly says why.
                 let mut lines = record.last_exit.lines();
                 let [how, why] = [lines.next(), lines.next_back()].map(Option::unwrap_or_default);
-                format!("its server to stay up (it {})", format!("{how:.200} {why:.200}").trim_end())
+                let told = match how.strip_suffix(END_OF_LOG) {
+                    Some(how) if how.contains(why) => format!("{how:.300}"),
+                    _ => format!("{how:.200} {why:.200}"),
+                };
+                format!("its server to stay up (it {})", told.trim_end())
             }
             _ if self.config.suite().is_some_and(|(at, _)| at == node) => "its tests to pass".to_owned(),
             _ if self.config.node(node).client.is_none() => "nothing: it has no client".to_owned(),

@@ -10,6 +10,8 @@ use std::time::Duration;
 const TAIL: (usize, Duration) = (2_000, Duration::from_millis(100));
 /// Roughly how much of a log an error quotes. Errors are cut at 2,000 characters.
 const END_BYTES: usize = 800;
+/// These words come before those lines.
+pub(crate) const END_OF_LOG: &str = "; the end of its log:";
 /// What a line costs besides its text.
 const LINE_BYTES: usize = 64;
 /// misrule gives up on a program that prints more.
@@ -108,7 +110,7 @@ impl Output {
         }
         // The reason may stand before a long stack.
         let excerpt = lines.next().map_or_default(|_| excerpt(&self.tail()));
-        format!("{}; the end of its log:{end}", excerpt.lines().next().unwrap_or_default())
+        format!("{}{END_OF_LOG}{end}", excerpt.lines().next().unwrap_or_default())
     }
 }
 
