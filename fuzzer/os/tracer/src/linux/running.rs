@@ -142,17 +142,12 @@ impl Tracer {
         let tid = thread.tid;
         let process = thread.process;
         let ends_alone = thread.call.orig_rax == libc::SYS_exit as u64;
-        let stops_alone = self.stops_alone(id);
         let mut watched = self.watch.lock();
         debug_assert_eq!(watched.running, None, "one thread runs at a time");
         watched.running = Some(tid);
         drop(watched);
-        let stop = if stops_alone {
-            tid.next_stop().inspect(|stop| self.note_stop(tid, *stop))
-        } else {
-            // A thread that loads a program takes the ID of its process.
-            self.take_stops(|_, other, stop| other == tid || stop == Stop::Exec)
-        };
+        // A thread that loads a program takes the ID of its process.
+        let stop = self.take_stops(|_, other, stop| other == tid || stop == Stop::Exec);
         self.watch.lock().running = None;
         if matches!(stop, Ok(Stop::Ended(_)))
             && !(ends_alone && self.tasks.threads.values().any(|it| it.process == process))
@@ -174,34 +169,17 @@ impl Tracer {
     pub(super) fn take_stops(&mut self, is_last: impl Fn(&Self, Tid, Stop) -> bool) -> io::Result<Stop> {
         loop {
             let (tid, stop) = next_stop()?;
-            self.note_stop(tid, stop);
+            match stop {
+                Stop::Ended(status) => self.ended(tid, status),
+                Stop::Other if !self.tasks.threads.values().any(|thread| thread.tid == tid) => {
+                    self.tasks.early.insert(tid);
+                }
+                _ => {}
+            }
             if is_last(self, tid, stop) {
                 return Ok(stop);
             }
         }
-    }
-
-    fn note_stop(&mut self, tid: Tid, stop: Stop) {
-        match stop {
-            Stop::Ended(status) => self.ended(tid, status),
-            Stop::Other if !self.tasks.threads.values().any(|thread| thread.tid == tid) => {
-                self.tasks.early.insert(tid);
-            }
-            _ => {}
-        }
-    }
-
-    /// Whether it is enough to wait for this thread. A wait for any thread visits each one of each snapshot.
-    fn stops_alone(&self, id: Id) -> bool {
-        let thread = &self.tasks.threads[&id];
-        let ends_others = matches!(
-            number(&thread.call),
-            libc::SYS_execve | libc::SYS_execveat | libc::SYS_kill | libc::SYS_tkill | libc::SYS_tgkill
-        );
-        // Linux reports the end of a main thread only after the tracer has taken those of the others.
-        let others = || self.tasks.threads.iter().any(|(other, it)| it.process == id && *other != id);
-        // Only a server stops before `execve`.
-        self.server.is_some() && !ends_others && !(thread.process == id && others())
     }
 
     /// Runs the thread to the next start or end of a call.
