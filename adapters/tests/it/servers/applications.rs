@@ -308,3 +308,21 @@ else:
     let after_kill = told("kill 1; recover 1,2");
     assert!(after_kill.contains("waits for") && !after_kill.contains("half-open"), "{after_kill}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn only_an_application_gets_skips_for_a_pending_property() {
+    // It passes once an hour has gone by, as if the data that differs had expired.
+    let checker = r#"if grep -q '"value": *true'; then echo '{"verdict":"pass"}'
+        else echo '{"verdict":"pending","property":"replicas-agree"}'; fi"#;
+    let moody = format!("open('{ROOT}/tests/servers/moody.py').read()");
+    let late = "str(time.monotonic() > begun + 3600).lower()";
+    let store = counter("pass").running(&format!("exec({moody}.replace('os.urandom(8).hex()', '{late}'))"));
+    let store = store.with("workload", &"none").with("checker", &"sh check.sh");
+    let store =
+        store.with("requests", &json!({ "ask": { "send": "GET /0" }, "dump": { "send": "GET /id" } }));
+    let store = store.with("operations", &json!({ "ask": {}, "dump": { "when": "end" } }));
+    fs::write(store.folder.path().join("check.sh"), checker).unwrap();
+    assert_eq!(store.verdict("recover 1"), "replicas-agree");
+    store.with("kind", &"app").expect("recover 1", 0, &["all clocks skip"]);
+}

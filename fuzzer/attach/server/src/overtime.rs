@@ -46,6 +46,8 @@ pub(crate) struct Overtime {
     /// The time and the cluster's system calls when it began.
     begun: Option<(Duration, u64)>,
     interim: Interim,
+    /// Whether it ends where the skips would begin.
+    pub(crate) omits_skips: bool,
     skips: u32,
     /// After the last skip, time passes as usual until then.
     ends: Option<Duration>,
@@ -110,6 +112,9 @@ impl Overtime {
         }
         if self.is_before_skips(execution) {
             return Some(TEN_SECONDS);
+        }
+        if self.omits_skips {
+            return None;
         }
         if let Some(skip) = skip_number(self.skips) {
             self.skips += 1;

@@ -4,7 +4,7 @@
 //! node that serves must also show all of it. Then some node must take a write. Writes come last, because
 //! they could hide a loss. The rules that judge each round are in [`verdict`](crate::verdict).
 
-use crate::config::Config;
+use crate::config::{Config, Kind};
 use crate::doubt::Doubt;
 use crate::ending::{Ending, check_history};
 use crate::execution::{ClientHealth, Execution, NodeRecord};
@@ -95,6 +95,11 @@ impl RecoveryDriver {
         if let Some(missing) = self.missing(&direction).filter(|_| config.rules.has_overtime)
             && !may_hurry()
         {
+            // Among databases, `pending` mostly means that replicas differ. A skip would let the data expire
+            // in which they do.
+            let has_application =
+                bits(enabled.all_nodes()).any(|node| config.node(node).kind == Some(Kind::App));
+            self.overtime.omits_skips = self.ending.is_some() && missing == Missing::Data && !has_application;
             self.overtime.suspend(missing, direction.clone());
             if let Some(timer) = self.overtime.next(config.patience, execution) {
                 self.repeat(config, execution);

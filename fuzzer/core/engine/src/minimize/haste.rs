@@ -67,7 +67,10 @@ impl Minimizer<'_> {
         let guess = self.finish();
         drop(haste);
         let is_refuted = self.confirmed.as_ref().is_some_and(|confirmed| confirmed.is_last);
+        // The same execution shows that the result does not depend on snapshots.
+        let prefixes = self.items.prefixes.take();
         let fails = !is_refuted && self.fails_completely(&items_of(&guess.choices));
+        self.items.prefixes = prefixes;
         let choices = choices_of(&self.confirmed.take().expect("it was set above").items);
         let executions = self.executions;
         if fails {
@@ -93,12 +96,10 @@ impl Minimizer<'_> {
         }
     }
 
-    /// Goes on from a schedule if it fails without an early verdict, and without snapshots.
+    /// Goes on from a schedule if it fails without an early verdict.
     fn fails_completely(&mut self, items: &[Item]) -> bool {
         let haste = WAS_USED.take();
-        let prefixes = self.items.prefixes.take();
         let fails = self.fails(&Candidate::of(items, Repair::InFront, usize::MAX));
-        self.items.prefixes = prefixes;
         WAS_USED.set(haste);
         if fails {
             self.accept();
