@@ -125,6 +125,15 @@ pub fn crash_states(
     Ok(explorer.report)
 }
 
+/// A place at which a node loses power, and the states that this may leave.
+struct CrashPoint {
+    node: NodeId,
+    /// The choices that lead there, and the position of the crash among them.
+    choices: Vec<Choice>,
+    crash: usize,
+    states: Vec<CrashState>,
+}
+
 struct Explorer<'a> {
     run: &'a mut dyn Run,
     mode: Mode,
@@ -163,34 +172,24 @@ impl Explorer<'_> {
         crashes: u32,
     ) {
         let start = before.len();
-        // The previous crash point, and those of its states that are still to be recovered from.
-        let mut waiting: Option<(u16, Vec<CrashState>)> = None;
-        let mut recover_waiting = |explorer: &mut Self,
-                                   next: Option<(u16, Vec<CrashState>)>,
-                                   later: &[CrashState],
-                                   prefix: &[Choice]| {
-            let Some((at, mut states)) = std::mem::replace(&mut waiting, next) else { return };
-            states.retain(|state| later.iter().all(|it| it.image != state.image));
-            let point = |keep| Choice::CrashAt { node, at, keep };
-            let mut choices = [prefix, &[point(Keep::NONE), call]].concat();
-            explorer.recover_all(&mut choices, node, (start, &point), &states, rest, crashes);
-        };
+        // The previous crash point, with the states that are still to be recovered from.
+        let mut waiting = None;
         // The number of operations is not known in advance. The node survives the first point beyond the last
         // one.
         for at in 1..=u16::MAX {
-            let point = |keep| Choice::CrashAt { node, at, keep };
-            before.extend([point(Keep::NONE), call]);
+            before.extend([Choice::CrashAt { node, at, keep: Keep::NONE }, call]);
             let holds = self.execute(before);
             // A checker ended the execution, so the states of this point stay unknown.
             self.report.counts.complete &= holds;
             let dies = holds && self.run.enabled().up & (1 << node) == 0;
             let has_sent_early = self.run.enabled().last().disk_events.contains(DiskEvents::EARLY_SEND);
             if dies {
-                let states = self.states(node);
+                let point = self.point(node, before, start);
+                self.recover_unlike(waiting.take(), Some(&point), rest, crashes);
                 if self.later_crash_suffices {
-                    recover_waiting(self, Some((at, states.clone())), &states, &before[..start]);
+                    waiting = Some(point);
                 } else {
-                    self.recover_all(before, node, (start, &point), &states, rest, crashes);
+                    self.recover_all(point, rest, crashes);
                 }
             }
             before.truncate(start);
@@ -206,54 +205,54 @@ impl Explorer<'_> {
             }
         }
         before.extend([call, Choice::Crash { node, keep: Keep::NONE }]);
-        let last =
-            (!self.stopped && self.execute(before) && self.execution.skipped == 0).then(|| self.states(node));
-        recover_waiting(self, None, last.as_deref().unwrap_or_default(), &before[..start]);
-        if let Some(states) = last {
-            self.recover_all(
-                before,
-                node,
-                (start + 1, &|keep| Choice::Crash { node, keep }),
-                &states,
-                rest,
-                crashes,
-            );
+        let has_crashed = !self.stopped && self.execute(before) && self.execution.skipped == 0;
+        let last = has_crashed.then(|| self.point(node, before, start + 1));
+        self.recover_unlike(waiting, last.as_ref(), rest, crashes);
+        if let Some(point) = last {
+            self.recover_all(point, rest, crashes);
         }
         before.truncate(start);
     }
 
-    /// The states that the crash of the last execution may leave.
-    fn states(&mut self, node: NodeId) -> Vec<CrashState> {
+    /// The crash point of the last execution, which has run these choices.
+    fn point(&mut self, node: NodeId, choices: &[Choice], crash: usize) -> CrashPoint {
         let found = self.run.crash_states(node, self.options.sets_max);
         let counts = &mut self.report.counts;
         counts.points += 1;
         counts.sets += found.sets as u64;
         counts.complete &= found.complete;
-        found.states
+        CrashPoint { node, choices: choices.to_vec(), crash, states: found.states }
     }
 
-    /// Recovers from states of one crash point. For each state, `point` makes the choice that replaces the
-    /// one at `crash` in `choices`.
-    fn recover_all(
+    /// Recovers from those states of a crash point that the next one lacks.
+    fn recover_unlike(
         &mut self,
-        choices: &mut Vec<Choice>,
-        node: NodeId,
-        (crash, point): (usize, &dyn Fn(Keep) -> Choice),
-        states: &[CrashState],
+        point: Option<CrashPoint>,
+        next: Option<&CrashPoint>,
         rest: &[Choice],
         crashes: u32,
     ) {
-        debug_assert!(matches!(choices[crash], Choice::Crash { .. } | Choice::CrashAt { .. }));
+        let Some(mut point) = point else { return };
+        let later = next.map_or(&[][..], |next| &next.states);
+        point.states.retain(|state| later.iter().all(|it| it.image != state.image));
+        self.recover_all(point, rest, crashes);
+    }
+
+    fn recover_all(&mut self, point: CrashPoint, rest: &[Choice], crashes: u32) {
+        let CrashPoint { node, mut choices, crash, states } = point;
         for state in states {
             if self.stopped {
                 break;
             }
             self.images.insert((node, state.image));
-            choices[crash] = point(state.keep);
-            let holds = self.recovers(choices, node, rest);
+            let (Choice::Crash { keep, .. } | Choice::CrashAt { keep, .. }) = &mut choices[crash] else {
+                unreachable!("a crash point has its crash")
+            };
+            *keep = state.keep;
+            let holds = self.recovers(&choices, node, rest);
             // A restart repairs the disk, so a crash in the middle of it leaves states of its own.
             if crashes > 1 && holds {
-                self.call(choices, Choice::Restart { node }, rest, crashes - 1);
+                self.call(&mut choices, Choice::Restart { node }, rest, crashes - 1);
             }
         }
         self.stopped |= !(self.should_continue)(&self.report.counts);
