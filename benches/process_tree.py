@@ -1,8 +1,11 @@
 """What a running campaign has used. A child process holds its snapshots, so its own counters miss most of the work."""
 
+import json
 import os
+import subprocess
+import time
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 
 class Usage(NamedTuple):
@@ -30,3 +33,17 @@ def children(process: Path) -> list[int]:
     except (FileNotFoundError, ProcessLookupError):
         # A thread has ended meanwhile. The next sample counts the children again.
         return []
+
+
+def fuzz(command: list[str], out: Path, seconds: float) -> tuple[dict[str, Any], float]:
+    """Runs a campaign until it has used the CPU time. Returns its summary, and the time."""
+    used = 0.0
+    path = out.with_suffix(".json")
+    with path.open("w") as summary, subprocess.Popen([*command, f"--out={out}"], stdout=summary) as campaign:
+        while campaign.poll() is None and used < seconds:
+            time.sleep(0.2)
+            used = max(used, usage(campaign.pid).cpu_seconds)
+        campaign.terminate()
+    if used < seconds:
+        raise SystemExit(f"{command}: exit code {campaign.returncode} after {used:.0f} CPU seconds")
+    return json.loads(path.read_text()), used

@@ -9,17 +9,14 @@
 """
 
 import csv
-import json
 import math
-import subprocess
 import sys
 import tempfile
-import time
 from collections import defaultdict
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from process_tree import usage
+from process_tree import fuzz
 
 CPU_SECONDS = 45
 SEEDS = (1, 2, 3)
@@ -27,18 +24,9 @@ SEEDS = (1, 2, 3)
 
 def run(case: str, build: str, misrule: str, *arguments: str) -> None:
     for seed in SEEDS:
-        with tempfile.TemporaryDirectory() as scratch, Path(scratch, "summary").open("w+") as summary:
-            flags = f"--seed={seed} --workers=1 --stop-after=0 --no-minimize --no-explain --quiet --json"
-            used = 0.0
-            with subprocess.Popen([misrule, "fuzz", *arguments, *flags.split(), f"--out={scratch}/run"], stdout=summary) as it:
-                while it.poll() is None and used < CPU_SECONDS:
-                    time.sleep(0.2)
-                    used = max(used, usage(it.pid).cpu_seconds)
-                it.terminate()
-            if used < CPU_SECONDS:
-                sys.exit(f"{case}: exit code {it.returncode} after {used:.0f} CPU seconds")
-            summary.seek(0)
-            told = json.load(summary)
+        flags = f"--seed={seed} --workers=1 --stop-after=0 --no-minimize --no-explain --quiet --json"
+        with tempfile.TemporaryDirectory() as scratch:
+            told, used = fuzz([misrule, "fuzz", *arguments, *flags.split()], Path(scratch, "run"), CPU_SECONDS)
         failing = sum(failure["count"] for failure in told["failures"])
         print(case, build, seed, round(used, 1), told["executions"], failing, sep=",", flush=True)
 

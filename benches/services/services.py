@@ -9,15 +9,11 @@ README.md has the method.
 
 import argparse
 import csv
-import json
-import subprocess
 import sys
-import time
 from pathlib import Path
-from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from process_tree import usage
+from process_tree import fuzz
 
 PROGRAMS = Path(__file__).resolve().parents[2] / "target/services/release"
 USUAL = ("", "--faults heavy --liveness always")
@@ -37,20 +33,6 @@ CAMPAIGNS = {
     "rumqttd": USUAL,
     "slatedb": USUAL,
 }
-
-
-def fuzz(command: list[str], out: Path, seconds: float) -> tuple[dict[str, Any], float]:
-    """Runs a campaign until it has used the CPU time. Returns its summary, and the time."""
-    used = 0.0
-    path = out.with_suffix(".json")
-    with path.open("w") as summary, subprocess.Popen([*command, f"--out={out}"], stdout=summary) as campaign:
-        while campaign.poll() is None and used < seconds:
-            time.sleep(1)
-            used = max(used, usage(campaign.pid).cpu_seconds)
-        campaign.terminate()
-    if used < seconds:
-        raise SystemExit(f"{command}: exit code {campaign.returncode} after {used:.0f} CPU seconds")
-    return json.loads(path.read_text()), used
 
 
 def main() -> None:
