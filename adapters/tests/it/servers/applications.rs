@@ -1,4 +1,4 @@
-//! Applications: their kinds, their own tests, their clients, and verdicts that wait for their timers.
+//! Applications: their kinds, their own tests and their clients.
 
 use super::machine::after;
 use super::{ROOT, Store};
@@ -22,59 +22,6 @@ fn tested(worker: &str, tests: &str) -> Store {
     project(&roles, &[("worker.sh", worker), ("tests.sh", tests)]).with("tests", &"sh tests.sh")
 }
 
-const RESTORES_LATE: &str = "time.sleep(3700); save('sum', str(int(load('sum') or 0) + int(load('late'))))";
-
-/// A counter that forgets its sum at each start, unless this code brings it back.
-fn counter(code: &str) -> Store {
-    let moody = format!("exec(open('{ROOT}/tests/servers/moody.py').read())");
-    let program = format!(
-        "import _thread, os, time\ndef later():\n    {code}\n\
-         if os.path.exists('sum'): os.rename('sum', 'late'); _thread.start_new_thread(later, ())\n{moody}"
-    );
-    let read = json!({ "send": "GET /sum", "value": "/sum" });
-    let requests = json!({ "add": { "send": "POST /sum/{delta}" }, "read": read });
-    let store = Store::moody("").with("workload", &"g-counter").with("requests", &requests).running(&program);
-    let node = format!("{} run.py", store.python);
-    store.with("node", &node)
-}
-
-/// A sound counter whose reads show 0 for an hour after each restart.
-fn slow_reader() -> Store {
-    let moody = format!("open('{ROOT}/tests/servers/moody.py').read()");
-    let late = "{0 if has_restarted and time.monotonic() < begun + 3600 else load(key) or 0}";
-    counter("pass").running(&format!("exec({moody}.replace('{{load(key) or \"null\"}}', '{late}'))"))
-}
-
-#[test]
-#[ignore = "slow"]
-fn data_that_a_timer_brings_back_is_not_lost() {
-    let steps = "request 1 add 3 client=1; timer 1 replies; request 1 read client=1; timer 1 replies; \
-                 kill 1; recover 1";
-    counter(RESTORES_LATE).expect(steps, 0, &["all clocks skip"]);
-    // Without that read, the phase first tests whether reads can find a value at all.
-    let unread = "request 1 add 1 client=1; timer 1 replies; kill 1; recover 1";
-    counter(RESTORES_LATE).expect(unread, 0, &["all clocks skip"]);
-    counter("pass").expect(unread, 1, &["lacks the sum 1"]);
-    counter("pass").expect(steps, 1, &["writes-survive", "also skipped 80 minutes"]);
-    // The skip may have caused this exit, so the first verdict stands.
-    counter("time.sleep(600); os._exit(1)").expect(steps, 1, &["FAILED  writes-survive"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn minutes_pass_before_any_skip_and_a_pass_after_one_gets_a_warning() {
-    // Like a job with a lease, the repair begins after 30 seconds, and gives up if it takes too long.
-    let leased = "time.sleep(30); begun = time.time(); time.sleep(4); \
-                  time.time() < begun + 5 and os.rename('late', 'sum')";
-    let steps = "request 1 add 3 client=1; timer 1 replies; request 1 read client=1; timer 1 replies; \
-                 kill 1; recover 1";
-    let output = counter(leased).on_steps("replay --log", steps);
-    assert!(output.status.success() && !text(&output.stdout).contains("clocks skip"), "{output:?}");
-    let flags = "--executions 6 --steps-max 20 --faults kill=2000,crash=0 --workers 1";
-    let output = slow_reader().fuzz(flags);
-    assert!(text(&output.stderr).contains("only after all clocks had skipped"), "{output:?}");
-}
-
 #[test]
 #[ignore = "slow"]
 fn a_dependency_that_is_stopped_refuses_its_clients_for_a_while() {
@@ -82,42 +29,6 @@ fn a_dependency_that_is_stopped_refuses_its_clients_for_a_while() {
     let store = project(&roles, &[]).with("tests", &"true");
     let starts = |steps| text(&store.on_steps("replay --log", steps).stdout).matches(" up\n").count();
     assert_eq!([starts("stop 1; timer 1 1s"), starts("stop 1; timer 1 3s")], [1, 2]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn minimizing_does_not_turn_a_loss_into_a_delay() {
-    // One kill only delays the sum, and a second one loses it.
-    let store = counter(RESTORES_LATE);
-    let steps = "request 1 add 3 client=1; timer 1 replies; kill 1; timer 1 1s; kill 1; recover 1";
-    let output = store.on_steps("minimize --out small.schedule", steps);
-    let small = fs::read_to_string(store.folder.path().join("small.schedule")).unwrap();
-    assert_eq!(small.matches("\nkill 1").count(), 2, "{output:?}");
-    assert_eq!(json(&store.folder.run("replay --json small.schedule"))["property"], "writes-survive");
-}
-
-#[test]
-#[ignore = "slow"]
-fn minimizing_waits_out_only_the_last_loss_and_starts_at_the_request_that_it_names() {
-    let requests = json!({ "put": { "send": "PUT /1/{id}" }, "dump": { "send": "GET /1" } });
-    let operations = json!({ "put": { "args": { "id": "unique" } }, "dump": { "when": "end" } });
-    let store = Store::moody("").with("workload", &"none").with("checker", &"sh check.sh");
-    let store = store.with("requests", &requests).with("operations", &operations).with("patience", &4);
-    // The last order before a kill never ships.
-    let checker = r#"history=$(cat)
-        id=$(echo "$history" | sed '/"kill"/q' | grep -o '"id":[0-9]*' | tail -n 1 | cut -d : -f 2)
-        echo "$history" | grep -q '"kill"' && [ "$id" ] || { echo '{"verdict":"pass"}'; exit; }
-        echo >>asked
-        echo '{"verdict":"pending","property":"ships","message":"order '$id' is missing"}'"#;
-    fs::write(store.folder.path().join("check.sh"), checker).unwrap();
-    let puts = "request 1 put client=1; timer 1 replies; ".repeat(15);
-    let steps = format!("{puts}kill 1; {puts}recover 1");
-    let asked = || fs::read_to_string(store.folder.path().join("asked")).unwrap().len();
-    assert_eq!(store.verdict(&steps), "ships");
-    let whole_phase = asked();
-    let told = json(&store.on_steps("minimize --json --out small.schedule", &steps));
-    assert!(told["minimal"] == true && told["executions"].as_u64() < Some(20), "{told}");
-    assert!(asked() < 7 * whole_phase, "{} against {whole_phase}", asked());
 }
 
 #[test]
@@ -136,13 +47,6 @@ fn a_quiet_wait_ends_after_the_last_line_or_after_a_second() {
     assert!(matches!(ticks(30), (9 | 10, 1)));
     let store = Store::new("syncs").running("import time\ntime.sleep(0.5)\nprint('done')");
     assert_eq!(store.printed("request 1 run; timer 1 quiet"), ["done"], "a silent operator is at work");
-}
-
-#[test]
-#[ignore = "slow"]
-fn service_that_returns_only_after_a_skip_is_neither_a_pass_nor_a_failure() {
-    let store = after(Store::moody(""), "if again: time.sleep(600)");
-    store.expect("kill 1; recover 1", 2, &["only after the clocks had skipped"]);
 }
 
 #[test]
@@ -307,22 +211,4 @@ else:
     assert!(after_crash.contains("2 half-open connections to n1"), "{after_crash}");
     let after_kill = told("kill 1; recover 1,2");
     assert!(after_kill.contains("waits for") && !after_kill.contains("half-open"), "{after_kill}");
-}
-
-#[test]
-#[ignore = "slow"]
-fn only_an_application_gets_skips_for_a_pending_property() {
-    // It passes once an hour has gone by, as if the data that differs had expired.
-    let checker = r#"if grep -q '"value": *true'; then echo '{"verdict":"pass"}'
-        else echo '{"verdict":"pending","property":"replicas-agree"}'; fi"#;
-    let moody = format!("open('{ROOT}/tests/servers/moody.py').read()");
-    let late = "str(time.monotonic() > begun + 3600).lower()";
-    let store = counter("pass").running(&format!("exec({moody}.replace('os.urandom(8).hex()', '{late}'))"));
-    let store = store.with("workload", &"none").with("checker", &"sh check.sh");
-    let store =
-        store.with("requests", &json!({ "ask": { "send": "GET /0" }, "dump": { "send": "GET /id" } }));
-    let store = store.with("operations", &json!({ "ask": {}, "dump": { "when": "end" } }));
-    fs::write(store.folder.path().join("check.sh"), checker).unwrap();
-    assert_eq!(store.verdict("recover 1"), "replicas-agree");
-    store.with("kind", &"app").expect("recover 1", 0, &["all clocks skip"]);
 }

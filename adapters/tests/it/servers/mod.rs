@@ -13,6 +13,7 @@ mod faults;
 mod files;
 mod guards;
 mod machine;
+mod overtime;
 mod own_checkers;
 mod passes;
 mod roles;

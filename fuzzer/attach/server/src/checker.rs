@@ -5,7 +5,6 @@ use crate::execution::Execution;
 use crate::half_open;
 use crate::history::{Entry, EntryType};
 use crate::lenses::Lens;
-use crate::output::END_OF_LOG;
 use crate::recovery::RecoveryDriver;
 use crate::system::Servers;
 use misrule_history::specifications::Cell;
@@ -205,16 +204,9 @@ impl Recovers<Servers> for ServerChecker {
         let what = if self.driver.borrow().is_writing() { "write" } else { "request" };
         let wait = match record.error {
             _ if record.exits_after_faults > 0 => {
-                // The first line says how it ended, and the last one mostly says why.
-                let mut lines = record.last_exit.lines();
-                let [how, why] = [lines.next(), lines.next_back()].map(Option::unwrap_or_default);
-                let told = match how.strip_suffix(END_OF_LOG) {
-                    Some(how) if how.contains(why) => format!("{how:.300}"),
-                    _ => format!("{how:.200} {why:.200}"),
-                };
-                format!("its server to stay up (it {})", told.trim_end())
+                format!("its server to stay up (it {:.400})", record.last_exit)
             }
-            _ if self.config.suite().is_some_and(|(at, _)| at == node) => "its tests to pass".to_owned(),
+            _ if self.config.node(node).has_suite() => "its tests to pass".to_owned(),
             _ if self.config.node(node).client.is_none() => "nothing: it has no client".to_owned(),
             Some(error) => format!("a {what} that succeeds (its last got: {error:.200})"),
             None => "nothing: it serves".to_owned(),

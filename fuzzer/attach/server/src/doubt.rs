@@ -16,6 +16,7 @@ pub(crate) enum Doubt {
     HangingCommand,
     FinalRequests,
     Late,
+    AgreesLate,
     Tests,
 }
 
@@ -39,6 +40,9 @@ impl Doubt {
             Self::FinalRequests => "the requests for the end failed",
             Self::Tests => "the tests failed, but a disk or an operator may be the cause",
             Self::Late => "the servers recovered only after the clocks had skipped ahead (see `patience`)",
+            Self::AgreesLate => {
+                "a pending property held only after minutes, in which data may have expired (see `patience`)"
+            }
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::antithesis::Prefix;
 use crate::config::{Config, Kind, OwnChecker};
 use crate::doubt::Doubt;
 use crate::execution::Execution;
-use crate::node::STAYS_UP;
+use crate::exits::STAYS_UP;
 use crate::overtime::Missing;
 use crate::own_checker::{self, Verdict};
 use crate::suite;
@@ -316,7 +316,8 @@ impl Ending {
             Ok(Verdict::Pass) => Some(Direction::Progressed),
             Ok(Verdict::Pending(_)) if is_patient(passed, config, execution) => None,
             Ok(Verdict::Pending(complaint)) if is_whole && !execution.has_failed_disk() => {
-                Some(self.blame(Missing::Data, Direction::Failed(complaint.violation())))
+                let missing = if config.has_only_replicas() { Missing::Agreement } else { Missing::Data };
+                Some(self.blame(missing, Direction::Failed(complaint.violation())))
             }
             Ok(_) => Some(execution.give_up(Doubt::Undecided)),
         }

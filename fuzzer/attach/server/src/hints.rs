@@ -1,6 +1,6 @@
 //! Explains the complaints with which a program often refuses to start on a node, but not natively.
 
-use crate::config::{Config, Kind};
+use crate::config::Config;
 use misrule_world::NodeId;
 
 /// The sentences to append to an error of step 0 that quotes a program on this node.
@@ -8,7 +8,7 @@ pub(crate) fn for_error(error: &str, config: &Config, node: NodeId) -> String {
     let error = error.to_ascii_lowercase();
     let all: [(bool, &[&str], &str); 3] = [
         (
-            config.node(node).kind != Some(Kind::App) && config.suite().is_none_or(|(at, _)| at != node),
+            config.node(node).site.overlays.project().is_none(),
             &["no module named", "cannot find module", "could not import"],
             "The working directory is /node. With `kind = \"app\"`, it is the project's.",
         ),

@@ -21,12 +21,14 @@ mod doubt;
 mod ending;
 mod events;
 mod execution;
+mod exits;
 mod failpoints;
 mod faults;
 mod functions;
 mod half_open;
 mod hints;
 mod history;
+mod inner_choices;
 mod inspector;
 mod lag;
 mod lenses;
@@ -101,7 +103,7 @@ pub fn server() -> Target {
     .contract("tcp,ordered,names=journalled")
     .specification(Named::KeyValue)
     .lenses(&lenses::LENSES.map(|(name, _)| name))
-    .properties(&[node::RUNS, patterns::CLEAN, recovery::WRITES_SURVIVE, commands::SUCCEED, suite::PASS])
+    .properties(&[exits::RUNS, patterns::CLEAN, recovery::WRITES_SURVIVE, commands::SUCCEED, suite::PASS])
     .formerly("rules", "3")
     .steps_max(120);
     for property in config::workloads().flat_map(|entry| entry.properties) {

@@ -10,8 +10,6 @@ use std::time::Duration;
 const TAIL: (usize, Duration) = (2_000, Duration::from_millis(100));
 /// Roughly how much of a log an error quotes. Errors are cut at 2,000 characters.
 const END_BYTES: usize = 800;
-/// These words come before those lines.
-pub(crate) const END_OF_LOG: &str = "; the end of its log:";
 /// What a line costs besides its text.
 const LINE_BYTES: usize = 64;
 /// misrule gives up on a program that prints more.
@@ -109,8 +107,13 @@ impl Output {
             end = format!("\n{line:.300}{end}");
         }
         // The reason may stand before a long stack.
-        let excerpt = lines.next().map_or_default(|_| excerpt(&self.tail()));
-        format!("{}{END_OF_LOG}{end}", excerpt.lines().next().unwrap_or_default())
+        let headline = lines.next().map_or_default(|_| self.headline());
+        format!("{headline}; the end of its log:{end}")
+    }
+
+    /// The line that most likely says why the program has ended, to append to an error.
+    pub(crate) fn headline(&self) -> String {
+        excerpt(&self.tail()).lines().next().unwrap_or_default().to_owned()
     }
 }
 

@@ -9,7 +9,8 @@
 use crate::doubt::Doubt;
 use crate::execution::Execution;
 use crate::waits::{TEN_SECONDS, THREE_SECONDS};
-use misrule_world::{Cluster, Direction};
+use misrule_engine::repeats;
+use misrule_world::{Cluster, Direction, cancel};
 use std::time::Duration;
 
 /// This long passes before the first skip, unless that takes more system calls than these. A skip could end
@@ -25,6 +26,9 @@ const TURNS: u32 = 12;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Missing {
     Data,
+    /// A `pending` property of replicas. It gets no skips, which could make the data in which they differ
+    /// expire, or make one of them copy its peer anew.
+    Agreement,
     Progress,
 }
 
@@ -46,8 +50,6 @@ pub(crate) struct Overtime {
     /// The time and the cluster's system calls when it began.
     begun: Option<(Duration, u64)>,
     interim: Interim,
-    /// Whether it ends where the skips would begin.
-    pub(crate) omits_skips: bool,
     skips: u32,
     /// After the last skip, time passes as usual until then.
     ends: Option<Duration>,
@@ -75,10 +77,10 @@ impl Overtime {
         }
         match (self.suspended.as_ref().map(|(earlier, _)| *earlier), missing) {
             _ if self.is_settled => {}
-            (None, _) | (Some(Missing::Data), Missing::Data) => self.suspended = Some((missing, verdict)),
-            // The nodes serve again, and a skip may have made their data expire.
-            (Some(Missing::Progress), Missing::Data) => self.is_settled = true,
             (Some(_), Missing::Progress) => {}
+            // The nodes serve again, and a skip may have made their data expire.
+            (Some(Missing::Progress), _) => self.is_settled = true,
+            _ => self.suspended = Some((missing, verdict)),
         }
     }
 
@@ -113,7 +115,7 @@ impl Overtime {
         if self.is_before_skips(execution) {
             return Some(TEN_SECONDS);
         }
-        if self.omits_skips {
+        if matches!(self.suspended, Some((Missing::Agreement, _))) {
             return None;
         }
         if let Some(skip) = skip_number(self.skips) {
@@ -128,14 +130,22 @@ impl Overtime {
     pub(crate) fn conclude(&self, end: Direction, execution: &mut Execution) -> Direction {
         let Some((missing, suspended)) = &self.suspended else { return end };
         let may_have_come = matches!(execution.excuses.doubt, Some(Doubt::CatchesUp | Doubt::FinalRequests));
-        match end {
-            Direction::Step(_) | Direction::Request { .. } => end,
-            _ if let Some(doubt) = execution.excuses.unwatched => execution.give_up(doubt),
-            Direction::Progressed if *missing == Missing::Data => end,
-            Direction::Progressed => execution.give_up(Doubt::Late),
-            _ if self.is_settled || may_have_come => execution.give_up(Doubt::Late),
-            _ => suspended.clone(),
+        if matches!(end, Direction::Step(_) | Direction::Request { .. }) {
+            return end;
         }
+        execution.server_counts.overtimes_ended += u64::from(!cancel::requested());
+        let cleared = match end {
+            _ if let Some(doubt) = execution.excuses.unwatched => execution.give_up(doubt),
+            Direction::Progressed => match missing {
+                Missing::Data => end,
+                Missing::Agreement => execution.give_up(Doubt::AgreesLate),
+                Missing::Progress => execution.give_up(Doubt::Late),
+            },
+            _ if self.is_settled || may_have_come => execution.give_up(Doubt::Late),
+            _ => return suspended.clone(),
+        };
+        repeats::note_withdrawn();
+        cleared
     }
 }
 

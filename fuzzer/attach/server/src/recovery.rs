@@ -4,7 +4,7 @@
 //! node that serves must also show all of it. Then some node must take a write. Writes come last, because
 //! they could hide a loss. The rules that judge each round are in [`verdict`](crate::verdict).
 
-use crate::config::{Config, Kind};
+use crate::config::Config;
 use crate::doubt::Doubt;
 use crate::ending::{Ending, check_history};
 use crate::execution::{ClientHealth, Execution, NodeRecord};
@@ -12,8 +12,7 @@ use crate::lag::{Lack, source_of};
 use crate::overtime::{Missing, Overtime};
 use crate::verdict::{Facts, Round, Source, Verdict, judge};
 use crate::waits::THREE_SECONDS;
-use misrule_engine::MAY_LAG;
-use misrule_engine::may_hurry;
+use misrule_engine::{MAY_LAG, may_hurry, repeats};
 use misrule_world::{
     Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
 };
@@ -93,13 +92,9 @@ impl RecoveryDriver {
         }
         let direction = self.next_in_time(config, execution, enabled);
         if let Some(missing) = self.missing(&direction).filter(|_| config.rules.has_overtime)
-            && !may_hurry()
+            && (self.overtime.has_begun() || !may_end_early(&direction, execution))
         {
-            // Among databases, `pending` mostly means that replicas differ. A skip would let the data expire
-            // in which they do.
-            let has_application =
-                bits(enabled.all_nodes()).any(|node| config.node(node).kind == Some(Kind::App));
-            self.overtime.omits_skips = self.ending.is_some() && missing == Missing::Data && !has_application;
+            execution.server_counts.overtimes_begun += u64::from(!self.overtime.has_begun());
             self.overtime.suspend(missing, direction.clone());
             if let Some(timer) = self.overtime.next(config.patience, execution) {
                 self.repeat(config, execution);
@@ -292,7 +287,10 @@ impl RecoveryDriver {
         };
         let facts = self.facts(config, execution);
         let now = execution.now;
-        match judge(round, &facts) {
+        let hurried = Some(judge(round, &Facts { is_hurried: true, ..facts }));
+        let hurried = hurried.filter(|it| matches!(it, Verdict::Stall | Verdict::Loss));
+        let verdict = judge(round, &facts);
+        match hurried.filter(|it| *it != verdict && may_hurry()).unwrap_or(verdict) {
             Verdict::Again => {}
             Verdict::AgainAfter(pause) => self.pauses_until = now + pause,
             Verdict::Write => {
@@ -351,6 +349,7 @@ impl RecoveryDriver {
     fn facts(&self, config: &Config, execution: &Execution) -> Facts {
         Facts {
             patience: config.patience,
+            is_hurried: false,
             passed: execution.now.saturating_sub(self.begun),
             outage: execution.now.saturating_sub(self.begun.max(self.served_until)),
             has_bad_disk: execution.has_failed_disk(),
@@ -388,6 +387,12 @@ impl RecoveryDriver {
         }
         loss
     }
+}
+
+/// Whether a verdict needs no overtime, because nobody will see it as it is.
+fn may_end_early(verdict: &Direction, execution: &Execution) -> bool {
+    // With a doubt about the server, the verdict would become an error that ends the campaign.
+    may_hurry() || repeats::is_only_counted(&execution.excuses.blame.judge_recovery(verdict.clone()))
 }
 
 /// The end of the phase, after the checks that wait for it.

@@ -372,16 +372,24 @@ impl Running {
         frames.map(|frame| format!("\nstack: {frame:.120}")).collect::<Vec<_>>().concat()
     }
 
-    /// The text to append to an error: the unsupported calls that the program has tried, and the end of its
-    /// log.
+    /// The text to append to an error: what misrule has denied the program, and the end of its log.
     pub(crate) fn last_lines(&self) -> String {
+        format!("{}{}{}", self.denied(), self.output.end(), self.stack())
+    }
+
+    /// Like [`last_lines`](Self::last_lines), with only the line that says why the program has ended.
+    pub(crate) fn reason(&self) -> String {
+        self.denied() + &self.output.headline()
+    }
+
+    fn denied(&self) -> String {
         let lacked = self.lacked.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
         let lacked =
             if lacked.is_empty() { lacked } else { format!("; it has tried {lacked}, which misrule lacks") };
         let refused = self.syscalls().refused.clone();
         let refused =
             refused.map(|path| format!("; it could not write {}, which is read-only", path.display()));
-        format!("{lacked}{}{}{}", refused.unwrap_or_default(), self.output.end(), self.stack())
+        lacked + &refused.unwrap_or_default()
     }
 
     /// Kills the program and closes its descriptors. Its node keeps running.

@@ -33,6 +33,8 @@ pub struct Numbers {
     pub check_executions: u64,
     /// The default number of steps in each of them.
     pub check_steps: u32,
+    /// From a schedule of processes with at most this many steps, the minimizer deletes no large chunks.
+    pub short_schedule: usize,
 }
 
 impl Numbers {
@@ -52,5 +54,6 @@ impl Numbers {
         steps_to_reach_goals: 1_000_000,
         check_executions: 100,
         check_steps: 1_000,
+        short_schedule: 0,
     };
 }

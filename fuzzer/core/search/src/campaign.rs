@@ -305,6 +305,11 @@ impl Campaign<'_> {
         self.target.capabilities().replays_exactly && self.options.minimize != Budget::NONE
     }
 
+    /// Whether no failure but the first with each fingerprint is examined or reported.
+    pub(crate) fn only_counts_repeats(&self) -> bool {
+        !self.tells_bugs_apart() && !self.has_excuses()
+    }
+
     /// Whether the regression corpus has an entry with this failure's fingerprint, and a similar profile if
     /// it has one. This executes the entries, so only a worker may call it.
     pub(crate) fn has_kept(&self, failure: &Failure) -> bool {

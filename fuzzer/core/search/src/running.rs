@@ -1,7 +1,7 @@
 //! Runs one task: replays its entry of the regression corpus or its seeds, or searches until its budget is
 //! spent.
 
-use crate::afl::{Focus, FuzzLoop, Settings, Start};
+use crate::afl::{Focus, FuzzLoop, Seen, Settings, Start};
 use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::following::{Following, SpecCache, SpecSampler};
@@ -157,7 +157,7 @@ impl TaskRunner<'_> {
             strategy,
             settings,
             archive: before.clone(),
-            seen,
+            seen: Seen { counts: seen, has_withdrawn: task.has_withdrawn },
             focus: focus(campaign),
             saturated: task.granularity.saturated().collect(),
             snapshots,

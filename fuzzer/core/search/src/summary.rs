@@ -77,6 +77,8 @@ pub struct Summary {
     pub calls: CallCounts,
     /// How recoveries ended.
     pub recovery: RecoverySummary,
+    /// Whether more time has withdrawn the verdict of a recovery, so that none may end early.
+    pub has_withdrawn: bool,
     /// The cost and the results of each mutator.
     pub mutators: Vec<MutatorYield>,
     /// Hash of all executions, the archive and the failures; it does not depend on the clock.
@@ -142,6 +144,7 @@ impl Summary {
         self.snapshots.add(&other.snapshots);
         self.functions.add(&other.functions);
         self.recovery.add(other.recovery);
+        self.has_withdrawn |= other.has_withdrawn;
         self.disk_events.insert(other.disk_events);
         if self.mutators.is_empty() {
             self.mutators.clone_from(&other.mutators);

@@ -42,6 +42,8 @@ pub struct Task {
     pub(crate) granularity: Granularity,
     /// How often each failure was seen.
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
+    /// Whether more time has withdrawn a verdict so far.
+    pub(crate) has_withdrawn: bool,
     /// The outlines of the outliers so far.
     pub(crate) outlines: Outlines,
     /// How many new failures end the task; 0 for no limit.

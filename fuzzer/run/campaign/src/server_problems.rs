@@ -2,6 +2,7 @@
 
 use crate::plan::Plan;
 use crate::vary;
+use misrule_files::functions::packages;
 use misrule_report::terminal::{counted, grouped};
 use misrule_search::{Conformance, Summary};
 use misrule_world::{Contract, FaultProfile, NodeFault, ServerCounts, ServerFault};
@@ -34,6 +35,11 @@ pub(crate) fn unexercised(counts: &ServerCounts, summary: &Summary) -> Vec<Strin
              leases of live workers, so that may hide a loss",
             counted(counts.passed_after_skips, "liveness phase")
         ));
+    }
+    if counts.overtimes_begun > counts.overtimes_ended {
+        let text = "the campaign ended while a liveness phase waited for missing data or progress, which may \
+                    be a failure; `fuzz --resume` with more time decides it";
+        warnings.push(text.to_owned());
     }
     if counts.outboxes > 0 && counts.outbox_writes == 0 {
         let text = "a server opened the file for assertions but never wrote to it, so none of them was \
@@ -98,13 +104,16 @@ pub(crate) fn impossible_faults(plan: &Plan<'_>) -> Vec<String> {
 }
 
 /// The faults that the campaign was allowed to inject, and that never happened.
-pub fn untested_faults(counts: &ServerCounts, plan: &Plan<'_>) -> Vec<&'static str> {
+pub fn untested_faults(counts: &ServerCounts, summary: &Summary, plan: &Plan<'_>) -> Vec<&'static str> {
     let contracts = vary::contracts(&plan.search.varied, plan.setup.contract);
     let may_jump = plan.setup.settings.iter().any(|(name, value)| name == "jumps" && value != "0");
+    // The summary's line `functions` says why a server has none.
+    let has_functions = !packages(&summary.functions).is_empty();
     let is_allowed = |kind: &ServerFault| {
         plan.search.faults.draws_choice(kind.at(0, 0))
             && contracts.iter().any(|contract| contract.allows_server_fault(*kind))
             && counts.roles_allow(NodeFault::Server(*kind))
+            && (has_functions || *kind != ServerFault::Failpoint)
             && (may_jump || *kind != ServerFault::ClockJump)
     };
     let untested = ServerFault::faults().filter(is_allowed).filter(|kind| counts.of(*kind) == 0);

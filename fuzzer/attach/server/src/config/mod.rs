@@ -226,6 +226,13 @@ impl Config {
         self.commands(|prefix| prefix == Prefix::Suite).first().copied()
     }
 
+    /// Whether the servers are several instances of one program, and no application.
+    pub(crate) fn has_only_replicas(&self) -> bool {
+        let servers: Vec<_> = self.nodes.iter().filter(|node| node.has_server()).collect();
+        servers.len() > 1
+            && servers.iter().all(|node| node.kind.is_none() && node.server_words == servers[0].server_words)
+    }
+
     /// Whether a built-in client asks for the server's status by itself.
     pub(crate) fn polls_status(&self) -> bool {
         self.templates.get(STATUS).is_some_and(|template| !template.is_own)

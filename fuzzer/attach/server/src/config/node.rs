@@ -32,6 +32,8 @@ pub(crate) enum Client {
 pub(crate) struct NodeConfig {
     /// The server, and then each of its upgrades. Empty if the node has no server.
     pub(crate) versions: Vec<Program>,
+    /// The first two words of the setting `node` that are no flags, such as a program and its script.
+    pub(super) server_words: Vec<String>,
     pub(crate) first_of_role: NodeId,
     /// Empty if the cluster has no roles.
     pub(crate) role: String,
@@ -206,6 +208,11 @@ fn project_directory() -> std::io::Result<PathBuf> {
     std::path::absolute(located("misrule.toml"))?.with_file_name(".").canonicalize()
 }
 
+fn leading_words(command: &str) -> Vec<String> {
+    let words = shlex::split(command).unwrap_or_default();
+    words.into_iter().filter(|word| !word.starts_with('-')).take(2).collect()
+}
+
 /// The commands of a template that are scripts, and ask for a period without faults.
 fn stopping_faults(commands: &BTreeMap<String, (Prefix, Program)>) -> Vec<String> {
     let asks = |program: &Program| {
@@ -247,6 +254,7 @@ impl NodeConfig {
             role: reader.role.map_or("", |(name, _)| name).to_owned(),
             kind,
             versions: own.versions()?,
+            server_words: reader.text("node").map_or_default(|command| leading_words(&command)),
             first_of_role: layout.role_of(node).start,
             prepare: reader.text("prepare").map(|text| own.program("prepare", &text)).transpose()?,
             client: reader.text("client").map(|text| own.client(&text)).transpose()?,
@@ -279,6 +287,10 @@ impl NodeConfig {
 
     pub(crate) fn has_server(&self) -> bool {
         !self.versions.is_empty()
+    }
+
+    pub(crate) fn has_suite(&self) -> bool {
+        self.commands.values().any(|(prefix, _)| *prefix == Prefix::Suite)
     }
 
     /// How many nodes its client asks in turn.

@@ -59,7 +59,7 @@ pub(crate) struct NodeRecord {
     pub(crate) has_exited: bool,
     /// How often in a row its server has made an allowed exit soon after its start.
     pub(crate) exits: u32,
-    /// How the last one went.
+    /// How the last one went, in one line.
     pub(crate) last_exit: String,
     /// How long it had run by then.
     pub(crate) last_life: Duration,

@@ -42,6 +42,7 @@ const NUMBERS: Numbers = Numbers {
     steps_to_reach_goals: 1_000,
     check_executions: 5,
     check_steps: 60,
+    short_schedule: 16,
 };
 
 struct ServerTactics;

@@ -61,6 +61,9 @@ pub(super) fn keep_named_request(minimizer: &mut Minimizer<'_>) {
 /// servers runs for most of a second, so saving time comes before saving steps.
 pub(super) fn delete_episodes(minimizer: &mut Minimizer<'_>) {
     for parts in [2, 4] {
+        if minimizer.is_short() {
+            return;
+        }
         minimizer.sweep(
             &|choice| !matches!(choice, Choice::Recover { .. }),
             minimizer.items().len().div_ceil(parts).max(1),

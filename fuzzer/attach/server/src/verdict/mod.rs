@@ -57,6 +57,8 @@ pub(crate) enum Source {
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Facts {
     pub(crate) patience: Duration,
+    /// Whether no wait lasts longer than that, as for a candidate of the minimizer.
+    pub(crate) is_hurried: bool,
     /// The time since the first round with the same purpose.
     pub(crate) passed: Duration,
     /// For how long too few nodes have served.
@@ -127,7 +129,7 @@ pub(crate) fn judge(round: Round, facts: &Facts) -> Verdict {
 
 impl Facts {
     fn outage_max(&self) -> Duration {
-        OUTAGE_PATIENCE * self.patience
+        if self.is_hurried { self.patience } else { OUTAGE_PATIENCE * self.patience }
     }
 
     /// Whether a node may be out of service on purpose.
@@ -145,7 +147,7 @@ fn once(time: Duration, limit: Duration, verdict: Verdict) -> Verdict {
 fn with_lack(lag: Lag, facts: &Facts) -> Verdict {
     let limit = match lag.source {
         Source::None => Duration::ZERO,
-        Source::Known if lag.work <= LAG_WORK_MAX => LAG_PATIENCE * facts.patience,
+        Source::Known if lag.work <= LAG_WORK_MAX && !facts.is_hurried => LAG_PATIENCE * facts.patience,
         Source::Known | Source::Possible => facts.outage_max(),
     };
     let left = limit.saturating_sub(lag.waited);

@@ -9,6 +9,7 @@ use std::time::Duration;
 /// A sound start, and nothing that could excuse the cluster.
 const PLAIN: Facts = Facts {
     patience: seconds(20),
+    is_hurried: false,
     passed: Duration::ZERO,
     outage: Duration::ZERO,
     has_bad_disk: false,
@@ -28,6 +29,7 @@ const BAD_DISK: Facts = Facts { has_bad_disk: true, ..PLAIN };
 const OPERATED: Facts = Facts { has_been_operated: true, ..PLAIN };
 const EXITED: Facts = Facts { has_had_allowed_exit: true, ..PLAIN };
 const PARTIAL: Facts = Facts { is_whole: false, asks_all: false, ..PLAIN };
+const HURRIED: Facts = Facts { is_hurried: true, ..PLAIN };
 const WRITTEN: Facts = Facts { has_written: true, ..PLAIN };
 const UNPROVEN: Facts = Facts { is_pointer_unproven: true, ..PLAIN };
 
@@ -40,6 +42,9 @@ const TABLE: &[(Round, Facts, u64, Verdict)] = &[
     (EnoughServe, Facts { can_write: false, ..PLAIN }, 0, Pass),
     (Writes, WRITTEN, 0, Pass),
     (Writes, PLAIN, 100, Stall),
+    (Writes, HURRIED, 20, Stall),
+    (TooFewServe, HURRIED, 20, Stall),
+    (NoneServes, HURRIED, 20, Stall),
     (Writes, BAD_DISK, 20, Inconclusive(Doubt::NoWrite)),
     (Writes, OPERATED, 20, Inconclusive(Doubt::Operated)),
     (Writes, EXITED, 20, Inconclusive(Doubt::Operated)),
@@ -115,6 +120,7 @@ fn nothing_excuses_lost_data_but_a_source_gets_time() {
             assert_eq!(lacking(source, work, seconds(due), facts), Loss, "{source:?} {facts:?}");
         }
         assert_eq!(lacking(source, work, seconds(due), UNPROVEN), TestPointer, "{source:?}");
+        assert_eq!(lacking(source, work, seconds(20), HURRIED), Loss, "{source:?}");
     }
 }
 

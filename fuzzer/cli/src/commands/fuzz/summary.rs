@@ -148,10 +148,12 @@ impl CampaignSummary<'_> {
     /// The faults that were allowed, and never happened.
     fn untested(&self) -> Vec<&'static str> {
         let mut words = never_happened(&self.0.outcome.summary, &self.0.plan, self.0.servers.as_ref());
-        words.extend(self.0.servers.iter().flat_map(|counts| untested_faults(counts, &self.0.plan)));
-        // The line `functions` says why these cannot happen.
-        let has_functions = !packages(&self.0.outcome.summary.functions).is_empty();
-        words.retain(|word| has_functions || *word != ServerFault::Failpoint.word());
+        words.extend(
+            self.0
+                .servers
+                .iter()
+                .flat_map(|counts| untested_faults(counts, &self.0.outcome.summary, &self.0.plan)),
+        );
         words
     }
 

@@ -13,18 +13,27 @@ impl Minimizer<'_> {
         self.widen_core();
         let tactics = tactics_of(self.enabled());
         tactics.delete_large_parts(self);
-        self.drop_kinds();
-        self.drop_nodes();
-        self.halve();
-        self.delete_each();
-        let before = self.choices();
-        tactics.simplify(self);
-        self.simplify();
-        // A simpler choice may make another one unnecessary.
-        if self.choices() != before {
-            self.delete_each();
+        for pass in [Self::drop_kinds, Self::drop_nodes, Self::halve] {
+            if !self.is_short() {
+                pass(self);
+            }
+        }
+        // Each change may make another choice unnecessary.
+        let mut before = Vec::new();
+        while self.choices() != before && !self.exhausted() {
+            before = self.choices();
+            self.delete_alike(|_| true);
+            if self.is_short() || self.choices() == before {
+                tactics.simplify(self);
+                self.simplify();
+            }
         }
         !self.exhausted()
+    }
+
+    /// Whether deleting single choices takes fewer executions than trying chunks first.
+    pub fn is_short(&self) -> bool {
+        self.current.len() <= tactics_of(self.enabled()).numbers().short_schedule
     }
 
     /// The default of [`Tactics::delete_large_parts`](crate::Tactics::delete_large_parts).
@@ -53,22 +62,13 @@ impl Minimizer<'_> {
     fn halve(&mut self) {
         let mut length = self.current.len();
         let mut chunk = length / 2;
-        while chunk >= 2 {
+        while chunk >= 2 && !self.is_short() {
             self.sweep(&|_| true, chunk);
             if self.current.len() * 3 < length * 2 {
                 length = self.current.len();
                 chunk = length;
             }
             chunk = chunk.div_ceil(2);
-        }
-    }
-
-    /// Deletes choices until the failure needs every remaining one.
-    fn delete_each(&mut self) {
-        let mut before = usize::MAX;
-        while self.current.len() < before {
-            before = self.current.len();
-            self.delete_alike(|_| true);
         }
     }
 

@@ -90,6 +90,11 @@ pub fn recover(
     out.violation = violation;
 }
 
+/// The violation of a core that makes no progress.
+pub(crate) fn stall(text: String) -> Violation {
+    Violation::new(PROGRESS, "recovers-after-heal", text)
+}
+
 /// Why a recovery is over.
 enum Stop {
     Progressed,
@@ -397,6 +402,6 @@ impl Driver<'_> {
             if away == 0 { "all nodes run".to_owned() } else { format!("without {}", names.join(", ")) };
         let waits = if self.promised { self.run.stall() } else { String::new() };
         let text = format!("no progress in {time} of fair delivery ({} steps), {away}: {waits}", self.steps);
-        Violation::new(PROGRESS, "recovers-after-heal", text)
+        stall(text)
     }
 }

@@ -19,11 +19,13 @@ use libafl::executors::{Executor, ExitKind, HasObservers};
 use libafl::state::HasExecutions;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::tuples::RefIndexable;
+use misrule_engine::repeats::Counting;
 use misrule_engine::sampler::DiskStats;
 use misrule_engine::{Chooser, Combination, Mode, Watcher, apart, execute, resume};
 use misrule_world::function_coverage::FunctionCollector;
 use misrule_world::{Choice, Report, Rng, Run, SetupError};
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 
 pub(crate) struct WorldExecutor<'a> {
     pub(crate) worlds: Worlds,
@@ -92,7 +94,11 @@ impl<'a> WorldExecutor<'a> {
         let until = recipe.depth().saturating_add(input.steps).min(self.settings.steps_max);
         let origin = recipe.parent().filter(|_| self.settings.has_snapshots);
         if let Some(copier) = self.settings.copier {
-            let is_reported = &|fingerprint| seen.is_next_minimized(fingerprint);
+            let only_counts = self.campaign.only_counts_repeats();
+            let is_reported = &|fingerprint| {
+                seen.is_next_minimized(fingerprint)
+                    && !(only_counts && seen.counts.contains_key(&fingerprint))
+            };
             let order = Order { copier, recipe, mode, archive, campaign: self.campaign, is_reported };
             self.execute_from_copy(input, until, order)?;
         } else if let Some(origin) = origin {
@@ -225,7 +231,13 @@ impl<EM, Z> Executor<EM, Candidate, State, Z> for WorldExecutor<'_> {
         // A combination is opened before it goes into a recipe, so a refusal here is an internal error.
         let refused = |error: SetupError| Error::illegal_state(error.0);
         self.enter(input.recipe.combination).map_err(refused)?;
-        self.execute(input, state.metadata()?, state.metadata()?).map_err(refused)?;
+        let seen: &Seen = state.metadata()?;
+        let may_end_early = self.settings.copier.is_some() && self.campaign.only_counts_repeats();
+        let counting = Counting::begin(if may_end_early { seen.may_end_early() } else { BTreeSet::new() });
+        self.execute(input, state.metadata()?, seen).map_err(refused)?;
+        if counting.has_withdrawn() {
+            state.metadata_mut::<Seen>()?.has_withdrawn = true;
+        }
         let observed = &self.observers.0.observed;
         Ok(if observed.execution.violation.is_some() { ExitKind::Crash } else { ExitKind::Ok })
     }

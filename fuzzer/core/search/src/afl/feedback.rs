@@ -14,7 +14,7 @@ use libafl_bolts::Named;
 use libafl_bolts::tuples::{Handle, MatchName};
 use misrule_engine::Fingerprint;
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Metadata of a kept schedule: the cells that it is an exemplar of.
 #[derive(Clone, Debug, Default)]
@@ -70,22 +70,33 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
     }
 }
 
-/// How often each failure was seen in the campaign, as far as this task knows.
+/// The failures of the campaign, as far as this task knows.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Seen(pub(super) BTreeMap<Fingerprint, u64>);
+pub(crate) struct Seen {
+    pub(crate) counts: BTreeMap<Fingerprint, u64>,
+    /// Whether more time has ever withdrawn a verdict.
+    pub(crate) has_withdrawn: bool,
+}
 impl_metadata!(Seen);
 
 impl Seen {
     /// Counts a failure, and returns whether it is worth minimizing.
     pub(super) fn count(&mut self, fingerprint: Fingerprint) -> bool {
-        let seen = self.0.entry(fingerprint).or_default();
+        let seen = self.counts.entry(fingerprint).or_default();
         *seen += 1;
         seen.is_power_of_two()
     }
 
     /// Whether the failure's next occurrence will be minimized.
     pub(super) fn is_next_minimized(&self, fingerprint: Fingerprint) -> bool {
-        self.0.get(&fingerprint).is_none_or(|seen| (seen + 1).is_power_of_two())
+        self.counts.get(&fingerprint).is_none_or(|seen| (seen + 1).is_power_of_two())
+    }
+
+    /// The failures whose next occurrence may end early, if it is only counted. The others keep their full
+    /// wait, and so show whether early verdicts would count too much.
+    pub(super) fn may_end_early(&self) -> BTreeSet<Fingerprint> {
+        let may = |fingerprint: &Fingerprint| !self.has_withdrawn && !self.is_next_minimized(*fingerprint);
+        self.counts.keys().copied().filter(may).collect()
     }
 }
 

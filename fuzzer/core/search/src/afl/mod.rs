@@ -32,7 +32,7 @@ use crate::varying::{CombinationSampler, Worlds};
 use boot_seeds::BootSeeds;
 use climbing::{root_mutations, turn_of, with_climber};
 use executor::WorldExecutor;
-use feedback::{CellFeedback, FailureFeedback, Seen};
+use feedback::{CellFeedback, FailureFeedback};
 use input::{Candidate, Picker};
 use libafl::corpus::{Corpus, InMemoryCorpus, Testcase};
 use libafl::events::NopEventManager;
@@ -52,10 +52,10 @@ use misrule_world::{Choice, FacetId, Rng, Run, bits, mix};
 use mutators::Stack;
 use observer::RunObserver;
 use scheduler::CellScheduler;
-use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::sync::{Mutex, PoisonError};
 
+pub(crate) use feedback::Seen;
 pub(crate) use scheduler::Focus;
 pub(crate) use settings::Settings;
 
@@ -80,8 +80,7 @@ pub(crate) struct Start<'a> {
     pub(crate) strategy: Box<dyn Strategy>,
     pub(crate) settings: Settings,
     pub(crate) archive: Archive,
-    /// How often each failure was seen.
-    pub(crate) seen: BTreeMap<Fingerprint, u64>,
+    pub(crate) seen: Seen,
     pub(crate) focus: Option<Focus>,
     /// The facets that have too many cells to guide the search.
     pub(crate) saturated: Vec<FacetId>,
@@ -178,7 +177,7 @@ impl<'a> FuzzLoop<'a> {
         }
         state.add_metadata(archive);
         state.add_metadata(climber);
-        state.add_metadata(Seen(seen));
+        state.add_metadata(seen);
         let stack = Stack::new(&settings);
         let yields = stack.names().map(MutatorYield::new).collect();
         let _numbering = NUMBERING.lock().unwrap_or_else(PoisonError::into_inner);
@@ -311,7 +310,7 @@ impl<'a> FuzzLoop<'a> {
 
     /// How often a failure was seen in the campaign, as far as this task knows.
     pub(crate) fn seen(&self, fingerprint: Fingerprint) -> u64 {
-        let Ok(Seen(counts)) = self.state.metadata::<Seen>() else { return 0 };
+        let Ok(Seen { counts, .. }) = self.state.metadata::<Seen>() else { return 0 };
         counts.get(&fingerprint).copied().unwrap_or(0)
     }
 
@@ -339,6 +338,7 @@ impl<'a> FuzzLoop<'a> {
         // The open worlds come first, because they determine the order of the named counts.
         self.executor.worlds.all().for_each(|run| summary.close(&Counts::of(run)));
         summary.close(&self.executor.closed);
+        summary.has_withdrawn = self.state.metadata::<Seen>().is_ok_and(|seen| seen.has_withdrawn);
         summary.functions.clone_from(&self.executor.functions.coverage);
     }
 

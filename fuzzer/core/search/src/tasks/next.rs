@@ -134,6 +134,7 @@ impl Tasks<'_> {
             archive,
             granularity: merged.map_or_default(|merged| merged.summary.granularity.clone()),
             seen,
+            has_withdrawn: summaries.iter().flatten().any(|summary| summary.has_withdrawn),
             outlines: merged.map_or_default(|merged| merged.outlines.clone()),
             stop_after_failures: self.campaign.options.stop_after_failures.saturating_sub(failures_before),
             spec_cost: SpecCost::of(summaries.into_iter().flatten()),

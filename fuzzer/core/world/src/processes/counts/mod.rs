@@ -87,6 +87,8 @@ mod tests {
             doubts: [("busy".to_owned(), 17 * times)].into(),
             to_check: 18 * times,
             checked: 19 * times,
+            overtimes_begun: 27 * times,
+            overtimes_ended: 28 * times,
             passed_after_skips: 25 * times,
             errors_without_fault: [("exit".to_owned(), 24 * times)].into(),
             outboxes: 25 * times,

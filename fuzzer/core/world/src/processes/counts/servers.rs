@@ -32,6 +32,10 @@ pub struct ServerCounts {
     pub checked: u64,
     /// What has gone wrong before any fault, and how often.
     pub errors_without_fault: BTreeMap<String, u64>,
+    /// The liveness phases whose verdict has had to wait for an overtime.
+    pub overtimes_begun: u64,
+    /// Those of them that the end of the campaign has not cut short.
+    pub overtimes_ended: u64,
     /// The liveness phases that passed only after the clocks had skipped ahead.
     pub passed_after_skips: u64,
     /// How often a server has opened the file for assertions.
@@ -49,6 +53,8 @@ impl ServerCounts {
         sums::add(&mut self.stayed_out, &other.stayed_out);
         sums::add(&mut self.doubts, &other.doubts);
         sums::add(&mut self.errors_without_fault, &other.errors_without_fault);
+        self.overtimes_begun += other.overtimes_begun;
+        self.overtimes_ended += other.overtimes_ended;
         self.passed_after_skips += other.passed_after_skips;
         self.outboxes += other.outboxes;
         self.outbox_writes += other.outbox_writes;
@@ -67,6 +73,8 @@ impl ServerCounts {
             stayed_out: sums::since(self.stayed_out, &earlier.stayed_out),
             doubts: sums::since(self.doubts, &earlier.doubts),
             errors_without_fault: sums::since(self.errors_without_fault, &earlier.errors_without_fault),
+            overtimes_begun: self.overtimes_begun.saturating_sub(earlier.overtimes_begun),
+            overtimes_ended: self.overtimes_ended.saturating_sub(earlier.overtimes_ended),
             passed_after_skips: self.passed_after_skips.saturating_sub(earlier.passed_after_skips),
             outboxes: self.outboxes.saturating_sub(earlier.outboxes),
             outbox_writes: self.outbox_writes.saturating_sub(earlier.outbox_writes),
