@@ -146,7 +146,7 @@ fn minimizing_waits_out_only_the_last_loss_and_starts_at_the_request_that_it_nam
 #[ignore = "slow"]
 fn service_that_returns_only_after_a_skip_is_neither_a_pass_nor_a_failure() {
     let store = after(Store::moody(""), "if again: time.sleep(600)");
-    store.expect("kill 1; recover 1", 2, &["only after the clocks had skipped"]);
+    store.expect("kill 1; recover 1", 2, &["only in the overtime"]);
 }
 
 #[test]
@@ -157,14 +157,22 @@ fn a_pending_property_gets_skips_unless_all_servers_are_replicas() {
     late().with("nodes", &2).with("kind", &"app").expect("recover 1,2", 0, &["all clocks skip"]);
     let with_role =
         |role: Value| late().with("nodes", &"").with("roles", &json!({ "first": {}, "second": role }));
-    let worker = json!({ "node": "sleep 99999", "client": "" });
+    let worker =
+        json!({ "node": format!("{} -c 'import time; time.sleep(99999)'", late().python), "client": "" });
     with_role(worker).expect("recover 1,2", 0, &["all clocks skip"]);
 
     // After a skip, the data in which replicas differ may have expired.
-    assert_eq!(late().with("nodes", &2).verdict("recover 1,2"), "agrees");
+    late().with("nodes", &2).expect("recover 1,2", 1, &["FAILED  agrees", "count as replicas"]);
     let replica = json!({ "node": format!("{} --follow first", late().settings["node"]) });
     assert_eq!(with_role(replica).verdict("recover 1,2"), "agrees");
     checked(60, WAITS_FOR_TRUE).with("nodes", &2).expect("recover 1,2", 2, &["data may have expired"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_in_the_overtime_counts_unless_a_skip_may_have_caused_it() {
+    let fails_late = WAITS_FOR_TRUE.replace(r#""pass""#, r#""fail","property":"once""#);
+    assert_eq!([60, 3600].map(|time| checked(time, &fails_late).verdict("recover 1")), ["once", "agrees"]);
 }
 
 #[test]
@@ -197,5 +205,5 @@ fn a_campaign_that_ends_in_an_overtime_says_so() {
     let hangs_late = r#"grep -qE '"time": *[2-9][0-9]{5}' && sleep 50
         echo '{"verdict":"pending","property":"ships"}'"#;
     let output = checked(0, hangs_late).with("patience", &20).fuzz("--steps-max 2 --faults none --time 7s");
-    assert!(text(&output.stderr).contains("ended while a liveness phase waited"), "{output:?}");
+    assert!(text(&output.stderr).contains("seemed to fail"), "{output:?}");
 }

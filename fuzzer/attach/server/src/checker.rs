@@ -106,6 +106,9 @@ impl ServerChecker {
         if !execution.skipped.is_zero() {
             execution.violation = report.violation.take();
         }
+        if report.violation.is_some() {
+            self.driver.borrow().note_failure(&mut execution);
+        }
         drop(execution);
         report.violation = report.violation.take().map(|it| self.excuse_violation(it));
     }
@@ -130,6 +133,7 @@ impl ServerChecker {
 impl Checker<Servers> for ServerChecker {
     fn reset(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
         self.listener.reset();
+        self.driver.take();
         self.undecided.begin();
         self.unwatched.begin();
         machine::own_code(|| self.check_step(seen, report));

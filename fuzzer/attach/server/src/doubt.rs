@@ -39,7 +39,7 @@ impl Doubt {
             Self::HangingCommand => "a command of the template did not end",
             Self::FinalRequests => "the requests for the end failed",
             Self::Tests => "the tests failed, but a disk or an operator may be the cause",
-            Self::Late => "the servers recovered only after the clocks had skipped ahead (see `patience`)",
+            Self::Late => "the servers recovered only in the overtime (see `patience`)",
             Self::AgreesLate => {
                 "a pending property held only after minutes, in which data may have expired (see `patience`)"
             }

@@ -23,6 +23,8 @@ const CHECKER_PATIENCE: u32 = 3;
 /// A checker that expects the last replies would otherwise seem to have found a loss.
 const WITHOUT_REPLIES: &str =
     "\nThe cluster has not served all requests for the end, so the history lacks some of their replies.";
+const WITHOUT_SKIPS: &str =
+    "\nThe servers count as replicas, so no clock has skipped ahead. If they may be late, raise `patience`.";
 
 #[derive(Clone, Copy)]
 enum Stage {
@@ -316,8 +318,12 @@ impl Ending {
             Ok(Verdict::Pass) => Some(Direction::Progressed),
             Ok(Verdict::Pending(_)) if is_patient(passed, config, execution) => None,
             Ok(Verdict::Pending(complaint)) if is_whole && !execution.has_failed_disk() => {
+                let mut violation = complaint.violation();
                 let missing = if config.has_only_replicas() { Missing::Agreement } else { Missing::Data };
-                Some(self.blame(missing, Direction::Failed(complaint.violation())))
+                if missing == Missing::Agreement {
+                    violation.message += WITHOUT_SKIPS;
+                }
+                Some(self.blame(missing, Direction::Failed(violation)))
             }
             Ok(_) => Some(execution.give_up(Doubt::Undecided)),
         }

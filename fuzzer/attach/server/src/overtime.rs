@@ -126,6 +126,11 @@ impl Overtime {
         (execution.now < *self.ends.get_or_insert(execution.now + patience)).then_some(THREE_SECONDS)
     }
 
+    /// Call it once when the phase has its verdict.
+    pub(crate) fn end(&self, execution: &mut Execution) {
+        execution.server_counts.overtimes_ended += u64::from(self.has_begun() && !cancel::requested());
+    }
+
     /// The verdict of a phase that would end like this.
     pub(crate) fn conclude(&self, end: Direction, execution: &mut Execution) -> Direction {
         let Some((missing, suspended)) = &self.suspended else { return end };
@@ -133,7 +138,7 @@ impl Overtime {
         if matches!(end, Direction::Step(_) | Direction::Request { .. }) {
             return end;
         }
-        execution.server_counts.overtimes_ended += u64::from(!cancel::requested());
+        self.end(execution);
         let cleared = match end {
             _ if let Some(doubt) = execution.excuses.unwatched => execution.give_up(doubt),
             Direction::Progressed => match missing {

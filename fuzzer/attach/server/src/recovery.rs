@@ -12,7 +12,7 @@ use crate::lag::{Lack, source_of};
 use crate::overtime::{Missing, Overtime};
 use crate::verdict::{Facts, Round, Source, Verdict, judge};
 use crate::waits::THREE_SECONDS;
-use misrule_engine::{MAY_LAG, may_hurry, repeats};
+use misrule_engine::{MAY_LAG, may_hurry, may_hurry_to, repeats};
 use misrule_world::{
     Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
 };
@@ -72,6 +72,11 @@ impl RecoveryDriver {
         Self { begun, core: core.into(), ..Self::default() }
     }
 
+    /// A step has failed, which ends the phase.
+    pub(crate) fn note_failure(&self, execution: &mut Execution) {
+        self.overtime.end(execution);
+    }
+
     pub(crate) fn is_writing(&self) -> bool {
         matches!(self.stage, Stage::Writing)
     }
@@ -91,7 +96,13 @@ impl RecoveryDriver {
             return self.wait(timer);
         }
         let direction = self.next_in_time(config, execution, enabled);
-        if let Some(missing) = self.missing(&direction).filter(|_| config.rules.has_overtime)
+        let missing = self.missing(&direction);
+        // More time would not withdraw this failure, and no skip has caused it.
+        if missing.is_none() && matches!(direction, Direction::Failed(_)) && execution.skipped.is_zero() {
+            self.overtime.end(execution);
+            return direction;
+        }
+        if let Some(missing) = missing.filter(|_| config.rules.has_overtime)
             && (self.overtime.has_begun() || !may_end_early(&direction, execution))
         {
             execution.server_counts.overtimes_begun += u64::from(!self.overtime.has_begun());
@@ -287,10 +298,7 @@ impl RecoveryDriver {
         };
         let facts = self.facts(config, execution);
         let now = execution.now;
-        let hurried = Some(judge(round, &Facts { is_hurried: true, ..facts }));
-        let hurried = hurried.filter(|it| matches!(it, Verdict::Stall | Verdict::Loss));
-        let verdict = judge(round, &facts);
-        match hurried.filter(|it| *it != verdict && may_hurry()).unwrap_or(verdict) {
+        match self.verdict(round, &facts, execution) {
             Verdict::Again => {}
             Verdict::AgainAfter(pause) => self.pauses_until = now + pause,
             Verdict::Write => {
@@ -322,6 +330,20 @@ impl RecoveryDriver {
             }
         }
         None
+    }
+
+    /// The minimizer gets the failure that it looks for after a shorter wait. Any other one keeps its wait,
+    /// since that failure may still follow.
+    fn verdict(&self, round: Round, facts: &Facts, execution: &Execution) -> Verdict {
+        let verdict = judge(round, facts);
+        let hurried = judge(round, &Facts { is_hurried: true, ..*facts });
+        let end = match hurried {
+            _ if hurried == verdict => return verdict,
+            Verdict::Stall => Direction::Stalled(String::new()),
+            Verdict::Loss => Direction::Failed(self.loss(facts.passed, execution)),
+            _ => return verdict,
+        };
+        if may_hurry_to(&end) { hurried } else { verdict }
     }
 
     /// Notes which nodes have served in a round of reads, and what they lack.

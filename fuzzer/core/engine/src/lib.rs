@@ -60,7 +60,8 @@ pub use fingerprint::Fingerprint;
 pub use fit::{Fitter, Script};
 pub use minimize::item::Item;
 pub use minimize::{
-    Attempt, Attempts, Budget, Minimized, Minimizer, ShouldContinue, may_hurry, minimize, minimize_with,
+    Attempt, Attempts, Budget, Minimized, Minimizer, ShouldContinue, may_hurry, may_hurry_to, minimize,
+    minimize_with,
 };
 pub use numbers::Numbers;
 pub use recover::recover;

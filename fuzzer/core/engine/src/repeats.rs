@@ -4,7 +4,7 @@
 //! would take most of a campaign's time, although only the first failure is reported.
 
 use crate::fingerprint::Fingerprint;
-use crate::recover::stall;
+use crate::recover::fingerprint_of;
 use misrule_world::Direction;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -39,12 +39,7 @@ impl Drop for Counting {
 
 /// Whether a liveness phase may end with this verdict, although more time could still withdraw it.
 pub fn is_only_counted(verdict: &Direction) -> bool {
-    let fingerprint = match verdict {
-        Direction::Failed(violation) => Fingerprint::of(violation),
-        Direction::Stalled(_) => Fingerprint::of(&stall(String::new())),
-        _ => return false,
-    };
-    COUNTED.with_borrow(|counted| counted.contains(&fingerprint))
+    fingerprint_of(verdict).is_some_and(|it| COUNTED.with_borrow(|counted| counted.contains(&it)))
 }
 
 /// A target calls this when more time has withdrawn its verdict.

@@ -367,8 +367,9 @@ impl TaskRunner<'_> {
                 other => other,
             })?;
             let fingerprint = Fingerprint::of(violation);
-            let solution = is_solution.then(|| (violation.clone(), observed.choices()));
             let is_new = self.fuzz.seen(fingerprint) == 1;
+            let is_solution = is_solution && (is_new || !self.campaign.only_counts_repeats());
+            let solution = is_solution.then(|| (violation.clone(), observed.choices()));
             let capture = || observed.capture.clone().or_else(|| observed.trace.capture(self.fuzz.run()));
             let captured = is_new.then(capture).flatten();
             self.count(fingerprint);

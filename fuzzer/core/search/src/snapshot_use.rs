@@ -33,6 +33,8 @@ pub struct SnapshotCounts {
     pub branches: u64,
     /// How many of those branches were also replayed from the start.
     pub compared: u64,
+    /// New failures that do not count, because the campaign ended during their replay.
+    pub unconfirmed: u64,
     /// Steps that were replayed to make a snapshot, to verify one, or because none was available. No budget
     /// counts them.
     pub steps_replayed: u64,
@@ -49,6 +51,7 @@ impl SnapshotCounts {
     pub(crate) fn add(&mut self, other: &Self) {
         self.branches += other.branches;
         self.compared += other.compared;
+        self.unconfirmed += other.unconfirmed;
         self.steps_replayed += other.steps_replayed;
         self.bytes_max = self.bytes_max.max(other.bytes_max);
         self.off = self.off.take().or_else(|| other.off.clone());

@@ -36,9 +36,9 @@ pub(crate) fn unexercised(counts: &ServerCounts, summary: &Summary) -> Vec<Strin
             counted(counts.passed_after_skips, "liveness phase")
         ));
     }
-    if counts.overtimes_begun > counts.overtimes_ended {
-        let text = "the campaign ended while a liveness phase waited for missing data or progress, which may \
-                    be a failure; `fuzz --resume` with more time decides it";
+    if counts.overtimes_begun > counts.overtimes_ended || summary.snapshots.unconfirmed > 0 {
+        let text = "the campaign ended before an execution that seemed to fail was confirmed; \
+                    `fuzz --resume` with more time decides it";
         warnings.push(text.to_owned());
     }
     if counts.outboxes > 0 && counts.outbox_writes == 0 {

@@ -226,11 +226,12 @@ impl Config {
         self.commands(|prefix| prefix == Prefix::Suite).first().copied()
     }
 
-    /// Whether the servers are several instances of one program, and no application.
+    /// Whether the servers are several instances of one program, and no application. The command of one may
+    /// add to that of another, such as a flag that names its primary.
     pub(crate) fn has_only_replicas(&self) -> bool {
-        let servers: Vec<_> = self.nodes.iter().filter(|node| node.has_server()).collect();
-        servers.len() > 1
-            && servers.iter().all(|node| node.kind.is_none() && node.server_words == servers[0].server_words)
+        let servers = || self.nodes.iter().filter(|node| node.has_server());
+        let extend = |base: &NodeConfig| servers().all(|it| it.server_words.starts_with(&base.server_words));
+        servers().count() > 1 && servers().all(|node| node.kind.is_none()) && servers().any(extend)
     }
 
     /// Whether a built-in client asks for the server's status by itself.

@@ -32,7 +32,7 @@ pub(crate) enum Client {
 pub(crate) struct NodeConfig {
     /// The server, and then each of its upgrades. Empty if the node has no server.
     pub(crate) versions: Vec<Program>,
-    /// The first two words of the setting `node` that are no flags, such as a program and its script.
+    /// The words of the setting `node`, with its placeholders.
     pub(super) server_words: Vec<String>,
     pub(crate) first_of_role: NodeId,
     /// Empty if the cluster has no roles.
@@ -208,11 +208,6 @@ fn project_directory() -> std::io::Result<PathBuf> {
     std::path::absolute(located("misrule.toml"))?.with_file_name(".").canonicalize()
 }
 
-fn leading_words(command: &str) -> Vec<String> {
-    let words = shlex::split(command).unwrap_or_default();
-    words.into_iter().filter(|word| !word.starts_with('-')).take(2).collect()
-}
-
 /// The commands of a template that are scripts, and ask for a period without faults.
 fn stopping_faults(commands: &BTreeMap<String, (Prefix, Program)>) -> Vec<String> {
     let asks = |program: &Program| {
@@ -254,7 +249,7 @@ impl NodeConfig {
             role: reader.role.map_or("", |(name, _)| name).to_owned(),
             kind,
             versions: own.versions()?,
-            server_words: reader.text("node").map_or_default(|command| leading_words(&command)),
+            server_words: reader.text("node").and_then(|command| shlex::split(&command)).unwrap_or_default(),
             first_of_role: layout.role_of(node).start,
             prepare: reader.text("prepare").map(|text| own.program("prepare", &text)).transpose()?,
             client: reader.text("client").map(|text| own.client(&text)).transpose()?,

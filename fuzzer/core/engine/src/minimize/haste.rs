@@ -7,7 +7,9 @@
 use super::candidate::{Candidate, Repair};
 use super::item::{Item, choices_of, items_of};
 use super::{Minimized, Minimizer};
-use misrule_world::Choice;
+use crate::fingerprint::Fingerprint;
+use crate::recover::fingerprint_of;
+use misrule_world::{Choice, Direction};
 use std::cell::Cell;
 
 /// A schedule is confirmed each time that it has shrunk by this factor, so that a deadline does not take all
@@ -19,6 +21,8 @@ const WORTH_CONFIRMING: usize = 16;
 thread_local! {
     /// `None` unless a verdict may come early; then, whether one has.
     static WAS_USED: Cell<Option<bool>> = const { Cell::new(None) };
+    /// The failure of the last minimization that has begun.
+    static WANTED: Cell<Option<Fingerprint>> = const { Cell::new(None) };
 }
 
 /// Whether the target may now report a failure that more time could still clear. Ask only if it then does.
@@ -27,13 +31,19 @@ pub fn may_hurry() -> bool {
     WAS_USED.get().is_some()
 }
 
+/// Like [`may_hurry`], but only if this end of a liveness phase is the failure that is minimized.
+pub fn may_hurry_to(end: &Direction) -> bool {
+    fingerprint_of(end) == WANTED.get() && may_hurry()
+}
+
 /// Verdicts may come early while this lives.
 pub(super) struct Haste(());
 
 impl Haste {
-    pub(super) fn begin() -> Self {
+    pub(super) fn begin(wanted: Fingerprint) -> Self {
         debug_assert_eq!(WAS_USED.get(), None, "minimizations do not nest");
         WAS_USED.set(Some(false));
+        WANTED.set(Some(wanted));
         Self(())
     }
 

@@ -30,7 +30,7 @@ mod simpler;
 mod slow_targets;
 mod unroll;
 
-pub use haste::may_hurry;
+pub use haste::{may_hurry, may_hurry_to};
 pub(crate) use settings::{ShrunkSetup, minimize_with_settings};
 
 use crate::capture::Capture;
@@ -120,7 +120,7 @@ pub fn minimize(
     let prefixes = tactics_of(run.enabled()).copier().map(Prefixes::new);
     let mut search = Minimizer::new(run, executor, choices, budget, should_continue);
     search.items.prefixes = prefixes;
-    let haste = Haste::begin();
+    let haste = Haste::begin(fingerprint);
     let mut started = search.start();
     if let Some(haste) = haste.if_used() {
         match started.map(|()| search.minimize_hastily(haste, choices)) {

@@ -12,9 +12,11 @@ mod scale;
 mod timers;
 
 use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
+use crate::fingerprint::Fingerprint;
 use limit::{GracePeriod, Trend};
 use misrule_world::{
-    CORE_NODES_MAX, Choice, Core, Effect, Keep, Recovery, Report, Run, Standing, Violation, bits, whole_core,
+    CORE_NODES_MAX, Choice, Core, Direction, Effect, Keep, Recovery, Report, Run, Standing, Violation, bits,
+    whole_core,
 };
 use probes::PendingCall;
 use scale::{scaled, with_time_to_catch_up};
@@ -91,8 +93,17 @@ pub fn recover(
 }
 
 /// The violation of a core that makes no progress.
-pub(crate) fn stall(text: String) -> Violation {
+fn stall(text: String) -> Violation {
     Violation::new(PROGRESS, "recovers-after-heal", text)
+}
+
+/// The fingerprint of a recovery that a checker ends like this, if that is a failure.
+pub(crate) fn fingerprint_of(end: &Direction) -> Option<Fingerprint> {
+    match end {
+        Direction::Failed(violation) => Some(Fingerprint::of(violation)),
+        Direction::Stalled(_) => Some(Fingerprint::of(&stall(String::new()))),
+        _ => None,
+    }
 }
 
 /// Why a recovery is over.

@@ -232,7 +232,7 @@ impl<EM, Z> Executor<EM, Candidate, State, Z> for WorldExecutor<'_> {
         let refused = |error: SetupError| Error::illegal_state(error.0);
         self.enter(input.recipe.combination).map_err(refused)?;
         let seen: &Seen = state.metadata()?;
-        let may_end_early = self.settings.copier.is_some() && self.campaign.only_counts_repeats();
+        let may_end_early = self.campaign.only_counts_repeats();
         let counting = Counting::begin(if may_end_early { seen.may_end_early() } else { BTreeSet::new() });
         self.execute(input, state.metadata()?, seen).map_err(refused)?;
         if counting.has_withdrawn() {

@@ -240,6 +240,8 @@ impl Runner<'_> {
         if is_same {
             return;
         }
+        let is_reported = observed.execution.fingerprint().is_some_and(self.order.is_reported);
+        self.statistics.unconfirmed += u64::from(is_reported && !is_whole);
         if is_whole {
             self.statistics.note_difference("its copy lacks some state");
             self.copies.is_off = true;

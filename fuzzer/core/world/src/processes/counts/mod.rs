@@ -89,7 +89,7 @@ mod tests {
             checked: 19 * times,
             overtimes_begun: 27 * times,
             overtimes_ended: 28 * times,
-            passed_after_skips: 25 * times,
+            passed_after_skips: 29 * times,
             errors_without_fault: [("exit".to_owned(), 24 * times)].into(),
             outboxes: 25 * times,
             outbox_writes: 26 * times,
