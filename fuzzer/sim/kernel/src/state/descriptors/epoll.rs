@@ -167,6 +167,7 @@ impl State {
             Object::Counter(first) => when(self.descriptors.counters.get(&first) > Some(&0), IN) | OUT,
             Object::Epoll(first) => when(self.has_ready(first), IN),
             Object::File(id) => self.fifo_events(id).unwrap_or(IN | OUT),
+            Object::Watcher(first) => when(self.files.watchers[&first].has_events(), IN),
             Object::Random => IN | OUT,
         };
         let aliases = when(events & IN != 0, NORMAL_IN) | when(events & OUT != 0, NORMAL_OUT);

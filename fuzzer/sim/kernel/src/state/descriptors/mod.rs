@@ -23,6 +23,8 @@ pub(crate) enum Object {
     Epoll(Fd),
     /// An eventfd, by its first descriptor.
     Counter(Fd),
+    /// An instance of inotify, by its first descriptor.
+    Watcher(Fd),
     /// `/dev/urandom`.
     Random,
 }
@@ -65,7 +67,7 @@ impl Descriptors {
     }
 
     /// The number that the next descriptor gets. None is used twice.
-    fn next(&self) -> Fd {
+    pub(crate) fn next(&self) -> Fd {
         self.last + 1
     }
 
@@ -121,6 +123,11 @@ impl State {
         self.descriptors.changes
     }
 
+    /// Makes all calls that wait in the node try again.
+    pub fn notify_all(&mut self) {
+        self.descriptors.changes += 1;
+    }
+
     /// The socket behind a descriptor.
     pub fn socket_of(&self, fd: Fd) -> Option<SocketId> {
         if let Ok(Object::Socket(id)) = self.descriptors.object(fd) { Some(id) } else { None }
@@ -144,7 +151,11 @@ impl State {
             table.epolls.values_mut().for_each(|epoll| epoll.forget(object));
             match object {
                 Object::Socket(id) => self.close_socket(id),
-                Object::File(id) => self.close_file(id),
+                Object::File(id) => {
+                    self.report_close(id);
+                    self.close_file(id);
+                }
+                Object::Watcher(first) => _ = self.files.watchers.remove(&first),
                 Object::Epoll(first) => _ = table.epolls.remove(&first),
                 Object::Counter(first) => _ = table.counters.remove(&first),
                 Object::Random => {}

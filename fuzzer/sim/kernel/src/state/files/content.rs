@@ -1,5 +1,6 @@
 //! Reads and changes the bytes of regular files.
 
+use super::masks::{IN_ACCESS, IN_MODIFY};
 use super::open::{FileId, Mode, Open};
 use super::tree::Inode;
 use crate::state::{Errno, Result, State, fail};
@@ -49,6 +50,9 @@ impl State {
             Content::Memory(memory) => self.on_machine(memory.read_at(out, start))?,
         };
         self.opened(id)?.position += if at.is_none() { count as u64 } else { 0 };
+        if count > 0 {
+            self.report(id, IN_ACCESS);
+        }
         Ok(count)
     }
 
@@ -84,6 +88,7 @@ impl State {
             }
         }
         self.opened(id)?.position = if at.is_none() { start + count as u64 } else { position };
+        self.report(id, IN_MODIFY);
         self.mark_modified(inode).map(|()| count)
     }
 
@@ -99,6 +104,7 @@ impl State {
             }
             Content::Memory(memory) => self.on_machine(memory.set_len(len))?,
         }
+        self.report(id, IN_MODIFY);
         self.note_len(inode, len)
     }
 

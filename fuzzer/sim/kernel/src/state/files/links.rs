@@ -1,6 +1,7 @@
 //! Makes, removes and moves the names of files. Each function checks its errors in the order of Linux.
 
 use super::lookup::{Last, Location};
+use super::masks::{IN_CREATE, IN_DELETE};
 use super::tree::{Device, FileType, Inode, new_attributes};
 use crate::state::{Errno, Result, State, fail};
 use libc::{EBUSY, EEXIST, EINVAL, EISDIR, ENOENT, ENOTDIR, ENOTEMPTY, EXDEV, W_OK};
@@ -41,6 +42,7 @@ impl State {
         let inode = self.tree()?.add_unnamed(file, id);
         self.initialize(inode, device, file_type, permissions | inherited, target)?;
         self.tree()?.link(found.parent, name, inode);
+        self.report_name(found, inode, IN_CREATE, 0);
         self.mark_modified(found.parent).map(|()| inode)
     }
 
@@ -106,6 +108,8 @@ impl State {
             self.change(|_| file.link(&whole))?;
         }
         self.tree()?.link(to.parent, name, inode);
+        self.report_links(inode);
+        self.report_name(to, inode, IN_CREATE, 0);
         self.mark_changed(inode)?;
         self.mark_modified(to.parent)
     }
@@ -121,7 +125,14 @@ impl State {
         let name = found.name().filter(|_| !found.ends_in_slash).ok_or(Errno(EISDIR))?;
         let tree = self.tree()?;
         tree.permit(found, found.parent, W_OK)?;
-        if tree.directory(inode).is_ok() { fail(EISDIR) } else { self.remove(found.parent, name, inode) }
+        if tree.directory(inode).is_ok() {
+            return fail(EISDIR);
+        }
+        self.remove(found.parent, name, inode)?;
+        self.report_links(inode);
+        self.report_if_gone(inode);
+        self.report_name(found, inode, IN_DELETE, 0);
+        Ok(())
     }
 
     /// `rmdir`.
@@ -135,7 +146,10 @@ impl State {
         };
         self.tree()?.permit(found, found.parent, W_OK)?;
         self.tree()?.directory(inode)?;
-        self.remove(found.parent, name, inode)
+        self.remove(found.parent, name, inode)?;
+        self.report_if_gone(inode);
+        self.report_name(found, inode, IN_DELETE, 0);
+        Ok(())
     }
 
     fn remove(&mut self, parent: Inode, name: &[u8], inode: Inode) -> Result<()> {
@@ -217,6 +231,7 @@ impl State {
         }
         self.tree()?.link(to.parent, new, inode);
         self.tree()?.unlink(from.parent, old);
+        self.report_move(inode, from, to, replaced);
         self.mark_moved(from, to)
     }
 
@@ -244,6 +259,8 @@ impl State {
         tree.link(to.parent, new, one);
         tree.link(from.parent, old, other);
         tree.items[other].opens -= 1;
+        self.report_move(one, from, to, None);
+        self.report_move(other, to, from, None);
         self.mark_moved(from, to)
     }
 }

@@ -1,6 +1,7 @@
 //! Files and directories on the node's disk. Those of a server also have permissions and times.
 
 mod attributes;
+mod changes;
 mod content;
 mod copy;
 mod export;
@@ -8,6 +9,7 @@ mod fifos;
 mod links;
 mod lookup;
 mod mapped;
+mod masks;
 mod mirror;
 mod names;
 mod open;
@@ -16,6 +18,7 @@ mod shared;
 mod syncs;
 mod touched;
 mod tree;
+mod watches;
 
 use crate::state::{Errno, Result, Rules, State, fail};
 #[cfg(target_os = "linux")]
@@ -26,7 +29,7 @@ use fifos::Fifo;
 pub use lookup::{Follow, Location, Lookup};
 use mirror::Mirror;
 pub use misrule_abi::NewTime;
-use misrule_abi::Status;
+use misrule_abi::{Fd, Status};
 pub use misrule_interpose::kernel::{memory_file, memory_files_at};
 use misrule_world::{DiskError, DiskHandle, FileContent, StoredFile, has_caught_panic};
 use open::Open;
@@ -42,6 +45,8 @@ use syncs::Syncs;
 pub use touched::{Mapper, Region};
 use tree::Tree;
 pub use tree::{Device, FileType, Inode};
+pub use watches::Watched;
+use watches::Watcher;
 
 /// How many changes appear to succeed while a dead process [pretends](State::pretends).
 const PRETENDED_MAX: u32 = 1_000;
@@ -65,6 +70,10 @@ pub(crate) struct Files {
     mappers: BTreeMap<u32, Mapper>,
     /// The named pipes that are open.
     fifos: BTreeMap<Inode, Fifo>,
+    /// The instances of inotify, by their first descriptors.
+    pub(crate) watchers: BTreeMap<Fd, Watcher>,
+    /// How many renames there were.
+    renames: u32,
     /// Tells the node's time of day.
     calendar: Arc<dyn Fn() -> Duration + Send + Sync>,
     /// Decides the order in which programs see the entries of a directory.
@@ -99,6 +108,8 @@ impl Files {
             mirrors: BTreeMap::new(),
             mappers: BTreeMap::new(),
             fifos: BTreeMap::new(),
+            watchers: BTreeMap::new(),
+            renames: 0,
             calendar: Arc::new(|| Duration::ZERO),
             order: 0,
             count: 0,

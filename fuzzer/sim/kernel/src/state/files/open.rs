@@ -1,6 +1,7 @@
 //! Opens files and directories, and keeps what belongs to each opening.
 
 use super::lookup::Location;
+use super::masks::IN_MODIFY;
 use super::tree::{FileType, Inode};
 use crate::state::{Errno, Result, State, fail};
 use libc::{EAGAIN, EBADF, EEXIST, EINVAL, EISDIR, ENOTDIR, R_OK, W_OK};
@@ -51,7 +52,7 @@ pub(super) struct Open {
     pub(super) mode: Mode,
     pub(super) position: u64,
     /// Where the file was when it was opened.
-    origin: Location,
+    pub(super) origin: Location,
     /// The status flags, as a server's program sees them.
     flags: i32,
     lock: Option<Lock>,
@@ -81,6 +82,9 @@ impl State {
             FileType::Socket => return fail(libc::ENXIO),
             FileType::Regular if mode.truncates => self.empty(inode)?,
             _ => {}
+        }
+        if file_type == FileType::Regular && mode.truncates && known.is_some() {
+            self.report_at(found, inode, IN_MODIFY);
         }
         self.open_inode(inode, found, mode)
     }
@@ -115,6 +119,7 @@ impl State {
             item.file.filter(|_| item.opens == 0 && !self.is_dead).inspect(|file| file.hold(false));
             tree.release(open.inode);
             self.leave_fifo(id, open.inode);
+            self.report_if_gone(open.inode);
         }
     }
 
@@ -126,6 +131,11 @@ impl State {
     /// The file that is open.
     pub fn inode_of(&mut self, id: FileId) -> Result<Inode> {
         Ok(self.opened(id)?.inode)
+    }
+
+    /// Each opening of a file, and its flags.
+    pub fn openings(&self, inode: Inode) -> impl Iterator<Item = (FileId, Mode)> {
+        self.files.open.iter().filter(move |(_, open)| open.inode == inode).map(|(id, open)| (*id, open.mode))
     }
 
     /// The path of an open file, as in `/proc/self/fd`.

@@ -7,6 +7,7 @@ pub mod control;
 mod datagrams;
 mod keepalive;
 mod listing;
+mod multicast;
 mod packet;
 mod socket;
 mod stream;
@@ -66,6 +67,8 @@ pub(crate) struct Network {
     host_names: Vec<(&'static str, NodeId)>,
     /// The packets that have arrived, during a capture.
     tap: Option<Vec<Arrival>>,
+    /// Whether sockets can use multicast.
+    pub(crate) has_multicast: bool,
 }
 
 impl Network {
@@ -117,6 +120,11 @@ impl Network {
 }
 
 impl State {
+    /// Lets sockets bind and send to the addresses of multicast groups.
+    pub fn enable_multicast(&mut self) {
+        self.net.has_multicast = true;
+    }
+
     /// Takes the packets for other nodes.
     pub fn sent(&mut self) -> impl Iterator<Item = (NodeId, Packet)> {
         self.net.outbox.drain(..)

@@ -43,7 +43,7 @@ pub enum Body {
     Datagram {
         /// Its content.
         bytes: Vec<u8>,
-        /// Whether the sending socket is connected, and so gets an error if the port is closed.
+        /// Whether the sending socket gets an error if the port is closed, as a connected one does.
         is_connected: bool,
         /// What its receiver can learn of its IP header.
         header: IpHeader,

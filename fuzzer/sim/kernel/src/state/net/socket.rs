@@ -7,7 +7,7 @@ use super::stream::{Phase, Stream};
 use super::{Body, SocketId};
 use crate::state::{Errno, Result, State, fail};
 use libc::{EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, ENETUNREACH, ENOTCONN};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{IpAddr, Shutdown, SocketAddr};
 use std::task::Waker;
 use std::time::Duration;
@@ -47,6 +47,10 @@ pub struct Options {
     pub keepalive: [Option<u32>; 3],
     /// `TCP_USER_TIMEOUT`, in milliseconds.
     pub user_timeout: u32,
+    /// `IP_RECVERR` or `IPV6_RECVERR`.
+    pub queues_errors: bool,
+    /// Whether `IP_MULTICAST_IF` or `IPV6_MULTICAST_IF` names `lo`.
+    pub multicasts_on_loopback: bool,
     /// The other options, by level and name. Few of them have an effect in the simulation.
     pub others: BTreeMap<(i32, i32), i32>,
 }
@@ -124,6 +128,10 @@ pub(super) struct Socket {
     pub(super) options: Options,
     /// A pending error, which the next call reports.
     pub(super) error: Option<Errno>,
+    /// The queue of `MSG_ERRQUEUE`: the closed ports that its datagrams have met.
+    pub(super) refusals: VecDeque<SocketAddr>,
+    /// The multicast groups that it has joined, each with the index of an interface.
+    pub(super) groups: BTreeSet<(IpAddr, i32)>,
     pub(super) is_read_shut: bool,
     pub(super) is_write_shut: bool,
     pub(super) wakers: Vec<Waker>,
@@ -149,6 +157,8 @@ impl Socket {
             has_routed_address: false,
             options: Options::default(),
             error: None,
+            refusals: VecDeque::new(),
+            groups: BTreeSet::new(),
             is_read_shut: false,
             is_write_shut: false,
             wakers: Vec::new(),
@@ -220,7 +230,8 @@ impl State {
         }
         let mut address = socket.given(address)?;
         let is_bound = socket.local.is_some();
-        if self.node_at(address.ip()) != Some(self.me) && !is_broadcast(address.ip()) {
+        let is_of_many = is_broadcast(address.ip()) || address.ip().is_multicast() && self.net.has_multicast;
+        if self.node_at(address.ip()) != Some(self.me) && !is_of_many {
             return fail(EADDRNOTAVAIL);
         }
         if is_bound {
@@ -278,13 +289,13 @@ impl State {
             to.set_ip(family.loopback());
         }
         let mut from = self.bound(id)?;
-        if from.ip().is_unspecified() {
+        if from.ip().is_unspecified() || from.ip().is_multicast() {
             from.set_ip(if to.ip().is_loopback() { family.loopback() } else { self.own_address(family) });
         }
         match (Family::of(from.ip()) == family, from.ip().is_loopback()) {
             (false, _) if family == Family::V6 => fail(EAFNOSUPPORT),
             (false, _) => fail(ENETUNREACH),
-            (true, true) if self.node_at(to.ip()) != Some(self.me) => fail(EINVAL),
+            (true, true) if self.node_at(to.ip()) != Some(self.me) && !to.ip().is_multicast() => fail(EINVAL),
             (true, _) => Ok((from, to)),
         }
     }
@@ -380,7 +391,7 @@ impl State {
     pub fn readiness(&self, id: SocketId) -> Readiness {
         let Some(socket) = self.net.sockets.get(&id) else { return Readiness::default() };
         let has_ended = socket.is_read_shut;
-        let has_error = socket.error.is_some();
+        let has_error = socket.error.is_some() || !socket.refusals.is_empty();
         let has_hung_up = has_ended && socket.is_write_shut;
         let (is_readable, is_writable, has_hung_up) = match &socket.role {
             Role::Listening(queue) => {

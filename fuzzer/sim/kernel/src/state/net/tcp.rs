@@ -199,6 +199,13 @@ impl State {
         (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW).saturating_sub(stream.in_flight)
     }
 
+    /// How many bytes the next `send` takes at most.
+    pub fn room_to_send(&mut self, id: SocketId) -> Result<usize> {
+        self.send_bytes(id, &[])?;
+        let socket = &self.net.sockets[&id];
+        Ok(if let Role::Stream(stream) = &socket.role { self.room(socket, stream) } else { 0 })
+    }
+
     pub(super) fn send_bytes(&mut self, id: SocketId, bytes: &[u8]) -> Result<usize> {
         self.take_error(id)?;
         let socket = &self.net.sockets[&id];

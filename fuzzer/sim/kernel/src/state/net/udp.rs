@@ -1,11 +1,14 @@
 //! UDP. Between nodes a datagram may be lost, come twice, or be overtaken; inside a node it is not.
 
 use super::address::is_broadcast;
-use super::socket::{Role, Socket};
+use super::socket::{Options, Role, Socket};
 use super::{Body, Ends, IpHeader, Packet, SocketId};
 use crate::state::{Errno, Result, State, fail};
 use libc::{EACCES, EAGAIN, EBADF, ECONNREFUSED, EDESTADDRREQ, EINVAL, EMSGSIZE, EPIPE};
 use std::net::SocketAddr;
+
+/// About as many errors as fit into the buffer of a socket on Linux.
+const REFUSALS_MAX: usize = 256;
 
 impl State {
     pub(super) fn connect_datagrams(&mut self, id: SocketId, to: SocketAddr) -> Result<()> {
@@ -48,12 +51,14 @@ impl State {
         if socket.is_write_shut {
             return fail(EPIPE);
         }
-        let is_connected = socket.peer == Some(to);
+        let is_connected = socket.peer == Some(to) || socket.options.queues_errors;
         let broadcasts = socket.options.broadcasts;
         let header = socket.options.header_to(to);
         let is_connected = is_connected && self.rules.reports_unreachable_ports;
         let body = Body::Datagram { bytes: bytes.to_vec(), is_connected, header };
-        if !is_broadcast(to.ip()) {
+        if to.ip().is_multicast() && self.net.has_multicast {
+            self.send_to_group(id, Packet::new(from, to, body))?;
+        } else if !is_broadcast(to.ip()) {
             self.transmit((from, to), body);
         } else if broadcasts {
             let packet = Packet::new(from, to, body);
@@ -114,8 +119,14 @@ impl State {
         }
     }
 
-    pub(super) fn take_datagram(&mut self, Packet { from, to, body, .. }: Packet) {
-        let Body::Datagram { bytes, is_connected, header } = body else { return };
+    pub(super) fn take_datagram(&mut self, packet: Packet) {
+        let members = packet.to.ip().is_multicast().then(|| self.members(&packet));
+        let Packet { from, to, body: Body::Datagram { bytes, is_connected, header }, .. } = packet else {
+            return;
+        };
+        if let Some(members) = members {
+            return members.into_iter().for_each(|id| self.queue_datagram(id, from, header, bytes.clone()));
+        }
         let accepts = |socket: &Socket| {
             matches!(socket.role, Role::Datagrams(_)) && socket.peer.is_none_or(|peer| peer == from)
         };
@@ -125,6 +136,17 @@ impl State {
             }
             return;
         };
+        self.queue_datagram(id, from, header, bytes);
+    }
+
+    /// Gives a socket a datagram from a service that the kernel itself provides.
+    pub fn answer_datagram(&mut self, id: SocketId, from: SocketAddr, bytes: Vec<u8>) {
+        if self.bound(id).is_ok() {
+            self.queue_datagram(id, from, Options::default().header_to(from), bytes);
+        }
+    }
+
+    fn queue_datagram(&mut self, id: SocketId, from: SocketAddr, header: IpHeader, bytes: Vec<u8>) {
         if let Ok(Socket { role: Role::Datagrams(datagrams), .. }) = self.net.get(id)
             && datagrams.has_room()
         {
@@ -133,14 +155,27 @@ impl State {
         }
     }
 
+    /// Takes the oldest entry of the queue of errors: the closed port that a datagram has met.
+    pub fn take_refusal(&mut self, id: SocketId) -> Option<SocketAddr> {
+        let socket = self.net.get(id).ok()?;
+        let peer = socket.refusals.pop_front()?;
+        socket.error = socket.refusals.front().map(|_| Errno(ECONNREFUSED));
+        Some(socket.shown(peer))
+    }
+
     /// The peer of a connected socket has no socket at its port.
     pub(super) fn refuse_datagrams(&mut self, (local, peer): Ends) {
-        let is_sender =
-            |socket: &Socket| matches!(socket.role, Role::Datagrams(_)) && socket.peer == Some(peer);
+        let is_sender = |socket: &Socket| {
+            let hears = socket.peer.map_or(socket.options.queues_errors, |known| known == peer);
+            matches!(socket.role, Role::Datagrams(_)) && hears
+        };
         if let Some(id) = self.receiver((local, peer), is_sender)
             && let Ok(socket) = self.net.get(id)
         {
             socket.error = Some(Errno(ECONNREFUSED));
+            if socket.options.queues_errors && socket.refusals.len() < REFUSALS_MAX {
+                socket.refusals.push_back(peer);
+            }
             self.changed(id);
         }
     }
