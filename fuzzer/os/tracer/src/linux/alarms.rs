@@ -95,8 +95,12 @@ impl Tracer {
     fn use_posix_timer(&mut self, id: Id) -> io::Result<i64> {
         let call = self.thread(id).call;
         let now = self.clock.now();
+        let is_full = self.is_full();
         let timers = &mut self.process_of(id).timers;
         let Some(timer) = timers.posix(call.rdi as c_int) else { return Ok(-i64::from(EINVAL)) };
+        if number(&call) == libc::SYS_timer_getoverrun && is_full {
+            return Ok(i64::from(timer.overruns).min(c_int::MAX.into()));
+        }
         if number(&call) == libc::SYS_timer_delete {
             timers.set(timer.id, None, now);
             timers.signals[call.rdi as u32 as usize] = None;
@@ -117,7 +121,14 @@ impl Tracer {
         let own = timer_signals.iter().position(Option::is_none).unwrap_or(timer_signals.len());
         let number = c_int::try_from(own).or(Err(libc::EAGAIN))?;
         let id = if counts_cpu { TimerId::PosixCpu(number) } else { TimerId::Posix(number) };
-        let mut timer_signal = TimerSignal { id, signal: libc::SIGALRM, value: own as u64, thread: None };
+        let mut timer_signal = TimerSignal {
+            id,
+            signal: libc::SIGALRM,
+            value: own as u64,
+            thread: None,
+            missed: 0,
+            overruns: 0,
+        };
         if rsi != 0 {
             let at = |offset: usize| rsi.wrapping_add(offset as u64);
             let int = |offset| tid.read(at(offset)).map(c_int::from_le_bytes).or(Err(EFAULT));
@@ -130,10 +141,10 @@ impl Tracer {
             }
             let thread = int(offset_of!(sigevent, sigev_notify_thread_id))?.cast_unsigned();
             timer_signal = TimerSignal {
-                id,
                 value: u64::from_le_bytes(tid.read(at(offset_of!(sigevent, sigev_value))).or(Err(EFAULT))?),
                 signal: if how == libc::SIGEV_NONE { 0 } else { int(offset_of!(sigevent, sigev_signo))? },
                 thread: (how == libc::SIGEV_THREAD_ID).then_some(thread),
+                ..timer_signal
             };
             if how != libc::SIGEV_NONE && !(1..=libc::SIGRTMAX()).contains(&timer_signal.signal) {
                 return Err(EINVAL);
@@ -168,6 +179,13 @@ impl Tracer {
                 // A program's clock of CPU time shows the time since the start.
                 (true, true) => start.saturating_add(time.saturating_sub(now)),
             };
+            let shown = if is_dated { self.clock.date() + now } else { self.clock.uptime() };
+            let late =
+                if is_absolute && !source.counts_cpu() { shown.saturating_sub(time) } else { Duration::ZERO };
+            if let Some(signal) = self.process_of(id).timers.signal_of(source) {
+                let missed = late.as_nanos().checked_div(period.as_nanos()).unwrap_or(0);
+                signal.missed = missed.try_into().unwrap_or(u32::MAX);
+            }
             setting = Some((!time.is_zero()).then_some(Timer { deadline, period, is_dated }));
         }
         if let (TimerId::File(_), Some(_)) = (source, setting) {
@@ -245,6 +263,9 @@ impl Tracer {
 
     fn fire(&mut self, id: Id, source: TimerId, count: u32) -> io::Result<()> {
         self.notify_change();
+        if let Some(signal) = self.tasks.processes.get_mut(&id).and_then(|it| it.timers.signal_of(source)) {
+            signal.overruns = std::mem::take(&mut signal.missed).saturating_add(count - 1);
+        }
         let process = &self.tasks.processes[&id];
         match source {
             TimerId::Alarm => process.tid.kill(libc::SIGALRM),

@@ -92,8 +92,11 @@ fn common() -> Rules {
 }
 
 /// The filter of a server, which stops nearly all calls. It is to lie at `address`.
-pub(super) fn for_server(address: u64, stops_allocations: bool) -> Vec<u8> {
+pub(super) fn for_server(address: u64, stops_allocations: bool, is_full: bool) -> Vec<u8> {
     let mut rules = common();
+    for value in [libc::PR_GET_TSC, libc::PR_SET_TSC].into_iter().filter(|_| is_full) {
+        rules.add(&[libc::SYS_prctl], Equals { argument: 0, value }, Stop);
+    }
     rules.add(&[libc::SYS_prctl], Equals { argument: 0, value: libc::PR_SET_PDEATHSIG }, Stop);
     // A breakpoint destroys what these calls set, so the tracer has to see them.
     rules.add(&[libc::SYS_rt_sigaction], Equals { argument: 0, value: libc::SIGTRAP }, Stop);

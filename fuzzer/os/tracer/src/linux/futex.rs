@@ -9,17 +9,18 @@ use super::tracer::Tracer;
 use libc::{EAGAIN, EFAULT, EINVAL, ENOSYS, c_int};
 
 /// Whether two addresses can be the same place of a page that processes share.
-fn is_alike(one: u64, other: u64) -> bool {
+pub(super) fn is_alike(one: u64, other: u64) -> bool {
     one % 4_096 == other % 4_096
 }
 
 impl Tracer {
     pub(super) fn futex(&mut self, id: Id) {
         let thread = self.thread(id);
-        let call @ Registers { rdi: address, rsi, rdx, r10, r9, .. } = thread.call;
+        let call @ Registers { rdi: address, rsi, rdx, r10, r8, r9, .. } = thread.call;
         let tid = thread.tid;
         let process = thread.process;
         let operation = rsi as c_int & 0x7f;
+        let is_shared = rsi as c_int & libc::FUTEX_PRIVATE_FLAG == 0;
         let has_bits = matches!(operation, libc::FUTEX_WAIT_BITSET | libc::FUTEX_WAKE_BITSET);
         let bits = if has_bits { r9 as u32 } else { u32::MAX };
         let result = match operation {
@@ -43,12 +44,13 @@ impl Tracer {
                 }
             }
             libc::FUTEX_CMP_REQUEUE if tid.read::<4>(address).is_err() => -EFAULT,
+            libc::FUTEX_CMP_REQUEUE if self.is_full() && is_shared && tid.read::<4>(r8).is_err() => -EFAULT,
             libc::FUTEX_CMP_REQUEUE if tid.read(address).ok() != Some((r9 as u32).to_le_bytes()) => -EAGAIN,
             // Waiters must tolerate spurious wakeups, so a requeue can wake them instead of moving them.
             libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => {
                 let is_requeue = matches!(operation, libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE);
                 let most = if is_requeue { u32::MAX } else { (rdx as u32).max(1) };
-                if rsi as c_int & libc::FUTEX_PRIVATE_FLAG != 0 {
+                let woken = if !is_shared {
                     self.wake_futex(process, address, bits, most)
                 } else if let Some(waiters) = self.waiters_of_shared(tid, process, address, bits) {
                     self.wake_in_other_programs(address);
@@ -61,6 +63,12 @@ impl Tracer {
                     self.wake_in_others(Some(process), address);
                     self.wake_in_other_programs(address);
                     self.wake_futex(process, address, bits, most)
+                };
+                let left = most.saturating_sub(woken.cast_unsigned());
+                match woken + self.wake_vectors(Some(process), address, is_shared, left) {
+                    // Linux looks up the page only for a shared futex.
+                    0 if is_shared && self.is_full() && tid.read::<4>(address).is_err() => -EFAULT,
+                    woken => woken,
                 }
             }
             _ => {

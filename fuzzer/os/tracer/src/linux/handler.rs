@@ -29,6 +29,12 @@ pub trait SyscallHandler: Debug + Send {
         false
     }
 
+    /// Whether the tracer also simulates what the first machines lacked, such as affinities, job control and
+    /// the errors of invalid calls. Stored schedules rely on its absence.
+    fn is_full(&self) -> bool {
+        false
+    }
+
     /// A process has started another.
     fn forked(&mut self, parent: u32, child: u32);
 
@@ -77,6 +83,18 @@ pub enum OnSignal {
     Restarts,
 }
 
+/// What the receiver of a signal learns of its cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Reason {
+    /// The caller has sent it as with `kill`.
+    Kill,
+    /// The caller has sent it as with `sigqueue`, with this value.
+    Queue(u64),
+    /// Something has happened to the receiver's descriptor with this number.
+    Descriptor(c_int),
+}
+
 /// A call, and who makes it.
 #[derive(Clone, Copy, Debug)]
 #[expect(missing_docs, reason = "the names say it")]
@@ -120,6 +138,22 @@ pub trait StoppedThread {
 
     /// Sends the thread a signal, which it gets when its call returns.
     fn raise(&mut self, signal: c_int);
+
+    /// Sends a signal to a process of the node. `SIGKILL`, and a signal to another program, arrive only once
+    /// the caller's program is idle.
+    ///
+    /// # Errors
+    /// The thread is gone.
+    fn send(&mut self, process: u32, signal: c_int, reason: Reason) -> io::Result<()>;
+
+    /// Changes an argument of the thread's call, which the handler must then [pass](Outcome::Pass).
+    ///
+    /// # Errors
+    /// The thread is gone.
+    fn replace_argument(&mut self, position: usize, value: u64) -> io::Result<()>;
+
+    /// Whether a thread of the caller's program waits only for its turn.
+    fn is_runnable(&self, thread: u32) -> bool;
 
     /// Whether the tracer has rules of its own for the call.
     fn is_known(&self) -> bool;

@@ -51,7 +51,7 @@ impl Tracer {
     /// Installs the filter and the trap for `rdtsc` in the first process. All others inherit them.
     pub(super) fn confine(&mut self, id: Id) -> io::Result<()> {
         let filter = match &self.server {
-            Some(server) => filter::for_server(clock::SCRATCH, server.watches_allocations),
+            Some(server) => filter::for_server(clock::SCRATCH, server.watches_allocations, server.is_full),
             None => filter::for_program(clock::SCRATCH),
         };
         assert!(filter.len() <= clock::SCRATCH_BYTES, "the filter fits in the scratch memory");

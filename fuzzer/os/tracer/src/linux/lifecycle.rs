@@ -35,13 +35,17 @@ impl Tracer {
         }
         let mut process = self.thread(id).process;
         if flags & libc::CLONE_THREAD == 0 {
-            let forked = self.process_of(id).child(tid, process);
+            let is_sibling = flags & libc::CLONE_PARENT != 0 && self.is_full();
+            let own = self.process_of(id);
+            let forked = own.child(tid, if is_sibling { own.parent } else { process });
             self.tasks.processes.insert(child, forked);
             self.with_handler(|handler| handler.forked(process, child));
             process = child;
         }
         let clear_child_tid = if flags & libc::CLONE_CHILD_CLEARTID == 0 { 0 } else { call.r10 };
-        let thread = Thread { clear_child_tid, ..Thread::new(tid, process, call, self.pacing.ticket()) };
+        let processor = self.thread(id).processor;
+        let thread =
+            Thread { clear_child_tid, processor, ..Thread::new(tid, process, call, self.pacing.ticket()) };
         let replaced = self.tasks.threads.insert(child, thread);
         assert!(replaced.is_none(), "no virtual ID is used twice");
         self.publish(process);
@@ -55,7 +59,7 @@ impl Tracer {
 
     /// The thread has loaded a program. It is the only one of its process now.
     pub(super) fn loaded(&mut self, id: Id) -> io::Result<()> {
-        let Thread { process, call, ticket, .. } = *self.thread(id);
+        let Thread { process, call, ticket, processor, .. } = *self.thread(id);
         let own = self.process_of(id);
         *own = Process {
             proxy: own.proxy,
@@ -65,7 +69,7 @@ impl Tracer {
         };
         let tid = own.tid;
         self.tasks.threads.retain(|_, thread| thread.process != process);
-        self.tasks.threads.insert(process, Thread::new(tid, process, call, ticket));
+        self.tasks.threads.insert(process, Thread { processor, ..Thread::new(tid, process, call, ticket) });
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(process)));
         self.publish(process);
         // `execve` has closed the descriptors with `O_CLOEXEC`.
@@ -127,6 +131,7 @@ impl Tracer {
             return;
         };
         self.tell_copied_relatives(id, &process, status);
+        self.pass_on_children(id);
         self.tasks.threads.retain(|_, thread| thread.process != id);
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(id)));
         if let Some(server) = &mut self.server {

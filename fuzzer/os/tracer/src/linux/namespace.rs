@@ -142,6 +142,11 @@ impl Namespace {
         self.id_of(Tid(real))
     }
 
+    /// The real ID of a process or a thread of the node.
+    pub fn real_id(&self, id: u32) -> Option<i32> {
+        self.tid_of(id).map(|real| real.0)
+    }
+
     /// The ID of a process's group.
     pub fn group_of(&self, member: &Member) -> u32 {
         member.memory.0.status().and_then(|status| self.id_of(status.group)).unwrap_or(OUTER_GROUP)

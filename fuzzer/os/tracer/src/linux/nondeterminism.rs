@@ -5,7 +5,7 @@ use super::layout::bytes_of;
 use super::processor;
 use super::signals::Masks;
 use super::sys::{Registers, Tid, number};
-use super::thread::Id;
+use super::thread::{CORES, Id};
 use super::timeouts::Unit;
 use super::tracer::Tracer;
 use rand_xoshiro::rand_core::Rng;
@@ -14,8 +14,7 @@ use std::io;
 
 /// Linux gives at most this many random bytes in one call.
 const RANDOM_MAX: u64 = (32 << 20) - 1;
-/// The machine that a program sees, whatever the real one is: two processors, and this much memory.
-const PROCESSORS: u64 = 0b11;
+/// The memory that a program sees, whatever the real machine has.
 const MEMORY: u64 = 16 << 30;
 
 /// The instructions that trap. `rdtscp` has a third byte.
@@ -73,7 +72,7 @@ impl Tracer {
                 put(rdi, &machine)
             }
             libc::SYS_getcpu => put(rdi, &[0; 4]).and(put(rsi, &[0; 4])),
-            libc::SYS_sched_getaffinity => put(rdx, &PROCESSORS.to_le_bytes()).and(Some(8)),
+            libc::SYS_sched_getaffinity => put(rdx, &u64::from(CORES).to_le_bytes()).and(Some(8)),
             libc::SYS_sched_setaffinity => Some(0),
             _ => return false,
         };
@@ -90,6 +89,9 @@ impl Tracer {
         }
         let own = tid.registers()?;
         let Ok(code) = tid.read::<2>(own.rip) else { return Ok(false) };
+        if code != CPUID && self.thread(id).processor.forbids_counter {
+            return Ok(false);
+        }
         let counter = |length: u64, rcx| {
             let count = self.clock.read_counter();
             Registers { rax: count & 0xffff_ffff, rdx: count >> 32, rcx, rip: own.rip + length, ..own }

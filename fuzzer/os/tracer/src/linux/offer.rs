@@ -2,9 +2,9 @@
 
 use super::attempt::POLL;
 use super::filter;
-use super::handler::{Memory, OnSignal, Outcome, StoppedThread, Syscall, lock};
+use super::handler::{Memory, OnSignal, Outcome, Reason, StoppedThread, Syscall, lock};
 use super::signals::{RESTART, RESTART_ALWAYS, RESTART_UNLESS_HANDLED};
-use super::sys::{Registers, is_interruption, number, with_arguments};
+use super::sys::{Registers, argument, is_interruption, number, with_arguments};
 use super::thread::{Awaited, Id};
 use super::tracer::Tracer;
 use crate::step::End;
@@ -55,6 +55,22 @@ impl StoppedThread for Offer<'_> {
 
     fn raise(&mut self, signal: libc::c_int) {
         self.syscall.memory.0.signal(signal);
+    }
+
+    fn send(&mut self, process: u32, signal: libc::c_int, reason: Reason) -> io::Result<()> {
+        self.tracer.send_for_handler(self.syscall.process, process, signal, reason)
+    }
+
+    fn replace_argument(&mut self, position: usize, value: u64) -> io::Result<()> {
+        let thread = self.tracer.thread(self.syscall.thread);
+        let mut call = thread.call;
+        *argument(&mut call, position) = value;
+        thread.tid.set_registers(&call)
+    }
+
+    fn is_runnable(&self, thread: u32) -> bool {
+        let thread = self.tracer.tasks.threads.get(&thread);
+        thread.is_some_and(|it| matches!(it.awaited(), None | Some(Awaited::Paused { .. })))
     }
 
     fn is_known(&self) -> bool {

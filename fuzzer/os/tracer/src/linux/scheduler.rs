@@ -248,7 +248,7 @@ impl Tracer {
         let thread = self.thread(id);
         let Some(wait) = thread.wait().copied() else { return };
         let next = match wait.awaited {
-            Awaited::Futex { .. } | Awaited::Nothing => Next::Return(0),
+            Awaited::Futex { .. } | Awaited::Futexes | Awaited::Nothing => Next::Return(0),
             Awaited::Paused { is_in_call: false } | Awaited::Failpoint => Next::Go(0),
             Awaited::Paused { .. } | Awaited::Input => Next::Call,
             Awaited::Kernel { .. } => {

@@ -2,7 +2,7 @@
 
 use super::debug::Core;
 use super::effort::Effort;
-use super::handler::{Shared, SyscallHandler};
+use super::handler::{Shared, SyscallHandler, lock};
 use super::limits::Limits;
 use super::namespace::{Life, Namespace};
 use super::thread::Id;
@@ -52,6 +52,9 @@ pub(super) struct Server {
     /// Whether the real machine limits memory, so that allocations may fail.
     pub(super) watches_allocations: bool,
     pub(super) kills: Kills,
+    pub(super) is_full: bool,
+    /// The signals that the program has queued itself, each with the sender that it has claimed.
+    pub(super) queued: BTreeSet<(c_int, c_int)>,
     pub(super) effort: Effort,
     pub(super) incidents: Incidents,
     pub(super) crashes: Option<Sender<io::Result<Core>>>,
@@ -62,6 +65,7 @@ pub(super) struct Server {
 impl Server {
     pub(super) fn new(node: Node, program: Id) -> Self {
         let limits = Limits::default();
+        let is_full = lock(&node.handler).is_full();
         Self {
             program,
             namespace: node.namespace,
@@ -70,6 +74,8 @@ impl Server {
             announced_changes: 0,
             watches_allocations: limits.is_short_of(Resource::As) || limits.is_short_of(Resource::Data),
             kills: Kills::default(),
+            is_full,
+            queued: BTreeSet::new(),
             effort: Effort::default(),
             incidents: Incidents::default(),
             crashes: node.crashes,

@@ -1,7 +1,8 @@
 //! Signals. Linux keeps them pending for a thread that is stopped, so the tracer must end its wait.
 
-use super::sys::Tid;
-use super::thread::{Awaited, Id, Next};
+use super::clock::SCRATCH;
+use super::sys::{Registers, Tid, number};
+use super::thread::{Awaited, Id, Next, Thread};
 use super::tracer::{Signals, Tracer};
 use std::fs;
 use std::io;
@@ -48,6 +49,21 @@ impl Masks {
     }
 }
 
+fn word_at(tid: Tid, address: u64) -> Option<u64> {
+    tid.read(address).ok().map(u64::from_le_bytes)
+}
+
+/// The signals that only the thread's call blocks. Linux does not know them if the handler has blocked it.
+fn mask_of_call(Thread { tid, call, .. }: &Thread) -> Option<u64> {
+    let address = match number(call) {
+        libc::SYS_ppoll => call.r10,
+        libc::SYS_epoll_pwait | libc::SYS_epoll_pwait2 => call.r8,
+        libc::SYS_pselect6 => word_at(*tid, call.r9)?,
+        _ => return None,
+    };
+    Some(word_at(*tid, address)? & !bit(libc::SIGKILL))
+}
+
 impl Tracer {
     /// Finds and wakes a thread whose wait a signal interrupts. It must run next, before another thread takes
     /// the signal.
@@ -66,16 +82,28 @@ impl Tracer {
                 .wait()
                 .or(earlier)
                 .filter(|wait| !matches!(wait.awaited, Awaited::Child(_) | Awaited::Failpoint));
-            if let Some(wait) = wait.filter(|_| masks.pending & !masks.blocked != 0) {
-                found = Some((*id, *wait));
+            let mut unblocked = masks.pending & !masks.blocked;
+            if unblocked != 0 && wait.is_some_and(|wait| wait.is_in_handler) && self.is_full() {
+                unblocked &= !mask_of_call(thread).unwrap_or(0);
+            }
+            if let Some(wait) = wait.filter(|_| unblocked != 0) {
+                found = Some((*id, *wait, unblocked));
                 break;
             }
         }
-        let Some((id, wait)) = found else {
+        let Some((id, wait, unblocked)) = found else {
             self.wakeups.signals = if pending == 0 { Signals::None } else { Signals::Blocked };
             return Ok(None);
         };
         let now = self.clock.now();
+        let result = match wait.awaited {
+            Awaited::Kernel { .. } if self.is_full() => self.take_awaited_signal(id, unblocked)?,
+            Awaited::Nothing if self.is_full() => {
+                let tid = self.thread(id).tid;
+                wait.timeout.filter(|timeout| timeout.cannot_report(tid)).map(|_| -i64::from(libc::EFAULT))
+            }
+            _ => None,
+        };
         let thread = self.thread(id);
         if let Some(timeout) = wait.timeout {
             timeout.write_remaining(thread.tid, now);
@@ -84,6 +112,7 @@ impl Tracer {
         thread.activity.is_spinning = false;
         let written = thread.take_written();
         let next = match wait.awaited {
+            _ if let Some(result) = result => Next::Return(result),
             _ if written > 0 => Next::Return(written.cast_signed()),
             Awaited::Paused { is_in_call: true } => Next::Interrupt(RESTART_ALWAYS),
             Awaited::Paused { .. } => Next::Go(0),
@@ -95,6 +124,21 @@ impl Tracer {
         };
         self.ready(id, next);
         Ok(Some(id))
+    }
+
+    /// `sigwait` also takes a signal that is not blocked, which a retry of the call would deliver first.
+    /// Returns the result of the thread's call, if it is that one and one of these signals is in its set.
+    fn take_awaited_signal(&mut self, id: Id, pending: u64) -> io::Result<Option<i64>> {
+        let Thread { tid, call: call @ Registers { rdi: set, rsi: info, .. }, .. } = *self.thread(id);
+        if number(&call) != libc::SYS_rt_sigtimedwait || word_at(tid, set).unwrap_or(0) & pending == 0 {
+            return Ok(None);
+        }
+        tid.write(SCRATCH, &[0; size_of::<libc::timespec>()])?;
+        let result = self.inject(id, libc::SYS_rt_sigtimedwait, &[set, info, SCRATCH, 8])?;
+        if result > 0 && info != 0 {
+            self.translate_info_at(tid, info)?;
+        }
+        Ok(Some(result))
     }
 
     /// Gives a signal's sender its virtual ID. Some signal handlers check it, such as that of

@@ -65,6 +65,8 @@ pub(super) struct Process {
     pub(super) on_trap: SignalAction,
     /// Set if it can have breakpoints.
     pub(super) code: Option<Code>,
+    /// Its last `SIGSTOP` or `SIGCONT`, until its parent has waited for that.
+    pub(super) unreported: Option<c_int>,
 }
 
 impl Process {
@@ -78,6 +80,7 @@ impl Process {
             vector: Vec::new(),
             on_trap: SignalAction::default(),
             code: None,
+            unreported: None,
         }
     }
 

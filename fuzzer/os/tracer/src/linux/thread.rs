@@ -37,6 +37,8 @@ pub(super) enum Awaited {
         address: u64,
         bits: u32,
     },
+    /// Any of the thread's [`futexes`](Thread::futexes).
+    Futexes,
     /// Something to read on standard input.
     Input,
     /// A condition that only Linux knows. The call was interrupted with `error`, and is retried once
@@ -79,6 +81,17 @@ pub(super) enum State {
     Waiting(Wait),
 }
 
+/// The mask of the two cores that a program sees.
+pub(super) const CORES: u8 = 0b11;
+
+/// What a thread has set about its processor. New threads and programs inherit it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Processor {
+    pub(super) cores: u8,
+    /// Whether `rdtsc` raises `SIGSEGV`.
+    pub(super) forbids_counter: bool,
+}
+
 /// A named pipe that a thread waits to open.
 #[derive(Clone, Debug)]
 pub(super) struct Fifo {
@@ -109,6 +122,9 @@ pub(super) struct Thread {
     /// The bytes that a blocked write has written so far, and that call's stack pointer.
     pub(super) written: Option<(u64, u64)>,
     pub(super) fifo: Option<Fifo>,
+    /// The addresses in its last `futex_waitv`.
+    pub(super) futexes: Vec<u64>,
+    pub(super) processor: Processor,
     /// The address of the futex that Linux wakes when the thread exits.
     pub(super) clear_child_tid: u64,
     /// Orders the ready threads: the lowest runs first.
@@ -154,6 +170,8 @@ impl Thread {
             earlier: None,
             written: None,
             fifo: None,
+            futexes: Vec::new(),
+            processor: Processor { cores: CORES, forbids_counter: false },
             clear_child_tid: 0,
             ticket,
             is_held: false,

@@ -82,6 +82,11 @@ impl Timeout {
                 is_dated = is_absolute && rsi as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
                 (Expiry::Error(libc::ETIMEDOUT), 3, Nanoseconds, 0)
             }
+            libc::SYS_futex_waitv => {
+                is_absolute = true;
+                is_dated = Clock::shows_date(r8 as i32);
+                (Expiry::Error(libc::ETIMEDOUT), 3, Nanoseconds, 0)
+            }
             libc::SYS_rt_sigtimedwait => (Expiry::Error(libc::EAGAIN), 2, Nanoseconds, 0),
             libc::SYS_poll => (Expiry::Zero, 2, Milliseconds, 0),
             libc::SYS_ppoll => (Expiry::Zero, 2, Nanoseconds, rdx),
@@ -109,6 +114,11 @@ impl Timeout {
             // A bad address does not change the result of a wait that is over.
             _ = tid.write(self.left, &self.unit.bytes(self.deadline.saturating_sub(now)));
         }
+    }
+
+    /// Whether the call reports the remaining time at a bad address.
+    pub(super) fn cannot_report(&self, tid: Tid) -> bool {
+        self.left != 0 && tid.read::<16>(self.left).is_err()
     }
 
     /// The call has waited until the deadline. Returns its result.

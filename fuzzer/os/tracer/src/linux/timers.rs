@@ -36,6 +36,10 @@ pub(super) struct TimerSignal {
     pub(super) signal: c_int,
     pub(super) value: u64,
     pub(super) thread: Option<Id>,
+    /// The expirations that had passed when the timer was set, which count as overruns of its first signal.
+    pub(super) missed: u32,
+    /// Those of its last signal.
+    pub(super) overruns: u32,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -67,6 +71,10 @@ impl Timers {
     /// The POSIX timer with this number, if the process has it.
     pub(super) fn posix(&self, number: c_int) -> Option<TimerSignal> {
         *self.signals.get(number.cast_unsigned() as usize)?
+    }
+
+    pub(super) fn signal_of(&mut self, id: TimerId) -> Option<&mut TimerSignal> {
+        self.signals.iter_mut().flatten().find(|signal| signal.id == id)
     }
 
     /// The time until a timer expires, and its period. Both are zero if it is off.

@@ -20,6 +20,11 @@ impl Tracer {
         let tid = thread.tid;
         let process = thread.process;
         let result = match number(&call) {
+            _ if let Some(result) = self.answer_on_full_machine(id) => result,
+            libc::SYS_futex_waitv => {
+                self.wait_for_futexes(id);
+                return Ok(true);
+            }
             libc::SYS_getrlimit => self.limit(tid, process, rdi as u32, 0, rsi),
             libc::SYS_setrlimit => self.limit(tid, process, rdi as u32, rsi, 0),
             libc::SYS_prlimit64 if rdi as Id == 0 => self.limit(tid, process, rsi as u32, rdx, r10),
@@ -51,6 +56,22 @@ impl Tracer {
         };
         self.answer(id, result.unwrap_or_else(|error| (-error).into()));
         Ok(true)
+    }
+
+    /// `None` if a full machine handles the call like any other.
+    fn answer_on_full_machine(&mut self, id: Id) -> Option<Result<i64, c_int>> {
+        if !self.is_full() {
+            return None;
+        }
+        if let Err(error) = self.check_call(id) {
+            return Some(Err(error));
+        }
+        match number(&self.thread(id).call) {
+            libc::SYS_wait4 | libc::SYS_waitid => self.report_stop(id),
+            // A policy is not stored.
+            libc::SYS_sched_setscheduler => Some(Ok(0)),
+            _ => self.use_processor(id),
+        }
     }
 
     /// Makes a call that fills a `siginfo_t` and a `rusage` at these addresses, unless they are 0, and takes

@@ -1,6 +1,9 @@
 //! What the tracer does only for servers. The methods that other modules call do nothing for other programs.
 
 mod calls;
+mod checks;
+mod job_control;
+mod processors;
 mod resources;
 mod signals;
 
@@ -23,6 +26,22 @@ const DEFAULT_ACTION: [u8; 32] = [0; 32];
 impl Tracer {
     pub(super) fn server(&mut self) -> &mut Server {
         self.server.as_mut().expect("the program is a server")
+    }
+
+    /// Whether the program has a [full machine](super::SyscallHandler::is_full).
+    pub(super) fn is_full(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| server.is_full)
+    }
+
+    /// Gives the children of a process that has ended to the subreaper that Linux has picked, if any.
+    pub(super) fn pass_on_children(&mut self, ended: Id) {
+        let Some(server) = self.server.as_ref().filter(|server| server.is_full) else { return };
+        for (id, child) in self.tasks.processes.iter_mut().filter(|(_, child)| child.parent == ended) {
+            if let Some(reaper) = child.tid.status().and_then(|status| self.tasks.ids.get(&status.parent)) {
+                child.parent = *reaper;
+                server.namespace.update(*id, |member| member.parent = *reaper);
+            }
+        }
     }
 
     /// Call it before the first process loads its program, which Linux places by the limits.
@@ -81,6 +100,7 @@ impl Tracer {
         self.server().announced_changes = self.wakeups.changes;
         for address in inbox.futexes {
             self.wake_in_others(None, address);
+            self.wake_vectors(None, address, true, 0);
         }
         self.server().incidents.signals.extend(inbox.signals.iter().map(|sent| sent.signal));
         inbox.signals.into_iter().try_for_each(|sent| self.deliver(sent))

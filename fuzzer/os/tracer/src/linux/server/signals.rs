@@ -2,10 +2,12 @@
 
 use super::SIGNAL_MAX;
 use crate::linux::debug::{Core, stack_of};
+use crate::linux::handler::Reason;
+use crate::linux::limits::Limits;
 use crate::linux::namespace::{Life, Member, Sent};
 use crate::linux::server_state::NOBODY;
 use crate::linux::signals::{HARMLESS, Masks, bit};
-use crate::linux::sys::{Registers, SignalInfo, Tid, number};
+use crate::linux::sys::{Queue, Registers, SignalInfo, Tid, number};
 use crate::linux::tasks::{CALLER, INIT};
 use crate::linux::thread::Id;
 use crate::linux::tracer::Tracer;
@@ -16,6 +18,12 @@ use std::{fs, io};
 
 /// Only `sigqueue` lets the tracer name another sender. This value marks a signal that stands for a `kill`.
 const FROM_KILL: u64 = u64::from_le_bytes(*b"misrule!");
+/// Likewise, this upper half of a value marks a signal about the descriptor in the lower half.
+const FROM_DESCRIPTOR: u64 = FROM_KILL << 32;
+/// The code of such a signal, `POLL_MSG`, and its events: `POLLIN`, `POLLRDNORM` and `POLLMSG`.
+const NOTICE: (c_int, c_int) = (3, 0x441);
+/// The first real-time signal. The C library keeps some for itself, so its `SIGRTMIN` is higher.
+const REAL_TIME: c_int = 32;
 /// The signals of a program's own faults.
 const FAULTS: [c_int; 5] = [libc::SIGSEGV, libc::SIGBUS, libc::SIGABRT, libc::SIGILL, libc::SIGFPE];
 
@@ -68,6 +76,14 @@ impl Tracer {
             _ => (rsi as c_int, 0),
         };
         let receivers = if (0..=SIGNAL_MAX).contains(&signal) { self.receivers(id) } else { Err(EINVAL) };
+        let is_limited = signal >= REAL_TIME && number(&call) != libc::SYS_kill && self.is_full();
+        let receivers = receivers.and_then(|all| {
+            if is_limited && all.iter().any(|it| self.has_full_queue(it)) {
+                Err(libc::EAGAIN)
+            } else {
+                Ok(all)
+            }
+        });
         self.answer(id, receivers.as_ref().map_or_else(|error| (-error).into(), |_| 0));
         let Ok(receivers) = receivers else { return Ok(()) };
         let program = self.server().program;
@@ -78,6 +94,12 @@ impl Tracer {
             && !matches!(signal, SIGSTOP | SIGCONT)
             && receivers.iter().all(|it| it.program == program)
         {
+            if info != 0
+                && self.is_full()
+                && let Ok(given) = tid.read(info).map(SignalInfo::from_bytes)
+            {
+                self.server().queued.insert((signal, given.sender));
+            }
             self.server().kills.is_under_way = signal == SIGKILL;
             let result = self.call_with_ids(id);
             self.server().kills.is_under_way = false;
@@ -96,12 +118,51 @@ impl Tracer {
         Ok(())
     }
 
+    /// `RLIMIT_SIGPENDING`, for a process of this program that has lowered it. Linux would count the signals
+    /// of all processes.
+    fn has_full_queue(&self, member: &Member) -> bool {
+        let limit = member.limits.get(Resource::Sigpending).soft;
+        let count = |tid: Tid, queue| tid.pending(queue).map_or(0, |all| all.len() as u64);
+        let of_threads = self.tasks.threads_of(member.id).map(|(_, it)| count(it.tid, Queue::OfThread));
+        limit < Limits::default().get(Resource::Sigpending).soft
+            && self.tasks.processes.contains_key(&member.id)
+            && of_threads.sum::<u64>() + count(member.memory.0, Queue::OfProcess) >= limit
+    }
+
+    pub(in crate::linux) fn send_for_handler(
+        &mut self,
+        from: Id,
+        to: Id,
+        signal: c_int,
+        reason: Reason,
+    ) -> io::Result<()> {
+        let value = match reason {
+            Reason::Kill => None,
+            Reason::Queue(value) => Some(value),
+            Reason::Descriptor(number) => Some(FROM_DESCRIPTOR | u64::from(number.cast_unsigned())),
+        };
+        let sent = Sent { from, to, signal, value };
+        let server = self.server();
+        match server.namespace.member(to).map(|member| member.program) {
+            // During its call, the handler could not be told of a process's end.
+            Some(program) if program == server.program && signal != SIGKILL => return self.deliver(sent),
+            Some(program) => server.namespace.post(program, sent),
+            None => {}
+        }
+        Ok(())
+    }
+
     /// Gives a signal to a process of this program, unless that has ended.
     pub(super) fn deliver(&mut self, Sent { from, to, signal, value }: Sent) -> io::Result<()> {
         let Some(tid) = self.tasks.processes.get(&to).map(|process| process.tid) else { return Ok(()) };
         if matches!(signal, SIGSTOP | SIGCONT) {
             let life = if signal == SIGSTOP { Life::Stopped } else { Life::Alive };
-            self.server().namespace.update(to, |member| member.life = life);
+            let before =
+                self.server().namespace.update(to, |member| std::mem::replace(&mut member.life, life));
+            if before != Some(life) && self.is_full() {
+                self.tasks.processes.entry(to).and_modify(|process| process.unreported = Some(signal));
+                self.notify_change();
+            }
             for thread in self.tasks.threads.values_mut().filter(|thread| thread.process == to) {
                 thread.is_stopped = life == Life::Stopped;
             }
@@ -157,7 +218,7 @@ impl Tracer {
     }
 
     /// Translates a `siginfo_t` that a call has written.
-    pub(super) fn translate_info_at(&mut self, tid: Tid, address: u64) -> io::Result<()> {
+    pub(in crate::linux) fn translate_info_at(&mut self, tid: Tid, address: u64) -> io::Result<()> {
         let mut info = SignalInfo::from_bytes(tid.read(address)?);
         // `waitid` writes zeros if no child has ended.
         if info.signal != 0 {
@@ -176,9 +237,18 @@ impl Tracer {
         if !matches!(info.code, SI_USER | SI_TKILL | SI_QUEUE) && !is_of_child {
             return;
         }
+        if info.code == SI_QUEUE && info.value >> 32 == FROM_DESCRIPTOR >> 32 {
+            (info.code, info.sender) = NOTICE;
+            info.user = 0;
+            info.value ^= FROM_DESCRIPTOR;
+            return;
+        }
         if (info.code, info.value) == (SI_QUEUE, FROM_KILL) {
             info.code = SI_USER;
             info.value = 0;
+        }
+        if info.code == SI_QUEUE && server.queued.contains(&(info.signal, info.sender)) {
+            return;
         }
         let sender = info.sender.cast_unsigned();
         let known = if sender >= CALLER { Some(sender) } else { server.namespace.id_of(Tid(info.sender)) };
