@@ -3,8 +3,9 @@
 
 use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::copies::is_real_pipe;
 use crate::file_state::AioContext;
-use crate::layout::field;
+use crate::layout::{field, record};
 use crate::state::SimulatedSyscalls;
 use libc::{EAGAIN, EINVAL, c_int};
 use misrule_tracer::{OnSignal, Outcome};
@@ -92,6 +93,11 @@ impl SimulatedSyscalls {
         let operation = field!(request, libc::iocb, aio_lio_opcode);
         let Some(file) = self.usable_file(call, number)? else {
             call.check_open(number)?;
+            if operation == READ && flags == libc::RWF_NOWAIT && is_real_pipe(call, number) {
+                let vector = call.put(&record!(libc::iovec { iov_base: start, iov_len: length }))?;
+                let read = call.real(Sysno::preadv2, &[number as u64, vector, 1, u64::MAX, 0, flags as u64]);
+                return self.complete(call, id, address, &request, read.map(count));
+            }
             return self.fail_as_unavailable("io_submit on what is no file of the node".to_owned(), EINVAL);
         };
         let result = match operation {
@@ -107,6 +113,18 @@ impl SimulatedSyscalls {
             SYNC_DATA => self.fdatasync(call, number),
             _ => return self.fail_as_unavailable(format!("io_submit with the opcode {operation}"), EINVAL),
         };
+        self.complete(call, id, address, &request, result)
+    }
+
+    /// Queues the event of a request that has had this result, or returns how it must wait.
+    fn complete(
+        &mut self,
+        call: &mut Call<'_>,
+        id: Address,
+        address: Address,
+        request: &[u8],
+        result: Result,
+    ) -> Result<Option<Outcome>> {
         let result = match result {
             Ok(Outcome::Return(result)) => result,
             Ok(wait) => return Ok(Some(wait)),

@@ -9,7 +9,7 @@ use crate::opening::is_sink;
 use crate::paths::changed_location;
 use crate::state::SimulatedSyscalls;
 use crate::status::{self, SECOND};
-use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, EINVAL, R_OK, W_OK, X_OK, c_int};
+use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, EINVAL, IN_ATTRIB, R_OK, W_OK, X_OK, c_int};
 use misrule_abi::Status;
 use misrule_kernel::files::{Device, Inode, Location, NewTime};
 use misrule_kernel::{Errno, State};
@@ -36,6 +36,11 @@ fn times_at<T>(
     }
     let bytes = call.record::<[T; 2]>(address)?;
     Ok([read(&bytes)?, read(&bytes[size_of::<T>()..])?])
+}
+
+/// A `chown` that keeps both the user and the group causes no event.
+fn event_of_owner(user: u32, group: u32) -> u32 {
+    if user & group == u32::MAX { 0 } else { IN_ATTRIB }
 }
 
 impl SimulatedSyscalls {
@@ -192,9 +197,11 @@ impl SimulatedSyscalls {
         mode & !self.process(call.process).inherited.umask
     }
 
+    /// `event` is what those who watch the file get.
     fn change(
         &self,
         found: Found,
+        event: u32,
         act: impl FnOnce(&mut State, Inode) -> std::result::Result<(), Errno>,
     ) -> Result {
         // The attributes of a socket mean nothing.
@@ -202,7 +209,11 @@ impl SimulatedSyscalls {
             return DONE;
         }
         let location = changed_location(found)?;
-        self.on_files(|state| state.existing(&location).and_then(|inode| act(state, inode))).and(DONE)
+        self.on_files(|state| {
+            let inode = state.existing(&location)?;
+            act(state, inode).map(|()| state.report_at(&location, inode, event))
+        })?;
+        DONE
     }
 
     /// Like `change`, for a descriptor.
@@ -210,10 +221,11 @@ impl SimulatedSyscalls {
         &self,
         call: &Call<'_>,
         number: c_int,
+        event: u32,
         act: impl FnOnce(&mut State, Inode) -> std::result::Result<(), Errno>,
     ) -> Result {
         if self.usable_file(call, number)?.is_some() {
-            return self.change(self.found_at(call, number), act);
+            return self.change(self.found_at(call, number), event, act);
         }
         // A pipe or a socket has no path, and its attributes mean nothing.
         let path =
@@ -244,11 +256,11 @@ impl SimulatedSyscalls {
         flags: c_int,
     ) -> Result {
         let found = self.follow_with(call, at, path, Intent::Change, flags)?;
-        self.change(found, |state, inode| state.set_permissions(inode, mode))
+        self.change(found, IN_ATTRIB, |state, inode| state.set_permissions(inode, mode))
     }
 
     pub(crate) fn fchmod(&mut self, call: &mut Call<'_>, number: c_int, mode: u32) -> Result {
-        self.change_open(call, number, |state, inode| state.set_permissions(inode, mode))
+        self.change_open(call, number, IN_ATTRIB, |state, inode| state.set_permissions(inode, mode))
     }
 
     pub(crate) fn chown(&mut self, call: &mut Call<'_>, path: PathArgument, user: u32, group: u32) -> Result {
@@ -275,18 +287,22 @@ impl SimulatedSyscalls {
         flags: c_int,
     ) -> Result {
         let found = self.follow_with(call, at, path, Intent::Change, flags)?;
-        self.change(found, State::mark_changed).inspect(|_| self.note_owner(user, group))
+        self.change(found, event_of_owner(user, group), State::mark_changed)
+            .and_then(|_| self.note_owner(user, group))
     }
 
     pub(crate) fn fchown(&mut self, call: &mut Call<'_>, number: c_int, user: u32, group: u32) -> Result {
-        self.change_open(call, number, State::mark_changed).inspect(|_| self.note_owner(user, group))
+        let event = event_of_owner(user, group);
+        self.change_open(call, number, event, State::mark_changed).and_then(|_| self.note_owner(user, group))
     }
 
-    /// Scripts give their files to the server's user, and then become that user. Both succeed without effect.
-    fn note_owner(&mut self, user: u32, group: u32) {
+    /// Scripts give their files to the server's user, and then become that user. Both succeed without effect,
+    /// unless that user is root.
+    fn note_owner(&mut self, user: u32, group: u32) -> Result {
         if [user, group].iter().any(|id| ![NOBODY, u32::MAX].contains(id)) {
             self.unavailable.insert("chown to another user".to_owned());
         }
+        if user == 0 && self.site.is_full { fail(libc::EPERM) } else { DONE }
     }
 
     pub(crate) fn utime(&mut self, call: &mut Call<'_>, path: PathArgument, times: Address) -> Result {
@@ -341,10 +357,15 @@ impl SimulatedSyscalls {
         flags: c_int,
     ) -> Result {
         let set = |state: &mut State, inode| state.set_times(inode, accessed, modified);
+        let event = match (accessed, modified) {
+            (NewTime::Same, _) => libc::IN_MODIFY,
+            (_, NewTime::Same) => libc::IN_ACCESS,
+            _ => IN_ATTRIB,
+        };
         if path.address == 0 && at != AT_FDCWD {
-            return self.change_open(call, at, set);
+            return self.change_open(call, at, event, set);
         }
         let found = self.follow_with(call, at, path, Intent::Change, flags)?;
-        self.change(found, set)
+        self.change(found, event, set)
     }
 }

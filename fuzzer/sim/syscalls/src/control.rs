@@ -1,12 +1,13 @@
 //! Reads and writes the control messages of a program's `msghdr`.
 
 use crate::call::{Address, Call, Result, fail};
-use crate::layout::{address_of, field};
+use crate::layout::{self, address_of, field, record};
 use crate::state::SimulatedSyscalls;
 use libc::msghdr;
 use misrule_abi::Fd;
 use misrule_kernel::net::Options;
 use misrule_kernel::net::control::{self, Message};
+use std::net::SocketAddr;
 
 /// Linux refuses more control data than this (`optmem_max`).
 const CONTROL_MAX: usize = 128 << 10;
@@ -30,6 +31,28 @@ pub(crate) fn write_messages(call: &Call<'_>, header: Address, messages: &[Messa
     }
     call.write(address_of!(header, msghdr, msg_controllen), &written.len().to_le_bytes())?;
     Ok(fits)
+}
+
+/// The control message for ICMP's report that this port is closed.
+pub(crate) fn refusal_by(mut peer: SocketAddr) -> Message {
+    let (origin, kind, code) = if peer.ip().to_canonical().is_ipv4() {
+        (libc::SO_EE_ORIGIN_ICMP, 3, 3)
+    } else {
+        (libc::SO_EE_ORIGIN_ICMP6, 1, 4)
+    };
+    let error = record!(libc::sock_extended_err {
+        ee_errno: libc::ECONNREFUSED,
+        ee_origin: origin,
+        ee_type: kind,
+        ee_code: code
+    });
+    let name = if peer.is_ipv4() {
+        (libc::IPPROTO_IP, libc::IP_RECVERR)
+    } else {
+        (libc::IPPROTO_IPV6, libc::IPV6_RECVERR)
+    };
+    peer.set_port(0);
+    (name, [error, layout::of_address(Some(peer))].concat())
 }
 
 impl SimulatedSyscalls {

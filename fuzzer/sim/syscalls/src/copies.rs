@@ -15,7 +15,7 @@ use syscalls::Sysno as S;
 /// How much one write to the disk or to a socket takes.
 const CHUNK: usize = 128 << 10;
 /// The same for a real descriptor. It fits in the scratch memory, and in a pipe that is ready.
-const REAL_CHUNK: usize = 2_048;
+pub(crate) const REAL_CHUNK: usize = 2_048;
 /// The most that one call copies, as on Linux.
 const COUNT_MAX: usize = 0x7fff_f000;
 
@@ -41,15 +41,21 @@ fn position_at(call: &Call<'_>, address: Address) -> Result<Option<u64>> {
     i64::from_le_bytes(call.array(address)?).try_into().map(Some).or(fail(EINVAL))
 }
 
-fn real_path(call: &Call<'_>, number: c_int) -> String {
+pub(crate) fn real_path(call: &Call<'_>, number: c_int) -> String {
     call.memory.entry(format_args!("fd/{number}"))
 }
 
-fn is_real_pipe(call: &Call<'_>, number: c_int) -> bool {
+/// The tracer takes a program's output at `write`, and does not read the pipes.
+pub(crate) fn is_output(call: &Call<'_>, number: c_int) -> bool {
+    let name = |number| fs::read_link(real_path(call, number)).ok();
+    [libc::STDOUT_FILENO, libc::STDERR_FILENO].map(name).contains(&name(number))
+}
+
+pub(crate) fn is_real_pipe(call: &Call<'_>, number: c_int) -> bool {
     fs::metadata(real_path(call, number)).is_ok_and(|file| file.file_type().is_fifo())
 }
 
-fn is_real_ready(call: &mut Call<'_>, number: c_int, events: i16) -> Result<bool> {
+pub(crate) fn is_real_ready(call: &mut Call<'_>, number: c_int, events: i16) -> Result<bool> {
     let polled = call.put(&record!(libc::pollfd { fd: number, events: events }))?;
     // A pending signal makes it fail only if the descriptor is not ready.
     Ok(matches!(call.real(S::poll, &[polled, 1, 0]), Ok(1)))
@@ -68,7 +74,7 @@ fn or_wait(result: Result, wait: Option<Outcome>) -> Result {
 
 impl SimulatedSyscalls {
     /// Only between a regular file of the node and a pipe without a name.
-    pub(crate) fn splice(
+    pub(crate) fn splice_file(
         &mut self,
         call: &mut Call<'_>,
         from: c_int,
@@ -144,7 +150,10 @@ impl SimulatedSyscalls {
         length: usize,
     ) -> Result {
         let source = self.source(call, from)?;
-        position_at(call, position)?;
+        // Linux writes the position back even if it has copied nothing.
+        if let Some(start) = position_at(call, position)?.filter(|_| self.site.is_full) {
+            call.write(position, &start.to_le_bytes())?;
+        }
         let (sink, wait) = match (self.usable_file(call, to)?, self.find(call, to)) {
             (Some(file), _) if !file.mode.writes => return fail(EBADF),
             (Some(file), _) if file.file_type == FileType::Fifo => {
@@ -155,9 +164,7 @@ impl SimulatedSyscalls {
             (_, Some(_)) => return fail(EINVAL),
             (_, None) => {
                 let wait = wait_for_real(call, to)?;
-                // The tracer takes a program's output at `write`, and does not read the pipes.
-                let name = |number| fs::read_link(real_path(call, number)).ok();
-                if [libc::STDOUT_FILENO, libc::STDERR_FILENO].map(name).contains(&name(to)) {
+                if is_output(call, to) {
                     return self.fail_as_unavailable("sendfile to standard output".to_owned(), EINVAL);
                 }
                 (Sink::Real(to), wait)

@@ -1,6 +1,7 @@
 //! Closing, copying and the flags of descriptors.
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::identities::{F_GETOWN_EX, F_SETOWN_EX};
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{O_NONBLOCK, c_int};
 use misrule_abi::{Fd, OnDescriptor};
@@ -60,6 +61,9 @@ impl SimulatedSyscalls {
         argument: u64,
     ) -> Result {
         let Some((fd, _)) = self.find(call, number) else {
+            if self.site.is_full && matches!(command, libc::F_GETOWN | F_GETOWN_EX | F_SETOWN_EX) {
+                return self.control_owner(call, command, argument);
+            }
             let is_for_tracer = matches!(command, libc::F_SETLKW | libc::F_OFD_SETLKW | libc::F_SETOWN);
             return Ok(if is_for_tracer { Outcome::Unhandled } else { Outcome::Pass });
         };
@@ -105,6 +109,10 @@ impl SimulatedSyscalls {
             (libc::FIOCLEX | libc::FIONCLEX, _) => Ok(Outcome::Pass),
             (_, Kind::Socket) => self.control_socket(call, fd, request, argument),
             (_, Kind::File) => self.control_file_system(call, number, request, argument),
+            (libc::FIONREAD, Kind::Watcher) => {
+                let size = self.on_files(|state| state.size_of_events(fd))?;
+                call.write(argument, &(size as u32).to_le_bytes()).and(DONE)
+            }
             _ => fail(libc::ENOTTY),
         }
     }

@@ -33,7 +33,7 @@ dispatch! {
 
     // Reads and writes.
     read, readv, pread64, preadv, preadv2, write, writev, pwrite64, pwritev, pwritev2,
-    sendfile, copy_file_range, splice, vmsplice | tee => lack_splice,
+    sendfile, copy_file_range, splice, tee, vmsplice,
     io_setup, io_destroy, io_submit, io_cancel, io_getevents,
 
     // Open files.
@@ -54,10 +54,10 @@ dispatch! {
     chown, lchown, fchown, fchownat, utime, utimes, futimesat, utimensat,
     listxattr, llistxattr, flistxattr, getxattr, lgetxattr, fgetxattr,
     setxattr, lsetxattr, fsetxattr, removexattr, lremovexattr, fremovexattr,
+    name_to_handle_at, cachestat,
 
-    // Programs expect that a kernel or a file system lacks these.
-    inotify_init | inotify_init1 | fanotify_init | cachestat => lack_in_kernel,
-    name_to_handle_at => lack_in_file_system,
+    // Watches.
+    inotify_init, inotify_init1, inotify_add_watch, inotify_rm_watch,
 
     // Sockets.
     socket, bind, listen, accept, accept4, connect, shutdown,
@@ -68,19 +68,34 @@ dispatch! {
     epoll_create, epoll_create1, epoll_ctl, epoll_wait, epoll_pwait, epoll_pwait2,
     poll, ppoll, select, pselect6,
 
-    // Shared memory.
-    shmget, shmat, shmdt, shmctl,
+    // System V.
+    shmget, shmat, shmdt, shmctl, semget, semop, semtimedop, semctl, msgget, msgsnd, msgrcv, msgctl,
 
     // The machine and the process.
     clone => clone_untraced,
     uname, getgroups, getpriority, setpriority,
     getuid | geteuid | getgid | getegid => getuid,
     getresuid | getresgid => getresuid,
-    // A node has one user. These succeed, so that a server starts although its configuration names another.
-    setgroups | setuid | setgid | setreuid | setregid | setresuid | setresgid => tune,
-    mlock | mlock2 | munlock | mlockall | munlockall | mbind | set_mempolicy => tune,
-    ioprio_set | sched_setscheduler => tune,
-    perf_event_open | io_uring_setup | futex_waitv => lack_in_kernel,
+    setuid | setgid | setreuid | setregid | setresuid | setresgid => change_user,
+    mlock | mlock2 | munlock => lock_memory,
+    mlockall, munlockall, personality, unshare, pidfd_send_signal,
+    setgroups | mbind | set_mempolicy | ioprio_set => tune,
+    sched_setscheduler, futex_waitv,
+
+    // Programs expect that a kernel lacks these, or that a container forbids them.
+    perf_event_open | io_uring_setup | fanotify_init | memfd_secret => lack_in_kernel,
+    userfaultfd | bpf | ptrace | setns | open_by_handle_at => forbid,
+    mount | umount2 | fsopen | fspick | open_tree => forbid,
+}
+
+/// Whether the call ends an execution on the first machines, as its stored schedule says.
+fn needs_full_machine(name: Sysno) -> bool {
+    use Sysno as S;
+    matches!(name, S::inotify_add_watch | S::inotify_rm_watch | S::personality | S::unshare | S::memfd_secret)
+        || matches!(name, S::semget | S::semop | S::semtimedop | S::semctl)
+        || matches!(name, S::msgget | S::msgsnd | S::msgrcv | S::msgctl)
+        || matches!(name, S::userfaultfd | S::bpf | S::ptrace | S::setns | S::open_by_handle_at)
+        || matches!(name, S::mount | S::umount2 | S::fsopen | S::fspick | S::open_tree)
 }
 
 impl SimulatedSyscalls {
@@ -89,10 +104,17 @@ impl SimulatedSyscalls {
             self.abandon_wait(call.thread);
             self.let_socket_go(call.thread);
         }
+        if !self.site.is_full && needs_full_machine(call.name) {
+            return Err(Error::Unsupported("this call"));
+        }
+        if self.site.is_full {
+            validity::check_on_full_machine(call)?;
+        }
         validity::check(call)?;
         self.watch_new_process(call)?;
         let outcome = self.dispatch(call);
         self.hold_socket(call, &outcome);
+        self.send_notices(call)?;
         let outcome = outcome?;
         if matches!(outcome, Outcome::Return(0..)) {
             self.trim_page_table(call)?;
@@ -129,7 +151,16 @@ impl SimulatedSyscalls {
         self.fail_as_unavailable(call.name.to_string(), libc::ENOSYS)
     }
 
-    fn lack_in_file_system(&mut self, call: &mut Call<'_>) -> Result {
-        self.fail_as_unavailable(call.name.to_string(), libc::EOPNOTSUPP)
+    fn forbid(&mut self, call: &mut Call<'_>) -> Result {
+        self.fail_as_unavailable(call.name.to_string(), libc::EPERM)
+    }
+
+    /// The tracer checks the arguments, on a full machine.
+    fn sched_setscheduler(&mut self, _: &mut Call<'_>) -> Result {
+        if self.site.is_full { Ok(Outcome::Unhandled) } else { DONE }
+    }
+
+    fn futex_waitv(&mut self, call: &mut Call<'_>) -> Result {
+        if self.site.is_full { Ok(Outcome::Unhandled) } else { self.lack_in_kernel(call) }
     }
 }

@@ -253,6 +253,8 @@ impl SimulatedSyscalls {
         if all.iter().map(|(name, value)| name.len() + value.len()).sum::<usize>() > SIZE_MAX {
             return fail(libc::ENOSPC);
         }
-        self.on_files(|state| state.set_extended(inode, all)).and(DONE)
+        self.on_files(|state| state.set_extended(inode, all))?;
+        self.machine.with(|state| state.report_at(&location, inode, libc::IN_ATTRIB));
+        DONE
     }
 }

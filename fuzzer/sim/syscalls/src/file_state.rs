@@ -35,12 +35,14 @@ pub(crate) struct Inherited {
     pub(crate) directory: Option<Inode>,
     pub(crate) umask: u32,
     pub(crate) nice: i32,
+    /// The argument of `personality`.
+    pub(crate) persona: u32,
     pub(crate) stops: Stops,
 }
 
 impl Default for Inherited {
     fn default() -> Self {
-        Self { directory: None, umask: 0o022, nice: 0, stops: Stops::Never }
+        Self { directory: None, umask: 0o022, nice: 0, persona: 0, stops: Stops::Never }
     }
 }
 

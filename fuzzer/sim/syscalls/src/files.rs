@@ -2,6 +2,7 @@
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::file_state::{LENGTH_MAX, OpenFile};
+use crate::notices::{DN_MULTISHOT, F_GETSIG, F_SETSIG};
 use crate::state::{Kind, Listing, SimulatedSyscalls};
 use crate::status;
 use libc::{
@@ -12,12 +13,12 @@ use misrule_abi::{Fd, OnDescriptor};
 use misrule_kernel::files::{Device, FileType};
 use misrule_kernel::{Errno, State};
 use misrule_tracer::{OnSignal, Outcome};
+use syscalls::Sysno;
 
 /// The flags that `F_SETFL` changes, besides `O_NONBLOCK`.
 const SETTABLE: c_int = libc::O_APPEND | libc::O_DIRECT | libc::O_NOATIME;
 const F_GET_RW_HINT: c_int = 1_035;
 const F_SET_RW_HINT: c_int = 1_036;
-const DN_MULTISHOT: c_int = 1 << 31;
 
 impl SimulatedSyscalls {
     pub(crate) fn on_files<R>(
@@ -111,6 +112,11 @@ impl SimulatedSyscalls {
             libc::F_GETPIPE_SZ | libc::F_SETPIPE_SZ if !is_fifo => fail(EBADF),
             libc::F_GETPIPE_SZ => Ok(count(capacity)),
             libc::F_SETPIPE_SZ if value as usize <= capacity => Ok(count(capacity)),
+            libc::F_GETLEASE | libc::F_SETLEASE | libc::F_NOTIFY | F_GETSIG | F_SETSIG
+                if self.site.is_full =>
+            {
+                self.control_notice(call, file, command, value)
+            }
             libc::F_GETLEASE => Ok(count(libc::F_UNLCK as usize)),
             libc::F_GETOWN | libc::F_SETOWN => Ok(Outcome::Pass),
             libc::F_GET_SEALS | libc::F_ADD_SEALS => fail(EINVAL),
@@ -286,6 +292,7 @@ impl SimulatedSyscalls {
         if mode & FALLOC_FL_KEEP_SIZE == 0 {
             self.on(file.fd, OnDescriptor::Extend(range.end))?;
         }
+        self.machine.with(|state| state.report(file.id, libc::IN_MODIFY));
         if operation != FALLOC_FL_PUNCH_HOLE {
             self.on_files(|state| state.reserve(file.inode, range))?;
         }
@@ -294,7 +301,11 @@ impl SimulatedSyscalls {
 
     /// A hint has no effect. `sync_file_range` makes nothing durable either.
     pub(crate) fn advise(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
+        let reads_ahead = call.name == Sysno::readahead && self.site.is_full;
         match self.usable_file(call, number)? {
+            Some(file) if reads_ahead && !file.mode.reads => fail(EBADF),
+            Some(file) if reads_ahead && file.file_type != FileType::Regular => fail(EINVAL),
+            None if reads_ahead => self.not_a_file(call, number, EINVAL),
             Some(file) if file.file_type != FileType::Fifo => DONE,
             _ => self.not_a_file(call, number, ESPIPE),
         }
@@ -312,6 +323,7 @@ impl SimulatedSyscalls {
         if (listing.position == 0 || listing.entries.is_empty()) && kind != Kind::Synthetic {
             let file = self.usable_file(call, number)?.ok_or(Error::Code(libc::ENOTDIR))?;
             self.opened(fd).listing.entries = self.on_files(|state| state.list_for_program(file.id))?;
+            self.machine.with(|state| state.report(file.id, libc::IN_ACCESS));
         }
         let Listing { entries, position, .. } = &mut self.opened(fd).listing;
         let mut bytes = Vec::new();

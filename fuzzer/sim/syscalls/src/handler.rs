@@ -1,8 +1,10 @@
 //! Takes the calls and the events of a program from the tracer.
 
 use crate::call::{Call, Error};
+use crate::process::Locked;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::c_int;
+use misrule_kernel::State;
 use misrule_tracer::{Memory, Outcome, StoppedThread, Syscall, SyscallHandler};
 use misrule_world::DiskHandle;
 use std::any::Any;
@@ -69,12 +71,21 @@ impl SyscallHandler for SimulatedSyscalls {
         fd.is_some_and(|fd| self.open[fd].kind != Kind::Epoll)
     }
 
+    fn is_full(&self) -> bool {
+        self.site.is_full
+    }
+
     fn forked(&mut self, parent: u32, child: u32) {
         self.inherit(parent, child);
     }
 
     fn loaded(&mut self, process: u32, memory: Memory) {
         self.first.get_or_insert(process);
+        if self.site.is_full {
+            self.machine.with(State::enable_multicast);
+        }
+        self.detach_segments(process);
+        self.process(process).locked = Locked::default();
         self.let_sockets_go(process);
         self.forget(process, |number| fs::read_link(memory.entry(format_args!("fd/{number}"))).is_err());
     }

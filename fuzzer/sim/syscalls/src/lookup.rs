@@ -148,9 +148,22 @@ impl SimulatedSyscalls {
             Some((fd, Kind::Synthetic)) => Start::Path(self.opened(fd).listing.path.clone()),
             Some((fd, _)) => Start::Own(self.open_file(fd).ok_or(Error::Code(libc::ENOTDIR))?.inode),
             None => {
-                Start::Path(fs::read_link(call.memory.entry(format_args!("fd/{at}"))).or(fail(libc::EBADF))?)
+                let link = call.memory.entry(format_args!("fd/{at}"));
+                let path = fs::read_link(&link).or(fail(libc::EBADF))?;
+                if self.site.is_full && !Path::new(&link).is_dir() {
+                    return fail(libc::ENOTDIR);
+                }
+                Start::Path(path)
             }
         })
+    }
+
+    /// The absolute path of the directory `at`.
+    pub(crate) fn directory_at(&mut self, call: &Call<'_>, at: c_int) -> Result<PathBuf> {
+        match self.start(call, at)? {
+            Start::Own(inode) => self.path_at(&Location::of(inode)),
+            Start::Path(path) => Ok(path),
+        }
     }
 
     /// What a descriptor of the caller stands for.

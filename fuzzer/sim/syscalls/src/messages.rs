@@ -2,13 +2,13 @@
 
 use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
-use crate::control::write_messages;
+use crate::control::{refusal_by, write_messages};
 use crate::layout::{self, address_of, field};
 use crate::netlink;
 use crate::passing::has_control;
 use crate::sockets::{Socket, address_at};
 use crate::state::{Kind, SimulatedSyscalls};
-use libc::{EAGAIN, EOPNOTSUPP, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int, msghdr};
+use libc::{EAGAIN, EOPNOTSUPP, MSG_DONTWAIT, MSG_OOB, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int, msghdr};
 use misrule_abi::{Fd, OnSocket};
 use misrule_kernel::net::Protocol;
 use misrule_tracer::Outcome;
@@ -55,11 +55,13 @@ impl Message {
     }
 }
 
-/// `sendmmsg` and `recvmmsg` may transfer fewer messages than they are given, so one is enough.
-fn as_one_message(call: &Call<'_>, headers: Address, outcome: Outcome) -> Result {
-    let Outcome::Return(length) = outcome else { return Ok(outcome) };
-    call.write(address_of!(headers, libc::mmsghdr, msg_len), &(length as u32).to_le_bytes())?;
-    Ok(count(1))
+/// The error for a `msghdr` whose lengths are out of range.
+fn error_in(call: &Call<'_>, header: Address) -> Result<Option<c_int>> {
+    let bytes = call.record::<msghdr>(header)?;
+    if field!(bytes, msghdr, msg_name) != 0 && field!(bytes, msghdr, msg_namelen).cast_signed() < 0 {
+        return Ok(Some(libc::EINVAL));
+    }
+    Ok((field!(bytes, msghdr, msg_iovlen) > libc::UIO_MAXIOV as usize).then_some(libc::EMSGSIZE))
 }
 
 impl SimulatedSyscalls {
@@ -89,6 +91,12 @@ impl SimulatedSyscalls {
         flags: c_int,
     ) -> Result {
         match self.find_socket(call, number)? {
+            Socket::Internet(_)
+                if self.site.is_full
+                    && let Some(error) = error_in(call, header)? =>
+            {
+                fail(error)
+            }
             Socket::Internet(fd) if has_control(call, header)? && !self.is_stream(fd) => {
                 let message = Message::to_send(call, header, flags)?;
                 self.with_control(call, fd, header, |own, call| own.exchange(call, fd, message))
@@ -98,24 +106,6 @@ impl SimulatedSyscalls {
             }
             Socket::Unix => self.sendmsg_unix(call, number, header, flags),
         }
-    }
-
-    pub(crate) fn sendmmsg(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        headers: Address,
-        _count: u32,
-        flags: c_int,
-    ) -> Result {
-        let outcome = match self.find_socket(call, number)? {
-            Socket::Internet(_) => self.sendmsg(call, number, headers, flags)?,
-            Socket::Netlink(_) => return fail(EOPNOTSUPP),
-            Socket::Unix => {
-                return self.fail_as_unavailable("sendmmsg on a Unix socket".to_owned(), libc::ENOSYS);
-            }
-        };
-        as_one_message(call, headers, outcome)
     }
 
     pub(crate) fn recvfrom(
@@ -145,31 +135,17 @@ impl SimulatedSyscalls {
         flags: c_int,
     ) -> Result {
         match self.find_socket(call, number)? {
+            Socket::Internet(_)
+                if self.site.is_full
+                    && let Some(error) = error_in(call, header)? =>
+            {
+                fail(error)
+            }
             Socket::Internet(fd) | Socket::Netlink(fd) => {
                 self.exchange(call, fd, Message::to_receive(call, header, flags)?)
             }
             Socket::Unix => self.recvmsg_unix(call, header, flags),
         }
-    }
-
-    pub(crate) fn recvmmsg(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        headers: Address,
-        _count: u32,
-        flags: c_int,
-    ) -> Result {
-        let outcome = match self.find_socket(call, number)? {
-            Socket::Internet(_) => self.recvmsg(call, number, headers, flags)?,
-            Socket::Netlink(_) => return fail(EOPNOTSUPP),
-            Socket::Unix if has_control(call, headers)? => {
-                let what = "recvmmsg with control messages on a Unix socket";
-                return self.fail_as_unavailable(what.to_owned(), libc::ENOSYS);
-            }
-            Socket::Unix => return Ok(Outcome::Unhandled),
-        };
-        as_one_message(call, headers, outcome)
     }
 
     /// `read` and `readv`.
@@ -189,9 +165,19 @@ impl SimulatedSyscalls {
     /// A socket that blocks sends all its bytes, and may wait several times for that.
     fn exchange(&mut self, call: &mut Call<'_>, fd: Fd, mut message: Message) -> Result {
         let sends = matches!(message.direction, Direction::Send { .. });
-        // Nothing ever enters the queue of errors, and a read of it never waits.
-        if !sends && message.flags & libc::MSG_ERRQUEUE != 0 {
-            return fail(EAGAIN);
+        if let Direction::Receive { from, length_at, header } = message.direction
+            && message.flags & libc::MSG_ERRQUEUE != 0
+        {
+            return self.receive_error(call, fd, from, length_at, header);
+        }
+        // UDP has no urgent data, and since no program can send any, none has arrived.
+        if message.flags & MSG_OOB != 0 && self.site.is_full {
+            match (sends, self.is_stream(fd)) {
+                (true, true) => {}
+                (true, false) => return fail(EOPNOTSUPP),
+                (false, true) => return fail(libc::EINVAL),
+                (false, false) => message.flags &= !MSG_OOB,
+            }
         }
         let origin = message.buffer.origin;
         let mut done =
@@ -234,9 +220,28 @@ impl SimulatedSyscalls {
         }
     }
 
-    fn is_stream(&self, fd: Fd) -> bool {
+    pub(crate) fn is_stream(&self, fd: Fd) -> bool {
         let kind = self.machine.with(|state| state.kind_of(state.socket_of(fd)?).ok());
         matches!(kind, Some((Protocol::Tcp, _)))
+    }
+
+    /// Reads the queue of errors, which never waits. An entry lacks the bytes of its datagram.
+    fn receive_error(
+        &self,
+        call: &Call<'_>,
+        fd: Fd,
+        from: Address,
+        length_at: Address,
+        header: Option<Address>,
+    ) -> Result {
+        let peer =
+            self.machine.with(|state| state.take_refusal(state.socket_of(fd)?)).ok_or(Error::Code(EAGAIN))?;
+        call.write_sized(from, length_at, &layout::of_address(Some(peer)))?;
+        if let Some(header) = header {
+            let cut = if write_messages(call, header, &[refusal_by(peer)])? { 0 } else { libc::MSG_CTRUNC };
+            call.write(address_of!(header, msghdr, msg_flags), &(libc::MSG_ERRQUEUE | cut).to_le_bytes())?;
+        }
+        DONE
     }
 
     /// Like `receive`, returns a count of bytes, and whether the call continues with the rest.
@@ -256,6 +261,9 @@ impl SimulatedSyscalls {
             return Err(Error::Unsupported("`MSG_MORE` on UDP"));
         }
         let to = (to != 0 && length != 0).then(|| address_at(call, to, length)).transpose()?;
+        if self.site.is_full && !self.is_stream(fd) && self.resolves(fd, to, bytes) {
+            return Ok((bytes.len(), false));
+        }
         let sent = self.on_socket(fd, OnSocket::Send { bytes, to, flags: message.flags })?;
         Ok((sent, self.open[&fd].blocks))
     }

@@ -1,7 +1,9 @@
 //! What the programs of a node share, besides their kernel.
 
 use crate::boot::Boot;
+use crate::ipc::Ipc;
 use crate::locks::Locks;
+use crate::notices::Notices;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The state that all programs of a node share, through clones. It ends at a power loss.
@@ -12,6 +14,8 @@ pub struct NodeState(Arc<Mutex<Shared>>);
 pub(crate) struct Shared {
     pub(crate) boot: Boot,
     pub(crate) locks: Locks,
+    pub(crate) ipc: Ipc,
+    pub(crate) notices: Notices,
 }
 
 impl NodeState {

@@ -81,7 +81,10 @@ impl SimulatedSyscalls {
         if let Some(id) = self.files.waiting.remove(&call.thread).and_then(|waiting| waiting.fifo) {
             return self.open_fifo(call, id, flags);
         }
-        let only_reads = flags & (O_ACCMODE | O_CREAT | O_TRUNC) == 0;
+        // `flock(1)` opens its file with `O_CREAT`, which does nothing to a file that exists.
+        let may_only_read = flags & (O_ACCMODE | O_CREAT | O_EXCL | O_TRUNC) == O_CREAT && self.site.is_full;
+        let only_reads = flags & (O_ACCMODE | O_CREAT | O_TRUNC) == 0
+            || may_only_read && self.is_fixed_file(call, at, path, follow);
         match self.follow(call, at, path, if only_reads { Intent::Read } else { Intent::Change }, follow)? {
             Found::Own(location) => self.open_own(call, &location, flags, mode),
             Found::Open(_) => fail(libc::ENOENT),
@@ -101,15 +104,26 @@ impl SimulatedSyscalls {
                     self.fail_as_unavailable("pseudoterminals".to_owned(), libc::ENOENT)
                 }
                 _ if has(O_CREAT | O_EXCL) && !real.is_missing() => fail(libc::EEXIST),
-                _ => {
-                    self.refused = Some(real.path);
-                    fail(libc::EROFS)
-                }
+                _ => fail(self.refuse(&real)),
             },
         }
     }
 
+    /// Whether the path leads to a file that exists outside the node's own, and is no directory.
+    fn is_fixed_file(&mut self, call: &Call<'_>, at: c_int, path: PathArgument, follow: Follow) -> bool {
+        match self.follow(call, at, path, Intent::Inspect, follow) {
+            Ok(Found::Real(real)) => real.path.is_file(),
+            found => matches!(found, Ok(Found::Synthetic(_, Entry::File(_)))),
+        }
+    }
+
     fn open_own(&mut self, call: &mut Call<'_>, location: &Location, flags: c_int, mode: u32) -> Result {
+        let writes = flags & (O_ACCMODE | O_TRUNC) != 0;
+        if flags & O_PATH == 0
+            && let Some(wait) = self.break_leases(call, location, writes)?
+        {
+            return if flags & libc::O_NONBLOCK == 0 { Ok(wait) } else { fail(libc::EAGAIN) };
+        }
         let permissions = self.masked(call, mode);
         let (id, is_fifo) = self.on_files(|state| {
             if flags & O_PATH != 0 {
@@ -136,6 +150,9 @@ impl SimulatedSyscalls {
         let fd = self.on_files(|state| {
             *state.flags(id)? =
                 flags & !(O_CREAT | O_EXCL | libc::O_NOCTTY | O_TRUNC | O_CLOEXEC | libc::O_NONBLOCK);
+            if flags & O_PATH == 0 {
+                state.report(id, libc::IN_OPEN);
+            }
             Ok(state.describe_file(id))
         })?;
         self.add(call, fd, Kind::File, flags).map(count)

@@ -9,6 +9,7 @@ use crate::site::overlays::{UPPER_OF_LOCKS, UPPER_OF_RUN};
 use crate::site::{OUTBOX, OUTBOX_DIRECTORY};
 use crate::state::SimulatedSyscalls;
 use crate::synthetic::NIX_PROGRAMS;
+use misrule_kernel::State;
 use misrule_kernel::files::{FileType, Follow, Location, Lookup, Mode};
 use std::collections::BTreeMap;
 use std::fs;
@@ -21,7 +22,7 @@ impl SimulatedSyscalls {
         self.on_files(|state| state.locate(None, path.as_os_str().as_bytes(), Follow::Never))
     }
 
-    fn upper_directory(&self, path: &Path) -> Option<Location> {
+    pub(crate) fn upper_directory(&self, path: &Path) -> Option<Location> {
         let Ok(Lookup::Inside(location)) = self.locate_upper(path) else { return None };
         (FileType::of(self.status_at(&location).ok()?.mode) == FileType::Directory).then_some(location)
     }
@@ -35,7 +36,8 @@ impl SimulatedSyscalls {
         let Lookup::Inside(location) = self.locate_upper(path)? else {
             return Err(Error::Code(libc::ENOENT));
         };
-        self.on_files(|state| state.make_at(&location, FileType::Directory, 0o755, &[]))?;
+        let make = |state: &mut State| state.make_at(&location, FileType::Directory, 0o755, &[]);
+        self.on_files(|state| state.stand_in_for(path.as_os_str().as_bytes(), make))?;
         self.sync_upper(parent)
     }
 

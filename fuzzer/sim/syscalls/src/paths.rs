@@ -4,7 +4,8 @@ use crate::arguments::PathArgument;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::entry::Entry;
 use crate::file_state::LENGTH_MAX;
-use crate::lookup::{Found, Intent, read_path};
+use crate::host_tmp::top;
+use crate::lookup::{Found, Intent, RealPath, read_path};
 use crate::state::SimulatedSyscalls;
 use libc::{AT_FDCWD, EEXIST, EINVAL, ENOENT, EROFS, EXDEV, c_int};
 use misrule_abi::Status;
@@ -33,17 +34,31 @@ pub(crate) fn changed_location(found: Found) -> Result<Location> {
     }
 }
 
+/// Whether a relative path has led from the node's own files to a real file in a temporary directory.
+fn is_relative_to_tmp(call: &Call<'_>, path: PathArgument, real: &RealPath) -> Result<bool> {
+    let is_shown = real.rewritten.is_some() && top(&real.path).is_some() && real.path.is_file();
+    Ok(is_shown && read_path(call, path)?.is_relative())
+}
+
 impl SimulatedSyscalls {
     /// Follows the path of a name that is made, removed or moved.
     fn follow_name(&mut self, call: &Call<'_>, at: c_int, path: PathArgument) -> Result<Found> {
         self.follow(call, at, path, Intent::Change, Follow::Never)
     }
 
+    /// Notes that the program has tried to write a real path, and returns the error that it gets.
+    pub(crate) fn refuse(&mut self, real: &RealPath) -> c_int {
+        self.refused = Some(real.path.clone());
+        let is_made_up = ["/proc", "/sys"].iter().any(|start| real.path.starts_with(start));
+        let has_parent = is_made_up || real.path.parent().is_none_or(Path::exists);
+        if has_parent || !self.site.is_full { EROFS } else { ENOENT }
+    }
+
     fn make(&mut self, call: &Call<'_>, found: Found, file_type: FileType, mode: u32) -> Result<Status> {
         if let Found::Real(real) = &found
             && real.is_missing()
         {
-            self.refused = Some(real.path.clone());
+            return fail(self.refuse(real));
         }
         let location = new_location(found)?;
         let permissions = self.masked(call, mode);
@@ -59,6 +74,13 @@ impl SimulatedSyscalls {
             Err(Error::Code(EEXIST)) => fail(libc::EADDRINUSE),
             result => result,
         }
+    }
+
+    /// Removes that file again, after `bind` has failed.
+    pub(crate) fn remove_socket_file(&mut self, call: &Call<'_>, path: &Path) -> Result<()> {
+        let location =
+            changed_location(self.resolve(call, AT_FDCWD, path, None, Intent::Change, Follow::Never)?)?;
+        self.on_files(|state| state.remove_file_at(&location))
     }
 
     /// Finds the file of a Unix socket for `connect` or `sendto`, whose errors it returns.
@@ -230,6 +252,9 @@ impl SimulatedSyscalls {
         let length = u64::try_from(length).or(fail(EINVAL))?;
         let location =
             changed_location(self.follow(call, AT_FDCWD, path, Intent::Change, Follow::Always)?)?;
+        if let Some(wait) = self.break_leases(call, &location, true)? {
+            return Ok(wait);
+        }
         self.on_files(|state| {
             let inode = state.existing(&location)?;
             if matches!(state.file_type(inode)?, FileType::Fifo | FileType::Socket) {
@@ -257,6 +282,12 @@ impl SimulatedSyscalls {
     pub(crate) fn chroot(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
         match self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)? {
             Found::Own(location) if !location.exists() => fail(ENOENT),
+            Found::Own(location)
+                if self.site.is_full
+                    && FileType::of(self.status_at(&location)?.mode) != FileType::Directory =>
+            {
+                fail(libc::ENOTDIR)
+            }
             Found::Real(real) if real.is_missing() => fail(ENOENT),
             _ => self.fail_as_unavailable(call.name.to_string(), libc::EPERM),
         }
@@ -317,6 +348,12 @@ impl SimulatedSyscalls {
             }
             Found::Real(real) if real.rewritten.is_some() && self.site.is_mounted(&real.path) => {
                 Err(Error::Unsupported("starting a program by a path of `mounts`; use its real path"))
+            }
+            // Linux does not know that the caller is in the node's own `/tmp`.
+            Found::Real(real) if self.site.is_full && is_relative_to_tmp(call, path, &real)? => {
+                let whole = call.put(real.path.as_os_str().as_bytes())?;
+                call.tracee.replace_argument(path.position, whole).map_err(Error::Lost)?;
+                Ok(Outcome::Pass)
             }
             // A directory on the node's disk is `/` to Linux, so `..` mostly leads to the same file.
             Found::Real(_) => Ok(Outcome::Pass),

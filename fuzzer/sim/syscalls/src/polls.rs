@@ -21,7 +21,7 @@ const SETS: [(i16, i16); 3] = [(POLLIN, POLLHUP | POLLERR), (POLLOUT, POLLERR), 
 
 /// The timeout of a call. A negative number or the address 0 stands for none.
 #[derive(Clone, Copy)]
-enum Timeout {
+pub(crate) enum Timeout {
     Milliseconds(c_int),
     Timeval(Address),
     Timespec(Address),
@@ -29,7 +29,7 @@ enum Timeout {
 
 impl Timeout {
     /// When the call gives up.
-    fn deadline(self, call: &Call<'_>) -> Result<Option<Duration>> {
+    pub(crate) fn deadline(self, call: &Call<'_>) -> Result<Option<Duration>> {
         let unsigned = |number: i64| u64::try_from(number).or(fail(EINVAL));
         let timeout = match self {
             Self::Milliseconds(..0) | Self::Timeval(0) | Self::Timespec(0) => return Ok(None),
@@ -112,6 +112,9 @@ impl SimulatedSyscalls {
     ) -> Result {
         let Some((epoll, Kind::Epoll)) = self.find(call, number) else { return Ok(Outcome::Unhandled) };
         let Some((fd, kind)) = self.find(call, watched) else { return Ok(Outcome::Unhandled) };
+        if self.site.is_full {
+            self.usable_file(call, watched)?;
+        }
         if matches!(kind, Kind::Synthetic | Kind::Outbox) {
             return fail(libc::EPERM);
         }

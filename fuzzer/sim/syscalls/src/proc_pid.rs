@@ -41,11 +41,25 @@ struct Task {
     threads: usize,
     started_ticks: u128,
     signals: String,
+    /// The line `VmLck`, on a full machine.
+    locked: String,
 }
 
 impl Task {
     fn file(&self, file: &str) -> Result<Entry> {
-        let Self { id, process, name, state, parent, group, session, threads, started_ticks, signals } = self;
+        let Self {
+            id,
+            process,
+            name,
+            state,
+            parent,
+            group,
+            session,
+            threads,
+            started_ticks,
+            signals,
+            locked,
+        } = self;
         let resident_pages = RESIDENT_KIB / PAGE_KIB;
         let text = match file {
             "stat" => format!(
@@ -60,7 +74,8 @@ impl Task {
             "statm" => format!("{} {resident_pages} 0 0 0 0 0\n", SIZE_KIB / PAGE_KIB),
             "status" => format!(
                 "Name:\t{name}\nState:\t{state}\nTgid:\t{process}\nPid:\t{id}\nPPid:\t{parent}\n\
-                 TracerPid:\t0\nUid:{owner}\nGid:{owner}\nVmSize:\t{SIZE_KIB} kB\nVmRSS:\t{RESIDENT_KIB} kB\n\
+                 TracerPid:\t0\nUid:{owner}\nGid:{owner}\nVmSize:\t{SIZE_KIB} kB\n{locked}\
+                 VmRSS:\t{RESIDENT_KIB} kB\n\
                  Threads:\t{threads}\n{signals}Cpus_allowed:\t3\nCpus_allowed_list:\t0-1\n\
                  voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n",
                 owner = format!("\t{NOBODY}").repeat(4),
@@ -199,12 +214,17 @@ impl SimulatedSyscalls {
         let read =
             |name| String::from_utf8_lossy(&fs::read(memory.entry(name)).unwrap_or_default()).into_owned();
         let is_kept = |line: &&str| REAL_STATUS.iter().any(|start| line.starts_with(start));
+        let locked = self.processes.get(&member.id).map(|it| &it.locked);
+        let locked_kib = locked.map_or(0, |it| if it.is_all { SIZE_KIB } else { it.bytes() >> 10 });
         Task {
+            locked: if self.site.is_full { format!("VmLck:\t{locked_kib} kB\n") } else { String::new() },
             id,
             process: member.id,
             name: read("comm").trim_end_matches('\n').to_owned(),
             state: match member.life {
-                Life::Alive if id == call.thread => "R (running)",
+                Life::Alive if id == call.thread || self.site.is_full && call.tracee.is_runnable(id) => {
+                    "R (running)"
+                }
                 Life::Alive => "S (sleeping)",
                 Life::Stopped => "T (stopped)",
                 Life::Zombie => "Z (zombie)",

@@ -42,9 +42,7 @@ impl SimulatedSyscalls {
     /// The real machine is out of memory or descriptors.
     pub fn copy_to(&self, machine: &Arc<Machine>, node: &NodeState, copy: &NodeCopy) -> io::Result<Self> {
         let mut handler = Self { machine: Arc::clone(machine), node: node.clone(), ..self.clone() };
-        for segment in &mut handler.segments {
-            segment.memory = copy.file(&segment.memory)?;
-        }
+        handler.segments.unshare(copy)?;
         Ok(handler)
     }
 }

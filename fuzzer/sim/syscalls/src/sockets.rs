@@ -185,7 +185,7 @@ impl SimulatedSyscalls {
             Socket::Netlink(_) => netlink::address(call.process),
             Socket::Unix => self.unix_name(call, number)?,
         };
-        call.write_sized(address, length_at, &name).and(DONE)
+        self.give(call, address, length_at, &name)
     }
 
     pub(crate) fn getpeername(
@@ -204,7 +204,7 @@ impl SimulatedSyscalls {
             Socket::Netlink(_) => return fail(EOPNOTSUPP),
             Socket::Unix => self.unix_name(call, number)?,
         };
-        call.write_sized(address, length_at, &name).and(DONE)
+        self.give(call, address, length_at, &name)
     }
 
     pub(crate) fn setsockopt(
@@ -217,6 +217,12 @@ impl SimulatedSyscalls {
         length: u32,
     ) -> Result {
         match self.find_socket(call, number)? {
+            Socket::Internet(fd)
+                if self.site.is_full
+                    && self.set_ip_option(fd, (level, name), &value_at(call, value, length)?)? =>
+            {
+                DONE
+            }
             Socket::Internet(fd) if is_report((level, name)) => {
                 let is_on = value_at(call, value, length)?.iter().take(4).any(|byte| *byte != 0);
                 self.with_options(fd, |options| options.others.insert((level, name), is_on.into()));
@@ -242,6 +248,9 @@ impl SimulatedSyscalls {
         length_at: Address,
     ) -> Result {
         let value = match self.find_socket(call, number)? {
+            Socket::Internet(fd) if let Some(value) = self.ip_option(fd, (level, name))? => {
+                value.to_le_bytes().to_vec()
+            }
             Socket::Internet(fd) if (level, name) == (libc::IPPROTO_TCP, libc::TCP_INFO) => self.tcp_info(fd),
             Socket::Internet(fd) if is_report((level, name)) => {
                 let value = self.with_options(fd, |options| options.others.get(&(level, name)).copied());
@@ -261,7 +270,15 @@ impl SimulatedSyscalls {
         };
         // Unlike for an address, the program is told only the length of the part that fits.
         let room = u32::from_le_bytes(call.array(length_at)?) as usize;
-        call.write_sized(out, length_at, &value[..value.len().min(room)]).and(DONE)
+        self.give(call, out, length_at, &value[..value.len().min(room)])
+    }
+
+    /// Writes a value for which the caller must have a buffer.
+    fn give(&self, call: &Call<'_>, out: Address, length_at: Address, value: &[u8]) -> Result {
+        if out == 0 && self.site.is_full && call.array(length_at)? != [0; 4] && !value.is_empty() {
+            return fail(libc::EFAULT);
+        }
+        call.write_sized(out, length_at, value).and(DONE)
     }
 
     /// Programs try options that not every kernel has.

@@ -2,14 +2,16 @@
 
 use crate::call::{Call, Result, fail};
 use crate::file_state::{FileState, Inherited};
+use crate::ipc::Table;
+use crate::ipc::segments::Segment;
 use crate::node::NodeState;
+use crate::process::Locked;
 use crate::site::Site;
 use libc::c_int;
 use misrule_abi::{self as abi, Fd, OnDescriptor, Status};
 use misrule_kernel::Machine;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::fs::File;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +28,8 @@ pub(crate) enum Kind {
     Synthetic,
     /// The file [`OUTBOX`](crate::OUTBOX). Its descriptor in the kernel only gives it a number, too.
     Outbox,
+    /// An instance of inotify.
+    Watcher,
     /// Its stand-in is a real epoll instance, which watches the real descriptors.
     Epoll,
 }
@@ -59,6 +63,9 @@ pub(crate) struct Process {
     pub(crate) inherited: Inherited,
     /// The kernel's descriptor for each stand-in.
     pub(crate) descriptors: BTreeMap<c_int, Fd>,
+    /// The ID of the segment of shared memory at each address.
+    pub(crate) attachments: BTreeMap<u64, c_int>,
+    pub(crate) locked: Locked,
 }
 
 /// The socket on which a thread waits.
@@ -68,16 +75,6 @@ pub(crate) struct Blocked {
     /// The descriptor that the call names, which may be closed by now.
     pub(crate) number: c_int,
     pub(crate) fd: Fd,
-}
-
-/// Shared memory of System V.
-#[derive(Clone)]
-pub(crate) struct Segment {
-    pub(crate) key: c_int,
-    pub(crate) size: u64,
-    pub(crate) memory: Arc<File>,
-    /// The addresses at which it was attached.
-    pub(crate) places: Vec<u64>,
 }
 
 /// Handles the system calls of one program on a node, and of the processes that the program starts.
@@ -96,7 +93,7 @@ pub struct SimulatedSyscalls {
     /// By the IDs of the threads.
     pub(crate) blocked: BTreeMap<u32, Blocked>,
     pub(crate) node: NodeState,
-    pub(crate) segments: Vec<Segment>,
+    pub(crate) segments: Table<Segment>,
     /// Whether the program keeps running after a crash point. A client does: it stands for a program on
     /// another machine, which still receives the replies sent before the crash.
     pub outlives_disk: bool,
@@ -142,7 +139,7 @@ impl SimulatedSyscalls {
             polled_at: BTreeMap::new(),
             blocked: BTreeMap::new(),
             node,
-            segments: Vec::new(),
+            segments: Table::default(),
             outlives_disk: false,
             calls: 0,
             site: Site::default(),
@@ -178,6 +175,7 @@ impl SimulatedSyscalls {
         let parent = self.process(parent).clone();
         self.process(child).directory = parent.directory;
         self.process(child).inherited = parent.inherited;
+        self.process(child).attachments = parent.attachments;
         for (number, fd) in parent.descriptors {
             self.copy(child, number, fd);
         }
@@ -194,6 +192,8 @@ impl SimulatedSyscalls {
         self.leave_files(process);
         self.forget(process, |_| true);
         self.let_sockets_go(process);
+        self.detach_segments(process);
+        self.undo_semaphores(process);
         self.processes.remove(&process);
         self.files.contexts.retain(|(owner, _), _| *owner != process);
     }
@@ -216,6 +216,8 @@ impl SimulatedSyscalls {
             directory: self.site.overlays.project().unwrap_or(DATA.as_ref()).into(),
             inherited: Inherited::default(),
             descriptors: BTreeMap::new(),
+            attachments: BTreeMap::new(),
+            locked: Locked::default(),
         })
     }
 
@@ -239,7 +241,7 @@ impl SimulatedSyscalls {
         let closes = (flags & libc::O_CLOEXEC) as u64;
         let made = match kind {
             Kind::Epoll => call.real(Sysno::epoll_create1, &[closes]),
-            Kind::Socket | Kind::Netlink | Kind::File | Kind::Synthetic | Kind::Outbox => {
+            Kind::Socket | Kind::Netlink | Kind::File | Kind::Synthetic | Kind::Outbox | Kind::Watcher => {
                 call.real(Sysno::eventfd2, &[0, closes])
             }
         };
@@ -279,6 +281,7 @@ impl SimulatedSyscalls {
         open.copies -= 1;
         if open.copies == 0 {
             self.open.remove(&fd);
+            file.inspect(|file| self.drop_notice(*file));
             // As on Linux, the descriptor is gone whatever the result, and only a sync reports a lost write.
             _ = self.on(fd, OnDescriptor::Close);
         }

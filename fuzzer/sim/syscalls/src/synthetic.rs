@@ -112,6 +112,28 @@ const COMPUTED: &[(&str, Content)] = &[
     ("/proc/sys/kernel/random/uuid", SimulatedSyscalls::next_uuid),
 ];
 
+/// The files that only a full machine has, or that differ there.
+const OF_FULL_MACHINE: &[(&str, Content)] = &[
+    ("/etc/nsswitch.conf", |_| "passwd: files\ngroup: files\nhosts: files dns\n".into()),
+    ("/etc/resolv.conf", |_| "nameserver 127.0.0.53\n".into()),
+    ("/proc/filesystems", |_| "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\n\text4\n".into()),
+    ("/proc/sys/fs/inotify/max_queued_events", |_| "16384\n".into()),
+    ("/proc/sys/fs/inotify/max_user_instances", |_| "128\n".into()),
+    ("/proc/sys/fs/inotify/max_user_watches", |_| "131072\n".into()),
+    ("/proc/sys/fs/lease-break-time", |_| "45\n".into()),
+    ("/proc/sys/fs/pipe-user-pages-soft", |_| "16384\n".into()),
+    ("/proc/sys/kernel/msgmax", |_| "8192\n".into()),
+    ("/proc/sys/kernel/msgmnb", |_| "16384\n".into()),
+    ("/proc/sys/kernel/msgmni", |_| "32000\n".into()),
+    ("/proc/sys/kernel/sem", |_| "32000\t1024000000\t500\t32000\n".into()),
+    ("/proc/sys/kernel/shmall", |_| "18446744073692774399\n".into()),
+    ("/proc/sys/kernel/shmmax", |_| "18446744073692774399\n".into()),
+    ("/proc/sys/kernel/shmmni", |_| "4096\n".into()),
+    ("/proc/sysvipc/msg", SimulatedSyscalls::list_queues),
+    ("/proc/sysvipc/sem", SimulatedSyscalls::list_semaphores),
+    ("/proc/sysvipc/shm", |it| it.segments.list_segments()),
+];
+
 fn processor(number: u32) -> String {
     format!(
         "processor\t: {number}\nvendor_id\t: GenuineIntel\nmodel name\t: misrule\ncpu MHz\t\t: 1000.000\n\
@@ -125,8 +147,9 @@ fn uuid(seed: u64) -> String {
 }
 
 /// The names in a directory that follow from the paths of the synthetic files.
-fn names_in(directory: &Path) -> Vec<Child> {
-    let paths = FIXED_FILES.keys().map(String::as_str).chain(COMPUTED.iter().map(|(path, _)| *path));
+fn names_in(directory: &Path, more: &[(&str, Content)]) -> Vec<Child> {
+    let paths =
+        FIXED_FILES.keys().map(String::as_str).chain(COMPUTED.iter().chain(more).map(|(path, _)| *path));
     let below = paths.filter_map(|path| Path::new(path).strip_prefix(directory).ok()?.to_str());
     let names: BTreeMap<_, _> = below
         .map(|rest| rest.split_once('/').map_or((rest, libc::S_IFREG), |(name, _)| (name, libc::S_IFDIR)))
@@ -145,7 +168,7 @@ impl SimulatedSyscalls {
         name
     }
 
-    fn hosts(&self) -> String {
+    pub(crate) fn hosts(&self) -> String {
         self.machine.with(|state| {
             let mut lines = "127.0.0.1 localhost\n".to_owned();
             for node in 0..usize::from(state.nodes()) {
@@ -158,7 +181,7 @@ impl SimulatedSyscalls {
         })
     }
 
-    fn boot_clock(&self) -> Clock {
+    pub(crate) fn boot_clock(&self) -> Clock {
         self.node.shared().boot.clock.clone().expect("a program joins its node before its first step")
     }
 
@@ -186,11 +209,12 @@ impl SimulatedSyscalls {
             return Ok(entry);
         }
         let text = path.to_string_lossy();
+        let more = if self.site.is_full { OF_FULL_MACHINE } else { &[] };
+        if let Some((_, content)) = COMPUTED.iter().chain(more).find(|(known, _)| *known == text) {
+            return Ok(Entry::File(content(self).into()));
+        }
         if let Some(content) = FIXED_FILES.get(&*text) {
             return Ok(Entry::File(content.as_str().into()));
-        }
-        if let Some((_, content)) = COMPUTED.iter().find(|(known, _)| *known == text) {
-            return Ok(Entry::File(content(self).into()));
         }
         if !HIDDEN.iter().any(|start| path.starts_with(start)) || path.starts_with(NIX_PROGRAMS) {
             return Ok(Entry::Real);
@@ -201,7 +225,7 @@ impl SimulatedSyscalls {
         }
         match text.split('/').filter(|part| !part.is_empty()).collect::<Vec<_>>()[..] {
             ["proc"] if purpose == Purpose::Open => {
-                let mut all = names_in(path);
+                let mut all = names_in(path, more);
                 all.extend(children(["self", "thread-self"], libc::S_IFLNK));
                 all.extend(children([Namespace::INIT, Namespace::MANAGER], libc::S_IFDIR));
                 all.extend(children(self.namespace().members().iter().map(|it| it.id), libc::S_IFDIR));
@@ -214,7 +238,7 @@ impl SimulatedSyscalls {
             ["proc", "self", ref rest @ ..] => self.process_entry(call, call.process, rest),
             ["proc", "thread-self", ref rest @ ..] => self.process_entry(call, call.thread, rest),
             ["proc", id, ref rest @ ..] if let Ok(id) = id.parse() => self.process_entry(call, id, rest),
-            _ => match names_in(path) {
+            _ => match names_in(path, more) {
                 names if names.is_empty() && !HIDDEN.contains(&&*text) => fail(libc::ENOENT),
                 names => Ok(Entry::Directory(names)),
             },

@@ -187,6 +187,9 @@ impl SimulatedSyscalls {
         if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
             return self.read_socket(call, fd, buffer);
         }
+        if kind == Kind::Watcher && at.is_none() {
+            return self.read_events(call, fd, &buffer);
+        }
         let file = self.file_to_transfer(call, number, kind, at)?;
         if !file.mode.reads {
             return fail(EBADF);

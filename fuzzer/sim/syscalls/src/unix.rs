@@ -3,12 +3,15 @@
 
 use crate::boot::{Binding, UnixName};
 use crate::call::{Address, Call, DONE, Error, Result, fail};
+use crate::control::messages_in;
+use crate::identities::strip_credentials;
 use crate::layout::{NOBODY, address_of, field, record};
 use crate::passing::has_control;
 use crate::sockets::value_at;
 use crate::state::SimulatedSyscalls;
 use libc::{c_int, msghdr, sockaddr_un};
 use misrule_abi::Status;
+use misrule_kernel::net::control;
 use misrule_tracer::{OnSignal, Outcome};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
@@ -58,6 +61,17 @@ fn fetch(call: &mut Call<'_>, arguments: &[u64]) -> Result<Vec<u8>> {
     value_at(call, buffer, u32::from_le_bytes(call.array(length_at)?))
 }
 
+/// `SO_TYPE`
+pub(crate) fn type_of(call: &mut Call<'_>, socket: c_int) -> Result<c_int> {
+    let length_at = call.put(&size_of::<c_int>().to_le_bytes())?;
+    let out = length_at + size_of::<usize>() as u64;
+    call.real(
+        Sysno::getsockopt,
+        &[socket as u64, libc::SOL_SOCKET as u64, libc::SO_TYPE as u64, out, length_at],
+    )?;
+    call.array(out).map(c_int::from_le_bytes)
+}
+
 impl SimulatedSyscalls {
     fn real_address(&self, number: u32) -> Vec<u8> {
         [&FAMILY, self.node.shared().boot.unix.prefix.as_bytes(), &number.to_le_bytes()].concat()
@@ -91,10 +105,15 @@ impl SimulatedSyscalls {
             name
         };
         let real = self.real_address(number);
-        call.real(call.name, &[socket as u64, call.put(&real)?, real.len() as u64])?;
+        let bound = call.real(call.name, &[socket as u64, call.put(&real)?, real.len() as u64]);
+        if let Some(path) = path_in(given)?.filter(|_| bound.is_err() && self.site.is_full) {
+            self.remove_socket_file(call, path)?;
+        }
+        bound?;
+        let kind = self.site.is_full.then(|| type_of(call, socket)).transpose()?;
         let names = &mut self.node.shared().boot.unix;
         names.numbers.insert(name, number);
-        names.bindings.insert(number, Binding { address, program: self.program() });
+        names.bindings.insert(number, Binding { address, program: self.program(), kind });
         DONE
     }
 
@@ -114,7 +133,16 @@ impl SimulatedSyscalls {
     pub(crate) fn connect_unix(&mut self, call: &mut Call<'_>, socket: c_int, address: &[u8]) -> Result {
         check_family(call, socket, address)?;
         let real = self.reach(call, address)?;
-        attempt(call, &[socket as u64, call.put(&real)?, real.len() as u64])
+        let result = attempt(call, &[socket as u64, call.put(&real)?, real.len() as u64]);
+        // Each type of socket has abstract names of its own, but all share the files.
+        if matches!(result, Err(Error::Code(libc::ECONNREFUSED))) && path_in(address)?.is_some() {
+            let number = u32::from_le_bytes(*real.last_chunk().expect("a real name ends in a number"));
+            let kind = self.node.shared().boot.unix.bindings[&number].kind;
+            if kind.is_some() && kind != Some(type_of(call, socket)?) {
+                return fail(libc::EPROTOTYPE);
+            }
+        }
+        result
     }
 
     /// The address that the caller's `getsockname` or `getpeername` finds.
@@ -154,6 +182,30 @@ impl SimulatedSyscalls {
         attempt(call, &[socket, bytes, size, flags, call.put(&real)?, real.len() as u64])
     }
 
+    /// Makes the copy of a `msghdr` that Linux gets. `None` if it can have the caller's own.
+    pub(crate) fn outgoing(&mut self, call: &Call<'_>, header: Address) -> Result<Option<Address>> {
+        let record = call.record::<msghdr>(header)?;
+        let to = field!(record, msghdr, msg_name);
+        let length = field!(record, msghdr, msg_namelen);
+        let is_addressed = to != 0 && length != 0;
+        let real = if is_addressed { self.reach(call, &value_at(call, to, length)?)? } else { Vec::new() };
+        let mut messages = if self.site.is_full { messages_in(call, header)? } else { Vec::new() };
+        let control =
+            strip_credentials(call, &mut messages)?.then(|| control::print(&messages, usize::MAX).0);
+        if !is_addressed && control.is_none() {
+            return Ok(None);
+        }
+        let copy = call.put(&[&record[..], &real, control.as_deref().unwrap_or_default()].concat())?;
+        let name_at = copy + record.len() as u64;
+        call.write(address_of!(copy, msghdr, msg_name), &name_at.to_le_bytes())?;
+        call.write(address_of!(copy, msghdr, msg_namelen), &(real.len() as u32).to_le_bytes())?;
+        if let Some(control) = control {
+            call.write(address_of!(copy, msghdr, msg_control), &(name_at + real.len() as u64).to_le_bytes())?;
+            call.write(address_of!(copy, msghdr, msg_controllen), &control.len().to_le_bytes())?;
+        }
+        Ok(Some(copy))
+    }
+
     pub(crate) fn sendmsg_unix(
         &mut self,
         call: &mut Call<'_>,
@@ -161,19 +213,10 @@ impl SimulatedSyscalls {
         header: Address,
         flags: c_int,
     ) -> Result {
-        let record = call.record::<msghdr>(header)?;
-        let to = field!(record, msghdr, msg_name);
-        let length = field!(record, msghdr, msg_namelen);
-        let translated = if to != 0 && length != 0 {
-            let real = self.reach(call, &value_at(call, to, length)?)?;
-            let copy = call.put(&[&record[..], &real].concat())?;
-            call.write(address_of!(copy, msghdr, msg_name), &(copy + record.len() as u64).to_le_bytes())?;
-            call.write(address_of!(copy, msghdr, msg_namelen), &(real.len() as u32).to_le_bytes())?;
-            copy
-        } else if has_control(call, header)? {
-            header
-        } else {
-            return Ok(Outcome::Unhandled);
+        let translated = match self.outgoing(call, header)? {
+            Some(copy) => copy,
+            None if has_control(call, header)? => header,
+            None => return Ok(Outcome::Unhandled),
         };
         let outcome = attempt(call, &[socket as u64, translated, flags as u64])?;
         if let Outcome::Attempted(_) = outcome {
@@ -190,6 +233,9 @@ impl SimulatedSyscalls {
         };
         if let Outcome::Attempted(_) = outcome {
             self.adopt_received(call, header, flags)?;
+            if self.site.is_full {
+                self.show_credentials(call, header)?;
+            }
         }
         Ok(outcome)
     }

@@ -1,0 +1,137 @@
+//! The objects of System V, as in `sysvipc(7)`. Real ones would outlast misrule, so Linux never sees them.
+
+mod queues;
+pub(crate) mod segments;
+mod semaphores;
+
+use crate::call::{Address, Call, Error, Result, fail};
+use crate::layout::{NOBODY, field, record};
+use crate::state::SimulatedSyscalls;
+use libc::{IPC_CREAT, IPC_EXCL, IPC_PRIVATE, c_int, ipc_perm};
+use misrule_kernel::State;
+use std::collections::BTreeMap;
+
+const READ: u32 = 0o400;
+const WRITE: u32 = 0o200;
+const PERMISSIONS: u32 = 0o777;
+
+/// The objects that all programs of a node share.
+#[derive(Clone, Default)]
+pub(crate) struct Ipc {
+    sets: Table<semaphores::Set>,
+    queues: Table<queues::Queue>,
+}
+
+#[derive(Clone)]
+struct Object<T> {
+    key: c_int,
+    mode: u32,
+    /// In seconds since 1970, like the other times of these objects.
+    changed: u64,
+    body: T,
+}
+
+impl<T> Object<T> {
+    /// The user of all programs owns all objects.
+    fn permit(&mut self, wanted: u32) -> Result<&mut Self> {
+        if self.mode & wanted == wanted { Ok(self) } else { fail(libc::EACCES) }
+    }
+
+    /// Fills in the `ipc_perm` with which the status of each kind of object starts.
+    fn status(&self, mut status: Vec<u8>) -> Vec<u8> {
+        let owner = record!(ipc_perm {
+            __key: self.key,
+            uid: NOBODY,
+            gid: NOBODY,
+            cuid: NOBODY,
+            cgid: NOBODY,
+            mode: self.mode
+        });
+        status[..owner.len()].copy_from_slice(&owner);
+        status
+    }
+
+    /// `IPC_SET`. The owner stays.
+    fn set_mode(&mut self, call: &Call<'_>, status: Address, date: u64) -> Result<()> {
+        let mode = field!(call.record::<ipc_perm>(status)?, ipc_perm, mode);
+        self.mode = self.mode & !PERMISSIONS | u32::from(mode) & PERMISSIONS;
+        self.changed = date;
+        Ok(())
+    }
+}
+
+/// The objects of one kind. No ID is used twice.
+#[derive(Clone)]
+pub(crate) struct Table<T> {
+    objects: BTreeMap<c_int, Object<T>>,
+    ids: BTreeMap<c_int, c_int>,
+    next_id: c_int,
+}
+
+impl<T> Default for Table<T> {
+    fn default() -> Self {
+        Self { objects: BTreeMap::new(), ids: BTreeMap::new(), next_id: 0 }
+    }
+}
+
+impl<T> Table<T> {
+    /// The ID that a call such as `semget` finds. `None` if the call is to make an object.
+    fn find(&self, key: c_int, flags: c_int) -> Result<Option<c_int>> {
+        match self.ids.get(&key) {
+            Some(_) if flags & (IPC_CREAT | IPC_EXCL) == IPC_CREAT | IPC_EXCL => fail(libc::EEXIST),
+            None if flags & IPC_CREAT == 0 && key != IPC_PRIVATE => fail(libc::ENOENT),
+            id => Ok(id.copied()),
+        }
+    }
+
+    fn add(&mut self, key: c_int, flags: c_int, date: u64, most: usize, body: T) -> Result<c_int> {
+        if self.objects.len() >= most {
+            return fail(libc::ENOSPC);
+        }
+        let id = self.next_id;
+        self.next_id += 1;
+        self.objects.insert(id, Object { key, mode: flags as u32 & PERMISSIONS, changed: date, body });
+        self.ids.extend((key != IPC_PRIVATE).then_some((key, id)));
+        Ok(id)
+    }
+
+    fn get(&mut self, id: c_int) -> Result<&mut Object<T>> {
+        self.objects.get_mut(&id).ok_or(Error::Code(libc::EINVAL))
+    }
+
+    /// Like `get`, for a call that may have waited while the object was removed.
+    fn awaited(&mut self, call: &Call<'_>, id: c_int) -> Result<&mut Object<T>> {
+        self.get(id).or(fail(if call.since.is_some() { libc::EIDRM } else { libc::EINVAL }))
+    }
+
+    /// Frees the key of an object.
+    fn hide(&mut self, id: c_int) -> Result<()> {
+        let key = std::mem::replace(&mut self.get(id)?.key, IPC_PRIVATE);
+        self.ids.remove(&key);
+        Ok(())
+    }
+
+    fn remove(&mut self, id: c_int) -> Result<()> {
+        self.hide(id).map(|()| _ = self.objects.remove(&id))
+    }
+
+    /// A file of `/proc/sysvipc`, with its first four columns.
+    fn listing(&self, [id_name, size_name]: [&str; 2], size: fn(&T) -> u64) -> String {
+        let row = |(id, it): (&c_int, &Object<T>)| {
+            format!("{:10} {id:10} {:5o} {:10}\n", it.key, it.mode, size(&it.body))
+        };
+        let heading = format!("{:>10} {id_name:>10} perms {size_name:>10}\n", "key");
+        std::iter::once(heading).chain(self.objects.iter().map(row)).collect()
+    }
+}
+
+impl SimulatedSyscalls {
+    fn date_in_seconds(&self, call: &Call<'_>) -> u64 {
+        (self.boot_clock().date() + call.now).as_secs()
+    }
+
+    /// Makes the calls that wait for an object try again.
+    fn wake_ipc(&self) {
+        self.machine.with(State::notify_all);
+    }
+}

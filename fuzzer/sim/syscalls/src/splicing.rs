@@ -1,0 +1,242 @@
+//! `splice`, `tee` and `vmsplice` on a full machine. `copies.rs` moves bytes between a file and a pipe.
+
+use crate::buffer::Buffer;
+use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::copies::{REAL_CHUNK, is_output, is_real_ready, real_path};
+use crate::state::{Kind, SimulatedSyscalls};
+use libc::{EAGAIN, EBADF, EINVAL, O_NONBLOCK, SPLICE_F_NONBLOCK, c_int};
+use misrule_abi::{Fd, OnSocket};
+use misrule_kernel::files::FileType;
+use misrule_tracer::{OnSignal, Outcome};
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt};
+use syscalls::Sysno as S;
+
+/// `SPLICE_F_MOVE`, `SPLICE_F_NONBLOCK`, `SPLICE_F_MORE` and `SPLICE_F_GIFT`.
+const KNOWN_FLAGS: u32 = 0xf;
+/// One call moves at most this much. It is the default size of a pipe.
+const MOVED_MAX: usize = 64 << 10;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Object {
+    /// One without a name, which is real.
+    Pipe,
+    UnixSocket,
+    /// Any other real descriptor.
+    Real,
+    File,
+    Stream(Fd),
+    /// Linux could splice it, but misrule cannot.
+    Lacking,
+    Unfit,
+}
+
+/// A descriptor of the call.
+#[derive(Clone, Copy)]
+struct End {
+    number: c_int,
+    object: Object,
+    reads: bool,
+    writes: bool,
+    blocks: bool,
+}
+
+fn real_end(call: &mut Call<'_>, number: c_int) -> Result<End> {
+    let flags = call.real(S::fcntl, &[number as u64, libc::F_GETFL as u64])? as c_int;
+    let file = fs::metadata(real_path(call, number)).or(fail(EBADF))?;
+    let is_random = [8, 9].map(|minor| libc::makedev(1, minor)).contains(&file.rdev());
+    let object = match file.file_type() {
+        _ if flags & libc::O_PATH != 0 => return fail(EBADF),
+        // The tracer makes up random bytes at `read`.
+        _ if is_random => Object::Lacking,
+        kind if kind.is_fifo() => Object::Pipe,
+        kind if kind.is_socket() => Object::UnixSocket,
+        _ => Object::Real,
+    };
+    let access = flags & libc::O_ACCMODE;
+    let blocks = flags & O_NONBLOCK == 0;
+    Ok(End { number, object, reads: access != libc::O_WRONLY, writes: access != libc::O_RDONLY, blocks })
+}
+
+/// Reads or writes the caller's pipe directly, since the scratch memory holds less than a page.
+fn on_pipe(call: &mut Call<'_>, end: End, act: impl FnOnce(File) -> io::Result<usize>) -> Result<usize> {
+    let mut options = File::options();
+    options.read(!end.writes).write(end.writes).custom_flags(O_NONBLOCK);
+    let pipe = options.open(real_path(call, end.number)).map_err(Error::Lost)?;
+    let moved = act(pipe).or_else(|error| fail(error.raw_os_error().unwrap_or(libc::EIO)))?;
+    call.tracee.notify_change();
+    Ok(moved)
+}
+
+fn read_pipe(call: &mut Call<'_>, end: End, room: usize) -> Result<Vec<u8>> {
+    let mut bytes = vec![0; room.min(MOVED_MAX)];
+    let read = on_pipe(call, End { writes: false, ..end }, |mut pipe| pipe.read(&mut bytes))?;
+    bytes.truncate(read);
+    Ok(bytes)
+}
+
+fn write_pipe(call: &mut Call<'_>, end: End, bytes: &[u8]) -> Result<usize> {
+    // Without a reader, the write would send misrule itself a `SIGPIPE`.
+    if is_real_ready(call, end.number, 0)? {
+        call.tracee.raise(libc::SIGPIPE);
+        return fail(libc::EPIPE);
+    }
+    on_pipe(call, end, |mut pipe| pipe.write(bytes))
+}
+
+/// Lets Linux make the call, in a way that cannot block. Its last two arguments are a length and the flags.
+fn move_really(call: &mut Call<'_>, to: End, [length_at, flags_at]: [usize; 2]) -> Result<usize> {
+    let mut length = call.arguments[length_at];
+    // The flag does not concern a socket that is written to.
+    if to.object == Object::UnixSocket {
+        if !is_real_ready(call, to.number, libc::POLLOUT)? {
+            return fail(EAGAIN);
+        }
+        length = length.min(REAL_CHUNK as u64);
+    }
+    let flags = call.arguments[flags_at] | u64::from(SPLICE_F_NONBLOCK);
+    let moved = call.real_with(&[(length_at, length), (flags_at, flags)])?;
+    call.tracee.notify_change();
+    Ok(moved)
+}
+
+fn outcome(moved: Result<usize>, may_wait: bool) -> Result {
+    match moved {
+        Err(Error::Code(EAGAIN)) if may_wait => Ok(Outcome::Wait(None, OnSignal::MayRestart)),
+        moved => moved.map(count),
+    }
+}
+
+impl SimulatedSyscalls {
+    fn end_at(&self, call: &mut Call<'_>, number: c_int) -> Result<End> {
+        let Some((fd, kind)) = self.find(call, number) else { return real_end(call, number) };
+        let file = self.usable_file(call, number)?;
+        let object = match (kind, file.map(|file| file.file_type)) {
+            (_, Some(FileType::Regular)) => Object::File,
+            (Kind::Socket, _) if self.is_stream(fd) => Object::Stream(fd),
+            (Kind::Socket | Kind::Outbox, _) | (_, Some(FileType::Fifo)) => Object::Lacking,
+            _ => Object::Unfit,
+        };
+        let (reads, writes) = file.map_or((true, true), |file| (file.mode.reads, file.mode.writes));
+        Ok(End { number, object, reads, writes, blocks: self.open[&fd].blocks })
+    }
+
+    /// The source and the sink of a call. `None` if misrule cannot serve them.
+    fn ends(&self, call: &mut Call<'_>, from: c_int, to: c_int, flags: u32) -> Result<Option<[End; 2]>> {
+        if flags & !KNOWN_FLAGS != 0 {
+            return fail(EINVAL);
+        }
+        let ends @ [source, sink] = [self.end_at(call, from)?, self.end_at(call, to)?];
+        if !source.reads || !sink.writes {
+            return fail(EBADF);
+        }
+        let is_lacking = ends.iter().any(|end| end.object == Object::Lacking)
+            || sink.object == Object::Pipe && is_output(call, to);
+        Ok((!is_lacking).then_some(ends))
+    }
+
+    pub(crate) fn splice(
+        &mut self,
+        call: &mut Call<'_>,
+        from: c_int,
+        from_at: Address,
+        to: c_int,
+        to_at: Address,
+        length: usize,
+        flags: u32,
+    ) -> Result {
+        if !self.site.is_full {
+            return self.splice_file(call, from, from_at, to, to_at, length, flags);
+        }
+        if length == 0 {
+            return DONE;
+        }
+        let Some([source, sink]) = self.ends(call, from, to, flags)? else { return self.lack_splice(call) };
+        let is_real = |end: End| matches!(end.object, Object::Pipe | Object::UnixSocket | Object::Real);
+        let moved = match (source.object, sink.object) {
+            (Object::Pipe, _) if from_at != 0 => fail(libc::ESPIPE),
+            (_, Object::Pipe) if to_at != 0 => fail(libc::ESPIPE),
+            (Object::Pipe, Object::File) | (Object::File, Object::Pipe) => {
+                return self.splice_file(call, from, from_at, to, to_at, length, flags);
+            }
+            (Object::Pipe, Object::Stream(fd)) if to_at == 0 => self.pipe_to_stream(call, source, fd, length),
+            (Object::Stream(fd), Object::Pipe) if from_at == 0 => self.stream_to_pipe(call, fd, sink, length),
+            (Object::Pipe, _) | (_, Object::Pipe) if is_real(source) && is_real(sink) => {
+                move_really(call, sink, [4, 5])
+            }
+            _ => fail(EINVAL),
+        };
+        // The flag is about pipes, so a socket that blocks still does.
+        let waits_for_socket = |call: &mut Call<'_>| match (source.object, sink.object) {
+            (Object::Stream(fd), _) => Ok(self.events_of(fd, libc::POLLIN)? == 0),
+            (_, Object::Stream(_) | Object::UnixSocket) => is_real_ready(call, from, libc::POLLIN),
+            _ => Ok(false),
+        };
+        let is_stuck = matches!(moved, Err(Error::Code(EAGAIN))) && source.blocks && sink.blocks;
+        outcome(moved, is_stuck && (flags & SPLICE_F_NONBLOCK == 0 || waits_for_socket(call)?))
+    }
+
+    fn pipe_to_stream(&self, call: &mut Call<'_>, pipe: End, fd: Fd, length: usize) -> Result<usize> {
+        let room = self.on_files(|state| state.room_to_send(state.socket_of(fd).expect("it is a socket")));
+        if matches!(room, Err(Error::Code(libc::EPIPE))) {
+            call.tracee.raise(libc::SIGPIPE);
+        }
+        // The bytes cannot go back into the pipe, so it gives no more than the socket takes.
+        let room @ 1.. = room? else { return fail(EAGAIN) };
+        let bytes = &read_pipe(call, pipe, room.min(length))?;
+        self.on_socket(fd, OnSocket::Send { bytes, to: None, flags: 0 })
+    }
+
+    fn stream_to_pipe(&self, call: &mut Call<'_>, fd: Fd, pipe: End, length: usize) -> Result<usize> {
+        let receive =
+            |out: &mut [u8], flags| self.on_socket(fd, OnSocket::Receive { out, from: &mut None, flags });
+        let mut bytes = vec![0; length.min(MOVED_MAX)];
+        let seen @ 1.. = receive(&mut bytes, libc::MSG_PEEK)? else { return Ok(0) };
+        let written = write_pipe(call, pipe, &bytes[..seen])?;
+        receive(&mut bytes[..written], 0)
+    }
+
+    pub(crate) fn tee(
+        &mut self,
+        call: &mut Call<'_>,
+        from: c_int,
+        to: c_int,
+        _length: usize,
+        flags: u32,
+    ) -> Result {
+        let ends = if self.site.is_full { self.ends(call, from, to, flags)? } else { None };
+        let Some([source, sink]) = ends else { return self.lack_splice(call) };
+        outcome(
+            move_really(call, sink, [2, 3]),
+            flags & SPLICE_F_NONBLOCK == 0 && source.blocks && sink.blocks,
+        )
+    }
+
+    /// It copies the bytes. A pipe that referred to the caller's pages would share them with a snapshot.
+    pub(crate) fn vmsplice(
+        &mut self,
+        call: &mut Call<'_>,
+        number: c_int,
+        vectors: Address,
+        count: usize,
+        flags: u32,
+    ) -> Result {
+        if !self.site.is_full {
+            return self.lack_splice(call);
+        }
+        let end = self.end_at(call, number)?;
+        let buffer = Buffer::of_vectors(call, vectors, count)?;
+        let moved = match end.object {
+            _ if flags & !KNOWN_FLAGS != 0 => fail(EINVAL),
+            _ if buffer.len() == 0 => Ok(0),
+            Object::Lacking => return self.lack_splice(call),
+            Object::Pipe if end.writes && is_output(call, number) => return self.lack_splice(call),
+            Object::Pipe if end.writes => buffer.gather(call).and_then(|bytes| write_pipe(call, end, &bytes)),
+            Object::Pipe => read_pipe(call, end, buffer.len())
+                .and_then(|bytes| buffer.scatter(call, &bytes).map(|()| bytes.len())),
+            _ => fail(EBADF),
+        };
+        outcome(moved, flags & SPLICE_F_NONBLOCK == 0)
+    }
+}
