@@ -54,9 +54,15 @@ def output_of(*command: str | Path) -> str:
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
+def show_to_node(source: Path) -> None:
+    """A node sees a directory in the real /tmp only if it is on a search path."""
+    ENVIRONMENT["PATH"] += f":{source}"
+
+
 def tests_of_go(scratch: Path) -> dict[str, str]:
     """Like the other suites, it gives each test's name and its shell command."""
     source = Path(output_of("go", "env", "GOROOT").strip(), "src").resolve()
+    show_to_node(source)
     tests = {}
     for package in GO_PACKAGES:
         program = scratch / f"{package}.test"
@@ -68,6 +74,7 @@ def tests_of_go(scratch: Path) -> dict[str, str]:
 
 
 def tests_of_libuv(source: Path) -> dict[str, str]:
+    show_to_node(source)
     program = next(source.rglob("uv_run_tests_a"))
     names = [line.split()[0] for line in output_of(*NOBODY, program, "--list").splitlines()]
     run = f"mkdir test && cp -r {quote(str(source / 'test/fixtures'))} test && {quote(str(program))}"
