@@ -62,7 +62,7 @@ impl Machine {
             | OnSocket::Connect(to)
             | OnSocket::Send { to: Some(to), .. }
             | OnSocket::SendMessage { to: Some(to), .. }
-                if to.ip().is_multicast() && !self.with(|state| state.net.has_multicast) =>
+                if to.ip().is_multicast() && !self.with(|state| state.net.is_full) =>
             {
                 return Err(MULTICAST);
             }

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, VecDeque};
 // `poll` has the same values.
 const IN: u32 = libc::EPOLLIN.cast_unsigned();
 const OUT: u32 = libc::EPOLLOUT.cast_unsigned();
+const URGENT: u32 = libc::EPOLLPRI.cast_unsigned();
 const ERROR: u32 = libc::EPOLLERR.cast_unsigned();
 const HUNG_UP: u32 = libc::EPOLLHUP.cast_unsigned();
 const ENDED: u32 = libc::EPOLLRDHUP.cast_unsigned();
@@ -161,13 +162,14 @@ impl State {
         let events = match object {
             Object::Socket(id) => {
                 let it = self.readiness(id);
-                let both = when(it.is_readable, IN) | when(it.is_writable, OUT);
+                let both = when(it.is_readable, IN) | when(it.is_writable, OUT) | when(it.has_urgent, URGENT);
                 both | when(it.has_ended, ENDED) | when(it.has_hung_up, HUNG_UP) | when(it.has_error, ERROR)
             }
             Object::Counter(first) => when(self.descriptors.counters.get(&first) > Some(&0), IN) | OUT,
             Object::Epoll(first) => when(self.has_ready(first), IN),
             Object::File(id) => self.fifo_events(id).unwrap_or(IN | OUT),
             Object::Watcher(first) => when(self.files.watchers[&first].has_events(), IN),
+            Object::Device(first) => self.descriptors.devices[&first].cast_unsigned().into(),
             Object::Random => IN | OUT,
         };
         let aliases = when(events & IN != 0, NORMAL_IN) | when(events & OUT != 0, NORMAL_OUT);

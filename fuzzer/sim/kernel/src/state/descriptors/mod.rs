@@ -25,6 +25,8 @@ pub(crate) enum Object {
     Counter(Fd),
     /// An instance of inotify, by its first descriptor.
     Watcher(Fd),
+    /// A device that the caller simulates, by its first descriptor.
+    Device(Fd),
     /// `/dev/urandom`.
     Random,
 }
@@ -42,6 +44,8 @@ pub(crate) struct Descriptors {
     last: Fd,
     epolls: BTreeMap<Fd, Epoll>,
     pub(crate) counters: BTreeMap<Fd, u64>,
+    /// What `poll` finds for each device.
+    devices: BTreeMap<Fd, i16>,
     /// The first epoll is that of the node's runtime.
     pub(crate) of_runtime: Option<Fd>,
     pub(crate) random: Rng,
@@ -59,6 +63,7 @@ impl Descriptors {
             last: FIRST_FD + Fd::from(node) * FDS_PER_NODE + (seed >> 9).cast_signed(),
             epolls: BTreeMap::new(),
             counters: BTreeMap::new(),
+            devices: BTreeMap::new(),
             of_runtime: None,
             random: Rng::new(seed.into()),
             output: Vec::new(),
@@ -128,6 +133,19 @@ impl State {
         self.descriptors.changes += 1;
     }
 
+    /// A descriptor for a device that the caller simulates. The kernel only lets programs poll it.
+    pub fn new_device(&mut self) -> usize {
+        let first = self.descriptors.next();
+        self.descriptors.devices.insert(first, 0);
+        self.descriptors.add(Object::Device(first), true)
+    }
+
+    /// Something has happened to a device, for which `poll` now finds these events.
+    pub fn set_device_events(&mut self, fd: Fd, events: i16) {
+        self.descriptors.devices.entry(fd).and_modify(|known| *known = events);
+        self.descriptors.changed(Object::Device(fd));
+    }
+
     /// The socket behind a descriptor.
     pub fn socket_of(&self, fd: Fd) -> Option<SocketId> {
         if let Ok(Object::Socket(id)) = self.descriptors.object(fd) { Some(id) } else { None }
@@ -158,6 +176,7 @@ impl State {
                 Object::Watcher(first) => _ = self.files.watchers.remove(&first),
                 Object::Epoll(first) => _ = table.epolls.remove(&first),
                 Object::Counter(first) => _ = table.counters.remove(&first),
+                Object::Device(first) => _ = table.devices.remove(&first),
                 Object::Random => {}
             }
         }

@@ -1,7 +1,6 @@
 //! Opens files and directories, and keeps what belongs to each opening.
 
 use super::lookup::Location;
-use super::masks::IN_MODIFY;
 use super::tree::{FileType, Inode};
 use crate::state::{Errno, Result, State, fail};
 use libc::{EAGAIN, EBADF, EEXIST, EINVAL, EISDIR, ENOTDIR, R_OK, W_OK};
@@ -83,9 +82,6 @@ impl State {
             FileType::Regular if mode.truncates => self.empty(inode)?,
             _ => {}
         }
-        if file_type == FileType::Regular && mode.truncates && known.is_some() {
-            self.report_at(found, inode, IN_MODIFY);
-        }
         self.open_inode(inode, found, mode)
     }
 
@@ -131,6 +127,11 @@ impl State {
     /// The file that is open.
     pub fn inode_of(&mut self, id: FileId) -> Result<Inode> {
         Ok(self.opened(id)?.inode)
+    }
+
+    /// Whether opening the file has made it.
+    pub fn has_created(&mut self, id: FileId) -> Result<bool> {
+        Ok(!self.opened(id)?.origin.exists())
     }
 
     /// Each opening of a file, and its flags.

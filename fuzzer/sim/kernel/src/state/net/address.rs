@@ -45,6 +45,14 @@ pub(super) fn is_broadcast(ip: IpAddr) -> bool {
     ip == Ipv4Addr::BROADCAST || ip == Ipv4Addr::new(10, 0, 0, 255)
 }
 
+/// Whether the address is in the subnet of all nodes.
+pub(super) fn is_on_link(ip: IpAddr) -> bool {
+    match ip {
+        IpAddr::V4(ip) => ip.octets().starts_with(&[10, 0, 0]),
+        IpAddr::V6(ip) => ip.segments().starts_with(&[0xfd00, 0, 0, 0]),
+    }
+}
+
 impl State {
     /// Gives a node a second name.
     pub fn add_host_name(&mut self, name: &'static str, node: NodeId) {

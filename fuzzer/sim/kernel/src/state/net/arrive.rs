@@ -26,7 +26,12 @@ impl State {
                 }
                 self.accept_connection(ends);
             }
-            (_, Some(id)) => self.arrive_at(id, ends, packet.body),
+            (_, Some(id)) => {
+                self.arrive_at(id, ends, packet.body);
+                if packet.is_urgent {
+                    self.mark_urgent(id, ends);
+                }
+            }
             (Body::Accept | Body::Data(_), None) => self.transmit(ends, Body::Reset),
             (_, None) => {}
         }

@@ -14,6 +14,7 @@ mod stream;
 mod tap;
 mod tcp;
 mod udp;
+mod urgent;
 
 use crate::state::{Errno, Result, State};
 pub use address::Family;
@@ -67,8 +68,8 @@ pub(crate) struct Network {
     host_names: Vec<(&'static str, NodeId)>,
     /// The packets that have arrived, during a capture.
     tap: Option<Vec<Arrival>>,
-    /// Whether sockets can use multicast.
-    pub(crate) has_multicast: bool,
+    /// See [`State::complete_network`].
+    pub(crate) is_full: bool,
 }
 
 impl Network {
@@ -120,9 +121,10 @@ impl Network {
 }
 
 impl State {
-    /// Lets sockets bind and send to the addresses of multicast groups.
-    pub fn enable_multicast(&mut self) {
-        self.net.has_multicast = true;
+    /// Adds what the first servers lacked: sockets can use multicast groups, an address beyond the link has
+    /// no route, and a full connection gets writable only once a third of its buffer is free.
+    pub fn complete_network(&mut self) {
+        self.net.is_full = true;
     }
 
     /// Takes the packets for other nodes.
@@ -163,12 +165,19 @@ impl State {
 
     /// Sends a packet. Bytes that follow others in the same step go with them.
     fn transmit(&mut self, (from, to): Ends, body: Body) {
+        self.transmit_packet(Packet::new(from, to, body));
+    }
+
+    fn transmit_packet(&mut self, packet: Packet) {
+        let Packet { from, to, .. } = packet;
         let Some(node) = self.node_at(to.ip()) else { return };
         if node == self.me {
-            return self.arrive(self.me, Packet::new(from, to, body));
+            return self.arrive(self.me, packet);
         }
-        if let (Body::Data(more), Some((_, last))) = (&body, self.net.outbox.last_mut())
+        if let (Body::Data(more), Some((_, last))) = (&packet.body, self.net.outbox.last_mut())
             && (last.from, last.to) == (from, to)
+            && !last.is_urgent
+            && !packet.is_urgent
             && let Body::Data(bytes) = &mut last.body
         {
             return bytes.extend_from_slice(more);
@@ -176,6 +185,6 @@ impl State {
         if let Some(stream) = self.stream_at((from, to)) {
             stream.unacknowledged += 1;
         }
-        self.net.outbox.push((node, Packet::new(from, to, body)));
+        self.net.outbox.push((node, packet));
     }
 }

@@ -41,7 +41,7 @@ impl State {
         if let Body::Datagram { is_connected, header, .. } = &mut packet.body {
             // No node answers such a datagram with an error.
             *is_connected = false;
-            header.hops = hops as u8;
+            header.hops = hops.cast_unsigned() as u8;
         }
         let stays = options.multicasts_on_loopback || packet.from.ip().is_loopback();
         if hops > 0 && !stays {

@@ -24,6 +24,8 @@ pub struct Packet {
     pub body: Body,
     /// The text that traces show in place of its kind and its bytes.
     pub label: Option<String>,
+    /// Whether its one byte of data is urgent.
+    pub is_urgent: bool,
 }
 
 /// The content of a packet.
@@ -60,7 +62,7 @@ pub const KINDS: [&str; 8] =
 
 impl Packet {
     pub(super) fn new(from: SocketAddr, to: SocketAddr, body: Body) -> Self {
-        Self { from, to, body, label: None }
+        Self { from, to, body, label: None, is_urgent: false }
     }
 
     /// A position in [`KINDS`].

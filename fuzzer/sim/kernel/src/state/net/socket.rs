@@ -116,6 +116,8 @@ pub struct Readiness {
     pub has_hung_up: bool,
     /// `POLLERR`.
     pub has_error: bool,
+    /// `POLLPRI`.
+    pub has_urgent: bool,
 }
 
 #[derive(Clone)]
@@ -230,7 +232,7 @@ impl State {
         }
         let mut address = socket.given(address)?;
         let is_bound = socket.local.is_some();
-        let is_of_many = is_broadcast(address.ip()) || address.ip().is_multicast() && self.net.has_multicast;
+        let is_of_many = is_broadcast(address.ip()) || address.ip().is_multicast() && self.net.is_full;
         if self.node_at(address.ip()) != Some(self.me) && !is_of_many {
             return fail(EADDRNOTAVAIL);
         }
@@ -400,11 +402,20 @@ impl State {
             Role::Fresh => (false, true, true),
             Role::Stream(stream) if stream.phase == Phase::Connecting => (false, false, false),
             Role::Stream(stream) => {
-                let has_room = self.room(socket, stream) > 0;
-                (!stream.received.is_empty(), has_room || socket.is_write_shut, has_hung_up)
+                let least = if self.net.is_full { stream.in_flight / 2 } else { 0 };
+                let has_room = self.room(socket, stream) > least;
+                (!stream.readable(&socket.options).is_empty(), has_room || socket.is_write_shut, has_hung_up)
             }
             Role::Datagrams(datagrams) => (!datagrams.is_empty(), true, has_hung_up),
         };
-        Readiness { is_readable: is_readable || has_ended, is_writable, has_ended, has_hung_up, has_error }
+        let has_urgent = matches!(socket.role, Role::Stream(Stream { has_urgent: true, .. }));
+        Readiness {
+            is_readable: is_readable || has_ended,
+            is_writable,
+            has_ended,
+            has_hung_up,
+            has_error,
+            has_urgent,
+        }
     }
 }

@@ -14,11 +14,15 @@ pub(super) enum Phase {
 
 /// One end of a connection.
 #[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each may hold with any other")]
 pub(super) struct Stream {
     pub(super) phase: Phase,
     /// Whether `connect` has said that it is connected.
     pub(super) is_announced: bool,
     pub(super) received: VecDeque<u8>,
+    /// The position of the urgent byte in `received`, and whether nobody has read it out of turn.
+    pub(super) mark: Option<usize>,
+    pub(super) has_urgent: bool,
     /// Bytes that have arrived and cannot be read yet.
     pub(super) late: Vec<u8>,
     /// Whether the peer has closed its sending side.

@@ -1,5 +1,6 @@
 //! TCP as its user sees it. Links keep order and lose nothing, so there are no sequence numbers.
 
+use super::address::is_on_link;
 use super::socket::{Role, Socket};
 use super::stream::{Phase, Stream};
 use super::{Body, Ends, Packet, SocketId};
@@ -93,7 +94,8 @@ impl State {
         }
         let ends = self.route(id, to)?;
         if self.node_at(ends.1.ip()).is_none() {
-            return fail(EHOSTUNREACH);
+            let has_route = !self.net.is_full || is_on_link(ends.1.ip());
+            return fail(if has_route { EHOSTUNREACH } else { libc::ENETUNREACH });
         }
         if self.net.connections.contains_key(&ends) {
             return fail(libc::EADDRNOTAVAIL);
@@ -234,21 +236,21 @@ impl State {
             Role::Fresh if socket.is_read_shut => return Ok(0),
             _ => return fail(ENOTCONN),
         };
-        stream.expects = stream.received.is_empty();
-        if stream.received.is_empty() {
+        let readable = stream.readable(&socket.options);
+        stream.expects = readable.is_empty();
+        if readable.is_empty() {
             if stream.has_ended {
                 return Ok(0);
             }
             socket.take_error()?;
             return if socket.is_read_shut { Ok(0) } else { fail(EAGAIN) };
         }
-        let count = out.len().min(stream.received.len());
-        out[..count].copy_from_slice(&stream.received.make_contiguous()[..count]);
+        let count = out.len().min(readable.len());
+        out[..count].copy_from_slice(&stream.received.make_contiguous()[readable.start..][..count]);
         if peeks {
             return Ok(count);
         }
-        stream.received.drain(..count);
-        stream.unreported += count;
+        stream.consume(readable.start + count);
         let updates_window =
             stream.unreported >= RECEIVE_WINDOW / 2 && stream.phase == Phase::Open && !stream.has_ended;
         if let Some(ends) =

@@ -56,7 +56,7 @@ impl State {
         let header = socket.options.header_to(to);
         let is_connected = is_connected && self.rules.reports_unreachable_ports;
         let body = Body::Datagram { bytes: bytes.to_vec(), is_connected, header };
-        if to.ip().is_multicast() && self.net.has_multicast {
+        if to.ip().is_multicast() && self.net.is_full {
             self.send_to_group(id, Packet::new(from, to, body))?;
         } else if !is_broadcast(to.ip()) {
             self.transmit((from, to), body);
