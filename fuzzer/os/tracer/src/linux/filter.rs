@@ -3,7 +3,7 @@
 use super::bpf::Action::{Allow, Fail, Stop};
 use super::bpf::Rules;
 use super::bpf::When::{Always, Equals, HasAll};
-use libc::c_long;
+use libc::{c_int, c_long};
 
 #[rustfmt::skip]
 const STOPPED: &[c_long] = &[
@@ -79,6 +79,20 @@ const OF_SERVERS: &[c_long] = &[
     libc::SYS_capset, libc::SYS_ioprio_get,
 ];
 
+/// The options of `prctl` that stop only on a full machine.
+#[rustfmt::skip]
+const OPTIONS_OF_FULL_MACHINE: [c_int; 8] = [
+    libc::PR_GET_TSC, libc::PR_SET_TSC, libc::PR_GET_NO_NEW_PRIVS, libc::PR_SET_NO_NEW_PRIVS,
+    libc::PR_SET_DUMPABLE, libc::PR_SET_SECCOMP, libc::PR_SET_SECUREBITS, libc::PR_CAPBSET_DROP,
+];
+
+/// The flags of `clone` that would make a namespace of the real machine.
+#[rustfmt::skip]
+const NAMESPACES: [c_int; 7] = [
+    libc::CLONE_NEWUSER, libc::CLONE_NEWNS, libc::CLONE_NEWPID, libc::CLONE_NEWNET, libc::CLONE_NEWIPC,
+    libc::CLONE_NEWUTS, libc::CLONE_NEWCGROUP,
+];
+
 /// Whether the tracer has rules for the call.
 pub(super) fn is_known(call: c_long) -> bool {
     STOPPED.contains(&call) || PROCESS_LOCAL.contains(&call) || OF_SERVERS.contains(&call)
@@ -94,7 +108,7 @@ fn common() -> Rules {
 /// The filter of a server, which stops nearly all calls. It is to lie at `address`.
 pub(super) fn for_server(address: u64, stops_allocations: bool, is_full: bool) -> Vec<u8> {
     let mut rules = common();
-    for value in [libc::PR_GET_TSC, libc::PR_SET_TSC].into_iter().filter(|_| is_full) {
+    for value in OPTIONS_OF_FULL_MACHINE.into_iter().filter(|_| is_full) {
         rules.add(&[libc::SYS_prctl], Equals { argument: 0, value }, Stop);
     }
     rules.add(&[libc::SYS_prctl], Equals { argument: 0, value: libc::PR_SET_PDEATHSIG }, Stop);
@@ -104,6 +118,9 @@ pub(super) fn for_server(address: u64, stops_allocations: bool, is_full: bool) -
     // The tracer could no longer read the memory of a process that is not dumpable.
     rules.add(&[libc::SYS_prctl], Equals { argument: 0, value: libc::PR_SET_DUMPABLE }, Fail(0));
     rules.add(&[libc::SYS_clone], HasAll { argument: 0, flags: libc::CLONE_UNTRACED }, Stop);
+    for flags in NAMESPACES.into_iter().filter(|_| is_full) {
+        rules.add(&[libc::SYS_clone], HasAll { argument: 0, flags }, Stop);
+    }
     rules.add(PROCESS_LOCAL, Always, Allow);
     // A fixed mapping may replace that of a file. It stops only if the handler's own filter asks for that.
     let flags = libc::MAP_ANONYMOUS | if stops_allocations { libc::MAP_FIXED } else { 0 };

@@ -43,9 +43,9 @@ impl Tracer {
             process = child;
         }
         let clear_child_tid = if flags & libc::CLONE_CHILD_CLEARTID == 0 { 0 } else { call.r10 };
-        let processor = self.thread(id).processor;
+        let inherited = self.thread(id).inherited;
         let thread =
-            Thread { clear_child_tid, processor, ..Thread::new(tid, process, call, self.pacing.ticket()) };
+            Thread { inherited, clear_child_tid, ..Thread::new(tid, process, call, self.pacing.ticket()) };
         let replaced = self.tasks.threads.insert(child, thread);
         assert!(replaced.is_none(), "no virtual ID is used twice");
         self.publish(process);
@@ -59,17 +59,18 @@ impl Tracer {
 
     /// The thread has loaded a program. It is the only one of its process now.
     pub(super) fn loaded(&mut self, id: Id) -> io::Result<()> {
-        let Thread { process, call, ticket, processor, .. } = *self.thread(id);
+        let Thread { process, call, ticket, inherited, .. } = *self.thread(id);
         let own = self.process_of(id);
         *own = Process {
             proxy: own.proxy,
+            tracing: own.tracing,
             timers: own.timers.for_new_program(),
             on_trap: own.on_trap.without_handler(),
             ..Process::new(own.tid, own.parent)
         };
         let tid = own.tid;
         self.tasks.threads.retain(|_, thread| thread.process != process);
-        self.tasks.threads.insert(process, Thread { processor, ..Thread::new(tid, process, call, ticket) });
+        self.tasks.threads.insert(process, Thread { inherited, ..Thread::new(tid, process, call, ticket) });
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(process)));
         self.publish(process);
         // `execve` has closed the descriptors with `O_CLOEXEC`.
@@ -77,7 +78,9 @@ impl Tracer {
         self.with_handler(|handler| handler.loaded(process, Memory(tid)));
         self.notify_change();
         self.install(process)?;
-        self.read_executable(process)
+        self.read_executable(process)?;
+        self.stop_for_parent(process, libc::SIGTRAP, false);
+        Ok(())
     }
 
     /// The thread is about to end by itself.

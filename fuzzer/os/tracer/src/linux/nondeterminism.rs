@@ -89,7 +89,7 @@ impl Tracer {
         }
         let own = tid.registers()?;
         let Ok(code) = tid.read::<2>(own.rip) else { return Ok(false) };
-        if code != CPUID && self.thread(id).processor.forbids_counter {
+        if code != CPUID && self.thread(id).inherited.forbids_counter {
             return Ok(false);
         }
         let counter = |length: u64, rcx| {

@@ -253,6 +253,10 @@ impl Tracer {
         let is_answered = signal == libc::SIGSEGV && self.answer_instruction(id)?;
         if !is_answered && self.server.is_some() {
             self.signal_to_server(id)?;
+            if self.stop_for_parent(id, signal, true) {
+                self.thread(id).state = State::Ready(Next::Go(0));
+                return Ok(());
+            }
         } else if !is_answered {
             self.translate_sender(id)?;
         }

@@ -50,6 +50,26 @@ impl SignalAction {
     }
 }
 
+/// What `wait` can report of a process that lives.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Change {
+    Stopped,
+    Continued,
+    /// It has stopped at this signal, because its parent traces it.
+    Trapped(c_int),
+}
+
+/// Whether the parent of a process traces it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Tracing {
+    Off,
+    On,
+    /// It waits for its parent. With `is_at_signal`, Linux is about to deliver a signal.
+    Stopped {
+        is_at_signal: bool,
+    },
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct Process {
     pub(super) tid: Tid,
@@ -65,8 +85,9 @@ pub(super) struct Process {
     pub(super) on_trap: SignalAction,
     /// Set if it can have breakpoints.
     pub(super) code: Option<Code>,
-    /// Its last `SIGSTOP` or `SIGCONT`, until its parent has waited for that.
-    pub(super) unreported: Option<c_int>,
+    /// Its last change, until its parent has waited for that.
+    pub(super) unreported: Option<Change>,
+    pub(super) tracing: Tracing,
 }
 
 impl Process {
@@ -81,6 +102,7 @@ impl Process {
             on_trap: SignalAction::default(),
             code: None,
             unreported: None,
+            tracing: Tracing::Off,
         }
     }
 

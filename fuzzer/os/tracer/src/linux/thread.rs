@@ -84,12 +84,14 @@ pub(super) enum State {
 /// The mask of the two cores that a program sees.
 pub(super) const CORES: u8 = 0b11;
 
-/// What a thread has set about its processor. New threads and programs inherit it.
+/// The settings of a thread that new threads and programs inherit.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Processor {
+pub(super) struct Inherited {
     pub(super) cores: u8,
     /// Whether `rdtsc` raises `SIGSEGV`.
     pub(super) forbids_counter: bool,
+    /// `PR_SET_NO_NEW_PRIVS`. For Linux it is always set, since the tracer's filter needs it.
+    pub(super) has_no_new_privileges: bool,
 }
 
 /// A named pipe that a thread waits to open.
@@ -124,7 +126,7 @@ pub(super) struct Thread {
     pub(super) fifo: Option<Fifo>,
     /// The addresses in its last `futex_waitv`.
     pub(super) futexes: Vec<u64>,
-    pub(super) processor: Processor,
+    pub(super) inherited: Inherited,
     /// The address of the futex that Linux wakes when the thread exits.
     pub(super) clear_child_tid: u64,
     /// Orders the ready threads: the lowest runs first.
@@ -171,7 +173,7 @@ impl Thread {
             written: None,
             fifo: None,
             futexes: Vec::new(),
-            processor: Processor { cores: CORES, forbids_counter: false },
+            inherited: Inherited { cores: CORES, forbids_counter: false, has_no_new_privileges: false },
             clear_child_tid: 0,
             ticket,
             is_held: false,

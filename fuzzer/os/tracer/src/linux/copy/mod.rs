@@ -18,6 +18,7 @@ use super::context::Context;
 use super::injector::{Injector, copyable_if};
 use super::server_state::Node;
 use super::sys::{Queue, SignalInfo, Tid};
+use super::tasks::Tracing;
 use super::thread::{Awaited, Id, Next, State};
 use super::tracer::Tracer;
 use descriptors::{Epoll, OpenFiles};
@@ -52,6 +53,7 @@ impl Survey {
         }
         for (id, process) in &tasks.processes {
             copyable_if(tasks.threads.contains_key(id), "a process whose main thread has ended")?;
+            copyable_if(process.tracing == Tracing::Off, "a process that its parent traces")?;
             survey.layouts.insert(*id, Layout::of(process.tid)?);
         }
         Ok(survey)

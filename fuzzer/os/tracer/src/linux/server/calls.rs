@@ -21,6 +21,7 @@ impl Tracer {
         let process = thread.process;
         let result = match number(&call) {
             _ if let Some(result) = self.answer_on_full_machine(id) => result,
+            libc::SYS_ptrace => self.trace(id)?,
             libc::SYS_futex_waitv => {
                 self.wait_for_futexes(id);
                 return Ok(true);
@@ -70,7 +71,7 @@ impl Tracer {
             libc::SYS_wait4 | libc::SYS_waitid => self.report_stop(id),
             // A policy is not stored.
             libc::SYS_sched_setscheduler => Some(Ok(0)),
-            _ => self.use_processor(id),
+            _ => self.use_processor(id).or_else(|| self.use_privileges(id)),
         }
     }
 

@@ -1,8 +1,10 @@
 //! Tells a parent that its child has stopped or continued. Linux knows of neither, because the tracer only
 //! withholds the turns of a stopped process.
 
+use crate::linux::namespace::Life;
 use crate::linux::server_state::NOBODY;
 use crate::linux::sys::{Registers, SignalInfo, number};
+use crate::linux::tasks::Change;
 use crate::linux::thread::{Id, Thread};
 use crate::linux::tracer::Tracer;
 use libc::{EFAULT, SIGSTOP, c_int};
@@ -11,6 +13,15 @@ use libc::{EFAULT, SIGSTOP, c_int};
 const CONTINUED: c_int = 0xffff;
 
 impl Tracer {
+    /// Stops the threads of a process, or lets them run again. Returns whether that is a change.
+    pub(super) fn set_life(&mut self, process: Id, life: Life) -> bool {
+        for thread in self.tasks.threads.values_mut().filter(|thread| thread.process == process) {
+            thread.is_stopped = life == Life::Stopped;
+        }
+        self.server().namespace.update(process, |member| std::mem::replace(&mut member.life, life))
+            != Some(life)
+    }
+
     /// Whether a child is among those that this first argument of `wait4` selects.
     fn is_selected(&self, child: Id, parent: Id, selector: c_int) -> bool {
         let group_of = |id| {
@@ -36,21 +47,30 @@ impl Tracer {
             libc::P_PGID => ((rsi as c_int).wrapping_neg(), r10 as c_int),
             _ => return None,
         };
-        let (child, signal) = self.tasks.processes.iter().find_map(|(child, it)| {
-            let signal = it.unreported.filter(|_| it.parent == process)?;
-            let is_wanted = options & if signal == SIGSTOP { libc::WSTOPPED } else { libc::WCONTINUED } != 0;
-            (is_wanted && self.is_selected(*child, process, selector)).then_some((*child, signal))
+        let (child, change) = self.tasks.processes.iter().find_map(|(child, it)| {
+            let change = it.unreported.filter(|_| it.parent == process)?;
+            let is_wanted = match change {
+                Change::Stopped => options & libc::WSTOPPED != 0,
+                Change::Continued => options & libc::WCONTINUED != 0,
+                Change::Trapped(_) => true,
+            };
+            (is_wanted && self.is_selected(*child, process, selector)).then_some((*child, change))
         })?;
+        let (code, signal) = match change {
+            Change::Stopped => (libc::CLD_STOPPED, SIGSTOP),
+            Change::Continued => (libc::CLD_CONTINUED, libc::SIGCONT),
+            Change::Trapped(signal) => (libc::CLD_TRAPPED, signal),
+        };
         if options & libc::WNOWAIT == 0 {
             self.tasks.processes.get_mut(&child)?.unreported = None;
         }
         let put = |at: u64, bytes: &[u8]| if at == 0 { Ok(()) } else { tid.write(at, bytes).or(Err(EFAULT)) };
         if is_wait4 {
-            let status = if signal == SIGSTOP { libc::W_STOPCODE(signal) } else { CONTINUED };
+            let status = if change == Change::Continued { CONTINUED } else { libc::W_STOPCODE(signal) };
             return Some(put(rsi, &status.to_le_bytes()).map(|()| child.into()));
         }
         let mut info = SignalInfo::queued(libc::SIGCHLD, child.cast_signed(), NOBODY, signal as u64);
-        info.code = if signal == SIGSTOP { libc::CLD_STOPPED } else { libc::CLD_CONTINUED };
+        info.code = code;
         Some(put(rdx, &info.into_bytes()).map(|()| 0))
     }
 }

@@ -3,9 +3,11 @@
 mod calls;
 mod checks;
 mod job_control;
+mod privileges;
 mod processors;
 mod resources;
 mod signals;
+mod tracing;
 
 use super::clock::SCRATCH;
 use super::effort::Effort;
@@ -14,6 +16,7 @@ use super::limits::Limits;
 use super::namespace::{Life, Member};
 use super::server_state::Server;
 use super::signals::{Masks, bit};
+use super::tasks::{Process, Tracing};
 use super::thread::Id;
 use super::tracer::Tracer;
 use crate::step::Incidents;
@@ -33,8 +36,13 @@ impl Tracer {
         self.server.as_ref().is_some_and(|server| server.is_full)
     }
 
-    /// Gives the children of a process that has ended to the subreaper that Linux has picked, if any.
+    /// Gives the children of a process that has ended to the subreaper that Linux has picked, if any. It
+    /// traces them no longer.
     pub(super) fn pass_on_children(&mut self, ended: Id) {
+        let is_tracee = |it: &Process| it.parent == ended && it.tracing != Tracing::Off;
+        while let Some((id, _)) = self.tasks.processes.iter().find(|(_, it)| is_tracee(it)) {
+            self.release_tracee(*id, Tracing::Off);
+        }
         let Some(server) = self.server.as_ref().filter(|server| server.is_full) else { return };
         for (id, child) in self.tasks.processes.iter_mut().filter(|(_, child)| child.parent == ended) {
             if let Some(reaper) = child.tid.status().and_then(|status| self.tasks.ids.get(&status.parent)) {

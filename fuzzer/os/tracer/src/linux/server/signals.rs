@@ -8,7 +8,7 @@ use crate::linux::namespace::{Life, Member, Sent};
 use crate::linux::server_state::NOBODY;
 use crate::linux::signals::{HARMLESS, Masks, bit};
 use crate::linux::sys::{Queue, Registers, SignalInfo, Tid, number};
-use crate::linux::tasks::{CALLER, INIT};
+use crate::linux::tasks::{CALLER, Change, INIT, Tracing};
 use crate::linux::thread::Id;
 use crate::linux::tracer::Tracer;
 use libc::{EINVAL, ESRCH, SI_QUEUE, SI_TKILL, SI_USER, SIGCONT, SIGKILL, SIGSTOP, c_int};
@@ -155,16 +155,19 @@ impl Tracer {
     /// Gives a signal to a process of this program, unless that has ended.
     pub(super) fn deliver(&mut self, Sent { from, to, signal, value }: Sent) -> io::Result<()> {
         let Some(tid) = self.tasks.processes.get(&to).map(|process| process.tid) else { return Ok(()) };
-        if matches!(signal, SIGSTOP | SIGCONT) {
-            let life = if signal == SIGSTOP { Life::Stopped } else { Life::Alive };
-            let before =
-                self.server().namespace.update(to, |member| std::mem::replace(&mut member.life, life));
-            if before != Some(life) && self.is_full() {
-                self.tasks.processes.entry(to).and_modify(|process| process.unreported = Some(signal));
-                self.notify_change();
+        if self.tasks.processes[&to].tracing != Tracing::Off {
+            if signal == SIGSTOP && self.tasks.threads.contains_key(&to) {
+                self.stop_for_parent(to, signal, false);
             }
-            for thread in self.tasks.threads.values_mut().filter(|thread| thread.process == to) {
-                thread.is_stopped = life == Life::Stopped;
+        } else if matches!(signal, SIGSTOP | SIGCONT) {
+            let (life, change) = if signal == SIGSTOP {
+                (Life::Stopped, Change::Stopped)
+            } else {
+                (Life::Alive, Change::Continued)
+            };
+            if self.set_life(to, life) && self.is_full() {
+                self.tasks.processes.entry(to).and_modify(|process| process.unreported = Some(change));
+                self.notify_change();
             }
         }
         match signal {
