@@ -31,6 +31,8 @@ enum Sink {
     Fifo(OpenFile),
     Socket(Fd),
     Real(c_int),
+    /// A Unix socket takes far more than `poll` promises.
+    Unix(c_int),
 }
 
 /// The position at an address. `None` for the address 0.
@@ -167,7 +169,8 @@ impl SimulatedSyscalls {
                 if is_output(call, to) {
                     return self.fail_as_unavailable("sendfile to standard output".to_owned(), EINVAL);
                 }
-                (Sink::Real(to), wait)
+                let is_socket = fs::metadata(real_path(call, to)).is_ok_and(|it| it.file_type().is_socket());
+                (if is_socket && self.site.is_full { Sink::Unix(to) } else { Sink::Real(to) }, wait)
             }
         };
         if matches!(sink, Sink::Fifo(_)) || is_real_pipe(call, to) {
@@ -277,6 +280,7 @@ impl SimulatedSyscalls {
         let (is_ready, room) = match sink {
             Sink::File(file, _) => (self.wait_for_disk(call, file).is_none(), CHUNK),
             Sink::Fifo(OpenFile { fd, .. }) | Sink::Socket(fd) => (self.events_of(fd, POLLOUT)? != 0, CHUNK),
+            Sink::Unix(_) => (true, REAL_CHUNK),
             Sink::Real(number) => (is_real_ready(call, number, POLLOUT)?, REAL_CHUNK),
         };
         if is_ready { Ok(room) } else { fail(EAGAIN) }
@@ -297,6 +301,11 @@ impl SimulatedSyscalls {
             }
             Sink::Fifo(file) => self.give_to_fifo(call, file, bytes),
             Sink::Socket(fd) => self.on_socket(fd, OnSocket::Send { bytes, to: None, flags: 0 }),
+            Sink::Unix(number) => {
+                let arguments =
+                    [number as u64, call.put(bytes)?, bytes.len() as u64, libc::MSG_DONTWAIT as u64, 0, 0];
+                call.real(S::sendto, &arguments).inspect(|_| call.tracee.notify_change())
+            }
             Sink::Real(number) => {
                 call.tracee.notify_change();
                 call.real(S::write, &[number as u64, call.put(bytes)?, bytes.len() as u64])

@@ -2,6 +2,7 @@
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::identities::{F_GETOWN_EX, F_SETOWN_EX};
+use crate::sockets::SIOCATMARK;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{O_NONBLOCK, c_int};
 use misrule_abi::{Fd, OnDescriptor};
@@ -9,13 +10,17 @@ use misrule_tracer::Outcome;
 
 /// The second byte of the requests of `ioctl` that concern the network.
 const SOCK_IOC_TYPE: u32 = 0x89;
+const F_DUPFD_QUERY: c_int = 1_027;
+const F_CREATED_QUERY: c_int = 1_028;
 
 impl SimulatedSyscalls {
     pub(crate) fn close(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
         if self.find(call, number).is_none() {
             return Ok(Outcome::Unhandled);
         }
-        self.forget(call.process, |closed| closed == number);
+        if let Some(fd) = self.process(call.process).descriptors.remove(&number) {
+            self.release(call.process, fd);
+        }
         Ok(Outcome::Pass)
     }
 
@@ -60,6 +65,9 @@ impl SimulatedSyscalls {
         command: c_int,
         argument: u64,
     ) -> Result {
+        if self.site.is_full && matches!(command, F_DUPFD_QUERY | F_CREATED_QUERY) {
+            return self.query(call, number, command, argument as c_int);
+        }
         let Some((fd, _)) = self.find(call, number) else {
             if self.site.is_full && matches!(command, libc::F_GETOWN | F_GETOWN_EX | F_SETOWN_EX) {
                 return self.control_owner(call, command, argument);
@@ -90,6 +98,21 @@ impl SimulatedSyscalls {
         }
     }
 
+    /// The commands of `fcntl` that the real kernel may be too old for.
+    fn query(&self, call: &mut Call<'_>, number: c_int, command: c_int, other: c_int) -> Result {
+        let own = self.find(call, number);
+        if command == F_DUPFD_QUERY && own.is_none() {
+            return Ok(Outcome::Pass);
+        }
+        call.check_open(if command == F_DUPFD_QUERY { other } else { number })?;
+        let holds = match own.and_then(|(fd, _)| self.open_file(fd)) {
+            _ if command == F_DUPFD_QUERY => self.find(call, other) == own,
+            Some(file) => self.on_files(|state| state.has_created(file.id))?,
+            None => false,
+        };
+        Ok(count(holds.into()))
+    }
+
     pub(crate) fn ioctl(
         &mut self,
         call: &mut Call<'_>,
@@ -97,7 +120,8 @@ impl SimulatedSyscalls {
         request: u32,
         argument: Address,
     ) -> Result {
-        if request >> 8 == SOCK_IOC_TYPE {
+        let asks_for_mark = u64::from(request) == SIOCATMARK && self.site.is_full;
+        if request >> 8 == SOCK_IOC_TYPE && !asks_for_mark {
             return self.control_network(call, number, request, argument);
         }
         let Some((fd, kind)) = self.find(call, number) else { return Ok(Outcome::Pass) };
@@ -109,6 +133,7 @@ impl SimulatedSyscalls {
             (libc::FIOCLEX | libc::FIONCLEX, _) => Ok(Outcome::Pass),
             (_, Kind::Socket) => self.control_socket(call, fd, request, argument),
             (_, Kind::File) => self.control_file_system(call, number, request, argument),
+            (request, Kind::Terminal) => self.control_terminal(call, fd, request, argument),
             (libc::FIONREAD, Kind::Watcher) => {
                 let size = self.on_files(|state| state.size_of_events(fd))?;
                 call.write(argument, &(size as u32).to_le_bytes()).and(DONE)

@@ -72,7 +72,7 @@ dispatch! {
     shmget, shmat, shmdt, shmctl, semget, semop, semtimedop, semctl, msgget, msgsnd, msgrcv, msgctl,
 
     // The machine and the process.
-    clone => clone_untraced,
+    clone => clone_apart,
     uname, getgroups, getpriority, setpriority,
     getuid | geteuid | getgid | getegid => getuid,
     getresuid | getresgid => getresuid,
@@ -80,11 +80,11 @@ dispatch! {
     mlock | mlock2 | munlock => lock_memory,
     mlockall, munlockall, personality, unshare, pidfd_send_signal,
     setgroups | mbind | set_mempolicy | ioprio_set => tune,
-    sched_setscheduler, futex_waitv,
+    sched_setscheduler, futex_waitv, ptrace,
 
     // Programs expect that a kernel lacks these, or that a container forbids them.
     perf_event_open | io_uring_setup | fanotify_init | memfd_secret => lack_in_kernel,
-    userfaultfd | bpf | ptrace | setns | open_by_handle_at => forbid,
+    userfaultfd | bpf | setns | open_by_handle_at => forbid,
     mount | umount2 | fsopen | fspick | open_tree => forbid,
 }
 
@@ -140,8 +140,11 @@ impl SimulatedSyscalls {
         DONE
     }
 
-    /// Only a call with `CLONE_UNTRACED` stops.
-    fn clone_untraced(&mut self, _: &mut Call<'_>) -> Result {
+    /// Only a call with `CLONE_UNTRACED` stops, and on a full machine one that makes a namespace.
+    fn clone_apart(&mut self, _: &mut Call<'_>, flags: c_int) -> Result {
+        if flags & libc::CLONE_UNTRACED == 0 {
+            return self.fail_as_unavailable("namespaces".to_owned(), libc::EPERM);
+        }
         Err(Error::Unsupported(
             "`CLONE_UNTRACED`; if a sanitizer needs it, set `LSAN_OPTIONS=detect_leaks=0`",
         ))
@@ -158,6 +161,10 @@ impl SimulatedSyscalls {
     /// The tracer checks the arguments, on a full machine.
     fn sched_setscheduler(&mut self, _: &mut Call<'_>) -> Result {
         if self.site.is_full { Ok(Outcome::Unhandled) } else { DONE }
+    }
+
+    fn ptrace(&mut self, _: &mut Call<'_>) -> Result {
+        Ok(Outcome::Unhandled)
     }
 
     fn futex_waitv(&mut self, call: &mut Call<'_>) -> Result {

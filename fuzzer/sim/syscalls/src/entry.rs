@@ -25,6 +25,8 @@ pub(crate) enum Entry {
     Directory(Vec<Child>),
     /// A symbolic link with this target.
     Link(PathBuf),
+    /// A pseudoterminal.
+    Terminal,
 }
 
 impl Entry {
@@ -33,6 +35,7 @@ impl Entry {
         match self {
             Self::Directory(_) => libc::S_IFDIR,
             Self::Link(_) => libc::S_IFLNK,
+            Self::Terminal => libc::S_IFCHR,
             Self::File(_) | Self::Real | Self::RealAt(_) => libc::S_IFREG,
         }
     }

@@ -82,7 +82,7 @@ impl SyscallHandler for SimulatedSyscalls {
     fn loaded(&mut self, process: u32, memory: Memory) {
         self.first.get_or_insert(process);
         if self.site.is_full {
-            self.machine.with(State::enable_multicast);
+            self.machine.with(State::complete_network);
         }
         self.detach_segments(process);
         self.process(process).locked = Locked::default();

@@ -1,15 +1,16 @@
-//! The socket options that only a full machine has: those of multicast, and the queue of errors.
+//! The socket options that only a full machine has: those of multicast, urgent data and the queue of errors.
 
 use crate::call::{Error, Result, fail};
 use crate::layout;
 use crate::state::SimulatedSyscalls;
 use libc::{EINVAL, ENODEV, IPPROTO_IP, IPPROTO_IPV6, c_int};
 use misrule_abi::Fd;
+use misrule_kernel::State;
 use misrule_kernel::net::control::Name;
 use misrule_kernel::net::{Family, Options, Protocol};
 use std::net::{IpAddr, Ipv4Addr};
 
-/// The options that are only stored and read, each with its default. No urgent data ever arrives.
+/// The options whose value is a number, each with its default.
 const STORED: [(Name, c_int); 9] = [
     ((libc::SOL_SOCKET, libc::SO_OOBINLINE), 0),
     ((IPPROTO_IP, libc::IP_RECVERR), 0),
@@ -40,7 +41,7 @@ fn number(level: c_int, value: &[u8]) -> Result<c_int> {
 
 impl SimulatedSyscalls {
     fn kind_of(&self, fd: Fd) -> Result<(Protocol, Family)> {
-        self.on_files(|state| state.kind_of(state.socket_of(fd).expect("it is a socket")))
+        self.with_socket(fd, State::kind_of)
     }
 
     /// Whether the socket has any options of this level.
@@ -92,8 +93,9 @@ impl SimulatedSyscalls {
             return Ok(false);
         }
         if let Some((group, interface, joins)) = self.membership(option, value)? {
-            let id = self.machine.with(|state| state.socket_of(fd)).expect("it is a socket");
-            return self.on_files(|state| state.set_membership(id, group, interface, joins)).and(Ok(true));
+            return self
+                .with_socket(fd, |state, id| state.set_membership(id, group, interface, joins))
+                .and(Ok(true));
         }
         if !STORED.iter().any(|(known, _)| *known == option) {
             return Ok(false);

@@ -72,6 +72,7 @@ mod splicing;
 mod state;
 mod status;
 mod synthetic;
+mod terminals;
 mod transfer;
 mod unix;
 mod validity;

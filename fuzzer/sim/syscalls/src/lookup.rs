@@ -134,9 +134,10 @@ impl SimulatedSyscalls {
         self.on_files(|state| state.path_at(location)).map(path_from)
     }
 
-    /// The path of an open file of the node, as in `/proc/PID/fd`. `None` for any other descriptor.
+    /// The path of an open file or terminal of the node, as in `/proc/PID/fd`. `None` for anything else.
     pub(crate) fn path_of(&self, fd: Fd) -> Option<PathBuf> {
-        self.machine.with(|state| state.path_of(state.file_of(fd)?).ok()).map(path_from)
+        let of_file = self.machine.with(|state| state.path_of(state.file_of(fd)?).ok()).map(path_from);
+        of_file.or_else(|| self.node.shared().terminals.path_of(fd))
     }
 
     fn start(&mut self, call: &Call<'_>, at: c_int) -> Result<Start> {
@@ -171,6 +172,9 @@ impl SimulatedSyscalls {
         match self.find(call, number) {
             Some((fd, Kind::Synthetic)) => {
                 Found::Synthetic(self.open[&fd].listing.path.clone(), Entry::Directory(Vec::new()))
+            }
+            Some((fd, Kind::Terminal)) => {
+                Found::Synthetic(self.path_of(fd).unwrap_or_default(), Entry::Terminal)
             }
             Some((fd, _)) => {
                 self.open_file(fd).map_or(Found::Open(fd), |file| Found::Own(Location::of(file.inode)))
@@ -226,6 +230,9 @@ impl SimulatedSyscalls {
     ) -> Result<Found> {
         if given.as_os_str().is_empty() {
             return fail(ENOENT);
+        }
+        if self.site.is_full && position.is_some() && given.as_os_str().len() >= libc::PATH_MAX as usize {
+            return fail(libc::ENAMETOOLONG);
         }
         let start = if given.is_absolute() { Start::Path(PathBuf::new()) } else { self.start(call, at)? };
         let (from, path) = match &start {

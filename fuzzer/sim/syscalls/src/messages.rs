@@ -77,7 +77,9 @@ impl SimulatedSyscalls {
     ) -> Result {
         let message =
             Message { buffer: Buffer::at(bytes, size), flags, direction: Direction::Send { to, length } };
+        let is_too_long = to != 0 && length as usize > size_of::<libc::sockaddr_storage>();
         match self.find_socket(call, number)? {
+            Socket::Internet(_) if is_too_long && self.site.is_full => fail(libc::EINVAL),
             Socket::Internet(fd) | Socket::Netlink(fd) => self.exchange(call, fd, message),
             Socket::Unix => self.sendto_unix(call, to, length),
         }
@@ -170,12 +172,12 @@ impl SimulatedSyscalls {
         {
             return self.receive_error(call, fd, from, length_at, header);
         }
-        // UDP has no urgent data, and since no program can send any, none has arrived.
+        // UDP has no urgent data.
         if message.flags & MSG_OOB != 0 && self.site.is_full {
             match (sends, self.is_stream(fd)) {
                 (true, true) => {}
                 (true, false) => return fail(EOPNOTSUPP),
-                (false, true) => return fail(libc::EINVAL),
+                (false, true) => return self.receive_urgent(call, fd, &message),
                 (false, false) => message.flags &= !MSG_OOB,
             }
         }
@@ -225,6 +227,30 @@ impl SimulatedSyscalls {
         matches!(kind, Some((Protocol::Tcp, _)))
     }
 
+    /// Only the last byte is urgent.
+    fn send_urgent(&self, fd: Fd, bytes: &[u8]) -> Result<usize> {
+        let Some((last, bytes)) = bytes.split_last() else { return Ok(0) };
+        let sent = self.on_socket(fd, OnSocket::Send { bytes, to: None, flags: 0 })?;
+        if sent < bytes.len() {
+            return Ok(sent);
+        }
+        match self.with_socket(fd, |state, id| state.send_urgent(id, *last)) {
+            Err(_) if sent > 0 => Ok(sent),
+            result => result.map(|()| sent + 1),
+        }
+    }
+
+    fn receive_urgent(&self, call: &Call<'_>, fd: Fd, message: &Message) -> Result {
+        let byte =
+            self.with_socket(fd, |state, id| state.receive_urgent(id, message.flags & MSG_PEEK != 0))?;
+        message.buffer.scatter(call, &[byte])?;
+        if let Direction::Receive { header: Some(header), .. } = message.direction {
+            write_messages(call, header, &[])?;
+            call.write(address_of!(header, msghdr, msg_flags), &MSG_OOB.to_le_bytes())?;
+        }
+        Ok(count(message.buffer.len().min(1)))
+    }
+
     /// Reads the queue of errors, which never waits. An entry lacks the bytes of its datagram.
     fn receive_error(
         &self,
@@ -260,7 +286,17 @@ impl SimulatedSyscalls {
         if message.flags & libc::MSG_MORE != 0 && self.site.is_full && !self.is_stream(fd) {
             return Err(Error::Unsupported("`MSG_MORE` on UDP"));
         }
-        let to = (to != 0 && length != 0).then(|| address_at(call, to, length)).transpose()?;
+        let to = match (to, length) {
+            (0, _) | (_, 0) => None,
+            // TCP ignores the address, whatever its family.
+            _ if self.site.is_full && self.is_stream(fd) && message.flags & libc::MSG_FASTOPEN == 0 => {
+                call.bytes(to, length as usize).map(|_| None)?
+            }
+            _ => Some(address_at(call, to, length)?),
+        };
+        if message.flags & MSG_OOB != 0 && self.site.is_full {
+            return Ok((self.send_urgent(fd, bytes)?, self.open[&fd].blocks));
+        }
         if self.site.is_full && !self.is_stream(fd) && self.resolves(fd, to, bytes) {
             return Ok((bytes.len(), false));
         }

@@ -4,6 +4,7 @@ use crate::boot::Boot;
 use crate::ipc::Ipc;
 use crate::locks::Locks;
 use crate::notices::Notices;
+use crate::terminals::Terminals;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The state that all programs of a node share, through clones. It ends at a power loss.
@@ -16,6 +17,7 @@ pub(crate) struct Shared {
     pub(crate) locks: Locks,
     pub(crate) ipc: Ipc,
     pub(crate) notices: Notices,
+    pub(crate) terminals: Terminals,
 }
 
 impl NodeState {

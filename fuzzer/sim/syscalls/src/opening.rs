@@ -3,10 +3,11 @@
 use crate::arguments::PathArgument;
 use crate::call::{Call, Error, Result, count, fail};
 use crate::entry::Entry;
-use crate::lookup::{Found, Intent, descriptor_at, plain};
+use crate::lookup::{Found, Intent, RealPath, descriptor_at, plain};
 use crate::site::OUTBOX;
 use crate::state::{Kind, Listing, SimulatedSyscalls};
 use crate::status;
+use crate::terminals::is_of_terminal;
 use libc::{
     AT_FDCWD, EINVAL, O_ACCMODE, O_CLOEXEC, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_PATH, O_TMPFILE,
     O_TRUNC, c_int,
@@ -87,6 +88,11 @@ impl SimulatedSyscalls {
             || may_only_read && self.is_fixed_file(call, at, path, follow);
         match self.follow(call, at, path, if only_reads { Intent::Read } else { Intent::Change }, follow)? {
             Found::Own(location) => self.open_own(call, &location, flags, mode),
+            Found::Synthetic(path, _) | Found::Real(RealPath { path, .. })
+                if self.site.is_full && is_of_terminal(&path) =>
+            {
+                self.open_terminal(call, &path, flags)
+            }
             Found::Open(_) => fail(libc::ENOENT),
             Found::Synthetic(path, entry) => self.open_synthetic(call, path, entry, flags).map(count),
             Found::Real(real) => match descriptor_at(call, &real.path) {
@@ -98,7 +104,7 @@ impl SimulatedSyscalls {
                     let fd = self.kernel(abi::Call::NewCounter { count: 0, flags: libc::EFD_NONBLOCK })?;
                     self.add(call, fd, Kind::Outbox, flags).map(count)
                 }
-                // A node has no terminal.
+                // Only a full machine has terminals.
                 _ if real.path == *"/dev/tty" => fail(libc::ENXIO),
                 _ if real.path == *"/dev/ptmx" => {
                     self.fail_as_unavailable("pseudoterminals".to_owned(), libc::ENOENT)
@@ -153,6 +159,11 @@ impl SimulatedSyscalls {
             if flags & O_PATH == 0 {
                 state.report(id, libc::IN_OPEN);
             }
+            let inode = state.inode_of(id)?;
+            if flags & O_TRUNC != 0 && !state.has_created(id)? && state.file_type(inode)? == FileType::Regular
+            {
+                state.report(id, libc::IN_MODIFY);
+            }
             Ok(state.describe_file(id))
         })?;
         self.add(call, fd, Kind::File, flags).map(count)
@@ -187,7 +198,7 @@ impl SimulatedSyscalls {
                 self.opened(fd as Fd).listing = Listing { entries, position: 0, path };
                 Ok(number)
             }
-            Entry::Link(_) | Entry::Real | Entry::RealAt(_) => fail(libc::ELOOP),
+            Entry::Link(_) | Entry::Terminal | Entry::Real | Entry::RealAt(_) => fail(libc::ELOOP),
         }
     }
 

@@ -281,13 +281,13 @@ impl SimulatedSyscalls {
     /// Only root may do it.
     pub(crate) fn chroot(&mut self, call: &mut Call<'_>, path: PathArgument) -> Result {
         match self.follow(call, AT_FDCWD, path, Intent::Inspect, Follow::Always)? {
-            Found::Own(location) if !location.exists() => fail(ENOENT),
             Found::Own(location)
                 if self.site.is_full
                     && FileType::of(self.status_at(&location)?.mode) != FileType::Directory =>
             {
                 fail(libc::ENOTDIR)
             }
+            Found::Own(location) if !location.exists() => fail(ENOENT),
             Found::Real(real) if real.is_missing() => fail(ENOENT),
             _ => self.fail_as_unavailable(call.name.to_string(), libc::EPERM),
         }

@@ -3,7 +3,7 @@
 
 use crate::boot::Program;
 use crate::call::{Call, Error, Result, fail};
-use crate::entry::{Child, Entry};
+use crate::entry::{Child, Entry, Purpose};
 use crate::layout::NOBODY;
 use crate::state::SimulatedSyscalls;
 use libc::{ENOENT, S_IFDIR, S_IFLNK, S_IFREG, c_int, mode_t};
@@ -23,6 +23,30 @@ const MADE_UP: [&str; 6] = ["limits", "mountinfo", "mounts", "stat", "statm", "s
 /// The lines of `status` that are the same in each run.
 const REAL_STATUS: [&str; 5] = ["SigPnd:", "ShdPnd:", "SigBlk:", "SigIgn:", "SigCgt:"];
 const MOUNT_INFO: &str = "1 1 240:1 / / rw - ext4 /dev/root rw\n2 1 240:2 / /dev/shm rw - tmpfs tmpfs rw\n";
+
+/// The namespaces of a machine that has just booted, with their inode numbers.
+const NAMESPACES: [(&str, u32); 8] = [
+    ("cgroup", 0xefff_fffb),
+    ("ipc", 0xefff_ffff),
+    ("mnt", 0xf000_0001),
+    ("net", 0xf000_0000),
+    ("pid", 0xefff_fffc),
+    ("time", 0xefff_fffa),
+    ("user", 0xefff_fffd),
+    ("uts", 0xefff_fffe),
+];
+
+/// A link of `/proc/PID/ns`, or its target. Only Linux can answer the requests of an open namespace.
+fn namespace_entry(name: &str, purpose: Purpose, real: impl FnOnce() -> Entry) -> Result<Entry> {
+    let (kind, number) = name.split_once(':').unzip();
+    let (kind, inode) =
+        NAMESPACES.into_iter().find(|it| it.0 == kind.unwrap_or(name)).ok_or(Error::Code(ENOENT))?;
+    Ok(match (number, purpose) {
+        (Some(_), _) => Entry::File(Vec::new()),
+        (None, Purpose::Open) => real(),
+        (None, Purpose::Inspect) => Entry::Link(format!("{kind}:[{inode}]").into()),
+    })
+}
 
 pub(crate) fn children<T: ToString>(names: impl IntoIterator<Item = T>, file_type: mode_t) -> Vec<Child> {
     names.into_iter().map(|name| Child { name: name.to_string(), file_type }).collect()
@@ -170,7 +194,13 @@ impl SimulatedSyscalls {
     }
 
     /// What is at a path below the directory of the process or thread with this ID.
-    pub(crate) fn process_entry(&mut self, call: &Call<'_>, id: u32, path: &[&str]) -> Result<Entry> {
+    pub(crate) fn process_entry(
+        &mut self,
+        call: &Call<'_>,
+        id: u32,
+        path: &[&str],
+        purpose: Purpose,
+    ) -> Result<Entry> {
         if matches!(id, Namespace::INIT | Namespace::MANAGER) {
             return ancestor_entry(id, path);
         }
@@ -182,12 +212,16 @@ impl SimulatedSyscalls {
                 let mut all = children(REAL.into_iter().chain(MADE_UP), S_IFREG);
                 all.extend(children(["fd", "task"], S_IFDIR));
                 all.extend(children(["cwd", "exe", "net", "root"], S_IFLNK));
+                if self.site.is_full {
+                    all.extend(children(["smaps"], S_IFREG));
+                    all.extend(children(["ns"], S_IFDIR));
+                }
                 Entry::Directory(all)
             }
             ["task"] => Entry::Directory(children(member.threads.keys(), S_IFDIR)),
             ["task", thread, ref rest @ ..] => {
                 let thread = thread.parse().ok().filter(|thread| member.threads.contains_key(thread));
-                self.process_entry(call, thread.ok_or(Error::Code(ENOENT))?, rest)?
+                self.process_entry(call, thread.ok_or(Error::Code(ENOENT))?, rest, purpose)?
             }
             ["fd"] => Entry::Directory(children(descriptors_of(memory), S_IFLNK)),
             // A call has followed the link of a socket.
@@ -202,6 +236,11 @@ impl SimulatedSyscalls {
             }
             ["root", ref rest @ ..] => Entry::Link(below("/".into(), rest)),
             ["net" | "mounts", ..] => Entry::Link(below("/proc".into(), path)),
+            ["ns"] if self.site.is_full => {
+                Entry::Directory(children(NAMESPACES.map(|(name, _)| name), S_IFLNK))
+            }
+            ["ns", name] if self.site.is_full => namespace_entry(name, purpose, real)?,
+            ["smaps"] if self.site.is_full => Entry::File(self.detailed_maps(member.id, memory).into()),
             ["mountinfo"] => Entry::File(MOUNT_INFO.into()),
             ["limits"] => Entry::File(member.limits.to_string().into()),
             [name] if name == "exe" || REAL.contains(&name) => real(),
@@ -210,12 +249,29 @@ impl SimulatedSyscalls {
         })
     }
 
+    /// `smaps`. Which pages are resident differs between runs, so only the locked ones count.
+    fn detailed_maps(&self, process: u32, memory: Memory) -> String {
+        let maps = fs::read(memory.entry("maps")).unwrap_or_default();
+        let detailed = |line: &str| {
+            let (start, end) = line.split(' ').next()?.split_once('-')?;
+            let range = u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?;
+            let size = (range.end - range.start) >> 10;
+            let locked = self.processes.get(&process).map_or(0, |it| it.locked.bytes_in(&range)) >> 10;
+            Some(format!(
+                "{line}\nSize: {size} kB\nRss: {locked} kB\nPss: {locked} kB\nPrivate_Clean: 0 kB\n\
+                 Private_Dirty: {locked} kB\nSwap: 0 kB\nLocked: {locked} kB\n"
+            ))
+        };
+        String::from_utf8_lossy(&maps).lines().filter_map(detailed).collect()
+    }
+
     fn task(&self, call: &Call<'_>, id: u32, member: &Member, memory: Memory) -> Task {
         let read =
             |name| String::from_utf8_lossy(&fs::read(memory.entry(name)).unwrap_or_default()).into_owned();
         let is_kept = |line: &&str| REAL_STATUS.iter().any(|start| line.starts_with(start));
         let locked = self.processes.get(&member.id).map(|it| &it.locked);
-        let locked_kib = locked.map_or(0, |it| if it.is_all { SIZE_KIB } else { it.bytes() >> 10 });
+        let locked_kib =
+            locked.map_or(0, |it| if it.is_all { SIZE_KIB } else { it.bytes_in(&(0..u64::MAX)) >> 10 });
         Task {
             locked: if self.site.is_full { format!("VmLck:\t{locked_kib} kB\n") } else { String::new() },
             id,

@@ -22,8 +22,8 @@ pub(crate) struct Locked {
 }
 
 impl Locked {
-    pub(crate) fn bytes(&self) -> u64 {
-        self.ranges.iter().map(|range| range.end - range.start).sum()
+    pub(crate) fn bytes_in(&self, outer: &Range<u64>) -> u64 {
+        self.ranges.iter().map(|it| it.end.min(outer.end).saturating_sub(it.start.max(outer.start))).sum()
     }
 
     fn unlock(&mut self, cut: &Range<u64>) {

@@ -7,7 +7,8 @@ use crate::{netlink, option_names};
 use libc::{EAGAIN, EALREADY, EINPROGRESS, EOPNOTSUPP, SOCK_NONBLOCK, c_int};
 use misrule_abi::{self as abi, Fd, OnSocket};
 use misrule_kernel::net::control::{IGNORED, is_report};
-use misrule_kernel::net::{Listed, TcpState};
+use misrule_kernel::net::{Listed, SocketId, TcpState};
+use misrule_kernel::{Errno, State};
 use misrule_tracer::{OnSignal, Outcome};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -16,6 +17,8 @@ use std::time::Duration;
 const VALUE_MAX: usize = 256;
 /// The payload of a packet on Ethernet.
 const SEGMENT_BYTES: u32 = 1_448;
+
+pub(crate) const SIOCATMARK: u64 = 0x8905;
 
 /// What is behind the descriptor of a call on a socket.
 pub(crate) enum Socket {
@@ -39,10 +42,20 @@ impl SimulatedSyscalls {
         self.kernel(abi::Call::Socket(fd, call))
     }
 
+    /// Acts on the kernel's socket behind a descriptor of the kind [`Kind::Socket`].
+    pub(crate) fn with_socket<R>(
+        &self,
+        fd: Fd,
+        act: impl FnOnce(&mut State, SocketId) -> std::result::Result<R, Errno>,
+    ) -> Result<R> {
+        self.on_files(|state| act(state, state.socket_of(fd).expect("it is a socket")))
+    }
+
     pub(crate) fn find_socket(&self, call: &Call<'_>, number: c_int) -> Result<Socket> {
         match self.find(call, number) {
             Some((fd, Kind::Socket)) => Ok(Socket::Internet(fd)),
             Some((fd, Kind::Netlink)) => Ok(Socket::Netlink(fd)),
+            Some(_) if self.site.is_full => self.usable_file(call, number).and(fail(libc::ENOTSOCK)),
             Some(_) => fail(libc::ENOTSOCK),
             None => Ok(Socket::Unix),
         }
@@ -325,6 +338,7 @@ impl SimulatedSyscalls {
                 return fail(libc::EINVAL);
             }
             (libc::FIONREAD, socket) => socket.map_or(0, |socket| socket.unread),
+            (SIOCATMARK, _) => self.with_socket(fd, |state, id| Ok(state.is_at_mark(id)))?.into(),
             (libc::TIOCOUTQ, _) => {
                 return self.fail_as_unavailable("ioctl(_, SIOCOUTQ)".to_owned(), libc::ENOTTY);
             }

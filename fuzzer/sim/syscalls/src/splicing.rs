@@ -2,10 +2,11 @@
 
 use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
-use crate::copies::{REAL_CHUNK, is_output, is_real_ready, real_path};
+use crate::copies::{is_output, is_real_ready, real_path};
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EBADF, EINVAL, O_NONBLOCK, SPLICE_F_NONBLOCK, c_int};
 use misrule_abi::{Fd, OnSocket};
+use misrule_kernel::State;
 use misrule_kernel::files::FileType;
 use misrule_tracer::{OnSignal, Outcome};
 use std::fs::{self, File};
@@ -40,6 +41,8 @@ struct End {
     reads: bool,
     writes: bool,
     blocks: bool,
+    /// The status flags of a real descriptor.
+    flags: c_int,
 }
 
 fn real_end(call: &mut Call<'_>, number: c_int) -> Result<End> {
@@ -56,7 +59,14 @@ fn real_end(call: &mut Call<'_>, number: c_int) -> Result<End> {
     };
     let access = flags & libc::O_ACCMODE;
     let blocks = flags & O_NONBLOCK == 0;
-    Ok(End { number, object, reads: access != libc::O_WRONLY, writes: access != libc::O_RDONLY, blocks })
+    Ok(End {
+        number,
+        object,
+        reads: access != libc::O_WRONLY,
+        writes: access != libc::O_RDONLY,
+        blocks,
+        flags,
+    })
 }
 
 /// Reads or writes the caller's pipe directly, since the scratch memory holds less than a page.
@@ -85,20 +95,18 @@ fn write_pipe(call: &mut Call<'_>, end: End, bytes: &[u8]) -> Result<usize> {
     on_pipe(call, end, |mut pipe| pipe.write(bytes))
 }
 
-/// Lets Linux make the call, in a way that cannot block. Its last two arguments are a length and the flags.
-fn move_really(call: &mut Call<'_>, to: End, [length_at, flags_at]: [usize; 2]) -> Result<usize> {
-    let mut length = call.arguments[length_at];
-    // The flag does not concern a socket that is written to.
-    if to.object == Object::UnixSocket {
-        if !is_real_ready(call, to.number, libc::POLLOUT)? {
-            return fail(EAGAIN);
-        }
-        length = length.min(REAL_CHUNK as u64);
-    }
+/// Lets Linux make the call, whose flags are the argument at this position, in a way that cannot block.
+fn move_really(call: &mut Call<'_>, to: End, flags_at: usize) -> Result<usize> {
     let flags = call.arguments[flags_at] | u64::from(SPLICE_F_NONBLOCK);
-    let moved = call.real_with(&[(length_at, length), (flags_at, flags)])?;
-    call.tracee.notify_change();
-    Ok(moved)
+    // The flag does not concern a socket that is written to. No other thread runs while this one is changed.
+    let blocking = (to.object == Object::UnixSocket && to.blocks).then_some(to.flags);
+    let set = |call: &mut Call<'_>, status: c_int| {
+        call.real(S::fcntl, &[to.number as u64, libc::F_SETFL as u64, status as u64])
+    };
+    blocking.map(|status| set(call, status | O_NONBLOCK)).transpose()?;
+    let moved = call.real_with(&[(flags_at, flags)]);
+    blocking.map(|status| set(call, status)).transpose()?;
+    moved.inspect(|_| call.tracee.notify_change())
 }
 
 fn outcome(moved: Result<usize>, may_wait: bool) -> Result {
@@ -115,11 +123,11 @@ impl SimulatedSyscalls {
         let object = match (kind, file.map(|file| file.file_type)) {
             (_, Some(FileType::Regular)) => Object::File,
             (Kind::Socket, _) if self.is_stream(fd) => Object::Stream(fd),
-            (Kind::Socket | Kind::Outbox, _) | (_, Some(FileType::Fifo)) => Object::Lacking,
+            (Kind::Socket | Kind::Outbox | Kind::Terminal, _) | (_, Some(FileType::Fifo)) => Object::Lacking,
             _ => Object::Unfit,
         };
         let (reads, writes) = file.map_or((true, true), |file| (file.mode.reads, file.mode.writes));
-        Ok(End { number, object, reads, writes, blocks: self.open[&fd].blocks })
+        Ok(End { number, object, reads, writes, blocks: self.open[&fd].blocks, flags: 0 })
     }
 
     /// The source and the sink of a call. `None` if misrule cannot serve them.
@@ -163,7 +171,7 @@ impl SimulatedSyscalls {
             (Object::Pipe, Object::Stream(fd)) if to_at == 0 => self.pipe_to_stream(call, source, fd, length),
             (Object::Stream(fd), Object::Pipe) if from_at == 0 => self.stream_to_pipe(call, fd, sink, length),
             (Object::Pipe, _) | (_, Object::Pipe) if is_real(source) && is_real(sink) => {
-                move_really(call, sink, [4, 5])
+                move_really(call, sink, 5)
             }
             _ => fail(EINVAL),
         };
@@ -178,7 +186,7 @@ impl SimulatedSyscalls {
     }
 
     fn pipe_to_stream(&self, call: &mut Call<'_>, pipe: End, fd: Fd, length: usize) -> Result<usize> {
-        let room = self.on_files(|state| state.room_to_send(state.socket_of(fd).expect("it is a socket")));
+        let room = self.with_socket(fd, State::room_to_send);
         if matches!(room, Err(Error::Code(libc::EPIPE))) {
             call.tracee.raise(libc::SIGPIPE);
         }
@@ -207,10 +215,7 @@ impl SimulatedSyscalls {
     ) -> Result {
         let ends = if self.site.is_full { self.ends(call, from, to, flags)? } else { None };
         let Some([source, sink]) = ends else { return self.lack_splice(call) };
-        outcome(
-            move_really(call, sink, [2, 3]),
-            flags & SPLICE_F_NONBLOCK == 0 && source.blocks && sink.blocks,
-        )
+        outcome(move_really(call, sink, 3), flags & SPLICE_F_NONBLOCK == 0 && source.blocks && sink.blocks)
     }
 
     /// It copies the bytes. A pipe that referred to the caller's pages would share them with a snapshot.

@@ -30,6 +30,8 @@ pub(crate) enum Kind {
     Outbox,
     /// An instance of inotify.
     Watcher,
+    /// An end of a pseudoterminal.
+    Terminal,
     /// Its stand-in is a real epoll instance, which watches the real descriptors.
     Epoll,
 }
@@ -194,6 +196,7 @@ impl SimulatedSyscalls {
         self.let_sockets_go(process);
         self.detach_segments(process);
         self.undo_semaphores(process);
+        self.leave_terminal(process);
         self.processes.remove(&process);
         self.files.contexts.retain(|(owner, _), _| *owner != process);
     }
@@ -241,9 +244,7 @@ impl SimulatedSyscalls {
         let closes = (flags & libc::O_CLOEXEC) as u64;
         let made = match kind {
             Kind::Epoll => call.real(Sysno::epoll_create1, &[closes]),
-            Kind::Socket | Kind::Netlink | Kind::File | Kind::Synthetic | Kind::Outbox | Kind::Watcher => {
-                call.real(Sysno::eventfd2, &[0, closes])
-            }
+            _ => call.real(Sysno::eventfd2, &[0, closes]),
         };
         // The caller gets the first error.
         let number = made.inspect_err(|_| _ = self.on(fd, OnDescriptor::Close))?;
@@ -280,7 +281,9 @@ impl SimulatedSyscalls {
         let open = self.opened(fd);
         open.copies -= 1;
         if open.copies == 0 {
-            self.open.remove(&fd);
+            if self.open.remove(&fd).is_some_and(|open| open.kind == Kind::Terminal) {
+                self.close_terminal(fd);
+            }
             file.inspect(|file| self.drop_notice(*file));
             // As on Linux, the descriptor is gone whatever the result, and only a sync reports a lost write.
             _ = self.on(fd, OnDescriptor::Close);

@@ -101,7 +101,11 @@ pub(crate) fn entry(name: &[u8], status: Status, next: usize) -> Vec<u8> {
 /// The status of a synthetic file. As in `/proc`, its size is 0.
 pub(crate) fn synthetic(path: &Path, file_type: libc::mode_t) -> Status {
     let hash = path.as_os_str().as_bytes().iter().fold(0, |hash, byte| mix(hash ^ u64::from(*byte)));
-    let permissions = if file_type == libc::S_IFREG { 0o444 } else { 0o555 };
+    let permissions = match file_type {
+        libc::S_IFREG => 0o444,
+        libc::S_IFCHR => 0o620,
+        _ => 0o555,
+    };
     Status {
         mode: file_type | permissions,
         inode: hash >> 32 | 1,

@@ -7,6 +7,7 @@ use crate::layout::NOBODY;
 use crate::proc_pid::children;
 use crate::site::OUTBOX;
 use crate::state::SimulatedSyscalls;
+use crate::terminals;
 use misrule_abi as abi;
 use misrule_kernel::net::{Family, Protocol};
 use misrule_tracer::{Clock, Namespace, processor_features};
@@ -116,6 +117,8 @@ const COMPUTED: &[(&str, Content)] = &[
 const OF_FULL_MACHINE: &[(&str, Content)] = &[
     ("/etc/nsswitch.conf", |_| "passwd: files\ngroup: files\nhosts: files dns\n".into()),
     ("/etc/resolv.conf", |_| "nameserver 127.0.0.53\n".into()),
+    ("/proc/version", |it| format!("Linux version {} #1 SMP\n", it.kernel_release())),
+    ("/proc/sys/kernel/osrelease", |it| format!("{}\n", it.kernel_release())),
     ("/proc/filesystems", |_| "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\n\text4\n".into()),
     ("/proc/sys/fs/inotify/max_queued_events", |_| "16384\n".into()),
     ("/proc/sys/fs/inotify/max_user_instances", |_| "128\n".into()),
@@ -132,6 +135,8 @@ const OF_FULL_MACHINE: &[(&str, Content)] = &[
     ("/proc/sysvipc/msg", SimulatedSyscalls::list_queues),
     ("/proc/sysvipc/sem", SimulatedSyscalls::list_semaphores),
     ("/proc/sysvipc/shm", |it| it.segments.list_segments()),
+    ("/sys/kernel/mm/hugepages/hugepages-1048576kB/nr_hugepages", |_| "0\n".into()),
+    ("/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages", |_| "0\n".into()),
 ];
 
 fn processor(number: u32) -> String {
@@ -158,6 +163,10 @@ fn names_in(directory: &Path, more: &[(&str, Content)]) -> Vec<Child> {
 }
 
 impl SimulatedSyscalls {
+    fn kernel_release(&self) -> &'static str {
+        if self.site.is_full { "6.12.0" } else { "6.1.0" }
+    }
+
     fn host_name(&self) -> String {
         self.site.host.clone().unwrap_or_else(|| self.node_name())
     }
@@ -208,6 +217,9 @@ impl SimulatedSyscalls {
         if let Some(entry) = self.site.entry_at(path) {
             return Ok(entry);
         }
+        if self.site.is_full && path.starts_with(terminals::DIRECTORY) {
+            return self.node.shared().terminals.entry_at(path);
+        }
         let text = path.to_string_lossy();
         let more = if self.site.is_full { OF_FULL_MACHINE } else { &[] };
         if let Some((_, content)) = COMPUTED.iter().chain(more).find(|(known, _)| *known == text) {
@@ -235,9 +247,11 @@ impl SimulatedSyscalls {
             ["proc", "thread-self"] => {
                 Ok(Entry::Link(format!("{}/task/{}", call.process, call.thread).into()))
             }
-            ["proc", "self", ref rest @ ..] => self.process_entry(call, call.process, rest),
-            ["proc", "thread-self", ref rest @ ..] => self.process_entry(call, call.thread, rest),
-            ["proc", id, ref rest @ ..] if let Ok(id) = id.parse() => self.process_entry(call, id, rest),
+            ["proc", "self", ref rest @ ..] => self.process_entry(call, call.process, rest, purpose),
+            ["proc", "thread-self", ref rest @ ..] => self.process_entry(call, call.thread, rest, purpose),
+            ["proc", id, ref rest @ ..] if let Ok(id) = id.parse() => {
+                self.process_entry(call, id, rest, purpose)
+            }
             _ => match names_in(path, more) {
                 names if names.is_empty() && !HIDDEN.contains(&&*text) => fail(libc::ENOENT),
                 names => Ok(Entry::Directory(names)),
@@ -250,7 +264,7 @@ impl SimulatedSyscalls {
         for (offset, text) in [
             (offset_of!(libc::utsname, sysname), "Linux"),
             (offset_of!(libc::utsname, nodename), &self.host_name()),
-            (offset_of!(libc::utsname, release), "6.1.0"),
+            (offset_of!(libc::utsname, release), self.kernel_release()),
             (offset_of!(libc::utsname, version), "#1 SMP"),
             (offset_of!(libc::utsname, machine), "x86_64"),
             (offset_of!(libc::utsname, domainname), "(none)"),

@@ -187,6 +187,9 @@ impl SimulatedSyscalls {
         if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
             return self.read_socket(call, fd, buffer);
         }
+        if kind == Kind::Terminal && at.is_none() {
+            return self.read_terminal(call, fd, &buffer);
+        }
         if kind == Kind::Watcher && at.is_none() {
             return self.read_events(call, fd, &buffer);
         }
@@ -212,6 +215,9 @@ impl SimulatedSyscalls {
         let Some((fd, kind)) = self.find(call, number) else { return call.leave() };
         if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
             return self.write_socket(call, fd, buffer);
+        }
+        if kind == Kind::Terminal && at.is_none() {
+            return self.write_terminal(call, fd, &buffer);
         }
         if kind == Kind::Outbox {
             return self.write_outbox(call, &buffer);

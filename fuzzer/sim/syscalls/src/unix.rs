@@ -177,6 +177,9 @@ impl SimulatedSyscalls {
         if to == 0 || length == 0 {
             return Ok(Outcome::Unhandled);
         }
+        if self.site.is_full {
+            check_family(call, call.arguments[0] as c_int, &value_at(call, to, length)?)?;
+        }
         let real = self.reach(call, &value_at(call, to, length)?)?;
         let [socket, bytes, size, flags, ..] = call.arguments;
         attempt(call, &[socket, bytes, size, flags, call.put(&real)?, real.len() as u64])

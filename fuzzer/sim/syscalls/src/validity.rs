@@ -20,16 +20,17 @@ fn has_all(flags: u64, wanted: u32) -> bool {
 
 /// The checks that the first machines lack. They come before the others.
 pub(crate) fn check_on_full_machine(call: &Call<'_>) -> Result<()> {
-    let [first, second, third, fourth, fifth, sixth] = call.arguments;
+    let [first, second, third, fourth, fifth, _] = call.arguments;
     let is_too_long = |length: u64| length as u32 as usize > size_of::<libc::sockaddr_storage>();
     let error = match call.name {
-        S::mmap if fourth as c_int & libc::MAP_ANONYMOUS == 0 && (fifth as c_int) < 0 => libc::EBADF,
+        S::mmap if fourth as c_int & libc::MAP_ANONYMOUS == 0 && (fifth as c_int).is_negative() => {
+            libc::EBADF
+        }
         S::mmap if fourth as c_int & libc::MAP_TYPE == 0 => libc::EINVAL,
         S::socket if has_others(second, (0xf | libc::SOCK_NONBLOCK | libc::SOCK_CLOEXEC) as u32) => {
             libc::EINVAL
         }
         S::bind | S::connect if is_too_long(third) => libc::EINVAL,
-        S::sendto if fifth != 0 && is_too_long(sixth) => libc::EINVAL,
         S::io_cancel if call.array::<1>(second).is_err() => libc::EFAULT,
         S::mlockall if first as u32 == 0 || has_others(first, 0b111) => libc::EINVAL,
         S::mlock2 if has_others(third, libc::MLOCK_ONFAULT) => libc::EINVAL,

@@ -1,0 +1,177 @@
+//! What a pseudoterminal does with the bytes that pass through it, as in `termios(3)`.
+
+use crate::call::{Result, fail};
+use libc::{EAGAIN, ECHO, ICANON, c_int};
+use std::collections::VecDeque;
+
+/// The size of the kernel's `struct termios`: four words of flags, the discipline, and the special
+/// characters.
+pub(super) const SETTINGS: usize = 36;
+const CHARACTERS_AT: usize = 17;
+/// How many bytes can wait in each direction, and in one line.
+const CAPACITY: usize = 64 << 10;
+const LINE_MAX: usize = 4_095;
+const SIGNALS: [(usize, c_int); 3] =
+    [(libc::VINTR, libc::SIGINT), (libc::VQUIT, libc::SIGQUIT), (libc::VSUSP, libc::SIGTSTP)];
+
+#[derive(Clone, Copy)]
+enum Flags {
+    Input = 0,
+    Output = 1,
+    Local = 3,
+}
+
+#[derive(Clone)]
+pub(super) struct Line {
+    pub(super) settings: [u8; SETTINGS],
+    /// The line that is being typed.
+    typed: Vec<u8>,
+    /// What the terminal's program can read. In canonical mode each part is a line, and an empty one is the
+    /// end of the input.
+    input: VecDeque<Vec<u8>>,
+    pub(super) output: VecDeque<u8>,
+}
+
+impl Default for Line {
+    /// The settings of a new pseudoterminal on Linux.
+    fn default() -> Self {
+        let flags = [0x500_u32, 0x5, 0xbf, 0x8a3b].map(u32::to_le_bytes);
+        let characters = b"\x03\x1c\x7f\x15\x04\0\x01\0\x11\x13\x1a\0\x12\x0f\x17\x16\0\0\0";
+        let settings =
+            [flags.as_flattened(), &[0], characters].concat().try_into().expect("it has that size");
+        Self { settings, typed: Vec::new(), input: VecDeque::new(), output: VecDeque::new() }
+    }
+}
+
+impl Line {
+    fn has(&self, word: Flags, flags: u32) -> bool {
+        u32::from_le_bytes(self.settings.as_chunks().0[word as usize]) & flags == flags
+    }
+
+    fn character(&self, position: usize) -> u8 {
+        self.settings[CHARACTERS_AT + position]
+    }
+
+    /// A special character that is 0 is switched off.
+    fn is_special(&self, byte: u8, position: usize) -> bool {
+        byte != 0 && self.character(position) == byte
+    }
+
+    pub(super) fn configure(&mut self, settings: [u8; SETTINGS]) {
+        self.settings = settings;
+        if !self.has(Flags::Local, ICANON) && !self.typed.is_empty() {
+            self.input.push_back(std::mem::take(&mut self.typed));
+        }
+    }
+
+    pub(super) fn discard_input(&mut self) {
+        self.typed.clear();
+        self.input.clear();
+    }
+
+    pub(super) fn has_input(&self) -> bool {
+        !self.input.is_empty()
+    }
+
+    pub(super) fn input_size(&self) -> usize {
+        self.input.iter().map(Vec::len).sum()
+    }
+
+    pub(super) fn has_room_for_output(&self) -> bool {
+        self.output.len() < CAPACITY
+    }
+
+    /// The tenths of a second after which a read gives up, if it does.
+    pub(super) fn patience(&self) -> Option<u8> {
+        (!self.has(Flags::Local, ICANON) && self.character(libc::VMIN) == 0)
+            .then(|| self.character(libc::VTIME))
+    }
+
+    fn show(&mut self, byte: u8) {
+        if byte == b'\n' && self.has(Flags::Output, libc::OPOST | libc::ONLCR) {
+            self.output.push_back(b'\r');
+        }
+        self.output.push_back(byte);
+    }
+
+    fn echo(&mut self, byte: u8) {
+        let is_control = byte.is_ascii_control() && !b"\t\n".contains(&byte);
+        match (self.has(Flags::Local, ECHO), is_control && self.has(Flags::Local, libc::ECHOCTL)) {
+            (true, true) => self.output.extend([b'^', byte ^ 0x40]),
+            (true, false) => self.show(byte),
+            (false, _) => {}
+        }
+    }
+
+    fn erase(&mut self, most: usize) {
+        for _ in 0..most.min(self.typed.len()) {
+            self.typed.pop();
+            if self.has(Flags::Local, ECHO) {
+                self.output.extend(b"\x08 \x08");
+            }
+        }
+    }
+
+    /// The terminal's program writes.
+    pub(super) fn print(&mut self, bytes: &[u8]) -> Result<usize> {
+        let taken = bytes.len().min(CAPACITY.saturating_sub(self.output.len()));
+        bytes[..taken].iter().for_each(|byte| self.show(*byte));
+        if taken == 0 { fail(EAGAIN) } else { Ok(taken) }
+    }
+
+    /// The other end writes. That may cause signals.
+    pub(super) fn type_in(&mut self, bytes: &[u8], signals: &mut Vec<c_int>) -> Result<usize> {
+        let taken = bytes.len().min(CAPACITY.saturating_sub(self.input_size()));
+        signals.extend(bytes[..taken].iter().filter_map(|byte| self.take_key(*byte)));
+        if taken == 0 { fail(EAGAIN) } else { Ok(taken) }
+    }
+
+    pub(super) fn has_room_for_input(&self) -> bool {
+        self.input_size() < CAPACITY
+    }
+
+    fn take_key(&mut self, key: u8) -> Option<c_int> {
+        let signal = SIGNALS.into_iter().find(|(position, _)| self.is_special(key, *position));
+        if let Some((_, signal)) = signal.filter(|_| self.has(Flags::Local, libc::ISIG)) {
+            self.discard_input();
+            self.echo(key);
+            return Some(signal);
+        }
+        let key = if key == b'\r' && self.has(Flags::Input, libc::ICRNL) { b'\n' } else { key };
+        if !self.has(Flags::Local, ICANON) {
+            self.echo(key);
+            match self.input.back_mut() {
+                Some(last) => last.push(key),
+                None => self.input.push_back(vec![key]),
+            }
+        } else if self.is_special(key, libc::VERASE) {
+            self.erase(1);
+        } else if self.is_special(key, libc::VKILL) {
+            self.erase(LINE_MAX);
+        } else if self.is_special(key, libc::VEOF) {
+            self.input.push_back(std::mem::take(&mut self.typed));
+        } else if key == b'\n' || self.typed.len() < LINE_MAX {
+            self.echo(key);
+            self.typed.push(key);
+            self.input.extend((key == b'\n').then(|| std::mem::take(&mut self.typed)));
+        }
+        None
+    }
+
+    /// The terminal's program reads.
+    pub(super) fn read_input(&mut self, room: usize) -> Result<Vec<u8>> {
+        let Some(mut part) = self.input.pop_front() else { return fail(EAGAIN) };
+        if part.len() > room {
+            self.input.push_front(part.split_off(room));
+        }
+        Ok(part)
+    }
+
+    /// The other end reads.
+    pub(super) fn read_output(&mut self, room: usize) -> Result<Vec<u8>> {
+        if self.output.is_empty() {
+            return fail(EAGAIN);
+        }
+        Ok(self.output.drain(..room.min(self.output.len())).collect())
+    }
+}

@@ -1,0 +1,251 @@
+//! Pseudoterminals, as in `pty(7)`. A real one hands its bytes on at times that differ between runs.
+
+mod line;
+mod requests;
+
+use crate::buffer::Buffer;
+use crate::call::{Call, DONE, Error, Result, count, fail};
+use crate::entry::{Child, Entry};
+use crate::state::{Kind, SimulatedSyscalls};
+use libc::{EAGAIN, EIO, POLLHUP, POLLIN, POLLOUT, c_int};
+use line::Line;
+use misrule_abi::Fd;
+use misrule_kernel::State;
+use misrule_tracer::{OnSignal, Outcome};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+pub(crate) const DIRECTORY: &str = "/dev/pts";
+const MULTIPLEXER: &str = "/dev/ptmx";
+const WAIT: Outcome = Outcome::Wait(None, OnSignal::MayRestart);
+
+#[derive(Clone, Default)]
+struct Terminal {
+    line: Line,
+    /// A `struct winsize`.
+    size: [u8; 8],
+    is_unlocked: bool,
+    has_had_slave: bool,
+    /// The session that it controls, and the group in its foreground.
+    session: Option<u32>,
+    foreground: u32,
+}
+
+#[derive(Clone, Copy)]
+struct End {
+    terminal: u32,
+    is_master: bool,
+}
+
+/// The pseudoterminals of a node.
+#[derive(Clone, Default)]
+pub(crate) struct Terminals {
+    by_number: BTreeMap<u32, Terminal>,
+    /// By the descriptors in the kernel.
+    ends: BTreeMap<Fd, End>,
+}
+
+impl Terminals {
+    fn has_end(&self, terminal: u32, is_master: bool) -> bool {
+        self.ends.values().any(|end| (end.terminal, end.is_master) == (terminal, is_master))
+    }
+
+    /// Whether the other end is closed.
+    fn has_hung_up(&self, End { terminal, is_master }: End) -> bool {
+        !self.has_end(terminal, !is_master) && self.by_number[&terminal].has_had_slave
+    }
+
+    fn of(&mut self, fd: Fd) -> &mut Terminal {
+        self.by_number.get_mut(&self.ends[&fd].terminal).expect("a terminal outlives its ends")
+    }
+
+    fn events_of(&self, end: End) -> i16 {
+        let line = &self.by_number[&end.terminal].line;
+        let (is_readable, is_writable) = if end.is_master {
+            (!line.output.is_empty(), line.has_room_for_input())
+        } else {
+            (line.has_input() || self.has_hung_up(end), line.has_room_for_output())
+        };
+        let all = [(POLLIN, is_readable), (POLLOUT, is_writable), (POLLHUP, self.has_hung_up(end))];
+        all.into_iter().filter(|(_, holds)| *holds).map(|(event, _)| event).sum()
+    }
+
+    pub(crate) fn path_of(&self, fd: Fd) -> Option<PathBuf> {
+        let end = self.ends.get(&fd)?;
+        Some(if end.is_master { MULTIPLEXER.into() } else { format!("{DIRECTORY}/{}", end.terminal).into() })
+    }
+
+    /// The terminal with this path.
+    fn at(&self, path: &Path) -> Result<u32> {
+        let number = path.strip_prefix(DIRECTORY).ok().and_then(|name| name.to_str()?.parse().ok());
+        number.filter(|number| self.has_end(*number, true)).ok_or(Error::Code(libc::ENOENT))
+    }
+
+    /// What is at [`DIRECTORY`], or at a path below it.
+    pub(crate) fn entry_at(&self, path: &Path) -> Result<Entry> {
+        if path != DIRECTORY {
+            return self.at(path).and(Ok(Entry::Terminal));
+        }
+        let masters = self.ends.values().filter(|end| end.is_master);
+        let child = |end: &End| Child { name: end.terminal.to_string(), file_type: libc::S_IFCHR };
+        Ok(Entry::Directory(masters.map(child).collect()))
+    }
+}
+
+pub(crate) fn is_of_terminal(path: &Path) -> bool {
+    path == MULTIPLEXER || path == "/dev/tty" || path.parent() == Some(DIRECTORY.as_ref())
+}
+
+impl SimulatedSyscalls {
+    /// Tells the kernel what `poll` finds for the ends of the terminal with this number.
+    fn publish_terminal(&self, number: u32) {
+        let terminals = &self.node.shared().terminals;
+        for (fd, end) in terminals.ends.iter().filter(|(_, end)| end.terminal == number) {
+            self.machine.with(|state| state.set_device_events(*fd, terminals.events_of(*end)));
+        }
+    }
+
+    /// The session and the group of the caller.
+    fn place_of(&self, call: &Call<'_>) -> (u32, u32) {
+        let namespace = self.namespace();
+        let caller = namespace.member(call.process).expect("the caller lives");
+        (namespace.session_of(&caller), namespace.group_of(&caller))
+    }
+
+    fn signal_group(&self, group: u32, signal: c_int) {
+        let namespace = self.namespace();
+        for member in namespace.members().iter().filter(|member| namespace.group_of(member) == group) {
+            namespace.signal(member, signal);
+        }
+    }
+
+    pub(crate) fn open_terminal(&mut self, call: &mut Call<'_>, path: &Path, flags: c_int) -> Result {
+        let (session, _) = self.place_of(call);
+        let mut shared = self.node.shared();
+        let all = &mut shared.terminals;
+        let terminal = if path == MULTIPLEXER {
+            let free = (0..u32::MAX).find(|it| !all.by_number.contains_key(it)).expect("few are in use");
+            all.by_number.insert(free, Terminal::default());
+            free
+        } else if path.starts_with(DIRECTORY) {
+            all.at(path)?
+        } else {
+            *all.by_number
+                .iter()
+                .find(|(_, it)| it.session == Some(session))
+                .ok_or(Error::Code(libc::ENXIO))?
+                .0
+        };
+        drop(shared);
+        self.open_end(call, End { terminal, is_master: path == MULTIPLEXER }, flags)
+    }
+
+    fn open_end(&mut self, call: &mut Call<'_>, end: End, flags: c_int) -> Result {
+        if !end.is_master && !self.node.shared().terminals.by_number[&end.terminal].is_unlocked {
+            return fail(EIO);
+        }
+        let fd = self.machine.with(State::new_device) as Fd;
+        self.node.shared().terminals.ends.insert(fd, end);
+        let number =
+            self.add(call, fd as usize, Kind::Terminal, flags).inspect_err(|_| self.close_terminal(fd))?;
+        if !end.is_master {
+            self.node.shared().terminals.of(fd).has_had_slave = true;
+            if flags & libc::O_NOCTTY == 0 {
+                // It fails unless the caller leads a session without a terminal.
+                _ = self.take_control(call, fd);
+            }
+        }
+        self.publish_terminal(end.terminal);
+        Ok(count(number))
+    }
+
+    /// Makes a terminal the controlling one of the caller's session.
+    fn take_control(&self, call: &Call<'_>, fd: Fd) -> Result<()> {
+        let (session, group) = self.place_of(call);
+        let all = &mut self.node.shared().terminals;
+        let has_one = all.by_number.values().any(|it| it.session == Some(session));
+        let terminal = all.of(fd);
+        match terminal.session {
+            _ if session != call.process => return fail(libc::EPERM),
+            Some(own) if own == session => {}
+            None if !has_one => (terminal.session, terminal.foreground) = (Some(session), group),
+            _ => return fail(libc::EPERM),
+        }
+        Ok(())
+    }
+
+    /// A session loses its terminal when its leader ends.
+    pub(crate) fn leave_terminal(&self, process: u32) {
+        for terminal in self.node.shared().terminals.by_number.values_mut() {
+            terminal.session.take_if(|session| *session == process);
+        }
+    }
+
+    pub(crate) fn close_terminal(&self, fd: Fd) {
+        let mut shared = self.node.shared();
+        let all = &mut shared.terminals;
+        let is_master = all.ends[&fd].is_master;
+        let leader = all.of(fd).session.take_if(|_| is_master);
+        let End { terminal, .. } = all.ends.remove(&fd).expect("it was open");
+        if !all.has_end(terminal, true) && !all.has_end(terminal, false) {
+            all.by_number.remove(&terminal);
+        }
+        drop(shared);
+        if let Some(leader) = leader.and_then(|leader| self.namespace().member(leader)) {
+            self.namespace().signal(&leader, libc::SIGHUP);
+        }
+        self.publish_terminal(terminal);
+    }
+
+    pub(crate) fn read_terminal(&self, call: &Call<'_>, fd: Fd, buffer: &Buffer) -> Result {
+        if buffer.len() == 0 {
+            return DONE;
+        }
+        let mut shared = self.node.shared();
+        let end = shared.terminals.ends[&fd];
+        let has_hung_up = shared.terminals.has_hung_up(end);
+        let line = &mut shared.terminals.of(fd).line;
+        let read = if end.is_master { line.read_output(buffer.len()) } else { line.read_input(buffer.len()) };
+        let patience = line.patience().filter(|_| !end.is_master);
+        let until = patience
+            .map(|tenths| call.since.unwrap_or(call.now) + Duration::from_millis(100) * tenths.into());
+        drop(shared);
+        match read {
+            Ok(bytes) => {
+                self.publish_terminal(end.terminal);
+                buffer.scatter(call, &bytes).map(|()| count(bytes.len()))
+            }
+            Err(_) if has_hung_up && end.is_master => fail(EIO),
+            Err(_) if has_hung_up || until.is_some_and(|until| until <= call.now) => DONE,
+            Err(_) if self.open[&fd].blocks => Ok(Outcome::Wait(until, OnSignal::MayRestart)),
+            Err(_) => fail(EAGAIN),
+        }
+    }
+
+    pub(crate) fn write_terminal(&mut self, call: &mut Call<'_>, fd: Fd, buffer: &Buffer) -> Result {
+        let bytes = buffer.gather(call)?;
+        let wait = self.open[&fd].blocks.then_some(WAIT);
+        self.in_parts(call, bytes.len(), wait, |program, _, done| {
+            program.give_to_terminal(fd, &bytes[done..])
+        })
+    }
+
+    fn give_to_terminal(&self, fd: Fd, bytes: &[u8]) -> Result<usize> {
+        let mut signals = Vec::new();
+        let mut shared = self.node.shared();
+        let end = shared.terminals.ends[&fd];
+        if !end.is_master && shared.terminals.has_hung_up(end) {
+            return fail(EIO);
+        }
+        let Terminal { line, foreground, .. } = shared.terminals.of(fd);
+        let taken = if end.is_master { line.type_in(bytes, &mut signals) } else { line.print(bytes) }?;
+        let foreground = *foreground;
+        drop(shared);
+        for signal in signals {
+            self.signal_group(foreground, signal);
+        }
+        self.publish_terminal(end.terminal);
+        Ok(taken)
+    }
+}
