@@ -17,6 +17,7 @@ import time
 
 libc = ctypes.CDLL(None)
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER, MADV_WIPEONFORK = 1, 36, 18
+IN_CREATE, IN_MOVE, GETVAL = 0x100, 0xC0, 12
 if "adopts" in sys.argv:
     libc.prctl(PR_SET_CHILD_SUBREAPER, 1)
 
@@ -77,6 +78,24 @@ def replace_relatives():
     return seen
 
 
+def rarities():
+    """Leaves something unread in a watch, a semaphore, a message queue and a terminal at each round."""
+    watches = libc.inotify_init1(os.O_NONBLOCK)
+    libc.inotify_add_watch(watches, b".", IN_CREATE | IN_MOVE)
+    semaphores, queue = libc.semget(0, 1, 0o600), libc.msgget(0, 0o600)
+    master, slave = os.openpty()
+    room = ctypes.create_string_buffer(9)
+    os.mkdir("moved-0")
+    for turn in range(10**9):
+        os.rename(f"moved-{turn}", f"moved-{turn + 1}")
+        libc.semop(semaphores, b"\0\0\1\0\0\0", 1)
+        libc.msgsnd(queue, (1).to_bytes(8, "little") + bytes([turn % 256]), 1, 0)
+        os.write(master, b"%d\n" % turn)
+        if turn:
+            libc.msgrcv(queue, room, 1, ctypes.c_long(0), 0)
+            yield os.read(watches, 64), libc.semctl(semaphores, 0, GETVAL), room.raw, os.read(slave, 99)
+
+
 def stir():
     for memory in memories:
         memory[0] += 1
@@ -90,6 +109,8 @@ def stir():
     seen += [signal.sigtimedwait([signal.SIGRTMIN], 0), os.listdir("/proc/self/fd"), time.time()]
     seen += [datagrams[0].send(b"d"), datagrams[1].recv(9), [it.getsockname() for it in unbound]]
     seen += [levels.poll(0, 1), fcntl.fcntl(sealed, fcntl.F_GET_SEALS)]
+    if "collects" in sys.argv:
+        seen += next(collection)
     os.kill(os.getpid(), signal.SIGRTMIN)
     with socket.socket(socket.AF_UNIX) as caller:
         caller.connect("\0door")
@@ -129,6 +150,7 @@ fcntl.fcntl(sealed, fcntl.F_ADD_SEALS, fcntl.F_SEAL_SHRINK)
 child(counts)
 family = relatives()
 threading.Thread(target=ticks, daemon=True).start()
+collection = rarities()
 values = {}
 listener = socket.create_server(("", 80))
 while True:

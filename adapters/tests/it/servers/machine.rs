@@ -63,6 +63,49 @@ fn invalid_and_rare_calls_behave_as_on_linux() {
 
 #[test]
 #[ignore = "slow"]
+fn watches_and_leases_behave_as_on_linux() {
+    agrees_with_linux("watches.py");
+}
+
+#[test]
+#[ignore = "slow"]
+fn pipes_terminals_datagrams_and_system_v_behave_as_on_linux() {
+    agrees_with_linux("channels.py");
+}
+
+#[test]
+#[ignore = "slow"]
+fn signals_children_and_restricted_paths_behave_as_on_linux() {
+    agrees_with_linux("family.py");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_dns_server_knows_the_nodes_and_no_other_name() {
+    let program = r"import socket
+asker = socket.socket(type=socket.SOCK_DGRAM)
+asker.connect((open('/etc/resolv.conf').read().split('nameserver')[1].split()[0], 53))
+for name in b'\2n2', b'\7nowhere':
+    asker.send(b'id\1\0\0\1' + bytes(6) + name + b'\0\0\1\0\1')
+    answer = asker.recv(512)
+    print(answer[3] & 15, answer[7] and socket.inet_ntoa(answer[-4:]))";
+    let store = Store::new("syncs").with("nodes", &2).with("rules", &5).running(program);
+    assert_eq!(store.printed(RUN), ["0 10.0.0.2", "3 0"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn what_needs_privileges_is_refused_and_the_execution_goes_on() {
+    // `userfaultfd`, `unshare` and `clone` with a new namespace of users, and `setuid` to root.
+    let program = "import ctypes, errno
+libc = ctypes.CDLL(None, use_errno=True)
+for call in (323, 0), (272, 0x10000000), (56, 0x10000011, 0), (105, 0):
+    print(libc.syscall(*call), errno.errorcode[ctypes.get_errno()])";
+    assert_eq!(Store::new("syncs").with("rules", &5).running(program).printed(RUN), ["-1 EPERM"; 4]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_processor_has_caches() {
     let program = "print(open('/sys/devices/system/cpu/cpu0/cache/index0/coherency_line_size').read())";
     assert_eq!(Store::new("syncs").running(program).printed(RUN), ["64"]);

@@ -357,7 +357,7 @@ fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
         ("node", "sh -c 'echo no such flag; exit 2'", 65, "exit code 2; the end of its log:\nno such flag"),
         ("node", "sh -c 'seq -f %099g 200; echo last; exit 2'", 65, "0200\nlast"),
         ("node", "sh -c 'echo panic: why; seq -f %099g 200; exit 2'", 65, "its log says: panic: why"),
-        ("node", "perl -e 'syscall(253)'", 65, "it has tried inotify_init, which misrule lacks"),
+        ("node", "perl -e 'syscall(300)'", 65, "it has tried fanotify_init, which misrule lacks"),
         ("node", "perl -e 'socket S, 2, 1, 0; setsockopt S, 6, 31, 0'", 65, "tried setsockopt(TCP_ULP), "),
         ("requests.get.send.x", "GET /", 64, "names no table"),
         ("node", "sh -c 'echo >/etc/x'", 65, "could not write /etc/x"),

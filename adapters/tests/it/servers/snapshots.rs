@@ -27,6 +27,13 @@ fn a_copy_keeps_what_a_fork_loses_and_shares_nothing() {
 
 #[test]
 #[ignore = "slow"]
+fn a_copy_keeps_watches_semaphores_queues_and_terminals() {
+    let counts = snapshots(&tangled("collects").with("rules", &5), "--executions 12 --snapshots compare");
+    assert!(counts["off"].is_null() && counts["compared"].as_u64() >= Some(8), "{counts}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_failure_that_only_a_copy_has_is_none() {
     let counts = snapshots(&tangled("tells"), "--executions 6");
     assert_eq!((&counts["has_differed"], &counts["branches"]), (&json!(true), &json!(1)), "{counts}");
