@@ -63,6 +63,8 @@ def tests_of_go(scratch: Path) -> dict[str, str]:
     """Like the other suites, it gives each test's name and its shell command."""
     source = Path(output_of("go", "env", "GOROOT").strip(), "src").resolve()
     show_to_node(source)
+    # Some tests skip unless they find the program `go`.
+    show_to_node(Path(shutil.which("go") or "").parent)
     tests = {}
     for package in GO_PACKAGES:
         program = scratch / f"{package}.test"
