@@ -2,13 +2,13 @@
 
 use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
-use crate::control::write_messages;
+use crate::control::{refusal_by, write_messages};
 use crate::layout::{self, address_of, field};
 use crate::netlink;
 use crate::passing::has_control;
 use crate::sockets::{Socket, address_at};
 use crate::state::{Kind, SimulatedSyscalls};
-use libc::{EAGAIN, EOPNOTSUPP, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int, msghdr};
+use libc::{EAGAIN, EOPNOTSUPP, MSG_DONTWAIT, MSG_OOB, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int, msghdr};
 use misrule_abi::{Fd, OnSocket};
 use misrule_kernel::net::Protocol;
 use misrule_tracer::Outcome;
@@ -55,11 +55,13 @@ impl Message {
     }
 }
 
-/// `sendmmsg` and `recvmmsg` may transfer fewer messages than they are given, so one is enough.
-fn as_one_message(call: &Call<'_>, headers: Address, outcome: Outcome) -> Result {
-    let Outcome::Return(length) = outcome else { return Ok(outcome) };
-    call.write(address_of!(headers, libc::mmsghdr, msg_len), &(length as u32).to_le_bytes())?;
-    Ok(count(1))
+/// The error for a `msghdr` whose lengths are out of range.
+fn error_in(call: &Call<'_>, header: Address) -> Result<Option<c_int>> {
+    let bytes = call.record::<msghdr>(header)?;
+    if field!(bytes, msghdr, msg_name) != 0 && field!(bytes, msghdr, msg_namelen).cast_signed() < 0 {
+        return Ok(Some(libc::EINVAL));
+    }
+    Ok((field!(bytes, msghdr, msg_iovlen) > libc::UIO_MAXIOV as usize).then_some(libc::EMSGSIZE))
 }
 
 impl SimulatedSyscalls {
@@ -75,7 +77,9 @@ impl SimulatedSyscalls {
     ) -> Result {
         let message =
             Message { buffer: Buffer::at(bytes, size), flags, direction: Direction::Send { to, length } };
+        let is_too_long = to != 0 && length as usize > size_of::<libc::sockaddr_storage>();
         match self.find_socket(call, number)? {
+            Socket::Internet(_) if is_too_long && self.site.is_full => fail(libc::EINVAL),
             Socket::Internet(fd) | Socket::Netlink(fd) => self.exchange(call, fd, message),
             Socket::Unix => self.sendto_unix(call, to, length),
         }
@@ -89,6 +93,12 @@ impl SimulatedSyscalls {
         flags: c_int,
     ) -> Result {
         match self.find_socket(call, number)? {
+            Socket::Internet(_)
+                if self.site.is_full
+                    && let Some(error) = error_in(call, header)? =>
+            {
+                fail(error)
+            }
             Socket::Internet(fd) if has_control(call, header)? && !self.is_stream(fd) => {
                 let message = Message::to_send(call, header, flags)?;
                 self.with_control(call, fd, header, |own, call| own.exchange(call, fd, message))
@@ -98,24 +108,6 @@ impl SimulatedSyscalls {
             }
             Socket::Unix => self.sendmsg_unix(call, number, header, flags),
         }
-    }
-
-    pub(crate) fn sendmmsg(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        headers: Address,
-        _count: u32,
-        flags: c_int,
-    ) -> Result {
-        let outcome = match self.find_socket(call, number)? {
-            Socket::Internet(_) => self.sendmsg(call, number, headers, flags)?,
-            Socket::Netlink(_) => return fail(EOPNOTSUPP),
-            Socket::Unix => {
-                return self.fail_as_unavailable("sendmmsg on a Unix socket".to_owned(), libc::ENOSYS);
-            }
-        };
-        as_one_message(call, headers, outcome)
     }
 
     pub(crate) fn recvfrom(
@@ -145,31 +137,17 @@ impl SimulatedSyscalls {
         flags: c_int,
     ) -> Result {
         match self.find_socket(call, number)? {
+            Socket::Internet(_)
+                if self.site.is_full
+                    && let Some(error) = error_in(call, header)? =>
+            {
+                fail(error)
+            }
             Socket::Internet(fd) | Socket::Netlink(fd) => {
                 self.exchange(call, fd, Message::to_receive(call, header, flags)?)
             }
             Socket::Unix => self.recvmsg_unix(call, header, flags),
         }
-    }
-
-    pub(crate) fn recvmmsg(
-        &mut self,
-        call: &mut Call<'_>,
-        number: c_int,
-        headers: Address,
-        _count: u32,
-        flags: c_int,
-    ) -> Result {
-        let outcome = match self.find_socket(call, number)? {
-            Socket::Internet(_) => self.recvmsg(call, number, headers, flags)?,
-            Socket::Netlink(_) => return fail(EOPNOTSUPP),
-            Socket::Unix if has_control(call, headers)? => {
-                let what = "recvmmsg with control messages on a Unix socket";
-                return self.fail_as_unavailable(what.to_owned(), libc::ENOSYS);
-            }
-            Socket::Unix => return Ok(Outcome::Unhandled),
-        };
-        as_one_message(call, headers, outcome)
     }
 
     /// `read` and `readv`.
@@ -189,9 +167,19 @@ impl SimulatedSyscalls {
     /// A socket that blocks sends all its bytes, and may wait several times for that.
     fn exchange(&mut self, call: &mut Call<'_>, fd: Fd, mut message: Message) -> Result {
         let sends = matches!(message.direction, Direction::Send { .. });
-        // Nothing ever enters the queue of errors, and a read of it never waits.
-        if !sends && message.flags & libc::MSG_ERRQUEUE != 0 {
-            return fail(EAGAIN);
+        if let Direction::Receive { from, length_at, header } = message.direction
+            && message.flags & libc::MSG_ERRQUEUE != 0
+        {
+            return self.receive_error(call, fd, from, length_at, header);
+        }
+        // UDP has no urgent data.
+        if message.flags & MSG_OOB != 0 && self.site.is_full {
+            match (sends, self.is_stream(fd)) {
+                (true, true) => {}
+                (true, false) => return fail(EOPNOTSUPP),
+                (false, true) => return self.receive_urgent(call, fd, &message),
+                (false, false) => message.flags &= !MSG_OOB,
+            }
         }
         let origin = message.buffer.origin;
         let mut done =
@@ -234,9 +222,52 @@ impl SimulatedSyscalls {
         }
     }
 
-    fn is_stream(&self, fd: Fd) -> bool {
+    pub(crate) fn is_stream(&self, fd: Fd) -> bool {
         let kind = self.machine.with(|state| state.kind_of(state.socket_of(fd)?).ok());
         matches!(kind, Some((Protocol::Tcp, _)))
+    }
+
+    /// Only the last byte is urgent.
+    fn send_urgent(&self, fd: Fd, bytes: &[u8]) -> Result<usize> {
+        let Some((last, bytes)) = bytes.split_last() else { return Ok(0) };
+        let sent = self.on_socket(fd, OnSocket::Send { bytes, to: None, flags: 0 })?;
+        if sent < bytes.len() {
+            return Ok(sent);
+        }
+        match self.with_socket(fd, |state, id| state.send_urgent(id, *last)) {
+            Err(_) if sent > 0 => Ok(sent),
+            result => result.map(|()| sent + 1),
+        }
+    }
+
+    fn receive_urgent(&self, call: &Call<'_>, fd: Fd, message: &Message) -> Result {
+        let byte =
+            self.with_socket(fd, |state, id| state.receive_urgent(id, message.flags & MSG_PEEK != 0))?;
+        message.buffer.scatter(call, &[byte])?;
+        if let Direction::Receive { header: Some(header), .. } = message.direction {
+            write_messages(call, header, &[])?;
+            call.write(address_of!(header, msghdr, msg_flags), &MSG_OOB.to_le_bytes())?;
+        }
+        Ok(count(message.buffer.len().min(1)))
+    }
+
+    /// Reads the queue of errors, which never waits. An entry lacks the bytes of its datagram.
+    fn receive_error(
+        &self,
+        call: &Call<'_>,
+        fd: Fd,
+        from: Address,
+        length_at: Address,
+        header: Option<Address>,
+    ) -> Result {
+        let peer =
+            self.machine.with(|state| state.take_refusal(state.socket_of(fd)?)).ok_or(Error::Code(EAGAIN))?;
+        call.write_sized(from, length_at, &layout::of_address(Some(peer)))?;
+        if let Some(header) = header {
+            let cut = if write_messages(call, header, &[refusal_by(peer)])? { 0 } else { libc::MSG_CTRUNC };
+            call.write(address_of!(header, msghdr, msg_flags), &(libc::MSG_ERRQUEUE | cut).to_le_bytes())?;
+        }
+        DONE
     }
 
     /// Like `receive`, returns a count of bytes, and whether the call continues with the rest.
@@ -255,7 +286,20 @@ impl SimulatedSyscalls {
         if message.flags & libc::MSG_MORE != 0 && self.site.is_full && !self.is_stream(fd) {
             return Err(Error::Unsupported("`MSG_MORE` on UDP"));
         }
-        let to = (to != 0 && length != 0).then(|| address_at(call, to, length)).transpose()?;
+        let to = match (to, length) {
+            (0, _) | (_, 0) => None,
+            // TCP ignores the address, whatever its family.
+            _ if self.site.is_full && self.is_stream(fd) && message.flags & libc::MSG_FASTOPEN == 0 => {
+                call.bytes(to, length as usize).map(|_| None)?
+            }
+            _ => Some(address_at(call, to, length)?),
+        };
+        if message.flags & MSG_OOB != 0 && self.site.is_full {
+            return Ok((self.send_urgent(fd, bytes)?, self.open[&fd].blocks));
+        }
+        if self.site.is_full && !self.is_stream(fd) && self.resolves(fd, to, bytes) {
+            return Ok((bytes.len(), false));
+        }
         let sent = self.on_socket(fd, OnSocket::Send { bytes, to, flags: message.flags })?;
         Ok((sent, self.open[&fd].blocks))
     }

@@ -1,7 +1,10 @@
 //! What the programs of a node share, besides their kernel.
 
 use crate::boot::Boot;
+use crate::ipc::Ipc;
 use crate::locks::Locks;
+use crate::notices::Notices;
+use crate::terminals::Terminals;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The state that all programs of a node share, through clones. It ends at a power loss.
@@ -12,6 +15,9 @@ pub struct NodeState(Arc<Mutex<Shared>>);
 pub(crate) struct Shared {
     pub(crate) boot: Boot,
     pub(crate) locks: Locks,
+    pub(crate) ipc: Ipc,
+    pub(crate) notices: Notices,
+    pub(crate) terminals: Terminals,
 }
 
 impl NodeState {

@@ -3,10 +3,11 @@
 use crate::arguments::PathArgument;
 use crate::call::{Call, Error, Result, count, fail};
 use crate::entry::Entry;
-use crate::lookup::{Found, Intent, descriptor_at, plain};
+use crate::lookup::{Found, Intent, RealPath, descriptor_at, plain};
 use crate::site::OUTBOX;
 use crate::state::{Kind, Listing, SimulatedSyscalls};
 use crate::status;
+use crate::terminals::is_of_terminal;
 use libc::{
     AT_FDCWD, EINVAL, O_ACCMODE, O_CLOEXEC, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_PATH, O_TMPFILE,
     O_TRUNC, c_int,
@@ -81,9 +82,17 @@ impl SimulatedSyscalls {
         if let Some(id) = self.files.waiting.remove(&call.thread).and_then(|waiting| waiting.fifo) {
             return self.open_fifo(call, id, flags);
         }
-        let only_reads = flags & (O_ACCMODE | O_CREAT | O_TRUNC) == 0;
+        // `flock(1)` opens its file with `O_CREAT`, which does nothing to a file that exists.
+        let may_only_read = flags & (O_ACCMODE | O_CREAT | O_EXCL | O_TRUNC) == O_CREAT && self.site.is_full;
+        let only_reads = flags & (O_ACCMODE | O_CREAT | O_TRUNC) == 0
+            || may_only_read && self.is_fixed_file(call, at, path, follow);
         match self.follow(call, at, path, if only_reads { Intent::Read } else { Intent::Change }, follow)? {
             Found::Own(location) => self.open_own(call, &location, flags, mode),
+            Found::Synthetic(path, _) | Found::Real(RealPath { path, .. })
+                if self.site.is_full && is_of_terminal(&path) =>
+            {
+                self.open_terminal(call, &path, flags)
+            }
             Found::Open(_) => fail(libc::ENOENT),
             Found::Synthetic(path, entry) => self.open_synthetic(call, path, entry, flags).map(count),
             Found::Real(real) => match descriptor_at(call, &real.path) {
@@ -95,21 +104,32 @@ impl SimulatedSyscalls {
                     let fd = self.kernel(abi::Call::NewCounter { count: 0, flags: libc::EFD_NONBLOCK })?;
                     self.add(call, fd, Kind::Outbox, flags).map(count)
                 }
-                // A node has no terminal.
+                // Only a full machine has terminals.
                 _ if real.path == *"/dev/tty" => fail(libc::ENXIO),
                 _ if real.path == *"/dev/ptmx" => {
                     self.fail_as_unavailable("pseudoterminals".to_owned(), libc::ENOENT)
                 }
                 _ if has(O_CREAT | O_EXCL) && !real.is_missing() => fail(libc::EEXIST),
-                _ => {
-                    self.refused = Some(real.path);
-                    fail(libc::EROFS)
-                }
+                _ => fail(self.refuse(&real)),
             },
         }
     }
 
+    /// Whether the path leads to a file that exists outside the node's own, and is no directory.
+    fn is_fixed_file(&mut self, call: &Call<'_>, at: c_int, path: PathArgument, follow: Follow) -> bool {
+        match self.follow(call, at, path, Intent::Inspect, follow) {
+            Ok(Found::Real(real)) => real.path.is_file(),
+            found => matches!(found, Ok(Found::Synthetic(_, Entry::File(_)))),
+        }
+    }
+
     fn open_own(&mut self, call: &mut Call<'_>, location: &Location, flags: c_int, mode: u32) -> Result {
+        let writes = flags & (O_ACCMODE | O_TRUNC) != 0;
+        if flags & O_PATH == 0
+            && let Some(wait) = self.break_leases(call, location, writes)?
+        {
+            return if flags & libc::O_NONBLOCK == 0 { Ok(wait) } else { fail(libc::EAGAIN) };
+        }
         let permissions = self.masked(call, mode);
         let (id, is_fifo) = self.on_files(|state| {
             if flags & O_PATH != 0 {
@@ -136,6 +156,14 @@ impl SimulatedSyscalls {
         let fd = self.on_files(|state| {
             *state.flags(id)? =
                 flags & !(O_CREAT | O_EXCL | libc::O_NOCTTY | O_TRUNC | O_CLOEXEC | libc::O_NONBLOCK);
+            if flags & O_PATH == 0 {
+                state.report(id, libc::IN_OPEN);
+            }
+            let inode = state.inode_of(id)?;
+            if flags & O_TRUNC != 0 && !state.has_created(id)? && state.file_type(inode)? == FileType::Regular
+            {
+                state.report(id, libc::IN_MODIFY);
+            }
             Ok(state.describe_file(id))
         })?;
         self.add(call, fd, Kind::File, flags).map(count)
@@ -170,7 +198,7 @@ impl SimulatedSyscalls {
                 self.opened(fd as Fd).listing = Listing { entries, position: 0, path };
                 Ok(number)
             }
-            Entry::Link(_) | Entry::Real | Entry::RealAt(_) => fail(libc::ELOOP),
+            Entry::Link(_) | Entry::Terminal | Entry::Real | Entry::RealAt(_) => fail(libc::ELOOP),
         }
     }
 

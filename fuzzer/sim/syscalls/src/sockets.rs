@@ -7,7 +7,8 @@ use crate::{netlink, option_names};
 use libc::{EAGAIN, EALREADY, EINPROGRESS, EOPNOTSUPP, SOCK_NONBLOCK, c_int};
 use misrule_abi::{self as abi, Fd, OnSocket};
 use misrule_kernel::net::control::{IGNORED, is_report};
-use misrule_kernel::net::{Listed, TcpState};
+use misrule_kernel::net::{Listed, SocketId, TcpState};
+use misrule_kernel::{Errno, State};
 use misrule_tracer::{OnSignal, Outcome};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -16,6 +17,8 @@ use std::time::Duration;
 const VALUE_MAX: usize = 256;
 /// The payload of a packet on Ethernet.
 const SEGMENT_BYTES: u32 = 1_448;
+
+pub(crate) const SIOCATMARK: u64 = 0x8905;
 
 /// What is behind the descriptor of a call on a socket.
 pub(crate) enum Socket {
@@ -39,10 +42,20 @@ impl SimulatedSyscalls {
         self.kernel(abi::Call::Socket(fd, call))
     }
 
+    /// Acts on the kernel's socket behind a descriptor of the kind [`Kind::Socket`].
+    pub(crate) fn with_socket<R>(
+        &self,
+        fd: Fd,
+        act: impl FnOnce(&mut State, SocketId) -> std::result::Result<R, Errno>,
+    ) -> Result<R> {
+        self.on_files(|state| act(state, state.socket_of(fd).expect("it is a socket")))
+    }
+
     pub(crate) fn find_socket(&self, call: &Call<'_>, number: c_int) -> Result<Socket> {
         match self.find(call, number) {
             Some((fd, Kind::Socket)) => Ok(Socket::Internet(fd)),
             Some((fd, Kind::Netlink)) => Ok(Socket::Netlink(fd)),
+            Some(_) if self.site.is_full => self.usable_file(call, number).and(fail(libc::ENOTSOCK)),
             Some(_) => fail(libc::ENOTSOCK),
             None => Ok(Socket::Unix),
         }
@@ -185,7 +198,7 @@ impl SimulatedSyscalls {
             Socket::Netlink(_) => netlink::address(call.process),
             Socket::Unix => self.unix_name(call, number)?,
         };
-        call.write_sized(address, length_at, &name).and(DONE)
+        self.give(call, address, length_at, &name)
     }
 
     pub(crate) fn getpeername(
@@ -204,7 +217,7 @@ impl SimulatedSyscalls {
             Socket::Netlink(_) => return fail(EOPNOTSUPP),
             Socket::Unix => self.unix_name(call, number)?,
         };
-        call.write_sized(address, length_at, &name).and(DONE)
+        self.give(call, address, length_at, &name)
     }
 
     pub(crate) fn setsockopt(
@@ -217,6 +230,12 @@ impl SimulatedSyscalls {
         length: u32,
     ) -> Result {
         match self.find_socket(call, number)? {
+            Socket::Internet(fd)
+                if self.site.is_full
+                    && self.set_ip_option(fd, (level, name), &value_at(call, value, length)?)? =>
+            {
+                DONE
+            }
             Socket::Internet(fd) if is_report((level, name)) => {
                 let is_on = value_at(call, value, length)?.iter().take(4).any(|byte| *byte != 0);
                 self.with_options(fd, |options| options.others.insert((level, name), is_on.into()));
@@ -242,6 +261,9 @@ impl SimulatedSyscalls {
         length_at: Address,
     ) -> Result {
         let value = match self.find_socket(call, number)? {
+            Socket::Internet(fd) if let Some(value) = self.ip_option(fd, (level, name))? => {
+                value.to_le_bytes().to_vec()
+            }
             Socket::Internet(fd) if (level, name) == (libc::IPPROTO_TCP, libc::TCP_INFO) => self.tcp_info(fd),
             Socket::Internet(fd) if is_report((level, name)) => {
                 let value = self.with_options(fd, |options| options.others.get(&(level, name)).copied());
@@ -261,7 +283,15 @@ impl SimulatedSyscalls {
         };
         // Unlike for an address, the program is told only the length of the part that fits.
         let room = u32::from_le_bytes(call.array(length_at)?) as usize;
-        call.write_sized(out, length_at, &value[..value.len().min(room)]).and(DONE)
+        self.give(call, out, length_at, &value[..value.len().min(room)])
+    }
+
+    /// Writes a value for which the caller must have a buffer.
+    fn give(&self, call: &Call<'_>, out: Address, length_at: Address, value: &[u8]) -> Result {
+        if out == 0 && self.site.is_full && call.array(length_at)? != [0; 4] && !value.is_empty() {
+            return fail(libc::EFAULT);
+        }
+        call.write_sized(out, length_at, value).and(DONE)
     }
 
     /// Programs try options that not every kernel has.
@@ -308,6 +338,7 @@ impl SimulatedSyscalls {
                 return fail(libc::EINVAL);
             }
             (libc::FIONREAD, socket) => socket.map_or(0, |socket| socket.unread),
+            (SIOCATMARK, _) => self.with_socket(fd, |state, id| Ok(state.is_at_mark(id)))?.into(),
             (libc::TIOCOUTQ, _) => {
                 return self.fail_as_unavailable("ioctl(_, SIOCOUTQ)".to_owned(), libc::ENOTTY);
             }

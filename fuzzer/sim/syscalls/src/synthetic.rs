@@ -7,6 +7,7 @@ use crate::layout::NOBODY;
 use crate::proc_pid::children;
 use crate::site::OUTBOX;
 use crate::state::SimulatedSyscalls;
+use crate::terminals;
 use misrule_abi as abi;
 use misrule_kernel::net::{Family, Protocol};
 use misrule_tracer::{Clock, Namespace, processor_features};
@@ -112,6 +113,32 @@ const COMPUTED: &[(&str, Content)] = &[
     ("/proc/sys/kernel/random/uuid", SimulatedSyscalls::next_uuid),
 ];
 
+/// The files that only a full machine has, or that differ there.
+const OF_FULL_MACHINE: &[(&str, Content)] = &[
+    ("/etc/nsswitch.conf", |_| "passwd: files\ngroup: files\nhosts: files dns\n".into()),
+    ("/etc/resolv.conf", |_| "nameserver 127.0.0.53\n".into()),
+    ("/proc/version", |it| format!("Linux version {} #1 SMP\n", it.kernel_release())),
+    ("/proc/sys/kernel/osrelease", |it| format!("{}\n", it.kernel_release())),
+    ("/proc/filesystems", |_| "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\n\text4\n".into()),
+    ("/proc/sys/fs/inotify/max_queued_events", |_| "16384\n".into()),
+    ("/proc/sys/fs/inotify/max_user_instances", |_| "128\n".into()),
+    ("/proc/sys/fs/inotify/max_user_watches", |_| "131072\n".into()),
+    ("/proc/sys/fs/lease-break-time", |_| "45\n".into()),
+    ("/proc/sys/fs/pipe-user-pages-soft", |_| "16384\n".into()),
+    ("/proc/sys/kernel/msgmax", |_| "8192\n".into()),
+    ("/proc/sys/kernel/msgmnb", |_| "16384\n".into()),
+    ("/proc/sys/kernel/msgmni", |_| "32000\n".into()),
+    ("/proc/sys/kernel/sem", |_| "32000\t1024000000\t500\t32000\n".into()),
+    ("/proc/sys/kernel/shmall", |_| "18446744073692774399\n".into()),
+    ("/proc/sys/kernel/shmmax", |_| "18446744073692774399\n".into()),
+    ("/proc/sys/kernel/shmmni", |_| "4096\n".into()),
+    ("/proc/sysvipc/msg", SimulatedSyscalls::list_queues),
+    ("/proc/sysvipc/sem", SimulatedSyscalls::list_semaphores),
+    ("/proc/sysvipc/shm", |it| it.segments.list_segments()),
+    ("/sys/kernel/mm/hugepages/hugepages-1048576kB/nr_hugepages", |_| "0\n".into()),
+    ("/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages", |_| "0\n".into()),
+];
+
 fn processor(number: u32) -> String {
     format!(
         "processor\t: {number}\nvendor_id\t: GenuineIntel\nmodel name\t: misrule\ncpu MHz\t\t: 1000.000\n\
@@ -125,8 +152,9 @@ fn uuid(seed: u64) -> String {
 }
 
 /// The names in a directory that follow from the paths of the synthetic files.
-fn names_in(directory: &Path) -> Vec<Child> {
-    let paths = FIXED_FILES.keys().map(String::as_str).chain(COMPUTED.iter().map(|(path, _)| *path));
+fn names_in(directory: &Path, more: &[(&str, Content)]) -> Vec<Child> {
+    let paths =
+        FIXED_FILES.keys().map(String::as_str).chain(COMPUTED.iter().chain(more).map(|(path, _)| *path));
     let below = paths.filter_map(|path| Path::new(path).strip_prefix(directory).ok()?.to_str());
     let names: BTreeMap<_, _> = below
         .map(|rest| rest.split_once('/').map_or((rest, libc::S_IFREG), |(name, _)| (name, libc::S_IFDIR)))
@@ -135,6 +163,10 @@ fn names_in(directory: &Path) -> Vec<Child> {
 }
 
 impl SimulatedSyscalls {
+    fn kernel_release(&self) -> &'static str {
+        if self.site.is_full { "6.12.0" } else { "6.1.0" }
+    }
+
     fn host_name(&self) -> String {
         self.site.host.clone().unwrap_or_else(|| self.node_name())
     }
@@ -145,7 +177,7 @@ impl SimulatedSyscalls {
         name
     }
 
-    fn hosts(&self) -> String {
+    pub(crate) fn hosts(&self) -> String {
         self.machine.with(|state| {
             let mut lines = "127.0.0.1 localhost\n".to_owned();
             for node in 0..usize::from(state.nodes()) {
@@ -158,7 +190,7 @@ impl SimulatedSyscalls {
         })
     }
 
-    fn boot_clock(&self) -> Clock {
+    pub(crate) fn boot_clock(&self) -> Clock {
         self.node.shared().boot.clock.clone().expect("a program joins its node before its first step")
     }
 
@@ -185,12 +217,16 @@ impl SimulatedSyscalls {
         if let Some(entry) = self.site.entry_at(path) {
             return Ok(entry);
         }
+        if self.site.is_full && path.starts_with(terminals::DIRECTORY) {
+            return self.node.shared().terminals.entry_at(path);
+        }
         let text = path.to_string_lossy();
+        let more = if self.site.is_full { OF_FULL_MACHINE } else { &[] };
+        if let Some((_, content)) = COMPUTED.iter().chain(more).find(|(known, _)| *known == text) {
+            return Ok(Entry::File(content(self).into()));
+        }
         if let Some(content) = FIXED_FILES.get(&*text) {
             return Ok(Entry::File(content.as_str().into()));
-        }
-        if let Some((_, content)) = COMPUTED.iter().find(|(known, _)| *known == text) {
-            return Ok(Entry::File(content(self).into()));
         }
         if !HIDDEN.iter().any(|start| path.starts_with(start)) || path.starts_with(NIX_PROGRAMS) {
             return Ok(Entry::Real);
@@ -201,7 +237,7 @@ impl SimulatedSyscalls {
         }
         match text.split('/').filter(|part| !part.is_empty()).collect::<Vec<_>>()[..] {
             ["proc"] if purpose == Purpose::Open => {
-                let mut all = names_in(path);
+                let mut all = names_in(path, more);
                 all.extend(children(["self", "thread-self"], libc::S_IFLNK));
                 all.extend(children([Namespace::INIT, Namespace::MANAGER], libc::S_IFDIR));
                 all.extend(children(self.namespace().members().iter().map(|it| it.id), libc::S_IFDIR));
@@ -211,10 +247,12 @@ impl SimulatedSyscalls {
             ["proc", "thread-self"] => {
                 Ok(Entry::Link(format!("{}/task/{}", call.process, call.thread).into()))
             }
-            ["proc", "self", ref rest @ ..] => self.process_entry(call, call.process, rest),
-            ["proc", "thread-self", ref rest @ ..] => self.process_entry(call, call.thread, rest),
-            ["proc", id, ref rest @ ..] if let Ok(id) = id.parse() => self.process_entry(call, id, rest),
-            _ => match names_in(path) {
+            ["proc", "self", ref rest @ ..] => self.process_entry(call, call.process, rest, purpose),
+            ["proc", "thread-self", ref rest @ ..] => self.process_entry(call, call.thread, rest, purpose),
+            ["proc", id, ref rest @ ..] if let Ok(id) = id.parse() => {
+                self.process_entry(call, id, rest, purpose)
+            }
+            _ => match names_in(path, more) {
                 names if names.is_empty() && !HIDDEN.contains(&&*text) => fail(libc::ENOENT),
                 names => Ok(Entry::Directory(names)),
             },
@@ -226,7 +264,7 @@ impl SimulatedSyscalls {
         for (offset, text) in [
             (offset_of!(libc::utsname, sysname), "Linux"),
             (offset_of!(libc::utsname, nodename), &self.host_name()),
-            (offset_of!(libc::utsname, release), "6.1.0"),
+            (offset_of!(libc::utsname, release), self.kernel_release()),
             (offset_of!(libc::utsname, version), "#1 SMP"),
             (offset_of!(libc::utsname, machine), "x86_64"),
             (offset_of!(libc::utsname, domainname), "(none)"),

@@ -1,8 +1,13 @@
 //! What the tracer does only for servers. The methods that other modules call do nothing for other programs.
 
 mod calls;
+mod checks;
+mod job_control;
+mod privileges;
+mod processors;
 mod resources;
 mod signals;
+mod tracing;
 
 use super::clock::SCRATCH;
 use super::effort::Effort;
@@ -11,6 +16,7 @@ use super::limits::Limits;
 use super::namespace::{Life, Member};
 use super::server_state::Server;
 use super::signals::{Masks, bit};
+use super::tasks::{Process, Tracing};
 use super::thread::Id;
 use super::tracer::Tracer;
 use crate::step::Incidents;
@@ -23,6 +29,27 @@ const DEFAULT_ACTION: [u8; 32] = [0; 32];
 impl Tracer {
     pub(super) fn server(&mut self) -> &mut Server {
         self.server.as_mut().expect("the program is a server")
+    }
+
+    /// Whether the program has a [full machine](super::SyscallHandler::is_full).
+    pub(super) fn is_full(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| server.is_full)
+    }
+
+    /// Gives the children of a process that has ended to the subreaper that Linux has picked, if any. It
+    /// traces them no longer.
+    pub(super) fn pass_on_children(&mut self, ended: Id) {
+        let is_tracee = |it: &Process| it.parent == ended && it.tracing != Tracing::Off;
+        while let Some((id, _)) = self.tasks.processes.iter().find(|(_, it)| is_tracee(it)) {
+            self.release_tracee(*id, Tracing::Off);
+        }
+        let Some(server) = self.server.as_ref().filter(|server| server.is_full) else { return };
+        for (id, child) in self.tasks.processes.iter_mut().filter(|(_, child)| child.parent == ended) {
+            if let Some(reaper) = child.tid.status().and_then(|status| self.tasks.ids.get(&status.parent)) {
+                child.parent = *reaper;
+                server.namespace.update(*id, |member| member.parent = *reaper);
+            }
+        }
     }
 
     /// Call it before the first process loads its program, which Linux places by the limits.
@@ -81,6 +108,7 @@ impl Tracer {
         self.server().announced_changes = self.wakeups.changes;
         for address in inbox.futexes {
             self.wake_in_others(None, address);
+            self.wake_vectors(None, address, true, 0);
         }
         self.server().incidents.signals.extend(inbox.signals.iter().map(|sent| sent.signal));
         inbox.signals.into_iter().try_for_each(|sent| self.deliver(sent))

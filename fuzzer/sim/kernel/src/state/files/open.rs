@@ -51,7 +51,7 @@ pub(super) struct Open {
     pub(super) mode: Mode,
     pub(super) position: u64,
     /// Where the file was when it was opened.
-    origin: Location,
+    pub(super) origin: Location,
     /// The status flags, as a server's program sees them.
     flags: i32,
     lock: Option<Lock>,
@@ -115,6 +115,7 @@ impl State {
             item.file.filter(|_| item.opens == 0 && !self.is_dead).inspect(|file| file.hold(false));
             tree.release(open.inode);
             self.leave_fifo(id, open.inode);
+            self.report_if_gone(open.inode);
         }
     }
 
@@ -126,6 +127,16 @@ impl State {
     /// The file that is open.
     pub fn inode_of(&mut self, id: FileId) -> Result<Inode> {
         Ok(self.opened(id)?.inode)
+    }
+
+    /// Whether opening the file has made it.
+    pub fn has_created(&mut self, id: FileId) -> Result<bool> {
+        Ok(!self.opened(id)?.origin.exists())
+    }
+
+    /// Each opening of a file, and its flags.
+    pub fn openings(&self, inode: Inode) -> impl Iterator<Item = (FileId, Mode)> {
+        self.files.open.iter().filter(move |(_, open)| open.inode == inode).map(|(id, open)| (*id, open.mode))
     }
 
     /// The path of an open file, as in `/proc/self/fd`.

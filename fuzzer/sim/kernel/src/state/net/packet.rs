@@ -24,6 +24,8 @@ pub struct Packet {
     pub body: Body,
     /// The text that traces show in place of its kind and its bytes.
     pub label: Option<String>,
+    /// Whether its one byte of data is urgent.
+    pub is_urgent: bool,
 }
 
 /// The content of a packet.
@@ -43,7 +45,7 @@ pub enum Body {
     Datagram {
         /// Its content.
         bytes: Vec<u8>,
-        /// Whether the sending socket is connected, and so gets an error if the port is closed.
+        /// Whether the sending socket gets an error if the port is closed, as a connected one does.
         is_connected: bool,
         /// What its receiver can learn of its IP header.
         header: IpHeader,
@@ -60,7 +62,7 @@ pub const KINDS: [&str; 8] =
 
 impl Packet {
     pub(super) fn new(from: SocketAddr, to: SocketAddr, body: Body) -> Self {
-        Self { from, to, body, label: None }
+        Self { from, to, body, label: None, is_urgent: false }
     }
 
     /// A position in [`KINDS`].
