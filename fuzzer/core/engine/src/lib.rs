@@ -6,7 +6,8 @@
 //! - `execution` is the record of an execution; `source` and `fingerprint` identify a violation.
 //! - `draw` picks random choices, and a `sampler` arranges them into an execution; `fit` follows the choices
 //!   of another build.
-//! - `execute` is the loop. `recover` ends an execution with a check of progress, which `repeats` may shorten.
+//! - `execute` is the loop. `recover` ends an execution with a check of progress, which `repeats` may
+//!   shorten.
 //! - `replay`, `check`, `audit`, `crash_states` and `repair` execute schedules, each for one purpose.
 //! - `minimize` and `classify` turn a violation into a `failure`, and `explain` says why it happened.
 //! - `bugs` decides whether a known bug excuses a failure.
