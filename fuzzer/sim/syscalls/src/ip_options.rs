@@ -23,6 +23,11 @@ const STORED: [(Name, c_int); 9] = [
     ((IPPROTO_IPV6, libc::IPV6_MULTICAST_LOOP), 1),
 ];
 
+/// False for the options that most servers set, so that their value is read only once.
+pub(crate) fn may_be_ip_option(option @ (level, _): Name) -> bool {
+    matches!(level, IPPROTO_IP | IPPROTO_IPV6) || STORED.iter().any(|(known, _)| *known == option)
+}
+
 fn part<const N: usize>(value: &[u8], at: usize) -> Result<[u8; N]> {
     value.get(at..).and_then(<[u8]>::first_chunk).copied().ok_or(Error::Code(EINVAL))
 }
@@ -125,10 +130,10 @@ impl SimulatedSyscalls {
             if let Some(index) = interface {
                 options.multicasts_on_loopback = index == loopback.index;
             }
-            if matches!(option, (IPPROTO_IP, libc::IP_RECVERR) | (IPPROTO_IPV6, libc::IPV6_RECVERR)) {
-                options.queues_errors = stored != 0;
-            }
         });
+        if matches!(option, (IPPROTO_IP, libc::IP_RECVERR) | (IPPROTO_IPV6, libc::IPV6_RECVERR)) {
+            self.machine.with(|state| state.socket_of(fd).map(|id| state.set_queues_errors(id, stored != 0)));
+        }
         Ok(true)
     }
 

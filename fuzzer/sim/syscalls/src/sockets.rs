@@ -1,6 +1,7 @@
 //! Calls on sockets, other than transfers. Those on TCP and UDP sockets are answered here.
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::ip_options::may_be_ip_option;
 use crate::layout::{self, field, record};
 use crate::state::{Kind, SimulatedSyscalls};
 use crate::{netlink, option_names};
@@ -232,6 +233,7 @@ impl SimulatedSyscalls {
         match self.find_socket(call, number)? {
             Socket::Internet(fd)
                 if self.site.is_full
+                    && may_be_ip_option((level, name))
                     && self.set_ip_option(fd, (level, name), &value_at(call, value, length)?)? =>
             {
                 DONE

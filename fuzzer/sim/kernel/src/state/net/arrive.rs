@@ -171,7 +171,7 @@ impl State {
         let socket = &self.net.sockets[&id];
         match &socket.role {
             Role::Stream(stream) if stream.phase == Phase::Open => {
-                stream.unacknowledged > 0 || socket.options.keeps_alive || self.room(socket, stream) == 0
+                stream.unacknowledged > 0 || socket.options.keeps_alive || self.is_backed_up(socket, stream)
             }
             Role::Stream(stream) => stream.phase == Phase::Connecting,
             _ => false,

@@ -402,8 +402,7 @@ impl State {
             Role::Fresh => (false, true, true),
             Role::Stream(stream) if stream.phase == Phase::Connecting => (false, false, false),
             Role::Stream(stream) => {
-                let least = if self.net.is_full { stream.in_flight / 2 } else { 0 };
-                let has_room = self.room(socket, stream) > least;
+                let has_room = !self.is_backed_up(socket, stream);
                 (!stream.readable(&socket.options).is_empty(), has_room || socket.is_write_shut, has_hung_up)
             }
             Role::Datagrams(datagrams) => (!datagrams.is_empty(), true, has_hung_up),

@@ -201,6 +201,11 @@ impl State {
         (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW).saturating_sub(stream.in_flight)
     }
 
+    /// Whether `poll` finds no room. Linux would then hold bytes beyond the peer's window, and probe that.
+    pub(super) fn is_backed_up(&self, socket: &Socket, stream: &Stream) -> bool {
+        self.room(socket, stream) <= if self.net.is_full { stream.in_flight / 2 } else { 0 }
+    }
+
     /// How many bytes the next `send` takes at most.
     pub fn room_to_send(&mut self, id: SocketId) -> Result<usize> {
         self.send_bytes(id, &[])?;

@@ -155,6 +155,15 @@ impl State {
         }
     }
 
+    /// `IP_RECVERR` and `IPV6_RECVERR`. Switching them off empties the queue of errors.
+    pub fn set_queues_errors(&mut self, id: SocketId, is_on: bool) {
+        let Ok(socket) = self.net.get(id) else { return };
+        socket.options.queues_errors = is_on;
+        if !is_on {
+            socket.refusals.clear();
+        }
+    }
+
     /// Takes the oldest entry of the queue of errors: the closed port that a datagram has met.
     pub fn take_refusal(&mut self, id: SocketId) -> Option<SocketAddr> {
         let socket = self.net.get(id).ok()?;
