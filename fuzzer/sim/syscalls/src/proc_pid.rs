@@ -67,6 +67,8 @@ struct Task {
     signals: String,
     /// The line `VmLck`, on a full machine.
     locked: String,
+    /// The mask of its affinity.
+    cores: u8,
 }
 
 impl Task {
@@ -83,7 +85,13 @@ impl Task {
             started_ticks,
             signals,
             locked,
+            cores,
         } = self;
+        let core_list = match cores {
+            0b01 => "0",
+            0b10 => "1",
+            _ => "0-1",
+        };
         let resident_pages = RESIDENT_KIB / PAGE_KIB;
         let text = match file {
             "stat" => format!(
@@ -100,7 +108,7 @@ impl Task {
                 "Name:\t{name}\nState:\t{state}\nTgid:\t{process}\nPid:\t{id}\nPPid:\t{parent}\n\
                  TracerPid:\t0\nUid:{owner}\nGid:{owner}\nVmSize:\t{SIZE_KIB} kB\n{locked}\
                  VmRSS:\t{RESIDENT_KIB} kB\n\
-                 Threads:\t{threads}\n{signals}Cpus_allowed:\t3\nCpus_allowed_list:\t0-1\n\
+                 Threads:\t{threads}\n{signals}Cpus_allowed:\t{cores}\nCpus_allowed_list:\t{core_list}\n\
                  voluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n",
                 owner = format!("\t{NOBODY}").repeat(4),
             ),
@@ -273,6 +281,7 @@ impl SimulatedSyscalls {
         let locked_kib =
             locked.map_or(0, |it| if it.is_all { SIZE_KIB } else { it.bytes_in(&(0..u64::MAX)) >> 10 });
         Task {
+            cores: call.tracee.cores(id),
             locked: if self.site.is_full { format!("VmLck:\t{locked_kib} kB\n") } else { String::new() },
             id,
             process: member.id,

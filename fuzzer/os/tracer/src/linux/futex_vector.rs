@@ -20,6 +20,7 @@ impl Tracer {
         let timeout = Timeout::of(tid, &call, &self.clock);
         match self.awaited_futexes(id, timeout) {
             Ok(addresses) => {
+                self.server().has_futex_vectors = true;
                 self.thread(id).futexes = addresses;
                 self.block(id, Awaited::Futexes, timeout);
             }
@@ -54,6 +55,9 @@ impl Tracer {
     /// Wakes up to `most` of these waiters in the waker's process, and returns their number. If the futex is
     /// shared, those of other processes wake too, since they may map its page at any address.
     pub(super) fn wake_vectors(&mut self, waker: Option<Id>, at: u64, is_shared: bool, most: u32) -> c_int {
+        if !self.server.as_ref().is_some_and(|server| server.has_futex_vectors) {
+            return 0;
+        }
         let waiters = self.tasks.threads.iter().filter(|(_, it)| it.awaited() == Some(Awaited::Futexes));
         let found = waiters.filter_map(|(id, thread)| {
             let is_own = Some(thread.process) == waker;

@@ -35,6 +35,12 @@ pub trait SyscallHandler: Debug + Send {
         false
     }
 
+    /// A signal ends a thread's [wait](Outcome::Wait). Returns the result of its call if that is complete
+    /// already, so that the signal must not make it fail.
+    fn interrupted(&mut self, _thread: u32, _memory: Memory) -> Option<i64> {
+        None
+    }
+
     /// A process has started another.
     fn forked(&mut self, parent: u32, child: u32);
 
@@ -154,6 +160,9 @@ pub trait StoppedThread {
 
     /// Whether a thread of the caller's program waits only for its turn.
     fn is_runnable(&self, thread: u32) -> bool;
+
+    /// The mask of the cores on which a thread may run. One of another program has all.
+    fn cores(&self, thread: u32) -> u8;
 
     /// Whether the tracer has rules of its own for the call.
     fn is_known(&self) -> bool;

@@ -61,6 +61,8 @@ pub(super) struct Sent {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Inbox {
     pub(super) signals: Vec<Sent>,
+    /// The numbers of those that the program has not caused itself. Only they can excuse its exit.
+    pub(super) foreign_signals: BTreeSet<c_int>,
     /// The addresses of the shared futexes that they have woken.
     pub(super) futexes: BTreeSet<u64>,
     /// Whether one of its real descriptors may have become ready.
@@ -159,7 +161,12 @@ impl Namespace {
 
     /// Sends a process a signal from the [manager](Self::MANAGER), at the next step of its program.
     pub fn signal(&self, member: &Member, signal: c_int) {
-        self.post(member.program, Sent { from: CALLER, to: member.id, signal, value: None });
+        self.signal_for(CALLER, member, signal);
+    }
+
+    /// Like [`signal`](Self::signal), for one that this program has caused, as by closing a terminal.
+    pub fn signal_for(&self, program: u32, member: &Member, signal: c_int) {
+        self.post(program, member.program, Sent { from: CALLER, to: member.id, signal, value: None });
     }
 
     /// Declares that two programs share a real object, such as a Unix socket. From then on, a change in one
@@ -205,8 +212,9 @@ impl Namespace {
         self.lock().members.get_mut(&id).map(change)
     }
 
-    pub(super) fn post(&self, program: Id, sent: Sent) {
-        if let Some(inbox) = self.lock().inboxes.get_mut(&program) {
+    pub(super) fn post(&self, from_program: Id, to_program: Id, sent: Sent) {
+        if let Some(inbox) = self.lock().inboxes.get_mut(&to_program) {
+            inbox.foreign_signals.extend((from_program != to_program).then_some(sent.signal));
             inbox.signals.push(sent);
         }
     }

@@ -5,7 +5,7 @@ use super::filter;
 use super::handler::{Memory, OnSignal, Outcome, Reason, StoppedThread, Syscall, lock};
 use super::signals::{RESTART, RESTART_ALWAYS, RESTART_UNLESS_HANDLED};
 use super::sys::{Registers, argument, is_interruption, number, with_arguments};
-use super::thread::{Awaited, Id};
+use super::thread::{Awaited, CORES, Id};
 use super::tracer::Tracer;
 use crate::step::End;
 use libc::c_long;
@@ -71,6 +71,10 @@ impl StoppedThread for Offer<'_> {
     fn is_runnable(&self, thread: u32) -> bool {
         let thread = self.tracer.tasks.threads.get(&thread);
         thread.is_some_and(|it| matches!(it.awaited(), None | Some(Awaited::Paused { .. })))
+    }
+
+    fn cores(&self, thread: u32) -> u8 {
+        self.tracer.tasks.threads.get(&thread).map_or(CORES, |it| it.inherited.cores)
     }
 
     fn is_known(&self) -> bool {

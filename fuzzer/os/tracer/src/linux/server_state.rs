@@ -53,6 +53,8 @@ pub(super) struct Server {
     pub(super) watches_allocations: bool,
     pub(super) kills: Kills,
     pub(super) is_full: bool,
+    /// Whether a thread has ever waited in `futex_waitv`. Until then, no wake looks for such waiters.
+    pub(super) has_futex_vectors: bool,
     /// The signals that the program has queued itself, each with the sender that it has claimed.
     pub(super) queued: BTreeSet<(c_int, c_int)>,
     pub(super) effort: Effort,
@@ -75,6 +77,7 @@ impl Server {
             watches_allocations: limits.is_short_of(Resource::As) || limits.is_short_of(Resource::Data),
             kills: Kills::default(),
             is_full,
+            has_futex_vectors: false,
             queued: BTreeSet::new(),
             effort: Effort::default(),
             incidents: Incidents::default(),

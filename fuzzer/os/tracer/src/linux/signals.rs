@@ -1,6 +1,7 @@
 //! Signals. Linux keeps them pending for a thread that is stopped, so the tracer must end its wait.
 
 use super::clock::SCRATCH;
+use super::handler::Memory;
 use super::sys::{Registers, Tid, number};
 use super::thread::{Awaited, Id, Next, Thread};
 use super::tracer::{Signals, Tracer};
@@ -97,6 +98,12 @@ impl Tracer {
         };
         let now = self.clock.now();
         let result = match wait.awaited {
+            Awaited::Kernel { .. } if wait.is_in_handler => {
+                let memory = Memory(self.thread(id).tid);
+                let mut result = None;
+                self.with_handler(|handler| result = handler.interrupted(id, memory));
+                result
+            }
             Awaited::Kernel { .. } if self.is_full() => self.take_awaited_signal(id, unblocked)?,
             Awaited::Nothing if self.is_full() => {
                 let tid = self.thread(id).tid;

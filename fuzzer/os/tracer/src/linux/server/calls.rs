@@ -20,7 +20,7 @@ impl Tracer {
         let tid = thread.tid;
         let process = thread.process;
         let result = match number(&call) {
-            _ if let Some(result) = self.answer_on_full_machine(id) => result,
+            _ if let Some(result) = self.answer_on_full_machine(id, tid, &call) => result,
             libc::SYS_ptrace => self.trace(id)?,
             libc::SYS_futex_waitv => {
                 self.wait_for_futexes(id);
@@ -60,18 +60,22 @@ impl Tracer {
     }
 
     /// `None` if a full machine handles the call like any other.
-    fn answer_on_full_machine(&mut self, id: Id) -> Option<Result<i64, c_int>> {
+    fn answer_on_full_machine(&mut self, id: Id, tid: Tid, call: &Registers) -> Option<Result<i64, c_int>> {
         if !self.is_full() {
             return None;
         }
-        if let Err(error) = self.check_call(id) {
+        if let Err(error) = self.check_call(id, tid, call) {
             return Some(Err(error));
         }
-        match number(&self.thread(id).call) {
+        match number(call) {
             libc::SYS_wait4 | libc::SYS_waitid => self.report_stop(id),
             // A policy is not stored.
             libc::SYS_sched_setscheduler => Some(Ok(0)),
-            _ => self.use_processor(id).or_else(|| self.use_privileges(id)),
+            libc::SYS_sched_getaffinity | libc::SYS_sched_setaffinity | libc::SYS_getcpu => {
+                self.use_processor(id)
+            }
+            libc::SYS_prctl => self.use_processor(id).or_else(|| self.use_privileges(id)),
+            _ => None,
         }
     }
 

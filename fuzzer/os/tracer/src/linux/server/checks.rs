@@ -2,7 +2,7 @@
 
 use crate::linux::sys::{Registers, Tid, number};
 use crate::linux::tasks::{CALLER, INIT, OUTER_GROUP};
-use crate::linux::thread::{Id, Thread};
+use crate::linux::thread::Id;
 use crate::linux::timeouts::Unit;
 use crate::linux::tracer::Tracer;
 use libc::{EFAULT, EINVAL, EPERM, ESRCH, c_int};
@@ -52,14 +52,13 @@ impl Tracer {
         require(matches!(group, 0 | OUTER_GROUP) || has_it(), EPERM)
     }
 
-    pub(super) fn check_call(&mut self, id: Id) -> Result<(), c_int> {
-        let Thread { tid, call: call @ Registers { rdi, rsi, rdx, .. }, .. } = *self.thread(id);
-        match number(&call) {
-            libc::SYS_nanosleep => check_time(tid, rdi, Unit::Nanoseconds),
+    pub(super) fn check_call(&mut self, id: Id, tid: Tid, call: &Registers) -> Result<(), c_int> {
+        let Registers { rdi, rsi, rdx, .. } = *call;
+        match number(call) {
             libc::SYS_clock_nanosleep => match rdi as c_int {
                 libc::CLOCK_THREAD_CPUTIME_ID..=libc::CLOCK_MONOTONIC_COARSE => Err(libc::EOPNOTSUPP),
                 clock if clock > libc::CLOCK_TAI => Err(EINVAL),
-                _ => check_time(tid, rdx, Unit::Nanoseconds),
+                _ => Ok(()),
             },
             libc::SYS_settimeofday if rdi != 0 => check_time(tid, rdi, Unit::Microseconds),
             libc::SYS_clock_settime => check_time(tid, rsi, Unit::Nanoseconds),

@@ -110,7 +110,7 @@ impl Tracer {
             self.wake_in_others(None, address);
             self.wake_vectors(None, address, true, 0);
         }
-        self.server().incidents.signals.extend(inbox.signals.iter().map(|sent| sent.signal));
+        self.server().incidents.signals.extend(inbox.foreign_signals);
         inbox.signals.into_iter().try_for_each(|sent| self.deliver(sent))
     }
 

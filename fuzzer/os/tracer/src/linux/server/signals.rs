@@ -112,7 +112,7 @@ impl Tracer {
             if receiver.program == program {
                 self.deliver(sent)?;
             } else {
-                self.server().namespace.post(receiver.program, sent);
+                self.server().namespace.post(program, receiver.program, sent);
             }
         }
         Ok(())
@@ -146,7 +146,7 @@ impl Tracer {
         match server.namespace.member(to).map(|member| member.program) {
             // During its call, the handler could not be told of a process's end.
             Some(program) if program == server.program && signal != SIGKILL => return self.deliver(sent),
-            Some(program) => server.namespace.post(program, sent),
+            Some(program) => server.namespace.post(server.program, program, sent),
             None => {}
         }
         Ok(())
