@@ -75,6 +75,10 @@ impl SyscallHandler for SimulatedSyscalls {
         self.site.is_full
     }
 
+    fn interrupted(&mut self, thread: u32, memory: Memory) -> Option<i64> {
+        self.interrupt_ipc(thread, memory)
+    }
+
     fn forked(&mut self, parent: u32, child: u32) {
         self.inherit(parent, child);
     }
@@ -84,6 +88,7 @@ impl SyscallHandler for SimulatedSyscalls {
         if self.site.is_full {
             self.machine.with(State::complete_network);
         }
+        self.leave_ipc(process);
         self.detach_segments(process);
         self.process(process).locked = Locked::default();
         self.let_sockets_go(process);

@@ -159,6 +159,8 @@ impl SimulatedSyscalls {
 
     /// Closes its descriptors, as Linux does for a process that is killed.
     pub fn close_all(&mut self) {
+        // All die at once, so none may take what the end of another gives back.
+        self.processes.keys().for_each(|process| self.leave_ipc(*process));
         while let Some(process) = self.processes.keys().next().copied() {
             self.end(process);
         }
@@ -195,6 +197,7 @@ impl SimulatedSyscalls {
         self.forget(process, |_| true);
         self.let_sockets_go(process);
         self.detach_segments(process);
+        self.leave_ipc(process);
         self.undo_semaphores(process);
         self.leave_terminal(process);
         self.processes.remove(&process);

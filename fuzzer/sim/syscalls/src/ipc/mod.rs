@@ -3,12 +3,12 @@
 mod queues;
 pub(crate) mod segments;
 mod semaphores;
+mod waits;
 
 use crate::call::{Address, Call, Error, Result, fail};
 use crate::layout::{NOBODY, field, record};
 use crate::state::SimulatedSyscalls;
 use libc::{IPC_CREAT, IPC_EXCL, IPC_PRIVATE, c_int, ipc_perm};
-use misrule_kernel::State;
 use std::collections::BTreeMap;
 
 const READ: u32 = 0o400;
@@ -20,6 +20,10 @@ const PERMISSIONS: u32 = 0o777;
 pub(crate) struct Ipc {
     sets: Table<semaphores::Set>,
     queues: Table<queues::Queue>,
+    /// The calls that wait for any of them, oldest first.
+    waiters: Vec<waits::Waiter>,
+    /// The time of the last request, which the calls that it completes share.
+    date: u64,
 }
 
 #[derive(Clone)]
@@ -100,8 +104,8 @@ impl<T> Table<T> {
     }
 
     /// Like `get`, for a call that may have waited while the object was removed.
-    fn awaited(&mut self, call: &Call<'_>, id: c_int) -> Result<&mut Object<T>> {
-        self.get(id).or(fail(if call.since.is_some() { libc::EIDRM } else { libc::EINVAL }))
+    fn awaited(&mut self, id: c_int) -> Result<&mut Object<T>> {
+        self.get(id).or(fail(libc::EIDRM))
     }
 
     /// Frees the key of an object.
@@ -128,10 +132,5 @@ impl<T> Table<T> {
 impl SimulatedSyscalls {
     fn date_in_seconds(&self, call: &Call<'_>) -> u64 {
         (self.boot_clock().date() + call.now).as_secs()
-    }
-
-    /// Makes the calls that wait for an object try again.
-    fn wake_ipc(&self) {
-        self.machine.with(State::notify_all);
     }
 }

@@ -1,11 +1,11 @@
 //! Message queues.
 
-use super::{READ, WRITE};
+use super::waits::{Reply, Request};
+use super::{Object, READ, WRITE};
 use crate::call::{Address, Call, DONE, Result, count, fail};
 use crate::layout::{field, record};
 use crate::state::SimulatedSyscalls;
 use libc::{EINVAL, IPC_NOWAIT, c_int, msqid_ds};
-use misrule_tracer::{OnSignal, Outcome};
 use std::collections::VecDeque;
 
 /// The defaults of `kernel.msgmax`, `kernel.msgmnb` and `kernel.msgmni`.
@@ -13,7 +13,22 @@ const MESSAGE_MAX: usize = 8_192;
 const CAPACITY: usize = 16_384;
 const QUEUES_MAX: usize = 32_000;
 
-const WAIT: Result = Ok(Outcome::Wait(None, OnSignal::Fails));
+/// The arguments of `msgsnd`.
+#[derive(Clone)]
+pub(super) struct Send {
+    kind: i64,
+    text: Vec<u8>,
+    flags: c_int,
+}
+
+/// The arguments of `msgrcv`.
+#[derive(Clone, Copy)]
+pub(super) struct Receive {
+    out: Address,
+    room: usize,
+    wanted: i64,
+    flags: c_int,
+}
 
 #[derive(Clone, Copy, Default)]
 struct Use {
@@ -46,6 +61,34 @@ impl Queue {
     }
 }
 
+/// Both methods return `None` if the caller must wait.
+impl Object<Queue> {
+    pub(super) fn send(&mut self, process: u32, date: u64, send: &Send) -> Result<Option<Reply>> {
+        let queue = &mut self.permit(WRITE)?.body;
+        if queue.bytes() + send.text.len() > queue.capacity || queue.messages.len() >= queue.capacity {
+            return if send.flags & IPC_NOWAIT == 0 { Ok(None) } else { fail(libc::EAGAIN) };
+        }
+        queue.messages.push_back((send.kind, send.text.clone()));
+        queue.sent = Use { process, date };
+        Ok(Some(Reply::Done))
+    }
+
+    pub(super) fn receive(&mut self, process: u32, date: u64, receive: &Receive) -> Result<Option<Reply>> {
+        let Receive { out, room, wanted, flags } = *receive;
+        let queue = &mut self.permit(READ)?.body;
+        let Some(position) = queue.select(wanted, flags) else {
+            return if flags & IPC_NOWAIT == 0 { Ok(None) } else { fail(libc::ENOMSG) };
+        };
+        if queue.messages[position].1.len() > room && flags & libc::MSG_NOERROR == 0 {
+            return fail(libc::E2BIG);
+        }
+        let (kind, mut text) = queue.messages.remove(position).expect("it was just found");
+        text.truncate(room);
+        queue.received = Use { process, date };
+        Ok(Some(Reply::Message(out, kind, text)))
+    }
+}
+
 impl SimulatedSyscalls {
     pub(crate) fn msgget(&mut self, call: &mut Call<'_>, key: c_int, flags: c_int) -> Result {
         let date = self.date_in_seconds(call);
@@ -67,21 +110,16 @@ impl SimulatedSyscalls {
         size: usize,
         flags: c_int,
     ) -> Result {
+        if let Some(outcome) = self.resume_wait(call) {
+            return outcome;
+        }
         let kind = i64::from_le_bytes(call.array(message)?);
         if size > MESSAGE_MAX || kind < 1 {
             return fail(EINVAL);
         }
         let text = call.bytes(message + size_of::<i64>() as u64, size)?;
-        let date = self.date_in_seconds(call);
-        let mut shared = self.node.shared();
-        let queue = &mut shared.ipc.queues.awaited(call, id)?.permit(WRITE)?.body;
-        if queue.bytes() + size > queue.capacity || queue.messages.len() >= queue.capacity {
-            return if flags & IPC_NOWAIT == 0 { WAIT } else { fail(libc::EAGAIN) };
-        }
-        queue.messages.push_back((kind, text));
-        queue.sent = Use { process: call.process, date };
-        self.wake_ipc();
-        DONE
+        self.node.shared().ipc.queues.get(id)?;
+        self.request(call, id, Request::Send(Send { kind, text, flags }), None)
     }
 
     pub(crate) fn msgrcv(
@@ -93,24 +131,15 @@ impl SimulatedSyscalls {
         wanted: i64,
         flags: c_int,
     ) -> Result {
+        if let Some(outcome) = self.resume_wait(call) {
+            return outcome;
+        }
         let room = usize::try_from(room).or(fail(EINVAL))?;
         if flags & libc::MSG_COPY != 0 {
             return self.fail_as_unavailable("MSG_COPY".to_owned(), libc::ENOSYS);
         }
-        let date = self.date_in_seconds(call);
-        let mut shared = self.node.shared();
-        let queue = &mut shared.ipc.queues.awaited(call, id)?.permit(READ)?.body;
-        let Some(position) = queue.select(wanted, flags) else {
-            return if flags & IPC_NOWAIT == 0 { WAIT } else { fail(libc::ENOMSG) };
-        };
-        if queue.messages[position].1.len() > room && flags & libc::MSG_NOERROR == 0 {
-            return fail(libc::E2BIG);
-        }
-        let (kind, mut text) = queue.messages.remove(position).expect("it was just found");
-        text.truncate(room);
-        queue.received = Use { process: call.process, date };
-        self.wake_ipc();
-        call.write(out, &[&kind.to_le_bytes(), &text[..]].concat()).map(|()| count(text.len()))
+        self.node.shared().ipc.queues.get(id)?;
+        self.request(call, id, Request::Receive(Receive { out, room, wanted, flags }), None)
     }
 
     pub(crate) fn msgctl(
@@ -124,7 +153,8 @@ impl SimulatedSyscalls {
             return self.fail_as_unavailable(format!("msgctl(_, {command})"), EINVAL);
         }
         let date = self.date_in_seconds(call);
-        let queues = &mut self.node.shared().ipc.queues;
+        let mut shared = self.node.shared();
+        let queues = &mut shared.ipc.queues;
         let object = queues.get(id)?;
         match command {
             libc::IPC_RMID => queues.remove(id)?,
@@ -152,7 +182,8 @@ impl SimulatedSyscalls {
                 return call.write(status, &object.status(bytes)).and(DONE);
             }
         }
-        self.wake_ipc();
+        drop(shared);
+        self.complete_waits();
         DONE
     }
 

@@ -32,6 +32,8 @@ pub(crate) struct Segment {
     last_user: u32,
     attached: u64,
     detached: u64,
+    /// Each address at which it has ever been attached, on a machine that is not full.
+    places: Vec<Address>,
 }
 
 impl Table<Segment> {
@@ -79,11 +81,17 @@ impl SimulatedSyscalls {
         let place = call.real(S::close, &[number]).and(mapped)?;
         segment.last_user = call.process;
         segment.attached = date;
+        segment.places.extend((!self.site.is_full).then_some(place as u64));
         self.process(call.process).attachments.insert(place as u64, id);
         Ok(count(place))
     }
 
     pub(crate) fn shmdt(&mut self, call: &mut Call<'_>, address: Address) -> Result {
+        if !self.site.is_full {
+            let mut all = self.segments.objects.values().map(|it| &it.body);
+            let segment = all.rfind(|it| it.places.contains(&address)).ok_or(Error::Code(EINVAL))?;
+            return call.real(S::munmap, &[address, segment.size]).map(count);
+        }
         let id = self.process(call.process).attachments.remove(&address).ok_or(Error::Code(EINVAL))?;
         let date = self.date_in_seconds(call);
         let segment = &mut self.segments.get(id)?.body;

@@ -1,12 +1,12 @@
 //! Sets of semaphores.
 
+use super::waits::{Reply, Request};
 use super::{Object, READ, WRITE};
 use crate::call::{Address, Call, DONE, Result, count, fail};
 use crate::layout::{field, record};
 use crate::polls::Timeout;
 use crate::state::SimulatedSyscalls;
 use libc::{EAGAIN, EINVAL, ERANGE, c_int, sembuf, semid_ds};
-use misrule_tracer::{OnSignal, Outcome};
 use std::collections::BTreeMap;
 
 /// The defaults of `kernel.sem`: the semaphores of a set, the operations of a call, and the sets.
@@ -29,13 +29,18 @@ pub(super) struct Set {
     used: u64,
 }
 
-struct Operation {
+#[derive(Clone)]
+pub(super) struct Operation {
     position: usize,
     change: c_int,
     flags: c_int,
 }
 
 impl Operation {
+    pub(super) fn any_changes(all: &[Self]) -> bool {
+        all.iter().any(|it| it.change != 0)
+    }
+
     fn of(bytes: &[u8]) -> Self {
         Self {
             position: field!(bytes, sembuf, sem_num).into(),
@@ -83,6 +88,15 @@ impl Set {
 }
 
 impl Object<Set> {
+    /// `None` if the caller must wait.
+    pub(super) fn operate(&mut self, process: u32, date: u64, all: &[Operation]) -> Result<Option<Reply>> {
+        if !self.body.apply(process, all)? {
+            return Ok(None);
+        }
+        self.body.used = date;
+        Ok(Some(Reply::Done))
+    }
+
     /// The commands of `semctl` that only read.
     fn inspect(&self, call: &Call<'_>, position: usize, command: c_int, out: Address) -> Result {
         let all = &self.body.semaphores;
@@ -148,6 +162,9 @@ impl SimulatedSyscalls {
         length: u32,
         timeout: Address,
     ) -> Result {
+        if let Some(outcome) = self.resume_wait(call) {
+            return outcome;
+        }
         let bytes = match length as usize {
             0 => return fail(EINVAL),
             length @ ..=OPERATIONS_MAX => call.bytes(list, length * size_of::<sembuf>())?,
@@ -155,21 +172,14 @@ impl SimulatedSyscalls {
         };
         let operations: Vec<_> = bytes.chunks(size_of::<sembuf>()).map(Operation::of).collect();
         let until = Timeout::Timespec(timeout).deadline(call)?;
-        let date = self.date_in_seconds(call);
         let mut shared = self.node.shared();
-        let object = shared.ipc.sets.awaited(call, id)?;
+        let object = shared.ipc.sets.get(id)?;
         if operations.iter().any(|it| it.position >= object.body.semaphores.len()) {
             return fail(libc::EFBIG);
         }
-        let changes = operations.iter().any(|it| it.change != 0);
-        let set = &mut object.permit(if changes { WRITE } else { READ })?.body;
-        if !set.apply(call.process, &operations)? {
-            let has_expired = until.is_some_and(|until| until <= call.now);
-            return if has_expired { fail(EAGAIN) } else { Ok(Outcome::Wait(until, OnSignal::Fails)) };
-        }
-        set.used = date;
-        self.wake_ipc();
-        DONE
+        object.permit(if Operation::any_changes(&operations) { WRITE } else { READ })?;
+        drop(shared);
+        self.request(call, id, Request::Operate(operations), until)
     }
 
     pub(crate) fn semctl(
@@ -187,7 +197,8 @@ impl SimulatedSyscalls {
             return self.fail_as_unavailable(format!("semctl(_, _, {command})"), EINVAL);
         }
         let date = self.date_in_seconds(call);
-        let sets = &mut self.node.shared().ipc.sets;
+        let mut shared = self.node.shared();
+        let sets = &mut shared.ipc.sets;
         match command {
             libc::IPC_RMID => sets.remove(id)?,
             libc::IPC_SET => sets.get(id)?.set_mode(call, argument, date)?,
@@ -198,7 +209,8 @@ impl SimulatedSyscalls {
             }
             _ => return sets.get(id)?.permit(READ)?.inspect(call, position as usize, command, argument),
         }
-        self.wake_ipc();
+        drop(shared);
+        self.complete_waits();
         DONE
     }
 
@@ -208,9 +220,9 @@ impl SimulatedSyscalls {
             for ((_, position), by) in set.adjustments.extract_if(.., |(owner, _), _| *owner == process) {
                 let value = set.semaphores[position].value.saturating_add(by).clamp(0, VALUE_MAX);
                 set.semaphores[position] = Semaphore { value, last_user: process };
-                self.wake_ipc();
             }
         }
+        self.complete_waits();
     }
 
     pub(crate) fn list_semaphores(&self) -> String {
