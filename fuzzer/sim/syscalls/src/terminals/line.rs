@@ -3,6 +3,7 @@
 use crate::call::{Result, fail};
 use libc::{EAGAIN, ECHO, ICANON, c_int};
 use std::collections::VecDeque;
+use std::time::Duration;
 
 /// The size of the kernel's `struct termios`: four words of flags, the discipline, and the special
 /// characters.
@@ -26,6 +27,8 @@ pub(super) struct Line {
     pub(super) settings: [u8; SETTINGS],
     /// The line that is being typed.
     typed: Vec<u8>,
+    /// When the last byte was typed.
+    typed_at: Duration,
     /// What the terminal's program can read. In canonical mode each part is a line, and an empty one is the
     /// end of the input.
     input: VecDeque<Vec<u8>>,
@@ -39,7 +42,13 @@ impl Default for Line {
         let characters = b"\x03\x1c\x7f\x15\x04\0\x01\0\x11\x13\x1a\0\x12\x0f\x17\x16\0\0\0";
         let settings =
             [flags.as_flattened(), &[0], characters].concat().try_into().expect("it has that size");
-        Self { settings, typed: Vec::new(), input: VecDeque::new(), output: VecDeque::new() }
+        Self {
+            settings,
+            typed: Vec::new(),
+            typed_at: Duration::ZERO,
+            input: VecDeque::new(),
+            output: VecDeque::new(),
+        }
     }
 }
 
@@ -69,8 +78,14 @@ impl Line {
         self.input.clear();
     }
 
-    pub(super) fn has_input(&self) -> bool {
-        !self.input.is_empty()
+    /// What `poll` finds. It waits for `VMIN` bytes only if no timer runs.
+    pub(super) fn is_readable(&self) -> bool {
+        !self.input.is_empty() && (self.character(libc::VTIME) > 0 || !self.lacks_minimum(usize::MAX))
+    }
+
+    /// Whether a read of up to `room` bytes waits for more, because of `VMIN`.
+    pub(super) fn lacks_minimum(&self, room: usize) -> bool {
+        !self.has(Flags::Local, ICANON) && self.input_size() < room.min(self.character(libc::VMIN).into())
     }
 
     pub(super) fn input_size(&self) -> usize {
@@ -81,10 +96,21 @@ impl Line {
         self.output.len() < CAPACITY
     }
 
-    /// The tenths of a second after which a read gives up, if it does.
-    pub(super) fn patience(&self) -> Option<u8> {
-        (!self.has(Flags::Local, ICANON) && self.character(libc::VMIN) == 0)
-            .then(|| self.character(libc::VTIME))
+    /// When a read that has begun at this time gives up, if it does. With a `VMIN`, `VTIME` limits only the
+    /// pause after a byte.
+    pub(super) fn deadline(&self, begun: Duration) -> Option<Duration> {
+        let patience = Duration::from_millis(100) * self.character(libc::VTIME).into();
+        match self.character(libc::VMIN) {
+            _ if self.has(Flags::Local, ICANON) => None,
+            0 => Some(begun + patience),
+            _ if patience.is_zero() || self.input.is_empty() => None,
+            _ => Some(begun.max(self.typed_at) + patience),
+        }
+    }
+
+    /// As on Linux, an echo is lost if nobody reads the output.
+    fn echoes(&self) -> bool {
+        self.has(Flags::Local, ECHO) && self.has_room_for_output()
     }
 
     fn show(&mut self, byte: u8) {
@@ -96,7 +122,7 @@ impl Line {
 
     fn echo(&mut self, byte: u8) {
         let is_control = byte.is_ascii_control() && !b"\t\n".contains(&byte);
-        match (self.has(Flags::Local, ECHO), is_control && self.has(Flags::Local, libc::ECHOCTL)) {
+        match (self.echoes(), is_control && self.has(Flags::Local, libc::ECHOCTL)) {
             (true, true) => self.output.extend([b'^', byte ^ 0x40]),
             (true, false) => self.show(byte),
             (false, _) => {}
@@ -106,7 +132,7 @@ impl Line {
     fn erase(&mut self, most: usize) {
         for _ in 0..most.min(self.typed.len()) {
             self.typed.pop();
-            if self.has(Flags::Local, ECHO) {
+            if self.echoes() {
                 self.output.extend(b"\x08 \x08");
             }
         }
@@ -120,14 +146,20 @@ impl Line {
     }
 
     /// The other end writes. That may cause signals.
-    pub(super) fn type_in(&mut self, bytes: &[u8], signals: &mut Vec<c_int>) -> Result<usize> {
-        let taken = bytes.len().min(CAPACITY.saturating_sub(self.input_size()));
+    pub(super) fn type_in(&mut self, bytes: &[u8], now: Duration, signals: &mut Vec<c_int>) -> Result<usize> {
+        let taken = bytes.len().min(self.room_for_input());
+        self.typed_at = now;
         signals.extend(bytes[..taken].iter().filter_map(|byte| self.take_key(*byte)));
         if taken == 0 { fail(EAGAIN) } else { Ok(taken) }
     }
 
     pub(super) fn has_room_for_input(&self) -> bool {
-        self.input_size() < CAPACITY
+        self.room_for_input() > 0
+    }
+
+    /// An end of the input takes room too.
+    fn room_for_input(&self) -> usize {
+        CAPACITY.saturating_sub(self.input.iter().map(|part| part.len().max(1)).sum())
     }
 
     fn take_key(&mut self, key: u8) -> Option<c_int> {
@@ -161,6 +193,10 @@ impl Line {
     /// The terminal's program reads.
     pub(super) fn read_input(&mut self, room: usize) -> Result<Vec<u8>> {
         let Some(mut part) = self.input.pop_front() else { return fail(EAGAIN) };
+        // These lines were typed before canonical mode ended.
+        if !self.has(Flags::Local, ICANON) {
+            part.extend(self.input.drain(..).flatten());
+        }
         if part.len() > room {
             self.input.push_front(part.split_off(room));
         }

@@ -2,6 +2,7 @@
 
 mod line;
 mod requests;
+mod sessions;
 
 use crate::buffer::Buffer;
 use crate::call::{Call, DONE, Error, Result, count, fail};
@@ -44,6 +45,8 @@ pub(crate) struct Terminals {
     by_number: BTreeMap<u32, Terminal>,
     /// By the descriptors in the kernel.
     ends: BTreeMap<Fd, End>,
+    /// For each leader whose terminal has hung up, the group that was in the foreground.
+    last_foregrounds: BTreeMap<u32, u32>,
 }
 
 impl Terminals {
@@ -65,7 +68,7 @@ impl Terminals {
         let (is_readable, is_writable) = if end.is_master {
             (!line.output.is_empty(), line.has_room_for_input())
         } else {
-            (line.has_input() || self.has_hung_up(end), line.has_room_for_output())
+            (line.is_readable() || self.has_hung_up(end), line.has_room_for_output())
         };
         let all = [(POLLIN, is_readable), (POLLOUT, is_writable), (POLLHUP, self.has_hung_up(end))];
         all.into_iter().filter(|(_, holds)| *holds).map(|(event, _)| event).sum()
@@ -93,6 +96,10 @@ impl Terminals {
     }
 }
 
+pub(crate) fn is_below_directory(path: &Path) -> bool {
+    path.starts_with(DIRECTORY) && path != DIRECTORY
+}
+
 pub(crate) fn is_of_terminal(path: &Path) -> bool {
     path == MULTIPLEXER || path == "/dev/tty" || path.parent() == Some(DIRECTORY.as_ref())
 }
@@ -103,20 +110,6 @@ impl SimulatedSyscalls {
         let terminals = &self.node.shared().terminals;
         for (fd, end) in terminals.ends.iter().filter(|(_, end)| end.terminal == number) {
             self.machine.with(|state| state.set_device_events(*fd, terminals.events_of(*end)));
-        }
-    }
-
-    /// The session and the group of the caller.
-    fn place_of(&self, call: &Call<'_>) -> (u32, u32) {
-        let namespace = self.namespace();
-        let caller = namespace.member(call.process).expect("the caller lives");
-        (namespace.session_of(&caller), namespace.group_of(&caller))
-    }
-
-    fn signal_group(&self, group: u32, signal: c_int) {
-        let namespace = self.namespace();
-        for member in namespace.members().iter().filter(|member| namespace.group_of(member) == group) {
-            namespace.signal(member, signal);
         }
     }
 
@@ -160,40 +153,19 @@ impl SimulatedSyscalls {
         Ok(count(number))
     }
 
-    /// Makes a terminal the controlling one of the caller's session.
-    fn take_control(&self, call: &Call<'_>, fd: Fd) -> Result<()> {
-        let (session, group) = self.place_of(call);
-        let all = &mut self.node.shared().terminals;
-        let has_one = all.by_number.values().any(|it| it.session == Some(session));
-        let terminal = all.of(fd);
-        match terminal.session {
-            _ if session != call.process => return fail(libc::EPERM),
-            Some(own) if own == session => {}
-            None if !has_one => (terminal.session, terminal.foreground) = (Some(session), group),
-            _ => return fail(libc::EPERM),
-        }
-        Ok(())
-    }
-
-    /// A session loses its terminal when its leader ends.
-    pub(crate) fn leave_terminal(&self, process: u32) {
-        for terminal in self.node.shared().terminals.by_number.values_mut() {
-            terminal.session.take_if(|session| *session == process);
-        }
-    }
-
     pub(crate) fn close_terminal(&self, fd: Fd) {
         let mut shared = self.node.shared();
         let all = &mut shared.terminals;
         let is_master = all.ends[&fd].is_master;
         let leader = all.of(fd).session.take_if(|_| is_master);
+        let foreground = all.of(fd).foreground;
         let End { terminal, .. } = all.ends.remove(&fd).expect("it was open");
         if !all.has_end(terminal, true) && !all.has_end(terminal, false) {
             all.by_number.remove(&terminal);
         }
         drop(shared);
-        if let Some(leader) = leader.and_then(|leader| self.namespace().member(leader)) {
-            self.namespace().signal(&leader, libc::SIGHUP);
+        if let Some(leader) = leader {
+            self.hang_up(leader, foreground);
         }
         self.publish_terminal(terminal);
     }
@@ -206,10 +178,13 @@ impl SimulatedSyscalls {
         let end = shared.terminals.ends[&fd];
         let has_hung_up = shared.terminals.has_hung_up(end);
         let line = &mut shared.terminals.of(fd).line;
-        let read = if end.is_master { line.read_output(buffer.len()) } else { line.read_input(buffer.len()) };
-        let patience = line.patience().filter(|_| !end.is_master);
-        let until = patience
-            .map(|tenths| call.since.unwrap_or(call.now) + Duration::from_millis(100) * tenths.into());
+        let until = line.deadline(call.since.unwrap_or(call.now)).filter(|_| !end.is_master);
+        let may_wait = self.open[&fd].blocks && !has_hung_up && until.is_none_or(|until| call.now < until);
+        let read = match end.is_master {
+            true => line.read_output(buffer.len()),
+            false if may_wait && line.lacks_minimum(buffer.len()) => fail(EAGAIN),
+            false => line.read_input(buffer.len()),
+        };
         drop(shared);
         match read {
             Ok(bytes) => {
@@ -226,12 +201,12 @@ impl SimulatedSyscalls {
     pub(crate) fn write_terminal(&mut self, call: &mut Call<'_>, fd: Fd, buffer: &Buffer) -> Result {
         let bytes = buffer.gather(call)?;
         let wait = self.open[&fd].blocks.then_some(WAIT);
-        self.in_parts(call, bytes.len(), wait, |program, _, done| {
-            program.give_to_terminal(fd, &bytes[done..])
+        self.in_parts(call, bytes.len(), wait, |program, call, done| {
+            program.give_to_terminal(fd, &bytes[done..], call.now)
         })
     }
 
-    fn give_to_terminal(&self, fd: Fd, bytes: &[u8]) -> Result<usize> {
+    fn give_to_terminal(&self, fd: Fd, bytes: &[u8], now: Duration) -> Result<usize> {
         let mut signals = Vec::new();
         let mut shared = self.node.shared();
         let end = shared.terminals.ends[&fd];
@@ -239,7 +214,7 @@ impl SimulatedSyscalls {
             return fail(EIO);
         }
         let Terminal { line, foreground, .. } = shared.terminals.of(fd);
-        let taken = if end.is_master { line.type_in(bytes, &mut signals) } else { line.print(bytes) }?;
+        let taken = if end.is_master { line.type_in(bytes, now, &mut signals) } else { line.print(bytes) }?;
         let foreground = *foreground;
         drop(shared);
         for signal in signals {

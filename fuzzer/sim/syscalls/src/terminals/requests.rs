@@ -38,6 +38,7 @@ impl SimulatedSyscalls {
                 return self.open_end(call, End { is_master: false, ..end }, at as c_int);
             }
             libc::TIOCSCTTY => self.take_control(call, fd)?,
+            libc::TIOCNOTTY => self.give_up_terminal(call.process),
             libc::TIOCSWINSZ => self.resize_terminal(fd, call.array(at)?),
             _ if self.change_terminal(call, fd, end, request, at)? => self.publish_terminal(end.terminal),
             // The family of the requests for terminals.
@@ -93,7 +94,6 @@ impl SimulatedSyscalls {
             libc::TIOCSPTLCK if end.is_master => terminal.is_unlocked = call.array(at)? == [0; 4],
             libc::TIOCSPGRP if terminal.session.is_none() => return fail(ENOTTY),
             libc::TIOCSPGRP => terminal.foreground = u32::from_le_bytes(call.array(at)?),
-            libc::TIOCNOTTY => _ = terminal.session.take_if(|session| *session == call.process),
             _ => return Ok(false),
         }
         Ok(true)
