@@ -9,6 +9,7 @@ use crate::opening::is_sink;
 use crate::paths::changed_location;
 use crate::state::SimulatedSyscalls;
 use crate::status::{self, SECOND};
+use crate::terminals::is_of_terminal;
 use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, EINVAL, IN_ATTRIB, R_OK, W_OK, X_OK, c_int};
 use misrule_abi::Status;
 use misrule_kernel::files::{Device, Inode, Location, NewTime};
@@ -181,6 +182,9 @@ impl SimulatedSyscalls {
         let location = match self.follow_with(call, at, path, intent, flags & !libc::AT_EACCESS)? {
             Found::Real(real) if wanted & W_OK == 0 || is_sink(&real.path) => return real.leave(call),
             Found::Real(real) if self.is_overlaid_directory(&real.path) => return DONE,
+            Found::Real(real) if self.site.is_full && is_of_terminal(&real.path) => return DONE,
+            Found::Synthetic(_, Entry::Terminal) if wanted & X_OK != 0 => return fail(libc::EACCES),
+            Found::Synthetic(_, Entry::Terminal) => return DONE,
             Found::Synthetic(..) | Found::Open(_) if wanted & W_OK == 0 => return DONE,
             found => changed_location(found)?,
         };
@@ -204,8 +208,8 @@ impl SimulatedSyscalls {
         event: u32,
         act: impl FnOnce(&mut State, Inode) -> std::result::Result<(), Errno>,
     ) -> Result {
-        // The attributes of a socket mean nothing.
-        if let Found::Open(_) = found {
+        // The attributes of a socket or a terminal mean nothing.
+        if let Found::Open(_) | Found::Synthetic(_, Entry::Terminal) = found {
             return DONE;
         }
         let location = changed_location(found)?;

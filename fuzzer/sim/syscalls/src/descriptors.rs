@@ -1,17 +1,40 @@
 //! Closing, copying and the flags of descriptors.
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::copies::real_path;
 use crate::identities::{F_GETOWN_EX, F_SETOWN_EX};
 use crate::sockets::SIOCATMARK;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{O_NONBLOCK, c_int};
 use misrule_abi::{Fd, OnDescriptor};
 use misrule_tracer::Outcome;
+use syscalls::Sysno;
 
 /// The second byte of the requests of `ioctl` that concern the network.
 const SOCK_IOC_TYPE: u32 = 0x89;
 const F_DUPFD_QUERY: c_int = 1_027;
 const F_CREATED_QUERY: c_int = 1_028;
+
+/// Whether two real descriptors share their status flags, which any kernel can tell.
+fn are_duplicates(call: &mut Call<'_>, one: c_int, other: c_int) -> Result<bool> {
+    let get = |call: &mut Call<'_>, number| call.real(Sysno::fcntl, &[number as u64, libc::F_GETFL as u64]);
+    let set = |call: &mut Call<'_>, flags: usize| {
+        call.real(Sysno::fcntl, &[one as u64, libc::F_SETFL as u64, flags as u64])
+    };
+    let flags = get(call, one)?;
+    if get(call, other)? != flags {
+        return Ok(false);
+    }
+    // The flags of such a descriptor cannot change, and it has no other state than its file.
+    if flags & libc::O_PATH as usize != 0 {
+        let [first, second] = [one, other].map(|number| std::fs::read_link(real_path(call, number)).ok());
+        return Ok(first == second);
+    }
+    set(call, flags ^ O_NONBLOCK as usize)?;
+    let seen = get(call, other);
+    set(call, flags)?;
+    Ok(seen? != flags)
+}
 
 impl SimulatedSyscalls {
     pub(crate) fn close(&mut self, call: &mut Call<'_>, number: c_int) -> Result {
@@ -101,12 +124,14 @@ impl SimulatedSyscalls {
     /// The commands of `fcntl` that the real kernel may be too old for.
     fn query(&self, call: &mut Call<'_>, number: c_int, command: c_int, other: c_int) -> Result {
         let own = self.find(call, number);
-        if command == F_DUPFD_QUERY && own.is_none() {
-            return Ok(Outcome::Pass);
+        call.check_open(number)?;
+        if command == F_DUPFD_QUERY {
+            call.check_open(other)?;
         }
-        call.check_open(if command == F_DUPFD_QUERY { other } else { number })?;
         let holds = match own.and_then(|(fd, _)| self.open_file(fd)) {
-            _ if command == F_DUPFD_QUERY => self.find(call, other) == own,
+            _ if command == F_DUPFD_QUERY => {
+                self.find(call, other) == own && (own.is_some() || are_duplicates(call, number, other)?)
+            }
             Some(file) => self.on_files(|state| state.has_created(file.id))?,
             None => false,
         };

@@ -5,6 +5,7 @@ use crate::call::{Call, Error, Result, count, fail};
 use crate::entry::{Entry, Purpose};
 use crate::host_tmp::{TEMPORARY, top};
 use crate::state::{DATA, Kind, SimulatedSyscalls};
+use crate::terminals;
 use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_SYMLINK_NOFOLLOW, ENOENT, c_int};
 use misrule_abi::Fd;
 use misrule_kernel::files::{Follow, Inode, Location, Lookup};
@@ -12,6 +13,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Component, Path, PathBuf};
+use syscalls::Sysno;
 
 /// How often a path may cross between the node's own files and others. Linux follows as many links.
 const CROSSINGS_MAX: u32 = 40;
@@ -95,6 +97,12 @@ fn path_from(bytes: Vec<u8>) -> PathBuf {
     OsString::from_vec(bytes).into()
 }
 
+/// The calls that programs make for each file of a tree. Linux answers them for a real file, and checks their
+/// start as it does so.
+fn walks_trees(name: Sysno) -> bool {
+    matches!(name, Sysno::openat | Sysno::newfstatat | Sysno::statx | Sysno::readlinkat)
+}
+
 fn is_own(path: &Path) -> bool {
     path.starts_with(DATA) || TEMPORARY.iter().any(|start| path.starts_with(start))
 }
@@ -150,20 +158,25 @@ impl SimulatedSyscalls {
             Some((fd, _)) => Start::Own(self.open_file(fd).ok_or(Error::Code(libc::ENOTDIR))?.inode),
             None => {
                 let link = call.memory.entry(format_args!("fd/{at}"));
-                let path = fs::read_link(&link).or(fail(libc::EBADF))?;
-                if self.site.is_full && !Path::new(&link).is_dir() {
-                    return fail(libc::ENOTDIR);
-                }
-                Start::Path(path)
+                Start::Path(fs::read_link(link).or(fail(libc::EBADF))?)
             }
         })
+    }
+
+    /// Fails if `at` is a real descriptor, and no directory.
+    fn check_start(&self, call: &Call<'_>, at: c_int) -> Result<()> {
+        let is_real = self.site.is_full && at != AT_FDCWD && self.find(call, at).is_none();
+        if is_real && !Path::new(&call.memory.entry(format_args!("fd/{at}"))).is_dir() {
+            return fail(libc::ENOTDIR);
+        }
+        Ok(())
     }
 
     /// The absolute path of the directory `at`.
     pub(crate) fn directory_at(&mut self, call: &Call<'_>, at: c_int) -> Result<PathBuf> {
         match self.start(call, at)? {
             Start::Own(inode) => self.path_at(&Location::of(inode)),
-            Start::Path(path) => Ok(path),
+            Start::Path(path) => self.check_start(call, at).and(Ok(path)),
         }
     }
 
@@ -240,7 +253,13 @@ impl SimulatedSyscalls {
             Start::Path(start) => (None, start.join(given)),
         };
         let starts_inside = from.is_some() || is_own(&path);
-        let mut found = self.cross(call, from, path, intent, follow)?;
+        let found = self.cross(call, from, path, intent, follow);
+        let is_checked_by_linux =
+            intent != Intent::Change && matches!(found, Ok(Found::Real(_))) && walks_trees(call.name);
+        if given.is_relative() && !is_checked_by_linux {
+            self.check_start(call, at)?;
+        }
+        let mut found = found?;
         if let Found::Real(real) = &mut found {
             let start = match start {
                 Start::Own(inode) => self.path_at(&Location::of(inode))?,
@@ -255,7 +274,11 @@ impl SimulatedSyscalls {
                 || start.starts_with("/proc")
                 || start.starts_with("/sys")
                 || given.is_relative() && self.find(call, at).is_some();
-            real.rewritten = position.filter(|_| is_elsewhere || has_unknown_start);
+            // After a symbolic link, `..` would lead Linux to a file that was not found safe to write.
+            let may_stray = self.site.is_full
+                && intent == Intent::Change
+                && given.components().any(|part| part == Component::ParentDir);
+            real.rewritten = position.filter(|_| is_elsewhere || has_unknown_start || may_stray);
             real.is_by_link = is_elsewhere && starts_inside;
         }
         Ok(found)
@@ -317,6 +340,9 @@ impl SimulatedSyscalls {
             let entry = match intent {
                 Intent::Read => self.entry_at(call, &path, Purpose::Open)?,
                 Intent::Inspect => self.entry_at(call, &path, Purpose::Inspect)?,
+                Intent::Change if self.site.is_full && terminals::is_below_directory(&path) => {
+                    self.entry_at(call, &path, Purpose::Inspect)?
+                }
                 Intent::Change => Entry::Real,
             };
             match entry {

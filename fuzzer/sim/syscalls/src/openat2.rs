@@ -82,7 +82,7 @@ impl SimulatedSyscalls {
             return fail(libc::ENOENT);
         }
         let is_exclusive = flags & (libc::O_CREAT | libc::O_EXCL) == libc::O_CREAT | libc::O_EXCL;
-        let ends_in_slash = given.as_os_str().as_bytes().ends_with(b"/");
+        let ends_in_slash = [&b"/"[..], b"/."].iter().any(|end| given.as_os_str().as_bytes().ends_with(end));
         let follows = ends_in_slash || flags & libc::O_NOFOLLOW == 0 && !is_exclusive;
         let mut whole = self.walk_restricted(call, at, &given, resolve, follows)?;
         if ends_in_slash {
@@ -115,6 +115,9 @@ impl SimulatedSyscalls {
         let mut rest = reversed_parts(path);
         let mut links = 0..LINKS_MAX;
         while let Some(part) = rest.pop() {
+            if part == ".." {
+                self.check_passable(call, &here)?;
+            }
             match part.as_bytes() {
                 b"/" if has(RESOLVE_BENEATH) => return fail(EXDEV),
                 b".." if has(RESOLVE_BENEATH) && here == start => return fail(EXDEV),
@@ -144,6 +147,20 @@ impl SimulatedSyscalls {
             }
         }
         Ok(here)
+    }
+
+    /// Fails unless an absolute path is a directory that may be searched. `..` removes it from the path that
+    /// is opened, so nothing else would notice.
+    fn check_passable(&mut self, call: &Call<'_>, path: &Path) -> Result<()> {
+        match self.resolve(call, AT_FDCWD, path, None, Intent::Inspect, Follow::Always)? {
+            Found::Own(location) if FileType::of(self.status_at(&location)?.mode) == FileType::Directory => {
+                self.on_files(|state| state.access(&location, libc::X_OK))
+            }
+            Found::Real(real) if real.is_missing() => fail(libc::ENOENT),
+            Found::Real(real) if real.path.is_dir() => Ok(()),
+            Found::Synthetic(_, Entry::Directory(_)) => Ok(()),
+            _ => fail(libc::ENOTDIR),
+        }
     }
 
     /// The target of the symbolic link at an absolute path, if one is there.

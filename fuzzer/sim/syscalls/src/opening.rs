@@ -17,6 +17,7 @@ use misrule_kernel::Errno;
 use misrule_kernel::files::{FileId, FileType, Follow, Location, Mode, memory_file};
 use std::io::Write;
 use std::os::fd::AsRawFd;
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use syscalls::Sysno as S;
 
@@ -97,6 +98,7 @@ impl SimulatedSyscalls {
             Found::Synthetic(path, entry) => self.open_synthetic(call, path, entry, flags).map(count),
             Found::Real(real) => match descriptor_at(call, &real.path) {
                 Some((number, rest)) if rest.as_os_str().is_empty() => self.reopen(call, number, flags),
+                _ if only_reads && has(O_CREAT) => self.open_existing(call, at, path, &real, flags),
                 _ if only_reads || is_sink(&real.path) => real.leave(call),
                 _ if self.site.has_outbox && real.path == *OUTBOX => {
                     self.has_opened_outbox = true;
@@ -112,6 +114,24 @@ impl SimulatedSyscalls {
                 _ if has(O_CREAT | O_EXCL) && !real.is_missing() => fail(libc::EEXIST),
                 _ => fail(self.refuse(&real)),
             },
+        }
+    }
+
+    /// Opens a real file without `O_CREAT`. With `..` after a symbolic link, Linux may look elsewhere than
+    /// misrule has, and must not make a file there.
+    fn open_existing(
+        &mut self,
+        call: &mut Call<'_>,
+        at: c_int,
+        path: PathArgument,
+        real: &RealPath,
+        flags: c_int,
+    ) -> Result {
+        let address =
+            if real.rewritten.is_some() { call.put(real.path.as_os_str().as_bytes())? } else { path.address };
+        match call.real(S::openat, &[at as u64, address, (flags & !O_CREAT) as u64, 0]) {
+            Err(Error::Code(libc::ENOENT)) => fail(self.refuse(real)),
+            opened => opened.map(count),
         }
     }
 
@@ -159,8 +179,9 @@ impl SimulatedSyscalls {
             if flags & O_PATH == 0 {
                 state.report(id, libc::IN_OPEN);
             }
-            let inode = state.inode_of(id)?;
-            if flags & O_TRUNC != 0 && !state.has_created(id)? && state.file_type(inode)? == FileType::Regular
+            if flags & O_TRUNC != 0
+                && !state.has_created(id)?
+                && state.inode_of(id).and_then(|inode| state.file_type(inode))? == FileType::Regular
             {
                 state.report(id, libc::IN_MODIFY);
             }
