@@ -175,14 +175,37 @@ impl SimulatedSyscalls {
             }
             _ => fail(EINVAL),
         };
-        // The flag is about pipes, so a socket that blocks still does.
-        let waits_for_socket = |call: &mut Call<'_>| match (source.object, sink.object) {
-            (Object::Stream(fd), _) => Ok(self.events_of(fd, libc::POLLIN)? == 0),
-            (_, Object::Stream(_) | Object::UnixSocket) => is_real_ready(call, from, libc::POLLIN),
-            _ => Ok(false),
+        match moved {
+            Err(Error::Code(EAGAIN)) => {
+                self.wait_to_splice(call, source, sink, flags)?.map_or(fail(EAGAIN), Ok)
+            }
+            moved => moved.map(count),
+        }
+    }
+
+    /// How a `splice` waits that can move nothing. The stuck end decides, and Linux asks the pipe first.
+    fn wait_to_splice(
+        &self,
+        call: &mut Call<'_>,
+        source: End,
+        sink: End,
+        flags: u32,
+    ) -> Result<Option<Outcome>> {
+        let (pipe, events, other, timeout) = if source.object == Object::Pipe {
+            (source, libc::POLLIN, sink, libc::SO_SNDTIMEO)
+        } else {
+            (sink, libc::POLLOUT, source, libc::SO_RCVTIMEO)
         };
-        let is_stuck = matches!(moved, Err(Error::Code(EAGAIN))) && source.blocks && sink.blocks;
-        outcome(moved, is_stuck && (flags & SPLICE_F_NONBLOCK == 0 || waits_for_socket(call)?))
+        let pipe_blocks = pipe.blocks && flags & SPLICE_F_NONBLOCK == 0;
+        let blocks = match other.object {
+            Object::Pipe => pipe_blocks && other.blocks,
+            _ if !is_real_ready(call, pipe.number, events)? => pipe_blocks,
+            Object::Stream(fd) => return Ok(self.wait(call, fd, timeout)),
+            Object::UnixSocket if source.object == Object::Pipe => other.blocks,
+            // A Unix socket that is read takes on the pipe's mode too.
+            _ => pipe_blocks && other.blocks,
+        };
+        Ok(blocks.then_some(Outcome::Wait(None, OnSignal::MayRestart)))
     }
 
     fn pipe_to_stream(&self, call: &mut Call<'_>, pipe: End, fd: Fd, length: usize) -> Result<usize> {

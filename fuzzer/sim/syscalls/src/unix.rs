@@ -61,6 +61,14 @@ fn fetch(call: &mut Call<'_>, arguments: &[u64]) -> Result<Vec<u8>> {
     value_at(call, buffer, u32::from_le_bytes(call.array(length_at)?))
 }
 
+/// Whether a socket of this type still has the real name. A connection would disturb it, and `bind` does not.
+fn is_bound(call: &mut Call<'_>, kind: c_int, name: &[u8]) -> Result<bool> {
+    let address = call.put(name)?;
+    let probe = call.real(Sysno::socket, &[libc::AF_UNIX as u64, kind as u64, 0])? as u64;
+    let is_free = call.try_real(Sysno::bind, &[probe, address, name.len() as u64])?;
+    call.real(Sysno::close, &[probe]).and(Ok(!is_free))
+}
+
 /// `SO_TYPE`
 pub(crate) fn type_of(call: &mut Call<'_>, socket: c_int) -> Result<c_int> {
     let length_at = call.put(&size_of::<c_int>().to_le_bytes())?;
@@ -138,7 +146,10 @@ impl SimulatedSyscalls {
         if matches!(result, Err(Error::Code(libc::ECONNREFUSED))) && path_in(address)?.is_some() {
             let number = u32::from_le_bytes(*real.last_chunk().expect("a real name ends in a number"));
             let kind = self.node.shared().boot.unix.bindings[&number].kind;
-            if kind.is_some() && kind != Some(type_of(call, socket)?) {
+            if let Some(kind) = kind
+                && kind != type_of(call, socket)?
+                && is_bound(call, kind, &real)?
+            {
                 return fail(libc::EPROTOTYPE);
             }
         }
@@ -192,7 +203,8 @@ impl SimulatedSyscalls {
         let length = field!(record, msghdr, msg_namelen);
         let is_addressed = to != 0 && length != 0;
         let real = if is_addressed { self.reach(call, &value_at(call, to, length)?)? } else { Vec::new() };
-        let mut messages = if self.site.is_full { messages_in(call, header)? } else { Vec::new() };
+        let may_have_credentials = self.site.is_full && field!(record, msghdr, msg_controllen) != 0;
+        let mut messages = if may_have_credentials { messages_in(call, header)? } else { Vec::new() };
         let control =
             strip_credentials(call, &mut messages)?.then(|| control::print(&messages, usize::MAX).0);
         if !is_addressed && control.is_none() {
