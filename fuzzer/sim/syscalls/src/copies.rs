@@ -152,10 +152,7 @@ impl SimulatedSyscalls {
         length: usize,
     ) -> Result {
         let source = self.source(call, from)?;
-        // Linux writes the position back even if it has copied nothing.
-        if let Some(start) = position_at(call, position)?.filter(|_| self.site.is_full) {
-            call.write(position, &start.to_le_bytes())?;
-        }
+        let start = position_at(call, position)?;
         let (sink, wait) = match (self.usable_file(call, to)?, self.find(call, to)) {
             (Some(file), _) if !file.mode.writes => return fail(EBADF),
             (Some(file), _) if file.file_type == FileType::Fifo => {
@@ -173,10 +170,16 @@ impl SimulatedSyscalls {
                 (if is_socket && self.site.is_full { Sink::Unix(to) } else { Sink::Real(to) }, wait)
             }
         };
-        if matches!(sink, Sink::Fifo(_)) || is_real_pipe(call, to) {
-            return or_wait(self.copy_all(call, &source, position, sink, length, None), wait);
+        let outcome = if matches!(sink, Sink::Fifo(_)) || is_real_pipe(call, to) {
+            or_wait(self.copy_all(call, &source, position, sink, length, None), wait)
+        } else {
+            self.copy_all(call, &source, position, sink, length, wait)
+        }?;
+        // Linux writes the position back even if it has copied nothing.
+        if let Some(start) = start.filter(|_| self.site.is_full && outcome == Outcome::Return(0)) {
+            call.write(position, &start.to_le_bytes())?;
         }
-        self.copy_all(call, &source, position, sink, length, wait)
+        Ok(outcome)
     }
 
     fn source(&mut self, call: &Call<'_>, number: c_int) -> Result<Source> {

@@ -6,6 +6,7 @@ use crate::control::{refusal_by, write_messages};
 use crate::layout::{self, address_of, field};
 use crate::netlink;
 use crate::passing::has_control;
+use crate::resolver::is_query;
 use crate::sockets::{Socket, address_at};
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EOPNOTSUPP, MSG_DONTWAIT, MSG_OOB, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int, msghdr};
@@ -31,8 +32,8 @@ enum Direction {
 }
 
 impl Message {
-    fn to_send(call: &Call<'_>, header: Address, flags: c_int) -> Result<Self> {
-        let bytes = call.record::<msghdr>(header)?;
+    fn to_send(call: &Call<'_>, header: Address, flags: c_int, is_full: bool) -> Result<Self> {
+        let bytes = read_header(call, header, is_full)?;
         let direction = Direction::Send {
             to: field!(bytes, msghdr, msg_name),
             length: field!(bytes, msghdr, msg_namelen),
@@ -40,8 +41,8 @@ impl Message {
         Ok(Self { buffer: Self::buffer(call, &bytes)?, flags, direction })
     }
 
-    fn to_receive(call: &Call<'_>, header: Address, flags: c_int) -> Result<Self> {
-        let bytes = call.record::<msghdr>(header)?;
+    fn to_receive(call: &Call<'_>, header: Address, flags: c_int, is_full: bool) -> Result<Self> {
+        let bytes = read_header(call, header, is_full)?;
         let direction = Direction::Receive {
             from: field!(bytes, msghdr, msg_name),
             length_at: address_of!(header, msghdr, msg_namelen),
@@ -55,13 +56,17 @@ impl Message {
     }
 }
 
-/// The error for a `msghdr` whose lengths are out of range.
-fn error_in(call: &Call<'_>, header: Address) -> Result<Option<c_int>> {
+/// Reads a `msghdr`. Only a full machine checks that its lengths are in range.
+fn read_header(call: &Call<'_>, header: Address, is_full: bool) -> Result<Vec<u8>> {
     let bytes = call.record::<msghdr>(header)?;
-    if field!(bytes, msghdr, msg_name) != 0 && field!(bytes, msghdr, msg_namelen).cast_signed() < 0 {
-        return Ok(Some(libc::EINVAL));
+    if is_full && field!(bytes, msghdr, msg_name) != 0 && field!(bytes, msghdr, msg_namelen).cast_signed() < 0
+    {
+        return fail(libc::EINVAL);
     }
-    Ok((field!(bytes, msghdr, msg_iovlen) > libc::UIO_MAXIOV as usize).then_some(libc::EMSGSIZE))
+    if is_full && field!(bytes, msghdr, msg_iovlen) > libc::UIO_MAXIOV as usize {
+        return fail(libc::EMSGSIZE);
+    }
+    Ok(bytes)
 }
 
 impl SimulatedSyscalls {
@@ -93,18 +98,12 @@ impl SimulatedSyscalls {
         flags: c_int,
     ) -> Result {
         match self.find_socket(call, number)? {
-            Socket::Internet(_)
-                if self.site.is_full
-                    && let Some(error) = error_in(call, header)? =>
-            {
-                fail(error)
-            }
             Socket::Internet(fd) if has_control(call, header)? && !self.is_stream(fd) => {
-                let message = Message::to_send(call, header, flags)?;
+                let message = Message::to_send(call, header, flags, self.site.is_full)?;
                 self.with_control(call, fd, header, |own, call| own.exchange(call, fd, message))
             }
             Socket::Internet(fd) | Socket::Netlink(fd) => {
-                self.exchange(call, fd, Message::to_send(call, header, flags)?)
+                self.exchange(call, fd, Message::to_send(call, header, flags, self.site.is_full)?)
             }
             Socket::Unix => self.sendmsg_unix(call, number, header, flags),
         }
@@ -137,14 +136,8 @@ impl SimulatedSyscalls {
         flags: c_int,
     ) -> Result {
         match self.find_socket(call, number)? {
-            Socket::Internet(_)
-                if self.site.is_full
-                    && let Some(error) = error_in(call, header)? =>
-            {
-                fail(error)
-            }
             Socket::Internet(fd) | Socket::Netlink(fd) => {
-                self.exchange(call, fd, Message::to_receive(call, header, flags)?)
+                self.exchange(call, fd, Message::to_receive(call, header, flags, self.site.is_full)?)
             }
             Socket::Unix => self.recvmsg_unix(call, header, flags),
         }
@@ -297,7 +290,7 @@ impl SimulatedSyscalls {
         if message.flags & MSG_OOB != 0 && self.site.is_full {
             return Ok((self.send_urgent(fd, bytes)?, self.open[&fd].blocks));
         }
-        if self.site.is_full && !self.is_stream(fd) && self.resolves(fd, to, bytes) {
+        if self.site.is_full && is_query(bytes) && !self.is_stream(fd) && self.resolves(fd, to, bytes) {
             return Ok((bytes.len(), false));
         }
         let sent = self.on_socket(fd, OnSocket::Send { bytes, to, flags: message.flags })?;

@@ -93,7 +93,7 @@ impl SimulatedSyscalls {
             notice.process = call.process;
             notice.number = call.arguments[0] as c_int;
         }
-        self.node.shared().notices.insert(file.id, notice);
+        self.node.set_notice(file.id, notice);
         self.machine.with(State::notify_all);
         DONE
     }
@@ -140,6 +140,9 @@ impl SimulatedSyscalls {
 
     /// The last descriptor of an open file is closed.
     pub(crate) fn drop_notice(&self, file: OpenFile) {
+        if !self.node.may_have_notices() {
+            return;
+        }
         let Some(notice) = self.node.shared().notices.remove(&file.id) else { return };
         self.close_watcher(notice.watcher);
         self.machine.with(State::notify_all);
@@ -147,6 +150,9 @@ impl SimulatedSyscalls {
 
     /// Signals the processes in whose directories the call has done something.
     pub(crate) fn send_notices(&self, call: &mut Call<'_>) -> Result<()> {
+        if !self.node.may_have_notices() {
+            return Ok(());
+        }
         for notice in self.node.shared().notices.values_mut() {
             let Some((fd, wanted)) = notice.watcher else { continue };
             let events = self.on_files(|state| state.read_events(fd, usize::MAX)).unwrap_or_default();
@@ -165,6 +171,9 @@ impl SimulatedSyscalls {
         at: &Location,
         writes: bool,
     ) -> Result<Option<Outcome>> {
+        if !self.node.may_have_notices() {
+            return Ok(None);
+        }
         let mut last = None;
         for notice in self.node.shared().notices.values_mut() {
             let Some(lease) = notice.lease.filter(|lease| writes || lease.kind == F_WRLCK) else { continue };

@@ -112,7 +112,7 @@ impl SimulatedSyscalls {
     ) -> Result {
         let Some((epoll, Kind::Epoll)) = self.find(call, number) else { return Ok(Outcome::Unhandled) };
         let Some((fd, kind)) = self.find(call, watched) else { return Ok(Outcome::Unhandled) };
-        if self.site.is_full {
+        if kind == Kind::File && self.site.is_full {
             self.usable_file(call, watched)?;
         }
         if matches!(kind, Kind::Synthetic | Kind::Outbox) {

@@ -16,6 +16,11 @@ const RECURSION_DESIRED: u16 = 0x100;
 const NO_SUCH_NAME: u16 = 3;
 const LIFETIME_SECONDS: u32 = 60;
 
+/// Whether the bytes start as a query with one question does. It spares other sends a look at their socket.
+pub(crate) fn is_query(bytes: &[u8]) -> bool {
+    matches!(bytes, [_, _, _, _, 0, 1, ..])
+}
+
 /// The name in the first question of a query, and the bytes of that question.
 fn question(query: &[u8]) -> Option<(String, &[u8])> {
     let body = query.get(HEADER..)?;

@@ -21,9 +21,7 @@ impl NodeState {
         boot.programs.clear();
         boot.unix.prefix = new_socket_prefix();
         copy.set_socket_prefix(boot.unix.prefix.trim_start_matches('\0').as_bytes());
-        let state = Self::default();
-        *state.shared() = shared;
-        state
+        Self::of(shared)
     }
 
     /// Call it on a copy, once all programs are copied too.
