@@ -10,6 +10,7 @@ import signal
 import socket
 import struct
 import termios
+import threading
 import time
 import tty
 
@@ -39,6 +40,28 @@ def vector(buffer):
     return ctypes.create_string_buffer(struct.pack("QQ", ctypes.addressof(buffer), len(buffer)))
 
 
+def waiting(function):
+    """Starts a child, and waits until it blocks. Returns the child's ID, and a way to its result."""
+    reader, writer = os.pipe()
+    if (child := os.fork()) == 0:
+        signal.signal(signal.SIGUSR1, lambda *_: None)
+        os.write(writer, b"-")
+        os.write(writer, repr(function()).encode())
+        os._exit(0)
+    os.close(writer)
+    os.read(reader, 1)
+    await_state(child, "S")
+    return child, lambda: (os.waitpid(child, 0), os.read(reader, 99).decode())[1]
+
+
+def await_state(process, wanted):
+    while True:
+        with open(f"/proc/{process}/stat") as status:
+            if status.read().rsplit(")", 1)[1].split()[0] == wanted:
+                return
+        time.sleep(0.001)
+
+
 def splices():
     (first_out, first_in), (second_out, second_in) = os.pipe(), os.pipe()
     near, far = connected()
@@ -55,6 +78,19 @@ def splices():
     os.write(file, bytes(40_000))
     os.write(first_in, bytes(30_000))
     yield os.sendfile(one.fileno(), file, 0, 40_000), os.splice(first_out, one.fileno(), 30_000)
+
+
+def stuck_splices():
+    near, far = connected()
+    reader, writer = os.pipe2(os.O_NONBLOCK)
+    threading.Timer(0.05, near.send, [b"a"]).start()
+    yield os.splice(far.fileno(), writer, 9), os.read(reader, 9), attempt(os.splice, reader, near.fileno(), 9)
+    reader, writer = os.pipe()
+    far.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack("2q", 0, 20_000))
+    yield attempt(os.splice, far.fileno(), writer, 9)
+    near.setblocking(False)
+    threading.Timer(0.05, os.write, [writer, b"b"]).start()
+    yield attempt(os.splice, near.fileno(), writer, 9), os.splice(reader, near.fileno(), 9)
 
 
 def batches():
@@ -104,6 +140,10 @@ def queued_errors():
     select.select([sender], [], [])
     _, messages, flags, peer = sender.recvmsg(9, 99, socket.MSG_ERRQUEUE)
     yield messages, flags, peer == address, attempt(sender.recv, 9, socket.MSG_DONTWAIT)
+    sender.sendto(b"", address)
+    select.select([sender], [], [])
+    sender.setsockopt(socket.IPPROTO_IP, 11, 0)
+    yield sender.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR), select.select([sender], [], [], 0)[0]
 
 
 def credentials():
@@ -115,6 +155,8 @@ def credentials():
     listener = socket.create_server("stream", family=socket.AF_UNIX)
     yield attempt(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).connect, "stream")
     yield attempt(listener.bind, "second"), os.path.exists("second")
+    listener.close()
+    yield attempt(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).connect, "stream")
 
 
 def terminals():
@@ -139,6 +181,60 @@ def terminals():
     yield os.read(master, 99), os.write(master, b"\x03"), os.wait()[1]
 
 
+def terminal_files():
+    master, slave = os.openpty()
+    name = os.ttyname(slave)
+    yield os.chmod(name, 0o620), os.chown(name, os.getuid(), -1), os.access(name, os.W_OK)
+    yield os.access(name, os.X_OK), os.access("/dev/ptmx", os.W_OK), attempt(os.chmod, "/dev/pts/99999", 0)
+    os.close(master)
+
+
+def minimums():
+    def configure(least, tenths, local=0):
+        settings = termios.tcgetattr(slave)
+        settings[3] = local
+        settings[6][termios.VMIN], settings[6][termios.VTIME] = least, tenths
+        termios.tcsetattr(slave, termios.TCSANOW, settings)
+
+    master, slave = os.openpty()
+    configure(4, 0)
+    os.write(master, b"abc")
+    yield select.select([slave], [], [], 0.02)[0], os.read(slave, 1)
+    threading.Timer(0.05, os.write, [master, b"de"]).start()
+    yield os.read(slave, 9)
+    configure(4, 1)
+    os.write(master, b"f")
+    yield os.read(slave, 9)
+    # Nobody reads the echo.
+    configure(1, 0, termios.ECHO)
+    for _ in range(100):
+        left = os.write(master, b"a" * 1000)
+        while left:
+            left -= len(os.read(slave, left))
+    yield struct.unpack("i", fcntl.ioctl(master, termios.FIONREAD, bytes(4)))[0] < 70_000
+
+
+def hang_ups():
+    def session(closes_master):
+        reader, writer = os.pipe()
+        leader, master = pty.fork()
+        if leader == 0:
+            signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGHUP])
+            if os.fork() == 0:
+                os.write(writer, b"hung up" if signal.sigtimedwait([signal.SIGHUP], 1) else b"left alone")
+                os._exit(0)
+            os.write(1, b"-")
+            if closes_master:
+                signal.sigwait([signal.SIGHUP])
+            os._exit(0)
+        os.read(master, 1)
+        if closes_master:
+            os.close(master)
+        return os.waitpid(leader, 0)[1], os.read(reader, 99)
+
+    yield session(False), session(True)
+
+
 def semaphores():
     def change(by, flags=0):
         return checked(libc.semop(own, struct.pack("Hhh", 1, by, flags), 1))
@@ -154,6 +250,34 @@ def semaphores():
     yield checked(libc.semctl(own, 2, GET_VALUE)), libc.semctl(own, 0, REMOVE), change(1)
 
 
+def semaphore_waiters():
+    def change(by):
+        return checked(libc.semop(own, struct.pack("Hhh", 0, by, 0), 1))
+
+    def take():
+        return change(-1)
+
+    own = libc.semget(0, 1, 0o600)
+    change(1)
+    _, result = waiting(lambda: change(0))
+    yield change(-1), change(1), result(), take()
+    (_, first), (second, last) = waiting(take), waiting(take)
+    yield change(1), libc.semctl(own, 0, GET_VALUE), first(), os.kill(second, signal.SIGUSR1), last()
+    # A signal is too late for a call that is complete.
+    child, result = waiting(take)
+    yield change(1), os.kill(child, signal.SIGUSR1), result()
+    child, result = waiting(take)
+    yield os.kill(child, signal.SIGKILL), result(), change(1), take()
+    brief = struct.pack("2q", 0, 10_000_000)
+    yield checked(libc.semtimedop(own, struct.pack("Hhh", 0, -1, 0), 1, brief)), change(1), take()
+    (child, stopped), (_, result) = waiting(take), waiting(take)
+    os.kill(child, signal.SIGSTOP)
+    await_state(child, "T")
+    yield change(1), result(), os.kill(child, signal.SIGKILL), stopped()
+    (_, first), (_, last) = waiting(take), waiting(take)
+    yield change(1), libc.semctl(own, 0, REMOVE), first(), last()
+
+
 def queues():
     own = libc.msgget(0, 0o600)
     for kind in 3, 1, 2:
@@ -161,6 +285,16 @@ def queues():
     for room, kind in (1, 0), (9, -2), (9, 2), (9, 2), (9, 0):
         yield checked(libc.msgrcv(own, ROOM, room, ctypes.c_long(kind), NO_WAIT)), ROOM.raw[:1]
     yield libc.msgctl(own, REMOVE, None)
+
+
+def queue_waiters():
+    def receive(room):
+        return checked(libc.msgrcv(own, ROOM, room, ctypes.c_long(0), 0)), ROOM.raw[8:10]
+
+    own = libc.msgget(0, 0o600)
+    results = [waiting(lambda room=room: receive(room))[1] for room in (1, 9, 9)]
+    yield libc.msgsnd(own, struct.pack("q2s", 1, b"cd"), 2, 0), libc.msgctl(own, REMOVE, None)
+    yield [result() for result in results]
 
 
 def segments():
@@ -176,8 +310,8 @@ def segments():
 
 
 for part in (
-    splices, batches, urgent_data, multicast, queued_errors, credentials, terminals,
-    semaphores, queues, segments,
+    splices, stuck_splices, batches, urgent_data, multicast, queued_errors, credentials, terminals,
+    terminal_files, minimums, hang_ups, semaphores, semaphore_waiters, queues, queue_waiters, segments,
 ):
     for result in part():
         print(part.__name__, result, flush=True)

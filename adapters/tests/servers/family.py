@@ -114,11 +114,14 @@ def settings():
     last = max(os.sched_getaffinity(0))
     os.sched_setaffinity(0, [last])
     yield os.waitpid(start(lambda: int(os.sched_getaffinity(0) == {last} == {libc.sched_getcpu()})), 0)[1]
+    with open("/proc/self/status") as status:
+        yield f"Cpus_allowed_list:\t{last}\n" in status
     yield attempt(os.sched_setaffinity, 0, []), attempt(os.sched_getscheduler, 1 << 29)
     yield attempt(os.sched_setscheduler, 0, os.SCHED_OTHER, os.sched_param(1))
     yield attempt(os.setpgid, 0, 1 << 29)
     yield libc.personality(0x40000), libc.personality(-1), checked(libc.prctl(4, 2)), libc.unshare(0)
     yield checked(libc.nanosleep(8, None)), checked(libc.settimeofday(struct.pack("2q", -1, 0), None))
+    yield checked(libc.nanosleep(struct.pack("2q", 0, -1), None)), libc.clock_nanosleep(1, 0, 8, None)
     pages = mmap.mmap(-1, 8192, mmap.MAP_PRIVATE)
     address = ctypes.byref(ctypes.c_char.from_buffer(pages))
     yield libc.mlock(address, 4097), libc.mincore(address, 8192, ROOM), ROOM.raw[:2]
@@ -140,8 +143,11 @@ def paths():
     yield [restricted(b"link", resolve) for resolve in (2, 4, 8, 16)]
     for path in b"sub/../sub", b"../sub", b"/proc/self/exe":
         yield [restricted(path, resolve) for resolve in (1, 2, 4, 8, 16)]
+    os.close(os.open("inner/file", os.O_CREAT))
+    yield [restricted(path, 8) for path in (b"nosuch/../sub", b"file/../sub", b"file/.")]
     null = os.open("/dev/null", os.O_RDONLY)
     yield attempt(lambda: os.symlink("a", "b", dir_fd=null)), attempt(os.mkdir, "/usr/no/such/directory")
+    yield attempt(lambda: os.link("a", "b", src_dir_fd=null)), attempt(lambda: os.stat("a", dir_fd=null))
     yield os.close(os.open("/etc/passwd", os.O_CREAT)), attempt(os.chroot, "/no/such/directory")
     yield attempt(lambda: os.chmod("a" * 4097, 0, dir_fd=null))
     handle = ctypes.create_string_buffer(136)

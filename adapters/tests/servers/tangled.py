@@ -79,16 +79,25 @@ def replace_relatives():
 
 
 def rarities():
-    """Leaves something unread in a watch, a semaphore, a message queue and a terminal at each round."""
+    """Leaves something unread in a watch, a semaphore, a message queue and a terminal at each round.
+
+    A thread is in line for the second semaphore between rounds.
+    """
+
+    def passes_on():
+        while True:
+            libc.semop(semaphores, b"\1\0\xff\xff\0\0" + b"\0\0\1\0\0\0", 2)
+
     watches = libc.inotify_init1(os.O_NONBLOCK)
     libc.inotify_add_watch(watches, b".", IN_CREATE | IN_MOVE)
-    semaphores, queue = libc.semget(0, 1, 0o600), libc.msgget(0, 0o600)
+    semaphores, queue = libc.semget(0, 2, 0o600), libc.msgget(0, 0o600)
     master, slave = os.openpty()
     room = ctypes.create_string_buffer(9)
+    threading.Thread(target=passes_on, daemon=True).start()
     os.mkdir("moved-0")
     for turn in range(10**9):
         os.rename(f"moved-{turn}", f"moved-{turn + 1}")
-        libc.semop(semaphores, b"\0\0\1\0\0\0", 1)
+        libc.semop(semaphores, b"\1\0\1\0\0\0", 1)
         libc.msgsnd(queue, (1).to_bytes(8, "little") + bytes([turn % 256]), 1, 0)
         os.write(master, b"%d\n" % turn)
         if turn:

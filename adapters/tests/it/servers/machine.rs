@@ -4,6 +4,7 @@ use super::{PUT, ROOT, Store};
 use crate::common::{json, text};
 use serde_json::{Value, json};
 use std::fs;
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 const RUN: &str = "request 1 run; timer 1 1s";
@@ -102,6 +103,91 @@ libc = ctypes.CDLL(None, use_errno=True)
 for call in (323, 0), (272, 0x10000000), (56, 0x10000011, 0), (105, 0):
     print(libc.syscall(*call), errno.errorcode[ctypes.get_errno()])";
     assert_eq!(Store::new("syncs").with("rules", &5).running(program).printed(RUN), ["-1 EPERM"; 4]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn any_kernel_tells_which_descriptors_are_duplicates() {
+    // `F_DUPFD_QUERY`. The real kernel may lack it, so this is not compared with Linux.
+    let program = "import fcntl, os
+null, other, own = os.open('/dev/null', 0), os.open('/dev/null', 0), os.open('.', 0)
+for pair in (null, os.dup(null)), (own, os.dup(own)), (null, other), (null, own), (own, null):
+    print(fcntl.fcntl(pair[0], 1027, pair[1]), os.get_blocking(null))";
+    let printed = Store::new("syncs").with("rules", &5).running(program).printed(RUN);
+    assert_eq!(printed, ["1 True", "1 True", "0 True", "0 True", "0 True"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_second_detach_fails_only_on_a_full_machine() {
+    let program = "import ctypes
+libc = ctypes.CDLL(None)
+libc.shmat.restype = ctypes.c_long
+address = ctypes.c_long(libc.shmat(libc.shmget(0, 4096, 0o600), None, 0))
+print(libc.shmdt(address), libc.shmdt(address))";
+    for (rules, results) in [(4, "0 0"), (5, "0 -1")] {
+        assert_eq!(Store::new("syncs").with("rules", &rules).running(program).printed(RUN), [results]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn dots_after_a_real_link_make_no_real_file() {
+    // A node has its own `/tmp`, so the link must lie elsewhere.
+    let real = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("dots-{}", std::process::id()));
+    fs::create_dir_all(real.join("other/inner")).unwrap();
+    fs::write(real.join("file"), "").unwrap();
+    std::os::unix::fs::symlink("other/inner", real.join("link")).unwrap();
+    let program = format!(
+        "import os
+try: os.open('{}/link/../file', os.O_CREAT)
+except OSError: print('refused')",
+        real.display()
+    );
+    let printed = Store::new("syncs").with("rules", &5).running(&program).printed(RUN);
+    let is_made = real.join("other/file").exists();
+    fs::remove_dir_all(real).unwrap();
+    assert!(!is_made);
+    assert_eq!(printed, ["refused"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_signal_from_its_own_terminal_excuses_no_exit_of_a_server() {
+    let server = "import _thread, pty
+admin = socket.create_server('\\0admin', family=socket.AF_UNIX)
+def interrupt_and_exit():
+    admin.accept()
+    child, master = pty.fork()
+    if child == 0: os.execvp('sh', ['sh', '-c', 'echo; exec sleep 9'])
+    os.read(master, 9)
+    os.write(master, bytes([3]))
+    os.wait()
+    os._exit(1)
+_thread.start_new_thread(interrupt_and_exit, ())";
+    let operator = "import socket; socket.socket(socket.AF_UNIX).connect('\\0admin')";
+    let store = after(Store::new("").with("rules", &5).running(operator), server);
+    assert_eq!(store.verdict(RUN), "node-runs");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_sender_that_waits_for_room_learns_of_a_power_loss() {
+    // The reader frees some room, but too little for `poll`.
+    let server = "import _thread
+slow = socket.create_server(('', 81))
+def read_little():
+    peer = slow.accept()[0]
+    time.sleep(0.5)
+    peer.recv(40000, socket.MSG_WAITALL)
+    time.sleep(999)
+_thread.start_new_thread(read_little, ())";
+    let operator = "import socket
+peer = socket.create_connection(('10.0.0.2', 81), 40)
+try: peer.sendall(bytes(8 << 20))
+except ConnectionResetError: print('reset')";
+    let store = after(Store::new("").with("nodes", &2).with("rules", &5).running(operator), server);
+    assert_eq!(store.printed(&format!("{RUN}; timer 1 1s; crash 2; restart 2; timer 1 3s")), ["reset"]);
 }
 
 #[test]
