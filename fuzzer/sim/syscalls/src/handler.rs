@@ -1,7 +1,7 @@
 //! Takes the calls and the events of a program from the tracer.
 
 use crate::call::{Call, Error};
-use crate::process::Locked;
+use crate::locked_memory::Locked;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::c_int;
 use misrule_kernel::State;

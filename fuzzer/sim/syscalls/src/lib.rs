@@ -44,6 +44,7 @@ mod interfaces;
 mod ip_options;
 mod ipc;
 mod layout;
+mod locked_memory;
 mod locking;
 mod locks;
 mod lookup;

@@ -1,14 +1,14 @@
 //! Leases and `F_NOTIFY`, by which a process asks for a signal when another uses a file or a directory.
 
-use crate::call::{Call, DONE, Error, Result, count, fail};
+use crate::call::{Call, DONE, Result, count, fail};
 use crate::file_state::OpenFile;
+use crate::node::notices::Lease;
 use crate::state::SimulatedSyscalls;
 use libc::{EAGAIN, EINVAL, F_RDLCK, F_UNLCK, F_WRLCK, IN_MOVED_FROM, IN_MOVED_TO, c_int};
 use misrule_abi::{Fd, OnDescriptor};
 use misrule_kernel::State;
-use misrule_kernel::files::{FileId, FileType, Inode, Location, Watched};
-use misrule_tracer::{OnSignal, Outcome, Reason};
-use std::collections::BTreeMap;
+use misrule_kernel::files::{FileType, Location, Watched};
+use misrule_tracer::{OnSignal, Outcome};
 use std::time::Duration;
 
 pub(crate) const F_SETSIG: c_int = 10;
@@ -25,36 +25,6 @@ const EVENTS: [(c_int, u32); 5] = [
 ];
 /// The default of `fs.lease-break-time`.
 const BREAK_TIME: Duration = Duration::from_secs(45);
-
-#[derive(Clone, Copy)]
-struct Lease {
-    inode: Inode,
-    kind: c_int,
-    /// While another process waits: what the lease must become, and by when.
-    demand: Option<(c_int, Duration)>,
-}
-
-/// What one open file has asked for.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Notice {
-    process: u32,
-    /// The descriptor by which that process has asked.
-    number: c_int,
-    /// 0 stands for `SIGIO`.
-    signal: c_int,
-    lease: Option<Lease>,
-    /// The kernel's instance of inotify that watches the directory, and the argument of `F_NOTIFY`.
-    watcher: Option<(Fd, c_int)>,
-}
-
-pub(crate) type Notices = BTreeMap<FileId, Notice>;
-
-impl Notice {
-    fn send(self, call: &mut Call<'_>) -> Result<()> {
-        let signal = if self.signal == 0 { libc::SIGIO } else { self.signal };
-        call.tracee.send(self.process, signal, Reason::Descriptor(self.number)).map_err(Error::Lost)
-    }
-}
 
 /// Whether these bytes of `inotify_event`s have an event that `F_NOTIFY` has asked for.
 fn has_wanted(mut events: &[u8], wanted: c_int) -> bool {

@@ -1,6 +1,7 @@
 //! Calls by which a process changes its own user, memory or view of the machine.
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
+use crate::locked_memory::Locked;
 use crate::state::SimulatedSyscalls;
 use libc::{EINVAL, EPERM, c_int};
 use misrule_tracer::Outcome;
@@ -12,25 +13,6 @@ use syscalls::Sysno as S;
 const POPULATED_MAX: u64 = 8 << 20;
 /// The argument by which `personality` only asks.
 const QUERY: u32 = u32::MAX;
-
-/// What a process has locked. A range that it unmaps still counts.
-#[derive(Clone, Default)]
-pub(crate) struct Locked {
-    pub(crate) is_all: bool,
-    /// No two overlap.
-    ranges: Vec<Range<u64>>,
-}
-
-impl Locked {
-    pub(crate) fn bytes_in(&self, outer: &Range<u64>) -> u64 {
-        self.ranges.iter().map(|it| it.end.min(outer.end).saturating_sub(it.start.max(outer.start))).sum()
-    }
-
-    fn unlock(&mut self, cut: &Range<u64>) {
-        let rests = |it: &Range<u64>| [it.start..it.end.min(cut.start), it.start.max(cut.end)..it.end];
-        self.ranges = self.ranges.iter().flat_map(rests).filter(|rest| !rest.is_empty()).collect();
-    }
-}
 
 fn pages_at(address: Address, length: u64) -> Result<Range<u64>> {
     let page = u64::from(PAGE);

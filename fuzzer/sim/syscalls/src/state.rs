@@ -2,10 +2,10 @@
 
 use crate::call::{Call, Result, fail};
 use crate::file_state::{FileState, Inherited};
-use crate::ipc::Table;
-use crate::ipc::segments::Segment;
+use crate::locked_memory::Locked;
 use crate::node::NodeState;
-use crate::process::Locked;
+use crate::node::ipc::Table;
+use crate::node::ipc::segments::Segment;
 use crate::site::Site;
 use libc::c_int;
 use misrule_abi::{self as abi, Fd, OnDescriptor, Status};

@@ -1,93 +1,17 @@
 //! Message queues.
 
-use super::waits::{Reply, Request};
-use super::{Object, READ, WRITE};
 use crate::call::{Address, Call, DONE, Result, count, fail};
 use crate::layout::{field, record};
+use crate::node::ipc::READ;
+use crate::node::ipc::queues::{Queue, Receive, Send};
+use crate::node::ipc::waits::Request;
 use crate::state::SimulatedSyscalls;
-use libc::{EINVAL, IPC_NOWAIT, c_int, msqid_ds};
-use std::collections::VecDeque;
+use libc::{EINVAL, c_int, msqid_ds};
 
 /// The defaults of `kernel.msgmax`, `kernel.msgmnb` and `kernel.msgmni`.
 const MESSAGE_MAX: usize = 8_192;
 const CAPACITY: usize = 16_384;
 const QUEUES_MAX: usize = 32_000;
-
-/// The arguments of `msgsnd`.
-#[derive(Clone)]
-pub(super) struct Send {
-    kind: i64,
-    text: Vec<u8>,
-    flags: c_int,
-}
-
-/// The arguments of `msgrcv`.
-#[derive(Clone, Copy)]
-pub(super) struct Receive {
-    out: Address,
-    room: usize,
-    wanted: i64,
-    flags: c_int,
-}
-
-#[derive(Clone, Copy, Default)]
-struct Use {
-    process: u32,
-    date: u64,
-}
-
-#[derive(Clone, Default)]
-pub(super) struct Queue {
-    /// Each with its type.
-    messages: VecDeque<(i64, Vec<u8>)>,
-    capacity: usize,
-    sent: Use,
-    received: Use,
-}
-
-impl Queue {
-    fn bytes(&self) -> usize {
-        self.messages.iter().map(|(_, text)| text.len()).sum()
-    }
-
-    /// The position of the message that `msgrcv` takes.
-    fn select(&self, wanted: i64, flags: c_int) -> Option<usize> {
-        let mut types = self.messages.iter().map(|(kind, _)| *kind);
-        match wanted {
-            0 => types.next().and(Some(0)),
-            ..0 => types.zip(0..).min().filter(|(kind, _)| *kind <= wanted.saturating_neg()).map(|it| it.1),
-            _ => types.position(|kind| (kind == wanted) == (flags & libc::MSG_EXCEPT == 0)),
-        }
-    }
-}
-
-/// Both methods return `None` if the caller must wait.
-impl Object<Queue> {
-    pub(super) fn send(&mut self, process: u32, date: u64, send: &Send) -> Result<Option<Reply>> {
-        let queue = &mut self.permit(WRITE)?.body;
-        if queue.bytes() + send.text.len() > queue.capacity || queue.messages.len() >= queue.capacity {
-            return if send.flags & IPC_NOWAIT == 0 { Ok(None) } else { fail(libc::EAGAIN) };
-        }
-        queue.messages.push_back((send.kind, send.text.clone()));
-        queue.sent = Use { process, date };
-        Ok(Some(Reply::Done))
-    }
-
-    pub(super) fn receive(&mut self, process: u32, date: u64, receive: &Receive) -> Result<Option<Reply>> {
-        let Receive { out, room, wanted, flags } = *receive;
-        let queue = &mut self.permit(READ)?.body;
-        let Some(position) = queue.select(wanted, flags) else {
-            return if flags & IPC_NOWAIT == 0 { Ok(None) } else { fail(libc::ENOMSG) };
-        };
-        if queue.messages[position].1.len() > room && flags & libc::MSG_NOERROR == 0 {
-            return fail(libc::E2BIG);
-        }
-        let (kind, mut text) = queue.messages.remove(position).expect("it was just found");
-        text.truncate(room);
-        queue.received = Use { process, date };
-        Ok(Some(Reply::Message(out, kind, text)))
-    }
-}
 
 impl SimulatedSyscalls {
     pub(crate) fn msgget(&mut self, call: &mut Call<'_>, key: c_int, flags: c_int) -> Result {

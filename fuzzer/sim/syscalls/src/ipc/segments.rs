@@ -1,16 +1,13 @@
 //! Shared memory. Its segments are files in memory that end with their program.
 
-use super::{Object, Table};
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::layout::{NOBODY, record};
+use crate::node::ipc::Object;
+use crate::node::ipc::segments::Segment;
 use crate::state::SimulatedSyscalls;
 use libc::{EINVAL, c_int, shmid_ds};
 use misrule_kernel::files::memory_file;
-use misrule_tracer::NodeCopy;
-use std::fs::File;
-use std::io;
 use std::os::fd::AsRawFd;
-use std::sync::Arc;
 use syscalls::Sysno as S;
 
 /// The defaults of `kernel.shmmni`, and of both `kernel.shmmax` and `kernel.shmall`.
@@ -22,32 +19,6 @@ const SHM_INFO: c_int = 14;
 const SHM_STAT_ANY: c_int = 15;
 const REMOVED: u32 = 0o1000;
 const LOCKED: u32 = 0o2000;
-
-#[derive(Clone, Default)]
-pub(crate) struct Segment {
-    size: u64,
-    /// It is made when the segment is first attached, since it takes a descriptor of the real machine.
-    memory: Option<Arc<File>>,
-    creator: u32,
-    last_user: u32,
-    attached: u64,
-    detached: u64,
-    /// Each address at which it has ever been attached, on a machine that is not full.
-    places: Vec<Address>,
-}
-
-impl Table<Segment> {
-    pub(crate) fn unshare(&mut self, copy: &NodeCopy) -> io::Result<()> {
-        for memory in self.objects.values_mut().filter_map(|it| it.body.memory.as_mut()) {
-            *memory = copy.file(memory)?;
-        }
-        Ok(())
-    }
-
-    pub(crate) fn list_segments(&self) -> String {
-        self.listing(["shmid", "size"], |segment| segment.size)
-    }
-}
 
 impl SimulatedSyscalls {
     pub(crate) fn shmget(&mut self, call: &mut Call<'_>, key: c_int, size: u64, flags: c_int) -> Result {

@@ -1,103 +1,14 @@
 //! The calls that wait for a semaphore or a message queue. As on Linux, the call that changes an object
 //! completes them, so no later change can take back what a waiter was due.
 
-use super::Ipc;
-use super::queues::{Receive, Send};
-use super::semaphores::Operation;
-use crate::call::{Address, Call, Error, Result, fail};
+use crate::call::{Call, Error, Result};
+use crate::node::ipc::Reply;
+use crate::node::ipc::waits::{Request, Waiter};
 use crate::state::SimulatedSyscalls;
 use libc::c_int;
 use misrule_kernel::State;
-use misrule_tracer::{Life, Memory, Namespace, OnSignal, Outcome};
+use misrule_tracer::{Memory, OnSignal, Outcome};
 use std::time::Duration;
-
-/// What a call wants of an object.
-#[derive(Clone)]
-pub(super) enum Request {
-    Operate(Vec<Operation>),
-    Send(Send),
-    Receive(Receive),
-}
-
-/// How a call has ended.
-#[derive(Clone)]
-pub(super) enum Reply {
-    Done,
-    Failed(c_int),
-    /// The type and the text of a message, and where they go.
-    Message(Address, i64, Vec<u8>),
-}
-
-impl Reply {
-    /// Returns the result of the call.
-    fn hand_over(self, memory: Memory) -> Result<i64> {
-        match self {
-            Self::Done => Ok(0),
-            Self::Failed(code) => fail(code),
-            Self::Message(out, kind, text) => {
-                let written = memory.write(out, &[&kind.to_le_bytes(), &text[..]].concat());
-                written.map(|()| text.len() as i64).ok_or(Error::Code(libc::EFAULT))
-            }
-        }
-    }
-}
-
-#[derive(Clone)]
-pub(super) struct Waiter {
-    thread: u32,
-    process: u32,
-    object: c_int,
-    request: Request,
-    until: Option<Duration>,
-    /// Set once the call is complete. Its thread may run much later.
-    reply: Option<Reply>,
-}
-
-impl Waiter {
-    fn only_awaits_zero(&self) -> bool {
-        matches!(&self.request, Request::Operate(all) if !Operation::any_changes(all))
-    }
-}
-
-impl Ipc {
-    /// `None` if the call must wait.
-    fn attempt(&mut self, waiter: &Waiter) -> Option<Reply> {
-        let Waiter { process, object, .. } = *waiter;
-        let date = self.date;
-        let reply = match &waiter.request {
-            Request::Operate(all) => self.sets.awaited(object).and_then(|it| it.operate(process, date, all)),
-            Request::Send(send) => self.queues.awaited(object).and_then(|it| it.send(process, date, send)),
-            Request::Receive(receive) => {
-                self.queues.awaited(object).and_then(|it| it.receive(process, date, receive))
-            }
-        };
-        reply.unwrap_or_else(|error| match error {
-            Error::Code(code) => Some(Reply::Failed(code)),
-            _ => unreachable!("an object fails only with a code"),
-        })
-    }
-
-    /// Completes the oldest call that can proceed, and returns whether there was one. Those that wait for
-    /// zero come first, since any other may end that state.
-    fn complete_one(&mut self, namespace: &Namespace) -> bool {
-        // Linux takes a stopped process out of the line.
-        let runs = |process| namespace.member(process).is_some_and(|it| it.life == Life::Alive);
-        let mut waiters = std::mem::take(&mut self.waiters);
-        let has_completed = [true, false].into_iter().any(|awaits_zero| {
-            let is_next = |it: &&mut Waiter| it.reply.is_none() && it.only_awaits_zero() == awaits_zero;
-            waiters.iter_mut().filter(is_next).filter(|it| runs(it.process)).any(|waiter| {
-                waiter.reply = self.attempt(waiter);
-                waiter.reply.is_some()
-            })
-        });
-        self.waiters = waiters;
-        has_completed
-    }
-
-    fn take_waiter(&mut self, thread: u32) -> Option<Waiter> {
-        self.waiters.extract_if(.., |it| it.thread == thread).next()
-    }
-}
 
 impl SimulatedSyscalls {
     /// Call it after each change to an object.

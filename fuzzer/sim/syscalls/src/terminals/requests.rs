@@ -1,7 +1,7 @@
 //! The requests of `ioctl_tty(2)`.
 
-use super::End;
 use crate::call::{Address, Call, DONE, Result, fail};
+use crate::node::terminals::End;
 use crate::state::SimulatedSyscalls;
 use libc::{ENOTTY, TCIFLUSH, TCIOFLUSH, c_int};
 use misrule_abi::Fd;

@@ -112,6 +112,15 @@ impl Descriptors {
         String::from_utf8_lossy(&lines).into_owned()
     }
 
+    #[cfg(target_os = "linux")]
+    pub(crate) fn add_watcher(&mut self, first: Fd) -> usize {
+        self.add(Object::Watcher(first), true)
+    }
+
+    pub(crate) fn watcher_changed(&mut self, first: Fd) {
+        self.changed(Object::Watcher(first));
+    }
+
     pub(crate) fn object(&self, fd: Fd) -> Result<Object> {
         self.open.get(&fd).copied().ok_or(Errno(libc::EBADF))
     }

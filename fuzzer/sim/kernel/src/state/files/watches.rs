@@ -6,7 +6,6 @@ use super::masks::{
 };
 use super::tree::Inode;
 #[cfg(target_os = "linux")]
-use crate::state::descriptors::Object;
 use crate::state::{Errno, Result, State, fail};
 use libc::EINVAL;
 use misrule_abi::Fd;
@@ -118,7 +117,7 @@ impl State {
     pub fn new_watcher(&mut self) -> usize {
         let first = self.descriptors.next();
         self.files.watchers.insert(first, Watcher::default());
-        self.descriptors.add(Object::Watcher(first), true)
+        self.descriptors.add_watcher(first)
     }
 
     fn watcher(&mut self, fd: Fd) -> Result<&mut Watcher> {
@@ -148,7 +147,7 @@ impl State {
         let (file, _) = watcher.watches.iter().find(|(_, it)| it.number == number).ok_or(Errno(EINVAL))?;
         watcher.end_watch(&file.clone());
         #[cfg(target_os = "linux")]
-        self.descriptors.changed(Object::Watcher(fd));
+        self.descriptors.watcher_changed(fd);
         Ok(())
     }
 
@@ -190,7 +189,7 @@ impl State {
         for (first, watcher) in &mut self.files.watchers {
             if tell(watcher) {
                 #[cfg(target_os = "linux")]
-                self.descriptors.changed(Object::Watcher(*first));
+                self.descriptors.watcher_changed(*first);
             }
         }
     }

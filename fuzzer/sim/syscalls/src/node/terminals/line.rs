@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// The size of the kernel's `struct termios`: four words of flags, the discipline, and the special
 /// characters.
-pub(super) const SETTINGS: usize = 36;
+pub(crate) const SETTINGS: usize = 36;
 const CHARACTERS_AT: usize = 17;
 /// How many bytes can wait in each direction, and in one line.
 const CAPACITY: usize = 64 << 10;
@@ -23,8 +23,8 @@ enum Flags {
 }
 
 #[derive(Clone)]
-pub(super) struct Line {
-    pub(super) settings: [u8; SETTINGS],
+pub(crate) struct Line {
+    pub(crate) settings: [u8; SETTINGS],
     /// The line that is being typed.
     typed: Vec<u8>,
     /// When the last byte was typed.
@@ -32,7 +32,7 @@ pub(super) struct Line {
     /// What the terminal's program can read. In canonical mode each part is a line, and an empty one is the
     /// end of the input.
     input: VecDeque<Vec<u8>>,
-    pub(super) output: VecDeque<u8>,
+    pub(crate) output: VecDeque<u8>,
 }
 
 impl Default for Line {
@@ -66,39 +66,39 @@ impl Line {
         byte != 0 && self.character(position) == byte
     }
 
-    pub(super) fn configure(&mut self, settings: [u8; SETTINGS]) {
+    pub(crate) fn configure(&mut self, settings: [u8; SETTINGS]) {
         self.settings = settings;
         if !self.has(Flags::Local, ICANON) && !self.typed.is_empty() {
             self.input.push_back(std::mem::take(&mut self.typed));
         }
     }
 
-    pub(super) fn discard_input(&mut self) {
+    pub(crate) fn discard_input(&mut self) {
         self.typed.clear();
         self.input.clear();
     }
 
     /// What `poll` finds. It waits for `VMIN` bytes only if no timer runs.
-    pub(super) fn is_readable(&self) -> bool {
+    pub(crate) fn is_readable(&self) -> bool {
         !self.input.is_empty() && (self.character(libc::VTIME) > 0 || !self.lacks_minimum(usize::MAX))
     }
 
     /// Whether a read of up to `room` bytes waits for more, because of `VMIN`.
-    pub(super) fn lacks_minimum(&self, room: usize) -> bool {
+    pub(crate) fn lacks_minimum(&self, room: usize) -> bool {
         !self.has(Flags::Local, ICANON) && self.input_size() < room.min(self.character(libc::VMIN).into())
     }
 
-    pub(super) fn input_size(&self) -> usize {
+    pub(crate) fn input_size(&self) -> usize {
         self.input.iter().map(Vec::len).sum()
     }
 
-    pub(super) fn has_room_for_output(&self) -> bool {
+    pub(crate) fn has_room_for_output(&self) -> bool {
         self.output.len() < CAPACITY
     }
 
     /// When a read that has begun at this time gives up, if it does. With a `VMIN`, `VTIME` limits only the
     /// pause after a byte.
-    pub(super) fn deadline(&self, begun: Duration) -> Option<Duration> {
+    pub(crate) fn deadline(&self, begun: Duration) -> Option<Duration> {
         let patience = Duration::from_millis(100) * self.character(libc::VTIME).into();
         match self.character(libc::VMIN) {
             _ if self.has(Flags::Local, ICANON) => None,
@@ -139,21 +139,21 @@ impl Line {
     }
 
     /// The terminal's program writes.
-    pub(super) fn print(&mut self, bytes: &[u8]) -> Result<usize> {
+    pub(crate) fn print(&mut self, bytes: &[u8]) -> Result<usize> {
         let taken = bytes.len().min(CAPACITY.saturating_sub(self.output.len()));
         bytes[..taken].iter().for_each(|byte| self.show(*byte));
         if taken == 0 { fail(EAGAIN) } else { Ok(taken) }
     }
 
     /// The other end writes. That may cause signals.
-    pub(super) fn type_in(&mut self, bytes: &[u8], now: Duration, signals: &mut Vec<c_int>) -> Result<usize> {
+    pub(crate) fn type_in(&mut self, bytes: &[u8], now: Duration, signals: &mut Vec<c_int>) -> Result<usize> {
         let taken = bytes.len().min(self.room_for_input());
         self.typed_at = now;
         signals.extend(bytes[..taken].iter().filter_map(|byte| self.take_key(*byte)));
         if taken == 0 { fail(EAGAIN) } else { Ok(taken) }
     }
 
-    pub(super) fn has_room_for_input(&self) -> bool {
+    pub(crate) fn has_room_for_input(&self) -> bool {
         self.room_for_input() > 0
     }
 
@@ -191,7 +191,7 @@ impl Line {
     }
 
     /// The terminal's program reads.
-    pub(super) fn read_input(&mut self, room: usize) -> Result<Vec<u8>> {
+    pub(crate) fn read_input(&mut self, room: usize) -> Result<Vec<u8>> {
         let Some(mut part) = self.input.pop_front() else { return fail(EAGAIN) };
         // These lines were typed before canonical mode ended.
         if !self.has(Flags::Local, ICANON) {
@@ -204,7 +204,7 @@ impl Line {
     }
 
     /// The other end reads.
-    pub(super) fn read_output(&mut self, room: usize) -> Result<Vec<u8>> {
+    pub(crate) fn read_output(&mut self, room: usize) -> Result<Vec<u8>> {
         if self.output.is_empty() {
             return fail(EAGAIN);
         }

@@ -1,13 +1,17 @@
 //! What the programs of a node share, besides their kernel.
 
+pub(crate) mod ipc;
+pub(crate) mod notices;
+pub(crate) mod terminals;
+
 use crate::boot::Boot;
-use crate::ipc::Ipc;
 use crate::locks::Locks;
-use crate::notices::{Notice, Notices};
-use crate::terminals::Terminals;
+use ipc::Ipc;
 use misrule_kernel::files::FileId;
+use notices::{Notice, Notices};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use terminals::Terminals;
 
 /// The state that all programs of a node share, through clones. It ends at a power loss.
 #[derive(Clone, Default)]
