@@ -48,7 +48,7 @@ def simulated(misrule: Path, module: str, tests: list[str], directory: Path) -> 
         "misrule schedule 2",
         "target server 0.1.0",
         "set nodes=1",
-        "set rules=4",
+        "set rules=5",
         "set node=redis-server --hz 1",
         "set client=resp:6379",
         'set requests={"get":{"send":"GET {key}"},"put":{"send":"SET {key} {value}"}}',
