@@ -254,7 +254,7 @@ const COMMANDS: [(&str, &str); 13] = [
 fn wrong_values(option: &str, kind: &str) -> &'static [&'static str] {
     match (option, kind) {
         ("--out" | "--corpus", _) => &["", "x.schedule", "x.schedule/y"],
-        ("--schedule", _) => &[""],
+        ("--schedule" | "--junit", _) => &[""],
         ("--seed" | "--stop-after" | "--workers", _) => &["", "x", "-1", "1.5", "99999999999999999999"],
         (_, "N") => &["", "x", "-1", "1.5", "0", "99999999999999999999"],
         (_, "TIME") => &["", "soon", "-1s", "0", "0ms", "99999999999999999999h"],
