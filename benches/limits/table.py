@@ -134,6 +134,8 @@ def run(misrule: Path, command: str, directory: Path, machine: Machine) -> tuple
             resource.setrlimit(kind, (value, value))
 
     serves = command.startswith("explore")
+    # A run that joins a campaign which has ended is inconclusive, so each machine gets its own.
+    command = command.replace("REDIS/new", f"REDIS/new-{machine.name}")
     environment = {"PATH": "/usr/bin:/bin", "TMPDIR": str(directory / "tmp"), "HOME": str(directory)}
     try:
         ended = subprocess.run(
