@@ -189,9 +189,11 @@ fn a_failure_that_is_only_counted_gets_no_overtime() {
 
 #[test]
 #[ignore = "slow"]
-fn late_data_is_not_counted_as_a_known_loss() {
+fn late_data_is_not_counted_as_a_known_loss_before_or_after_a_resume() {
     let store = after_kills(2);
-    let told = json(&store.fuzz(&format!("{ONLY_KILLS} --executions 16 --steps-max 28")));
+    store.fuzz(&format!("{ONLY_KILLS} --executions 8 --steps-max 28 --out run"));
+    // The campaign must remember that an overtime has withdrawn a verdict.
+    let told = json(&store.folder.run("fuzz --resume run --executions 16 --json"));
     let all = asked(&store);
     let lost = all.iter().filter(|it| it.0 >= 2).count();
     assert!(lost > 2 && all.iter().filter(|it| it.0 == 1).count() > 2, "{all:?}");

@@ -163,6 +163,7 @@ impl Checker<Servers> for ServerChecker {
     fn load(&mut self, saved: &dyn Any) {
         let saved: &Saved = saved.downcast_ref().expect("a snapshot comes from the same target");
         Checker::<Servers>::load(&mut self.listener, &*saved.listener);
+        self.driver.take();
         self.undecided.clone_from(&saved.undecided);
         self.unwatched.clone_from(&saved.unwatched);
     }

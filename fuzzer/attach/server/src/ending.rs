@@ -9,7 +9,7 @@ use crate::exits::STAYS_UP;
 use crate::overtime::Missing;
 use crate::own_checker::{self, Verdict};
 use crate::suite;
-use misrule_engine::may_hurry;
+use misrule_engine::haste::may_hurry;
 use misrule_world::{Choice, Cluster, Direction, Enabled, NO_CLIENT, NodeId, bits, unsupported};
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -9,7 +9,7 @@
 use crate::doubt::Doubt;
 use crate::execution::Execution;
 use crate::waits::{TEN_SECONDS, THREE_SECONDS};
-use misrule_engine::repeats;
+use misrule_engine::haste;
 use misrule_world::{Cluster, Direction, cancel};
 use std::time::Duration;
 
@@ -149,7 +149,7 @@ impl Overtime {
             _ if self.is_settled || may_have_come => execution.give_up(Doubt::Late),
             _ => return suspended.clone(),
         };
-        repeats::note_withdrawn();
+        haste::note_withdrawn();
         cleared
     }
 }

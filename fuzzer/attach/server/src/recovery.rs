@@ -12,7 +12,8 @@ use crate::lag::{Lack, source_of};
 use crate::overtime::{Missing, Overtime};
 use crate::verdict::{Facts, Round, Source, Verdict, judge};
 use crate::waits::THREE_SECONDS;
-use misrule_engine::{MAY_LAG, may_hurry, may_hurry_to, repeats};
+use misrule_engine::MAY_LAG;
+use misrule_engine::haste::{is_expected, may_hurry};
 use misrule_world::{
     Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, ServerFault, Violation, bits, unsupported,
 };
@@ -343,7 +344,7 @@ impl RecoveryDriver {
             Verdict::Loss => Direction::Failed(self.loss(facts.passed, execution)),
             _ => return verdict,
         };
-        if may_hurry_to(&end) { hurried } else { verdict }
+        if is_expected(&end) && may_hurry() { hurried } else { verdict }
     }
 
     /// Notes which nodes have served in a round of reads, and what they lack.
@@ -414,7 +415,7 @@ impl RecoveryDriver {
 /// Whether a verdict needs no overtime, because nobody will see it as it is.
 fn may_end_early(verdict: &Direction, execution: &Execution) -> bool {
     // With a doubt about the server, the verdict would become an error that ends the campaign.
-    may_hurry() || repeats::is_only_counted(&execution.excuses.blame.judge_recovery(verdict.clone()))
+    may_hurry() || is_expected(&execution.excuses.blame.judge_recovery(verdict.clone()))
 }
 
 /// The end of the phase, after the checks that wait for it.

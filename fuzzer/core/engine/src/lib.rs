@@ -32,11 +32,11 @@ pub mod explain;
 mod failure;
 mod fingerprint;
 mod fit;
+pub mod haste;
 mod minimize;
 mod numbers;
 mod recover;
 mod repair;
-pub mod repeats;
 mod replay;
 pub mod sampler;
 mod snapshot_cache;
@@ -61,8 +61,7 @@ pub use fingerprint::Fingerprint;
 pub use fit::{Fitter, Script};
 pub use minimize::item::Item;
 pub use minimize::{
-    Attempt, Attempts, Budget, Minimized, Minimizer, ShouldContinue, may_hurry, may_hurry_to, minimize,
-    minimize_with,
+    Attempt, Attempts, Budget, Minimized, Minimizer, ShouldContinue, minimize, minimize_with,
 };
 pub use numbers::Numbers;
 pub use recover::recover;

@@ -11,7 +11,7 @@ use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
 use crate::until::FailureNames;
 use misrule_engine::bugs::{Bug, Excuse, OnBase};
-use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Profile, Varied, tactics_in};
+use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Profile, Varied};
 use misrule_world::{Expectation, FacetId, FaultProfile, Key, Run, Schedule, Setup, SetupError, Target, mix};
 use std::sync::Arc;
 
@@ -303,14 +303,6 @@ impl Campaign<'_> {
     /// Whether failures with one fingerprint can count as several. That takes minimal schedules.
     pub(crate) fn tells_bugs_apart(&self) -> bool {
         self.target.capabilities().replays_exactly && self.options.minimize != Budget::NONE
-    }
-
-    /// Whether no failure but the first with each fingerprint is confirmed, examined or saved. That pays
-    /// only where confirming one means to boot processes.
-    pub(crate) fn only_counts_repeats(&self) -> bool {
-        tactics_in(self.target.capabilities()).copier().is_some()
-            && !self.tells_bugs_apart()
-            && !self.has_excuses()
     }
 
     /// Whether the regression corpus has an entry with this failure's fingerprint, and a similar profile if

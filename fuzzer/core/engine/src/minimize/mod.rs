@@ -10,11 +10,12 @@
 //! It terminates because the best schedule only gets simpler in a well-founded order ([`is_simpler`]), and
 //! the local search ends after a number of steps without a gain.
 
+mod attempt;
 mod candidate;
 mod cone;
+mod confirm;
 mod delete;
 mod expand;
-mod haste;
 pub(crate) mod item;
 mod missing;
 mod mutate;
@@ -30,18 +31,16 @@ mod simpler;
 mod slow_targets;
 mod unroll;
 
-pub use haste::{may_hurry, may_hurry_to};
 pub(crate) use settings::{ShrunkSetup, minimize_with_settings};
 
 use crate::capture::Capture;
-use crate::execute::apart;
 use crate::fingerprint::Fingerprint;
+use crate::haste::Haste;
 use crate::replay::Trace;
 use crate::{examination_of, tactics_of};
-use candidate::{Candidate, ItemRun, Pick, Repair};
-use haste::{Confirmed, Haste};
+use candidate::{Candidate, ItemRun, Repair};
+use confirm::Confirmed;
 use item::{Item, choices_of, items_of};
-use misrule_models::stable_hash;
 use misrule_world::{Choice, Enabled, Run, Violation, Watch};
 use prefixes::Prefixes;
 use simpler::is_simpler;
@@ -120,7 +119,7 @@ pub fn minimize(
     let prefixes = tactics_of(run.enabled()).copier().map(Prefixes::new);
     let mut search = Minimizer::new(run, executor, choices, budget, should_continue);
     search.items.prefixes = prefixes;
-    let haste = Haste::begin(fingerprint);
+    let haste = Haste::minimizing(fingerprint);
     let mut started = search.start();
     if let Some(haste) = haste.if_used() {
         match started.map(|()| search.minimize_hastily(haste, choices)) {
@@ -225,7 +224,7 @@ pub struct Minimizer<'a> {
     current: Vec<Item>,
     /// The simplest schedule so far. It only changes to one that [`is_simpler`].
     best: Vec<Item>,
-    /// What the caller sees in its place, while `best` rests on [early verdicts](haste).
+    /// What the caller sees in its place, while `best` rests on [early verdicts](crate::haste).
     confirmed: Option<Confirmed>,
     /// The kinds of faults in the schedule that was found, as a bit set. The search adds no others: they
     /// could lead to another bug.
@@ -417,90 +416,5 @@ impl<'a> Minimizer<'a> {
 
     fn choices(&self) -> Vec<Choice> {
         choices_of(&self.current)
-    }
-
-    fn fails(&mut self, candidate: &Candidate<'_>) -> bool {
-        self.fails_with(candidate, &mut |_| None)
-    }
-
-    /// Whether a candidate fails in the wanted way. `pick` fills its gaps.
-    fn fails_with(&mut self, candidate: &Candidate<'_>, pick: &mut Pick<'_>) -> bool {
-        let fails = match &mut self.executor {
-            Executor::InProcess(wanted) => {
-                self.violation = apart(self.run, |run| self.items.execute(run, *wanted, candidate, pick));
-                let is_same = self.violation.as_ref().map(Fingerprint::of) == Some(wanted.fingerprint)
-                    && wanted.allows_end_of(&self.items.executed);
-                // Reject a candidate that loses exact replay, however short it is.
-                is_same && (!self.is_exact() || self.run.enabled().is_exact())
-            }
-            Executor::External(attempt) => {
-                let executed = attempt(&choices_of(candidate.items));
-                self.items.executed = items_of(executed.as_deref().unwrap_or_default());
-                executed.is_some()
-            }
-        };
-        self.spend(self.items.executed.len() as u64 + u64::from(self.items.recovering));
-        fails
-    }
-
-    /// Counts an execution of this many steps, and asks whether to go on.
-    fn spend(&mut self, steps: u64) {
-        self.executions += 1;
-        // The start counts as a step, so that even empty executions use up the budget.
-        self.steps += steps + 1;
-        let best = self.confirmed.as_ref().map_or(&self.best, |confirmed| &confirmed.items);
-        let attempts = Attempts { executions: self.executions, best };
-        self.stopped |= !(self.should_continue)(&attempts);
-    }
-
-    /// Whether each candidate starts processes, which may not be deterministic.
-    fn is_slow(&self) -> bool {
-        match self.executor {
-            // Only processes are traced.
-            Executor::InProcess(wanted) => wanted.watch.trace,
-            Executor::External(_) => true,
-        }
-    }
-
-    /// Whether the processes ran under the tracer's full control, and so replay exactly.
-    fn is_exact(&self) -> bool {
-        self.captured.as_ref().is_some_and(|(_, capture)| capture.is_exact())
-    }
-
-    /// Executes a candidate with each repair that could change its outcome. Accepts the executed steps if
-    /// they fail the same way and `better` prefers them to the current schedule.
-    fn attempt(&mut self, items: &[Item], better: fn(&[Item], &[Item]) -> bool) -> bool {
-        let is_slow = self.is_slow();
-        // If processes replay exactly, no candidate runs twice, not even to prove that the schedule is
-        // minimal.
-        let key = stable_hash(&(choices_of(items), self.is_pinned, is_slow.then(|| item::senders(items))));
-        if (!is_slow || self.is_exact()) && self.tried.contains(&key) {
-            return false;
-        }
-        // A candidate that grows beyond the current schedule cannot be better, so it may end there.
-        let limit = if is_slow { usize::MAX } else { self.current.len() };
-        // Slow targets get only one repair. If nodes have their own clock, any deletion moves later messages
-        // to other steps, so that repair is `Similar`.
-        let mut repair =
-            Some(if self.run.enabled().timing().is_some() { Repair::Similar } else { Repair::InFront });
-        let mut has_failed = false;
-        while let Some(now) = repair {
-            if self.fails(&Candidate::of(items, now, limit)) {
-                if better(&self.items.executed, &self.current) {
-                    self.accept();
-                    self.confirm_large_gain();
-                    return true;
-                }
-                has_failed = true;
-            }
-            repair = self.items.next_repair(now).filter(|_| !is_slow && !self.exhausted());
-            // Steps that a repair adds have no pins.
-            repair = repair.filter(|next| *next < Repair::InsertMissing || !self.is_pinned);
-        }
-        // A candidate that fails may still be better than a later schedule, or under another `better`.
-        if !has_failed {
-            self.tried.insert(key);
-        }
-        false
     }
 }

@@ -19,7 +19,7 @@ use libafl::executors::{Executor, ExitKind, HasObservers};
 use libafl::state::HasExecutions;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::tuples::RefIndexable;
-use misrule_engine::repeats::Counting;
+use misrule_engine::haste::Haste;
 use misrule_engine::sampler::DiskStats;
 use misrule_engine::{Chooser, Combination, Mode, Watcher, apart, execute, resume};
 use misrule_world::function_coverage::FunctionCollector;
@@ -94,7 +94,7 @@ impl<'a> WorldExecutor<'a> {
         let until = recipe.depth().saturating_add(input.steps).min(self.settings.steps_max);
         let origin = recipe.parent().filter(|_| self.settings.has_snapshots);
         if let Some(copier) = self.settings.copier {
-            let only_counts = self.campaign.only_counts_repeats();
+            let only_counts = self.settings.only_counts_repeats;
             let is_reported = &|fingerprint| {
                 seen.is_next_minimized(fingerprint)
                     && !(only_counts && seen.counts.contains_key(&fingerprint))
@@ -232,10 +232,10 @@ impl<EM, Z> Executor<EM, Candidate, State, Z> for WorldExecutor<'_> {
         let refused = |error: SetupError| Error::illegal_state(error.0);
         self.enter(input.recipe.combination).map_err(refused)?;
         let seen: &Seen = state.metadata()?;
-        let may_end_early = self.campaign.only_counts_repeats();
-        let counting = Counting::begin(if may_end_early { seen.may_end_early() } else { BTreeSet::new() });
+        let counted = if self.settings.only_counts_repeats { seen.may_end_early() } else { BTreeSet::new() };
+        let haste = Haste::counting(counted);
         self.execute(input, state.metadata()?, seen).map_err(refused)?;
-        if counting.has_withdrawn() {
+        if haste.has_withdrawn() {
             state.metadata_mut::<Seen>()?.has_withdrawn = true;
         }
         let observed = &self.observers.0.observed;

@@ -314,6 +314,10 @@ impl<'a> FuzzLoop<'a> {
         counts.get(&fingerprint).copied().unwrap_or(0)
     }
 
+    pub(crate) fn only_counts_repeats(&self) -> bool {
+        self.executor.settings.only_counts_repeats
+    }
+
     /// Counts a failure that was found outside the loop. Returns whether it is worth minimizing.
     pub(crate) fn count(&mut self, fingerprint: Fingerprint) -> bool {
         self.state.metadata_mut::<Seen>().is_ok_and(|seen| seen.count(fingerprint))

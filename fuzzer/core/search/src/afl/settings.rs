@@ -36,6 +36,9 @@ pub(crate) struct Settings {
     pub(crate) numbers: &'static Numbers,
     /// Set if snapshots are copies of processes.
     pub(crate) copier: Option<&'static dyn Copier>,
+    /// Whether no failure but the first with each fingerprint is confirmed, examined or saved. That pays only
+    /// where confirming one means to boot processes.
+    pub(crate) only_counts_repeats: bool,
     pub(crate) has_scenario: bool,
     pub(crate) recovery: RecoveryWhen,
     /// Longest execution, in steps.
@@ -81,6 +84,9 @@ impl Settings {
             roots_per_seed: target.capabilities().has_own_randomness.then_some(ROOTS_PER_SEED),
             numbers: tactics.numbers(),
             copier: tactics.copier(),
+            only_counts_repeats: tactics.copier().is_some()
+                && !campaign.tells_bugs_apart()
+                && !campaign.has_excuses(),
             has_scenario: target.watched().is_some(),
             recovery: options.recovery,
             steps_max: options.steps_max,

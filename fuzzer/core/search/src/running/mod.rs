@@ -1,28 +1,27 @@
 //! Runs one task: replays its entry of the regression corpus or its seeds, or searches until its budget is
 //! spent.
 
+mod failures;
+
 use crate::afl::{Focus, FuzzLoop, Seen, Settings, Start};
 use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::following::{Following, SpecCache, SpecSampler};
-use crate::found::Found;
 use crate::kept::KeptExecution;
 use crate::measuring::Measuring;
-use crate::outline::{Outline, Outlines};
+use crate::outline::Outlines;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Find;
 use crate::signal::{GOALS, concerns_goal};
 use crate::snapshot_use::SnapshotUse;
 use crate::snapshots::Snapshots;
 use crate::strategy::{Strategy, StrategyEntry, TaskSizing};
-use crate::summary::Summary;
 use crate::task::{Place, Task, TaskResult};
 use crate::varying::Worlds;
-use misrule_engine::bugs::weakenings;
-use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded, tactics_in, tactics_of};
+use misrule_engine::{Combination, Fingerprint, Source, replay_recorded, tactics_in};
 use misrule_world::machine::left_behind;
 use misrule_world::observe::error_of;
-use misrule_world::{Choice, Enabled, Expectation, Setup, Violation, Vocabulary, mix};
+use misrule_world::{Enabled, Expectation, Setup, Violation, Vocabulary, mix};
 use std::ops::ControlFlow;
 
 /// After this many executions without a step, the empty schedule is taken to be the only one.
@@ -366,19 +365,7 @@ impl TaskRunner<'_> {
                 }
                 other => other,
             })?;
-            let fingerprint = Fingerprint::of(violation);
-            let is_new = self.fuzz.seen(fingerprint) == 1;
-            let is_solution = is_solution && (is_new || !self.campaign.only_counts_repeats());
-            let solution = is_solution.then(|| (violation.clone(), observed.choices()));
-            let capture = || observed.capture.clone().or_else(|| observed.trace.capture(self.fuzz.run()));
-            let captured = is_new.then(capture).flatten();
-            self.count(fingerprint);
-            if let Some((violation, choices)) = solution {
-                self.found(violation, choices, is_new, captured);
-            } else if let Some(outlier) = self.first_without_need().or_else(|| self.outlier()) {
-                self.observer.failed(&outlier);
-                self.result.found.push(outlier);
-            }
+            self.record_failure(is_solution);
         }
         self.follow()?;
         if self.is_cut() {
@@ -431,81 +418,5 @@ impl TaskRunner<'_> {
             self.found(violation, choices, self.fuzz.seen(fingerprint) == 1, None);
         }
         Ok(())
-    }
-
-    fn count(&mut self, fingerprint: Fingerprint) {
-        self.result.summary.digest(fingerprint.0);
-        *self.result.seen.entry(fingerprint).or_default() += 1;
-    }
-
-    /// Whether a slow task has a failure that may end the campaign, unless an open bug excuses it. With one
-    /// worker, that could only be tested minutes later.
-    fn awaits_excuse(&self) -> bool {
-        let is_urgent = |found: &Found| found.lacks_need || self.fuzz.seen(found.fingerprint) == 1;
-        self.campaign.target.capabilities().is_slow
-            && self.campaign.has_excuses()
-            && self.result.found.iter().any(|found| is_urgent(found) && self.campaign.waits_for(found))
-    }
-
-    /// Adds a failure that may be worth minimizing to the result, and tells the observer.
-    fn found(&mut self, violation: Violation, choices: Vec<Choice>, is_new: bool, captured: Option<Capture>) {
-        let found = Found { captured, ..self.last_as_found(violation, choices) };
-        self.observer.failed(&found);
-        self.counted += usize::from(is_new && self.campaign.ends_with(&found));
-        self.result.found.push(found);
-    }
-
-    /// The last execution, if it is this task's first with its fingerprint that lacks a need of the open
-    /// bugs.
-    fn first_without_need(&self) -> Option<Found> {
-        let observed = self.fuzz.observed();
-        let violation = observed.execution.violation.as_ref()?;
-        self.campaign.options.bugs.iter().find(|bug| bug.covering(violation).next().is_some())?;
-        let fingerprint = Fingerprint::of(violation);
-        if self.result.found.iter().any(|found| found.lacks_need && found.fingerprint == fingerprint) {
-            return None;
-        }
-        let found =
-            Some(self.last_as_found(violation.clone(), observed.choices())).filter(|it| it.lacks_need)?;
-        let captured = observed.capture.clone().or_else(|| observed.trace.capture(self.fuzz.run()));
-        Some(Found { captured, ..found })
-    }
-
-    /// Whether open bugs name the property that the last execution has broken, and it lacks a need of each or
-    /// has a fault under its `unless`.
-    fn lacks_need(&self, violation: &Violation, choices: &[Choice]) -> bool {
-        let mut rules = self.campaign.options.bugs.iter().flat_map(|bug| bug.covering(violation)).peekable();
-        let setup = rules.peek().and_then(|_| self.campaign.setup_of(self.fuzz.observed().combination).ok());
-        let Some(setup) = setup else { return false };
-        let run = self.fuzz.run();
-        let weaker: Vec<Vec<Choice>> = weakenings(tactics_of(run.enabled()), choices).collect();
-        !rules.any(|rule| {
-            let has_needs = |it: &[Choice]| rule.is_in(self.campaign.target, &setup, run.vocabulary(), it);
-            (has_needs(choices) || weaker.iter().any(|it| has_needs(it)))
-                && !rule.has_further_fault(run.vocabulary(), choices)
-        })
-    }
-
-    /// Notes the outline of the last execution, and returns the execution if it fails unlike earlier ones.
-    fn outlier(&mut self) -> Option<Found> {
-        let observed = self.fuzz.observed();
-        let violation = observed.execution.violation.as_ref().filter(|_| self.campaign.tells_bugs_apart())?;
-        let fingerprint = Fingerprint::of(violation);
-        if !self.outlines.has_room(fingerprint, self.fuzz.seen(fingerprint)) {
-            return None;
-        }
-        let choices = observed.choices();
-        let outline = Outline::of(&choices);
-        let is_new = self.outlines.add(fingerprint, &outline);
-        is_new.then(|| self.last_as_found(violation.clone(), choices).into_outlier(outline))
-    }
-
-    fn last_as_found(&self, violation: Violation, choices: Vec<Choice>) -> Found {
-        let Summary { executions, steps, .. } = self.result.summary;
-        // An entry of the regression corpus counts no execution, and has its seed in its header.
-        let seed = (self.progress.executions > 0).then(|| self.fuzz.observed().draws);
-        let combination = self.fuzz.observed().combination;
-        let lacks_need = self.lacks_need(&violation, &choices);
-        Found { seed, combination, lacks_need, ..Found::new(violation, choices, executions, steps) }
     }
 }

@@ -1,63 +1,18 @@
-//! Lets a target give its verdict early while a failure is minimized.
+//! Confirms schedules that rest on [early verdicts](crate::haste).
 //!
-//! A liveness phase of servers waits for minutes before it calls data lost, and each candidate that fails
-//! would pay for that again. An early verdict may take late data for lost, so the minimizer reveals no such
-//! result until a complete execution has confirmed it.
+//! The minimizer reveals no such schedule until it has failed in a complete execution, from the boot on.
 
 use super::candidate::{Candidate, Repair};
 use super::item::{Item, choices_of, items_of};
 use super::{Minimized, Minimizer};
-use crate::fingerprint::Fingerprint;
-use crate::recover::fingerprint_of;
-use misrule_world::{Choice, Direction};
-use std::cell::Cell;
+use crate::haste::{Haste, without_haste};
+use misrule_world::Choice;
 
 /// A schedule is confirmed each time that it has shrunk by this factor, so that a deadline does not take all
 /// gains.
 const LARGE_GAIN: usize = 4;
 /// A shorter one is not worth a complete execution before the last.
 const WORTH_CONFIRMING: usize = 16;
-
-thread_local! {
-    /// `None` unless a verdict may come early; then, whether one has.
-    static WAS_USED: Cell<Option<bool>> = const { Cell::new(None) };
-    /// The failure of the last minimization that has begun.
-    static WANTED: Cell<Option<Fingerprint>> = const { Cell::new(None) };
-}
-
-/// Whether the target may now report a failure that more time could still clear. Ask only if it then does.
-pub fn may_hurry() -> bool {
-    WAS_USED.set(WAS_USED.get().map(|_| true));
-    WAS_USED.get().is_some()
-}
-
-/// Like [`may_hurry`], but only if this end of a liveness phase is the failure that is minimized.
-pub fn may_hurry_to(end: &Direction) -> bool {
-    fingerprint_of(end) == WANTED.get() && may_hurry()
-}
-
-/// Verdicts may come early while this lives.
-pub(super) struct Haste(());
-
-impl Haste {
-    pub(super) fn begin(wanted: Fingerprint) -> Self {
-        debug_assert_eq!(WAS_USED.get(), None, "minimizations do not nest");
-        WAS_USED.set(Some(false));
-        WANTED.set(Some(wanted));
-        Self(())
-    }
-
-    /// Keeps it only if a verdict has come early.
-    pub(super) fn if_used(self) -> Option<Self> {
-        (WAS_USED.get() == Some(true)).then_some(self)
-    }
-}
-
-impl Drop for Haste {
-    fn drop(&mut self) {
-        WAS_USED.set(None);
-    }
-}
 
 /// The simplest schedule that has failed in a complete execution.
 pub(super) struct Confirmed {
@@ -77,10 +32,7 @@ impl Minimizer<'_> {
         let guess = self.finish();
         drop(haste);
         let is_refuted = self.confirmed.as_ref().is_some_and(|confirmed| confirmed.is_last);
-        // The same execution shows that the result does not depend on snapshots.
-        let prefixes = self.items.prefixes.take();
         let fails = !is_refuted && self.fails_completely(&items_of(&guess.choices));
-        self.items.prefixes = prefixes;
         let choices = choices_of(&self.confirmed.take().expect("it was set above").items);
         let executions = self.executions;
         if fails {
@@ -106,11 +58,11 @@ impl Minimizer<'_> {
         }
     }
 
-    /// Goes on from a schedule if it fails without an early verdict.
+    /// Goes on from a schedule if it fails without an early verdict and without a snapshot.
     fn fails_completely(&mut self, items: &[Item]) -> bool {
-        let haste = WAS_USED.take();
-        let fails = self.fails(&Candidate::of(items, Repair::InFront, usize::MAX));
-        WAS_USED.set(haste);
+        let prefixes = self.items.prefixes.take();
+        let fails = without_haste(|| self.fails(&Candidate::of(items, Repair::InFront, usize::MAX)));
+        self.items.prefixes = prefixes;
         if fails {
             self.accept();
         }
