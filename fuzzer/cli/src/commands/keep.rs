@@ -43,7 +43,7 @@ const MANIFEST: &str = "manifest.json";
                   misrule keep runs/omnipaxos/latest   # all new failures of a run"
 )]
 pub(super) struct Arguments {
-    /// The failure: its ID, looked up below runs/; or the path of its directory or schedule; or a run
+    /// The failure: its ID, looked up in runs/TARGET/; or the path of its directory or schedule; or a run
     /// directory
     failure: String,
     /// Name of the new file, without its ending [default: the property and the first digits of the

@@ -4,7 +4,6 @@ use super::fuzz::WorkerFlags;
 use super::{SpecFlags, write_json};
 use crate::clock::{Stopwatch, today};
 use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN};
-use crate::folder::write;
 use crate::server_tests::tests_of;
 use crate::session::Session;
 use crate::{interrupt, numbers};
@@ -16,6 +15,7 @@ use misrule_campaign::regress::{
 };
 use misrule_files::bugs::{BugFile, State};
 use misrule_files::listing::misnamed_below;
+use misrule_host::files::Report;
 use misrule_host::project;
 use misrule_report::terminal::clean;
 use serde_json::{Value, json};
@@ -85,6 +85,7 @@ pub(super) struct Arguments {
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    let junit_file = arguments.junit.as_deref().map(|file| Report::check(session, file)).transpose()?;
     let folder = arguments.folder.clone().unwrap_or_else(|| project::directory(session, "corpus"));
     let (mut files, mut bugs) = list(session, folder)?;
     let fixed = arguments.fixed.as_deref().map(|name| take_bug(&mut bugs, name)).transpose()?;
@@ -135,10 +136,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         writeln!(session.out, " seconds={seconds:.1}")?;
     }
     print_errors(session, &tested)?;
-    if let Some(file) = &arguments.junit {
-        let path = session.at(file);
-        path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
-        write(&path, &junit(&tested, &session.name))?;
+    if let Some(file) = junit_file {
+        file.write(&junit(&tested, &session.name))?;
     }
     if tested.len() == files.len() && arguments.repair && interrupt::requested() {
         session.warn("interrupted: not all repairs were tried")?;

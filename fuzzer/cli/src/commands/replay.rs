@@ -34,7 +34,7 @@ use std::path::PathBuf;
                   misrule replay found.schedule --spec Map.tla\n  \
                   gdb --args misrule replay found.schedule --break 17   # then: break misrule_break")]
 pub(super) struct Arguments {
-    /// The schedules; the first digits of a failure's fingerprint will do
+    /// The schedules; a failure's ID, or the first digits of its fingerprint, will do
     #[arg(required = true)]
     files: Vec<PathBuf>,
     /// Print the target's own log, by step and node; with --full, after the steps

@@ -17,7 +17,7 @@ use std::path::PathBuf;
 #[command(after_help = "Examples:\n  misrule show 63b7d7bb\n  \
                   misrule show found.schedule --why 17\n  misrule show found.schedule --full")]
 pub(super) struct Arguments {
-    /// The schedule, or the first digits of a failure's fingerprint
+    /// The schedule, or a failure's ID or the first digits of its fingerprint
     file: PathBuf,
     /// Show only the steps that directly led to STEP
     #[arg(long, value_name = "STEP", value_parser = numbers::amount::<usize>)]

@@ -176,6 +176,21 @@ fn an_output_folder_must_be_new_and_writable() {
 }
 
 #[test]
+fn an_unwritable_junit_file_is_refused_before_the_work() {
+    let sandbox = Sandbox::new();
+    sandbox.write("corpus/README.md", "");
+    for command in ["fuzz toy", "regress"] {
+        for file in ["corpus", "corpus/README.md/new/junit.xml"] {
+            let ran = sandbox.run(&format!("{command} --junit {file}"));
+            assert!(ran.err.contains(&format!("cannot write {file}: ")), "{command}: {}", ran.err);
+            assert_eq!((ran.code, &*ran.out), (74, ""), "{command}");
+        }
+    }
+    sandbox.run("fuzz toy --out new/run --junit new/run/junit.xml");
+    assert!(sandbox.read("new/run/junit.xml").contains("<testsuite"));
+}
+
+#[test]
 fn help_and_version_are_no_errors() {
     let sandbox = Sandbox::new();
     let ran = sandbox.run("--version");

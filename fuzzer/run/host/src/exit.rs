@@ -36,9 +36,11 @@ Exit codes:
        liveness phase had no verdict, or campaigns of an experiment were lost
     3  a replay diverged: the target is nondeterministic, or its code has changed
    64  bad command line
-   65  bad input file, with position; or a node made a call that is not simulated
+   65  bad input file, with position; a wrong set-up of a server; or a node made a call that is
+       not simulated
    70  internal error, please report it
-   74  a write failed, or the machine ran out of something; earlier results are kept
+   74  a write failed, the machine ran out of something, or a server was killed from outside;
+       earlier results are kept
   130  interrupted, results saved";
 
 /// Longer errors are cut.

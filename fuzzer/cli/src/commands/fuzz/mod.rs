@@ -14,7 +14,7 @@ use crate::session::Session;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use misrule_campaign::{Audience, Finished, Limits, Named, Options, Start};
-use misrule_host::files::write;
+use misrule_host::files::Report;
 use misrule_host::renamed::{LIVENESS, STRATEGY};
 use misrule_search::{COMMON_SIGNALS, Conformance, RecoveryWhen, SIGNALS, SnapshotUse, StrategyEntry};
 use serde_json::Value;
@@ -349,12 +349,11 @@ pub(super) fn run(
     named: Option<Named>,
 ) -> Result<u8, Error> {
     let target = session.target_or_only(arguments.target.as_deref())?;
+    let junit_file = arguments.junit.as_deref().map(|file| Report::check(session, file)).transpose()?;
     let finished = misrule_campaign::run(session, target, &Options { named, ..arguments.options() })?;
     let code = print(session, &finished)?;
-    if let Some(file) = &arguments.junit {
-        let path = session.at(file);
-        path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
-        write(&path, &junit::junit(&finished, &session.name))?;
+    if let Some(file) = junit_file {
+        file.write(&junit::junit(&finished, &session.name))?;
     }
     Ok(code)
 }

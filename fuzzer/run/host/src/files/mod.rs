@@ -145,6 +145,38 @@ pub fn check_new(session: &Session<'_>, shown: &Path) -> Result<(), Error> {
         .map_err(|error| problem(error.to_string()).caused_by(&error))
 }
 
+/// A file that a command replaces when its work is done.
+pub struct Report(PathBuf);
+
+impl Report {
+    /// Checks that the file can be written. It creates no directory yet, since one may be that of `--out`,
+    /// which must be new.
+    ///
+    /// # Errors
+    /// It is a directory, or the nearest directory above it is not writable.
+    pub fn check(session: &Session<'_>, shown: &Path) -> Result<Self, Error> {
+        let path = session.at(shown);
+        let is_new = |it: &&Path| !it.as_os_str().is_empty() && !it.exists();
+        let checked = if path.is_dir() {
+            Err(ErrorKind::IsADirectory.into())
+        } else {
+            let first = path.ancestors().take_while(is_new).last().unwrap_or(&path);
+            create_part(first).and_then(|(part, _)| fs::remove_file(part))
+        };
+        checked.map_err(|error| unwritten(shown, &error))?;
+        Ok(Self(path))
+    }
+
+    /// Writes the file, and creates its directories.
+    ///
+    /// # Errors
+    /// Writing failed.
+    pub fn write(&self, text: &str) -> Result<(), Error> {
+        self.0.parent().map_or(Ok(()), fs::create_dir_all).map_err(|error| unwritten(&self.0, &error))?;
+        write(&self.0, text)
+    }
+}
+
 /// A path quoted for a shell.
 pub fn quoted(path: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+=:@".contains(c);
