@@ -1,7 +1,6 @@
 """Moves bytes through pipes, sockets, terminals and the objects of System V. Linux and misrule must agree."""
 
 import ctypes
-import errno
 import fcntl
 import os
 import pty
@@ -13,22 +12,15 @@ import termios
 import threading
 import time
 import tty
+from pathlib import Path
+
+from outcomes import attempt, checked
 
 libc = ctypes.CDLL(None, use_errno=True)
 libc.shmat.restype = ctypes.c_long
 ROOM = ctypes.create_string_buffer(512)
 REMOVE, STATUS, GET_VALUE, NO_WAIT, UNDO = 0, 2, 12, 0o4000, 0x1000
-
-
-def checked(result):
-    return errno.errorcode[ctypes.get_errno()] if result < 0 else result
-
-
-def attempt(function, *arguments):
-    try:
-        return function(*arguments)
-    except OSError as error:
-        return errno.errorcode[error.errno]
+UTF8 = 0o40000
 
 
 def connected():
@@ -181,6 +173,101 @@ def terminals():
     yield os.read(master, 99), os.write(master, b"\x03"), os.wait()[1]
 
 
+def line_editing():
+    def typed(keys, inputs=0, local=0, end=b"\0"):
+        master, slave = os.openpty()
+        settings = termios.tcgetattr(slave)
+        settings[0] ^= inputs
+        settings[3] ^= local
+        settings[6][termios.VEOL] = end
+        termios.tcsetattr(slave, termios.TCSANOW, settings)
+        os.write(master, keys)
+        line = os.read(slave, 99)
+        time.sleep(0.05)
+        return line, os.read(master, 99)
+
+    yield typed(b"ab c_d. \x17x\x16\x04\x16\x03\x7fy\n"), typed(b"ab\x12c\x15d\n")
+    yield typed(b"a\x17\x16\n", local=termios.IEXTEN), typed(b"ab\x03c\n", local=termios.NOFLSH)
+    yield typed(b"secret\n", local=termios.ECHO | termios.ECHONL), typed("aé\x7f\n".encode(), inputs=UTF8)
+    yield typed(b"a\rb\n", inputs=termios.IGNCR), typed(b"a\nb;", inputs=termios.INLCR, end=b";")
+    master, slave = os.openpty()
+    os.write(master, b"\x04")
+    select.select([slave], [], [])
+    tty.setraw(slave, termios.TCSANOW)
+    yield os.read(slave, 9), attempt(os.write, os.open(os.ttyname(slave), os.O_RDONLY | os.O_NOCTTY), b"a")
+    os.write(master, b"old")
+    select.select([slave], [], [])
+    os.close(master)
+    yield os.isatty(slave), os.read(slave, 9)
+
+
+def terminal_signals():
+    def session(lead, act=lambda master: None):
+        leader, master = pty.fork()
+        if leader == 0:
+            signal.signal(signal.SIGINT, signal.SIG_DFL)
+            os.write(1, b"-")
+            os._exit(lead())
+        os.read(master, 1)
+        time.sleep(0.05)
+        act(master)
+        return os.waitpid(leader, 0)[1]
+
+    def read():
+        return len(os.read(0, 9))
+
+    def resize():
+        got = []
+        signal.signal(signal.SIGWINCH, lambda *_: got.append(1))
+        fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack("4H", 5, 5, 0, 0))
+        os.getppid()
+        return len(got)
+
+    def detach():
+        if os.fork() == 0:
+            fcntl.ioctl(0, termios.TIOCNOTTY)
+            os._exit(attempt(os.open, "/dev/tty", os.O_RDWR) == "ENXIO")
+        return os.wait()[1] >> 8
+
+    yield session(read, lambda master: os.write(master, b"\x03yes\n")), session(resize), session(detach)
+
+
+def closed_while_read():
+    master, slave = os.openpty()
+    got = []
+    reader = threading.Thread(target=lambda: got.append(attempt(os.read, master, 9)))
+    reader.start()
+    time.sleep(0.2)
+    os.close(master)
+    time.sleep(0.05)
+    yield attempt(os.write, slave, b"a"), reader.join(), got
+
+
+def owners():
+    with socket.socket() as own:
+        yield fcntl.fcntl(own, fcntl.F_SETOWN, os.getpid()), fcntl.fcntl(own, fcntl.F_GETOWN) == os.getpid()
+
+
+def listings():
+    made = {"msg": libc.msgget(0, 0o600), "sem": libc.semget(0, 3, 0o600), "shm": libc.shmget(0, 9, 0o600)}
+    for kind, number in made.items():
+        with open(f"/proc/sysvipc/{kind}") as listing:
+            heading, *rows = (line.split() for line in listing)
+        yield heading, [(len(row), row[2:4]) for row in rows if row[1] == str(number)]
+    yield libc.msgctl(made["msg"], REMOVE, None), libc.semctl(made["sem"], 0, REMOVE)
+    yield libc.shmctl(made["shm"], REMOVE, None)
+
+
+def splice_at_end():
+    near, far = connected()
+    near.setblocking(False)
+    while attempt(near.send, bytes(65536)) != "EAGAIN":
+        pass
+    reader, writer = os.pipe()
+    os.close(writer)
+    yield attempt(os.splice, reader, near.fileno(), 9), far.close()
+
+
 def terminal_files():
     master, slave = os.openpty()
     name = os.ttyname(slave)
@@ -278,6 +365,28 @@ def semaphore_waiters():
     yield change(1), libc.semctl(own, 0, REMOVE), first(), last()
 
 
+def busy_waiter():
+    """misrule pauses a thread at its 20,000th call, which here is a retry of the call that waits."""
+    own = libc.semget(0, 1, 0o600)
+    reader, writer = os.pipe()
+    if (child := os.fork()) == 0:
+        signal.signal(signal.SIGUSR1, lambda *_: None)
+        time.sleep(0.05)
+        for _ in range(19_950):
+            libc.semctl(own, 0, GET_VALUE)
+        os.write(writer, b"-")
+        limit = struct.pack("qq", 2, 0)
+        os._exit(checked(libc.semtimedop(own, struct.pack("Hhh", 0, -1, 0), 1, limit)) == "EINTR")
+    os.read(reader, 1)
+    while Path(f"/proc/{child}/stat").read_text().split()[2] != "S":
+        os.sched_yield()
+    for _ in range(300):
+        os.write(writer, b"-")
+        os.sched_yield()
+    os.kill(child, signal.SIGUSR1)
+    yield os.waitpid(child, 0)[1], libc.semctl(own, 0, REMOVE)
+
+
 def queues():
     own = libc.msgget(0, 0o600)
     for kind in 3, 1, 2:
@@ -312,6 +421,7 @@ def segments():
 for part in (
     splices, stuck_splices, batches, urgent_data, multicast, queued_errors, credentials, terminals,
     terminal_files, minimums, hang_ups, semaphores, semaphore_waiters, queues, queue_waiters, segments,
+    line_editing, terminal_signals, closed_while_read, owners, listings, splice_at_end, busy_waiter,
 ):
     for result in part():
         print(part.__name__, result, flush=True)

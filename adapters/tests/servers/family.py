@@ -1,7 +1,6 @@
 """Stops, traces and signals processes, and changes their settings. Linux and misrule must agree."""
 
 import ctypes
-import errno
 import fcntl
 import mmap
 import os
@@ -12,19 +11,10 @@ import struct
 import threading
 import time
 
+from outcomes import attempt, checked
+
 libc = ctypes.CDLL(None, use_errno=True)
 ROOM = ctypes.create_string_buffer(512)
-
-
-def checked(result):
-    return errno.errorcode[ctypes.get_errno()] if result < 0 else result
-
-
-def attempt(function, *arguments):
-    try:
-        return function(*arguments)
-    except OSError as error:
-        return errno.errorcode[error.errno]
 
 
 def start(function):

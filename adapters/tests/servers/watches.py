@@ -1,7 +1,6 @@
 """Watches files with inotify, leases and `F_NOTIFY`. Linux and misrule must agree."""
 
 import ctypes
-import errno
 import fcntl
 import os
 import select
@@ -10,6 +9,8 @@ import struct
 import termios
 import time
 
+from outcomes import attempt, checked
+
 libc = ctypes.CDLL(None, use_errno=True)
 ALL, CREATE, MODIFY, ONLY_DIRECTORY, MASK_CREATE, MASK_ADD = 0xFFF, 0x100, 0x2, 1 << 24, 1 << 28, 1 << 29
 ONCE = 1 << 31
@@ -17,14 +18,7 @@ ONCE = 1 << 31
 
 def watch(watcher, path, mask=ALL):
     number = libc.inotify_add_watch(watcher, path.encode(), ctypes.c_uint(mask))
-    return errno.errorcode[ctypes.get_errno()] if number < 0 else number
-
-
-def attempt(function, *arguments):
-    try:
-        return function(*arguments)
-    except OSError as error:
-        return errno.errorcode[error.errno]
+    return checked(number)
 
 
 def events(watcher):

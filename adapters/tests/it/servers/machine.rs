@@ -107,6 +107,14 @@ for call in (323, 0), (272, 0x10000000), (56, 0x10000011, 0), (105, 0):
 
 #[test]
 #[ignore = "slow"]
+fn the_variable_pwd_names_the_working_directory() {
+    let program = "import os\nprint(os.getcwd(), [it for it in os.environ.items() if 'PWD' in it[0]])";
+    let printed = Store::new("syncs").with("rules", &5).running(program).printed(RUN);
+    assert_eq!(printed, ["/node [('PWD', '/node')]"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn any_kernel_tells_which_descriptors_are_duplicates() {
     // `F_DUPFD_QUERY`. The real kernel may lack it, so this is not compared with Linux.
     let program = "import fcntl, os
@@ -149,6 +157,26 @@ except OSError: print('refused')",
     fs::remove_dir_all(real).unwrap();
     assert!(!is_made);
     assert_eq!(printed, ["refused"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_path_that_only_reads_like_dev_null_changes_no_real_file() {
+    let real = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("sink-{}", std::process::id()));
+    // As text, that many dots lead to the root. After the link, they lead back to `real`.
+    let depth = real.components().count();
+    let deep = "in/".repeat(depth);
+    fs::create_dir_all(real.join(&deep)).unwrap();
+    fs::create_dir(real.join("dev")).unwrap();
+    std::os::unix::fs::symlink(deep, real.join("link")).unwrap();
+    let path = real.join("link").join("../".repeat(depth)).join("dev/null");
+    fs::write(&path, "kept").unwrap();
+    let program = format!("print(open('{}', 'w').write('lost'))", path.display());
+    for rules in [3, 4, 5] {
+        assert_eq!(Store::new("syncs").with("rules", &rules).running(&program).printed(RUN), ["4"]);
+        assert_eq!(fs::read_to_string(real.join("dev/null")).unwrap(), "kept", "rules {rules}");
+    }
+    fs::remove_dir_all(real).unwrap();
 }
 
 #[test]

@@ -4,10 +4,10 @@ use crate::config::{NodeConfig, Rules};
 use crate::output::{Line, Output};
 use misrule_kernel::Machine;
 use misrule_launch::Program;
-use misrule_syscalls::{NodeState, SimulatedSyscalls};
+use misrule_syscalls::{DATA, NodeState, SimulatedSyscalls};
 use misrule_tracer::{
-    Cause, Clock, Core, End, Identity, Inexact, Life, Member, Namespace, Node, NodeCopy, Probe, Probed, Step,
-    Stepped, Traced,
+    Cause, Clock, Core, End, Identity, Inexact, Life, Member, Namespace, Node, NodeCopy, Probe, Probed,
+    SHOWN_DIRECTORY, Step, Stepped, Traced,
 };
 use misrule_world::{cancel, machine, outside};
 use rustix::process::Signal;
@@ -155,6 +155,8 @@ pub(crate) fn command_of(
     let directory = config.site.overlays.project().unwrap_or(Path::new("/"));
     command.env_clear().envs(kept).envs(FIXED_ENV).current_dir(directory).process_group(0);
     command.envs(ENV_OF_FULL_MACHINE.into_iter().filter(|_| rules.has_full_machine));
+    let is_on_disk = rules.has_full_machine && config.site.overlays.project().is_none();
+    command.envs(is_on_disk.then_some((SHOWN_DIRECTORY, DATA)));
     command.envs(has_two_processors.then_some(("GOMAXPROCS", "2")));
     command.envs(config.env.iter().cloned());
     command

@@ -36,10 +36,15 @@ use std::io;
 use std::process::Command;
 use std::sync::OnceLock;
 
+/// A variable that gives a [`command`] another `PWD` than its real working directory.
+pub const SHOWN_DIRECTORY: &str = "MISRULE_PWD";
+
 /// A command that starts `program` only once [`Traced::start`] is ready for it.
 pub fn command(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new("/bin/sh");
-    command.args(["-c", r#"read -r _ && exec "$@""#, "sh"]).arg(program);
+    let script =
+        format!(r#"PWD=${{{SHOWN_DIRECTORY}:-$PWD}}; unset {SHOWN_DIRECTORY}; read -r _ && exec "$@""#);
+    command.args(["-c", &script, "sh"]).arg(program);
     command
 }
 

@@ -2,13 +2,14 @@
 //! wait.
 
 use crate::call::{Address, Call, Error, Result, count, fail};
+use crate::copies::wait_for_real;
 use crate::layout::address_of;
 use crate::passing::has_control;
 use crate::polls::Timeout;
 use crate::sockets::Socket;
 use crate::state::SimulatedSyscalls;
 use libc::{EOPNOTSUPP, MSG_DONTWAIT, c_int, mmsghdr};
-use misrule_tracer::{OnSignal, Outcome};
+use misrule_tracer::Outcome;
 use syscalls::Sysno as S;
 
 impl SimulatedSyscalls {
@@ -68,9 +69,7 @@ impl SimulatedSyscalls {
         let translated = self.outgoing(call, header)?.unwrap_or(header);
         match call.real(S::sendmsg, &[number as u64, translated, (flags | MSG_DONTWAIT) as u64]) {
             Err(Error::Code(libc::EAGAIN)) if flags & MSG_DONTWAIT == 0 => {
-                let status = call.real(S::fcntl, &[number as u64, libc::F_GETFL as u64])? as c_int;
-                let wait = Outcome::Wait(None, OnSignal::MayRestart);
-                if status & libc::O_NONBLOCK == 0 { Ok(wait) } else { fail(libc::EAGAIN) }
+                wait_for_real(call, number)?.map_or(fail(libc::EAGAIN), Ok)
             }
             sent => {
                 let size = sent?;

@@ -1,5 +1,5 @@
-//! A call that waits on a socket keeps that socket open, as on Linux. So closing its descriptor in another
-//! thread neither ends the call nor the connection.
+//! A call that waits on a socket, a terminal or an instance of inotify keeps that open, as on Linux. So
+//! closing its descriptor in another thread ends neither the call nor a connection.
 
 use crate::call::{Call, Result};
 use crate::state::{Blocked, Kind, SimulatedSyscalls};
@@ -9,7 +9,7 @@ use syscalls::Sysno as S;
 
 impl SimulatedSyscalls {
     /// Call it with the outcome of each call.
-    pub(crate) fn hold_socket(&mut self, call: &Call<'_>, outcome: &Result) {
+    pub(crate) fn hold_descriptor(&mut self, call: &Call<'_>, outcome: &Result) {
         let transfers = matches!(
             call.name,
             S::read
@@ -24,20 +24,21 @@ impl SimulatedSyscalls {
                 | S::sendto
                 | S::sendmsg
                 | S::sendmmsg
+                | S::splice
         );
         let waits = transfers && matches!(outcome, Ok(Outcome::Wait(..)));
         let number = call.arguments[0] as c_int;
         match self.find(call, number).filter(|_| waits) {
             Some(_) if self.blocked.contains_key(&call.thread) => {}
-            Some((fd, Kind::Socket)) => {
+            Some((fd, Kind::Socket | Kind::Terminal | Kind::Watcher)) => {
                 self.retain(fd);
                 self.blocked.insert(call.thread, Blocked { process: call.process, number, fd });
             }
-            _ => self.let_socket_go(call.thread),
+            _ => self.let_descriptor_go(call.thread),
         }
     }
 
-    pub(crate) fn let_socket_go(&mut self, thread: u32) {
+    pub(crate) fn let_descriptor_go(&mut self, thread: u32) {
         if let Some(Blocked { process, fd, .. }) = self.blocked.remove(&thread) {
             self.release(process, fd);
         }

@@ -25,7 +25,7 @@ enum Source {
 }
 
 #[derive(Clone, Copy)]
-enum Sink {
+pub(crate) enum Sink {
     /// With the address of the position to write at, or 0 for that of the descriptor.
     File(OpenFile, Address),
     Fifo(OpenFile),
@@ -64,85 +64,17 @@ pub(crate) fn is_real_ready(call: &mut Call<'_>, number: c_int, events: i16) -> 
 }
 
 /// How a call waits for a real descriptor. `None` if it must not.
-fn wait_for_real(call: &mut Call<'_>, number: c_int) -> Result<Option<Outcome>> {
+pub(crate) fn wait_for_real(call: &mut Call<'_>, number: c_int) -> Result<Option<Outcome>> {
     let flags = call.real(S::fcntl, &[number as u64, libc::F_GETFL as u64])? as c_int;
     Ok((flags & libc::O_NONBLOCK == 0).then_some(Outcome::Wait(None, OnSignal::MayRestart)))
 }
 
 /// A copy to or from a pipe waits only if it has done nothing.
-fn or_wait(result: Result, wait: Option<Outcome>) -> Result {
+pub(crate) fn or_wait(result: Result, wait: Option<Outcome>) -> Result {
     if let (Err(Error::Code(EAGAIN)), Some(wait)) = (&result, wait) { Ok(wait) } else { result }
 }
 
 impl SimulatedSyscalls {
-    /// Only between a regular file of the node and a pipe without a name.
-    pub(crate) fn splice_file(
-        &mut self,
-        call: &mut Call<'_>,
-        from: c_int,
-        from_at: Address,
-        to: c_int,
-        to_at: Address,
-        length: usize,
-        flags: u32,
-    ) -> Result {
-        let regular = |number| {
-            self.usable_file(call, number).map(|file| file.filter(|file| file.file_type == FileType::Regular))
-        };
-        let outcome = match (regular(from)?, regular(to)?) {
-            (Some(_), None) if is_real_pipe(call, to) && to_at == 0 => {
-                self.sendfile(call, to, from, from_at, length)?
-            }
-            (None, Some(file)) if is_real_pipe(call, from) && from_at == 0 => {
-                self.drain_pipe(call, from, file, to_at, length)?
-            }
-            _ => return self.lack_splice(call),
-        };
-        match outcome {
-            Outcome::Wait(None, _) if flags & libc::SPLICE_F_NONBLOCK != 0 => fail(EAGAIN),
-            outcome => Ok(outcome),
-        }
-    }
-
-    fn drain_pipe(
-        &mut self,
-        call: &mut Call<'_>,
-        pipe: c_int,
-        file: OpenFile,
-        position: Address,
-        length: usize,
-    ) -> Result {
-        if !file.mode.writes || file.mode.appends {
-            return fail(if file.mode.writes { EINVAL } else { EBADF });
-        }
-        if let Some(wait) = self.wait_for_disk(call, file) {
-            return Ok(wait);
-        }
-        let mut bytes = Vec::new();
-        let wait = wait_for_real(call, pipe)?;
-        let taken = self.in_parts(call, length, None, |_, call, done| {
-            if !is_real_ready(call, pipe, libc::POLLIN)? {
-                return fail(EAGAIN);
-            }
-            let scratch = call.put(&[])?;
-            let read = call.real(S::read, &[pipe as u64, scratch, REAL_CHUNK.min(length - done) as u64])?;
-            call.tracee.notify_change();
-            bytes.extend(call.bytes(scratch, read)?);
-            Ok(read)
-        });
-        // The bytes cannot go back into the pipe, so a short write is continued.
-        while !bytes.is_empty() {
-            let written = self.give_to_sink(call, Sink::File(file, position), &bytes)?;
-            bytes.drain(..written);
-        }
-        or_wait(taken, wait)
-    }
-
-    /// Go and Rust copy through a buffer after `EINVAL`.
-    pub(crate) fn lack_splice(&mut self, call: &mut Call<'_>) -> Result {
-        self.fail_as_unavailable(call.name.to_string(), EINVAL)
-    }
-
     pub(crate) fn sendfile(
         &mut self,
         call: &mut Call<'_>,
@@ -160,6 +92,9 @@ impl SimulatedSyscalls {
             }
             (Some(file), _) if !file.mode.appends => (Sink::File(file, 0), self.wait_for_disk(call, file)),
             (_, Some((fd, Kind::Socket))) => (Sink::Socket(fd), self.wait(call, fd, libc::SO_SNDTIMEO)),
+            (_, Some((_, Kind::Terminal))) => {
+                return self.fail_as_unavailable("sendfile to a terminal".to_owned(), EINVAL);
+            }
             (_, Some(_)) => return fail(EINVAL),
             (_, None) => {
                 let wait = wait_for_real(call, to)?;
@@ -289,7 +224,7 @@ impl SimulatedSyscalls {
         if is_ready { Ok(room) } else { fail(EAGAIN) }
     }
 
-    fn give_to_sink(&self, call: &mut Call<'_>, sink: Sink, bytes: &[u8]) -> Result<usize> {
+    pub(crate) fn give_to_sink(&self, call: &mut Call<'_>, sink: Sink, bytes: &[u8]) -> Result<usize> {
         match sink {
             Sink::File(file, position) => {
                 let at = position_at(call, position)?;

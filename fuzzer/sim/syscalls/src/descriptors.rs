@@ -115,6 +115,11 @@ impl SimulatedSyscalls {
                 self.opened(fd).blocks = value & O_NONBLOCK == 0;
                 self.on(fd, OnDescriptor::Control { command, value: value | O_NONBLOCK }).map(count)
             }
+            // The stand-in keeps the owner.
+            libc::F_SETOWN if self.site.is_full => Ok(Outcome::Unhandled),
+            libc::F_GETOWN | F_GETOWN_EX | F_SETOWN_EX if self.site.is_full => {
+                self.control_owner(call, command, argument)
+            }
             libc::F_GETFD | libc::F_SETFD | libc::F_GETOWN | libc::F_SETOWN => Ok(Outcome::Pass),
             libc::F_GETPIPE_SZ | libc::F_SETPIPE_SZ => fail(libc::EBADF),
             _ => self.fail_as_unavailable(format!("fcntl(_, {command})"), libc::EINVAL),

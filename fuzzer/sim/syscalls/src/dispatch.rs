@@ -9,15 +9,26 @@ use misrule_tracer::Outcome;
 use syscalls::Sysno;
 
 /// A row `name` sends that call to the method of the same name, and `one | other => method` names the method.
-/// [`Function`] gives the method its arguments.
+/// [`Function`] gives the method its arguments. The calls after the `;` end an execution on the first
+/// machines, as its stored schedule says.
 macro_rules! dispatch {
     (@method $method:ident $($call:ident)?) => { Self::$method };
-    ($($name:ident $(| $other:ident)* $(=> $method:ident)?,)*) => {
+    (
+        $($name:ident $(| $other:ident)* $(=> $method:ident)?,)*;
+        $($full:ident $(| $full_other:ident)* $(=> $full_method:ident)?,)*
+    ) => {
+        fn needs_full_machine(name: Sysno) -> bool {
+            matches!(name, $(Sysno::$full $(| Sysno::$full_other)*)|*)
+        }
+
         impl SimulatedSyscalls {
             fn dispatch(&mut self, call: &mut Call<'_>) -> Result {
                 match call.name {
                     $(Sysno::$name $(| Sysno::$other)* => {
                         dispatch!(@method $($method)? $name).apply(self, call)
+                    })*
+                    $(Sysno::$full $(| Sysno::$full_other)* => {
+                        dispatch!(@method $($full_method)? $full).apply(self, call)
                     })*
                     _ if call.tracee.is_known() => Ok(Outcome::Unhandled),
                     _ => Err(Error::Unsupported("this call")),
@@ -57,7 +68,7 @@ dispatch! {
     name_to_handle_at, cachestat,
 
     // Watches.
-    inotify_init, inotify_init1, inotify_add_watch, inotify_rm_watch,
+    inotify_init, inotify_init1,
 
     // Sockets.
     socket, bind, listen, accept, accept4, connect, shutdown,
@@ -69,7 +80,7 @@ dispatch! {
     poll, ppoll, select, pselect6,
 
     // System V.
-    shmget, shmat, shmdt, shmctl, semget, semop, semtimedop, semctl, msgget, msgsnd, msgrcv, msgctl,
+    shmget, shmat, shmdt, shmctl,
 
     // The machine and the process.
     clone => clone_apart,
@@ -78,31 +89,29 @@ dispatch! {
     getresuid | getresgid => getresuid,
     setuid | setgid | setreuid | setregid | setresuid | setresgid => change_user,
     mlock | mlock2 | munlock => lock_memory,
-    mlockall, munlockall, personality, unshare, pidfd_send_signal,
+    mlockall, munlockall, pidfd_send_signal,
     setgroups | mbind | set_mempolicy | ioprio_set => tune,
-    sched_setscheduler, futex_waitv, ptrace,
+    sched_setscheduler, futex_waitv,
 
-    // Programs expect that a kernel lacks these, or that a container forbids them.
-    perf_event_open | io_uring_setup | fanotify_init | memfd_secret => lack_in_kernel,
+    // Programs expect that a kernel lacks these.
+    perf_event_open | io_uring_setup | fanotify_init => lack_in_kernel,
+    ;
+
+    // Only on a full machine.
+    inotify_add_watch, inotify_rm_watch, personality, unshare, ptrace,
+    semget, semop, semtimedop, semctl, msgget, msgsnd, msgrcv, msgctl,
+    memfd_secret => lack_in_kernel,
+
+    // Programs expect that a container forbids these.
     userfaultfd | bpf | setns | open_by_handle_at => forbid,
     mount | umount2 | fsopen | fspick | open_tree => forbid,
-}
-
-/// Whether the call ends an execution on the first machines, as its stored schedule says.
-fn needs_full_machine(name: Sysno) -> bool {
-    use Sysno as S;
-    matches!(name, S::inotify_add_watch | S::inotify_rm_watch | S::personality | S::unshare | S::memfd_secret)
-        || matches!(name, S::semget | S::semop | S::semtimedop | S::semctl)
-        || matches!(name, S::msgget | S::msgsnd | S::msgrcv | S::msgctl)
-        || matches!(name, S::userfaultfd | S::bpf | S::ptrace | S::setns | S::open_by_handle_at)
-        || matches!(name, S::mount | S::umount2 | S::fsopen | S::fspick | S::open_tree)
 }
 
 impl SimulatedSyscalls {
     pub(crate) fn answer(&mut self, call: &mut Call<'_>) -> Result {
         if call.since.is_none() {
             self.abandon_wait(call.thread);
-            self.let_socket_go(call.thread);
+            self.let_descriptor_go(call.thread);
         }
         if !self.site.is_full && needs_full_machine(call.name) {
             return Err(Error::Unsupported("this call"));
@@ -113,7 +122,7 @@ impl SimulatedSyscalls {
         validity::check(call)?;
         self.watch_new_process(call)?;
         let outcome = self.dispatch(call);
-        self.hold_socket(call, &outcome);
+        self.hold_descriptor(call, &outcome);
         self.send_notices(call)?;
         let outcome = outcome?;
         if matches!(outcome, Outcome::Return(0..)) {

@@ -37,12 +37,21 @@ pub(crate) struct Inherited {
     pub(crate) nice: i32,
     /// The argument of `personality`.
     pub(crate) persona: u32,
+    /// The session whose terminal it has given up, although it does not lead that session.
+    pub(crate) left_terminal_of: Option<u32>,
     pub(crate) stops: Stops,
 }
 
 impl Default for Inherited {
     fn default() -> Self {
-        Self { directory: None, umask: 0o022, nice: 0, persona: 0, stops: Stops::Never }
+        Self {
+            directory: None,
+            umask: 0o022,
+            nice: 0,
+            persona: 0,
+            left_terminal_of: None,
+            stops: Stops::Never,
+        }
     }
 }
 

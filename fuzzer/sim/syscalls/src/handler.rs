@@ -91,7 +91,7 @@ impl SyscallHandler for SimulatedSyscalls {
         self.leave_ipc(process);
         self.detach_segments(process);
         self.process(process).locked = Locked::default();
-        self.let_sockets_go(process);
+        self.let_descriptors_go(process);
         self.forget(process, |number| fs::read_link(memory.entry(format_args!("fd/{number}"))).is_err());
     }
 

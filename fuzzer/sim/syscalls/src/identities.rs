@@ -38,7 +38,7 @@ impl SimulatedSyscalls {
         call.write(field!(header, msghdr, msg_control), &bytes)
     }
 
-    /// `F_GETOWN`, `F_GETOWN_EX` and `F_SETOWN_EX`, for a real descriptor.
+    /// `F_GETOWN`, `F_GETOWN_EX` and `F_SETOWN_EX`, for a real descriptor or a stand-in.
     pub(crate) fn control_owner(&self, call: &mut Call<'_>, command: c_int, owner: Address) -> Result {
         if command == F_SETOWN_EX {
             let kind: [u8; 4] = call.array(owner)?;

@@ -275,9 +275,8 @@ impl SimulatedSyscalls {
                 || start.starts_with("/sys")
                 || given.is_relative() && self.find(call, at).is_some();
             // After a symbolic link, `..` would lead Linux to a file that was not found safe to write.
-            let may_stray = self.site.is_full
-                && intent == Intent::Change
-                && given.components().any(|part| part == Component::ParentDir);
+            let may_stray =
+                intent == Intent::Change && given.components().any(|part| part == Component::ParentDir);
             real.rewritten = position.filter(|_| is_elsewhere || has_unknown_start || may_stray);
             real.is_by_link = is_elsewhere && starts_inside;
         }

@@ -1,8 +1,11 @@
-//! `splice`, `tee` and `vmsplice` on a full machine. `copies.rs` moves bytes between a file and a pipe.
+//! `splice`, `tee` and `vmsplice`. The first machines have only a `splice` between a file and a pipe.
 
 use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
-use crate::copies::{is_output, is_real_ready, real_path};
+use crate::copies::{
+    REAL_CHUNK, Sink, is_output, is_real_pipe, is_real_ready, or_wait, real_path, wait_for_real,
+};
+use crate::file_state::OpenFile;
 use crate::state::{Kind, SimulatedSyscalls};
 use libc::{EAGAIN, EBADF, EINVAL, O_NONBLOCK, SPLICE_F_NONBLOCK, c_int};
 use misrule_abi::{Fd, OnSocket};
@@ -84,6 +87,12 @@ fn read_pipe(call: &mut Call<'_>, end: End, room: usize) -> Result<Vec<u8>> {
     let read = on_pipe(call, End { writes: false, ..end }, |mut pipe| pipe.read(&mut bytes))?;
     bytes.truncate(read);
     Ok(bytes)
+}
+
+fn is_empty(call: &mut Call<'_>, pipe: End) -> Result<bool> {
+    let size = call.put(&[])?;
+    call.real(S::ioctl, &[pipe.number as u64, libc::FIONREAD, size])?;
+    Ok(call.array(size)? == [0; 4])
 }
 
 fn write_pipe(call: &mut Call<'_>, end: End, bytes: &[u8]) -> Result<usize> {
@@ -183,6 +192,74 @@ impl SimulatedSyscalls {
         }
     }
 
+    /// Only between a regular file of the node and a pipe without a name.
+    fn splice_file(
+        &mut self,
+        call: &mut Call<'_>,
+        from: c_int,
+        from_at: Address,
+        to: c_int,
+        to_at: Address,
+        length: usize,
+        flags: u32,
+    ) -> Result {
+        let regular = |number| {
+            self.usable_file(call, number).map(|file| file.filter(|file| file.file_type == FileType::Regular))
+        };
+        let outcome = match (regular(from)?, regular(to)?) {
+            (Some(_), None) if is_real_pipe(call, to) && to_at == 0 => {
+                self.sendfile(call, to, from, from_at, length)?
+            }
+            (None, Some(file)) if is_real_pipe(call, from) && from_at == 0 => {
+                self.drain_pipe(call, from, file, to_at, length)?
+            }
+            _ => return self.lack_splice(call),
+        };
+        match outcome {
+            Outcome::Wait(None, _) if flags & libc::SPLICE_F_NONBLOCK != 0 => fail(EAGAIN),
+            outcome => Ok(outcome),
+        }
+    }
+
+    fn drain_pipe(
+        &mut self,
+        call: &mut Call<'_>,
+        pipe: c_int,
+        file: OpenFile,
+        position: Address,
+        length: usize,
+    ) -> Result {
+        if !file.mode.writes || file.mode.appends {
+            return fail(if file.mode.writes { EINVAL } else { EBADF });
+        }
+        if let Some(wait) = self.wait_for_disk(call, file) {
+            return Ok(wait);
+        }
+        let mut bytes = Vec::new();
+        let wait = wait_for_real(call, pipe)?;
+        let taken = self.in_parts(call, length, None, |_, call, done| {
+            if !is_real_ready(call, pipe, libc::POLLIN)? {
+                return fail(EAGAIN);
+            }
+            let scratch = call.put(&[])?;
+            let read = call.real(S::read, &[pipe as u64, scratch, REAL_CHUNK.min(length - done) as u64])?;
+            call.tracee.notify_change();
+            bytes.extend(call.bytes(scratch, read)?);
+            Ok(read)
+        });
+        // The bytes cannot go back into the pipe, so a short write is continued.
+        while !bytes.is_empty() {
+            let written = self.give_to_sink(call, Sink::File(file, position), &bytes)?;
+            bytes.drain(..written);
+        }
+        or_wait(taken, wait)
+    }
+
+    /// Go and Rust copy through a buffer after `EINVAL`.
+    fn lack_splice(&mut self, call: &mut Call<'_>) -> Result {
+        self.fail_as_unavailable(call.name.to_string(), EINVAL)
+    }
+
     /// How a `splice` waits that can move nothing. The stuck end decides, and Linux asks the pipe first.
     fn wait_to_splice(
         &self,
@@ -214,7 +291,11 @@ impl SimulatedSyscalls {
             call.tracee.raise(libc::SIGPIPE);
         }
         // The bytes cannot go back into the pipe, so it gives no more than the socket takes.
-        let room @ 1.. = room? else { return fail(EAGAIN) };
+        let room @ 1.. = room? else {
+            // Linux asks the pipe first. Without any event asked for, it is ready once no writer is left.
+            let is_at_end = is_real_ready(call, pipe.number, 0)? && is_empty(call, pipe)?;
+            return if is_at_end { Ok(0) } else { fail(EAGAIN) };
+        };
         let bytes = &read_pipe(call, pipe, room.min(length))?;
         self.on_socket(fd, OnSocket::Send { bytes, to: None, flags: 0 })
     }

@@ -185,8 +185,8 @@ impl SimulatedSyscalls {
         }
     }
 
-    /// Releases the sockets on which threads of a process wait, because those threads have ended.
-    pub(crate) fn let_sockets_go(&mut self, process: u32) {
+    /// Releases the descriptors on which threads of a process wait, because those threads have ended.
+    pub(crate) fn let_descriptors_go(&mut self, process: u32) {
         for (_, blocked) in self.blocked.extract_if(.., |_, it| it.process == process).collect::<Vec<_>>() {
             self.release(process, blocked.fd);
         }
@@ -195,7 +195,7 @@ impl SimulatedSyscalls {
     pub(crate) fn end(&mut self, process: u32) {
         self.leave_files(process);
         self.forget(process, |_| true);
-        self.let_sockets_go(process);
+        self.let_descriptors_go(process);
         self.detach_segments(process);
         self.leave_ipc(process);
         self.undo_semaphores(process);

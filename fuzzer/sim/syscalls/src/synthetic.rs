@@ -134,7 +134,7 @@ const OF_FULL_MACHINE: &[(&str, Content)] = &[
     ("/proc/sys/kernel/shmmni", |_| "4096\n".into()),
     ("/proc/sysvipc/msg", SimulatedSyscalls::list_queues),
     ("/proc/sysvipc/sem", SimulatedSyscalls::list_semaphores),
-    ("/proc/sysvipc/shm", |it| it.segments.list_segments()),
+    ("/proc/sysvipc/shm", SimulatedSyscalls::list_segments),
     ("/sys/kernel/mm/hugepages/hugepages-1048576kB/nr_hugepages", |_| "0\n".into()),
     ("/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages", |_| "0\n".into()),
 ];

@@ -164,7 +164,8 @@ impl Namespace {
         self.signal_for(CALLER, member, signal);
     }
 
-    /// Like [`signal`](Self::signal), for one that this program has caused, as by closing a terminal.
+    /// Like [`signal`](Self::signal), for one that this program has caused, as by closing a terminal. Its
+    /// own processes get it at once.
     pub fn signal_for(&self, program: u32, member: &Member, signal: c_int) {
         self.post(program, member.program, Sent { from: CALLER, to: member.id, signal, value: None });
     }
@@ -232,6 +233,12 @@ impl Namespace {
         for (_, inbox) in self.lock().inboxes.iter_mut().filter(|(other, _)| **other != program) {
             inbox.futexes.insert(futex);
         }
+    }
+
+    /// Takes the signals that wait for a program, except for `SIGKILL`.
+    pub(super) fn take_signals(&self, program: Id) -> Vec<Sent> {
+        let take = |it: &mut Inbox| it.signals.extract_if(.., |sent| sent.signal != libc::SIGKILL).collect();
+        self.lock().inboxes.get_mut(&program).map_or_default(take)
     }
 
     pub(super) fn take_inbox(&self, program: Id) -> Inbox {

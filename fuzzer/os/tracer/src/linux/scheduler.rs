@@ -139,6 +139,7 @@ impl Tracer {
             if self.expire_holds()? {
                 return Ok(None);
             }
+            self.deliver_own_signals()?;
             self.poll_handler();
             last = self.interrupted()?.or_else(|| self.pick(last, &mut order));
             match last {
@@ -201,6 +202,7 @@ impl Tracer {
             if !self.offer(id)? {
                 self.call(id)?;
             }
+            self.deliver_own_signals()?;
             if let Some(thread) = self.tasks.threads.get_mut(&id) {
                 thread.earlier = None;
                 // A thread that this call has woken may run first.

@@ -3,7 +3,7 @@
 use super::clock::SCRATCH;
 use super::handler::Memory;
 use super::sys::{Registers, Tid, number};
-use super::thread::{Awaited, Id, Next, Thread};
+use super::thread::{Awaited, Id, Next, Thread, Wait};
 use super::tracer::{Signals, Tracer};
 use std::fs;
 use std::io;
@@ -65,6 +65,17 @@ fn mask_of_call(Thread { tid, call, .. }: &Thread) -> Option<u64> {
     Some(word_at(*tid, address)? & !bit(libc::SIGKILL))
 }
 
+/// The wait that a signal would end. A thread that is about to retry its call still counts as waiting, on a
+/// full machine even if it is paused there.
+fn wait_of(thread: &Thread, is_full: bool) -> Option<&Wait> {
+    let is_paused = thread.awaited() == Some(Awaited::Paused { is_in_call: true });
+    match &thread.earlier {
+        Some((earlier, place)) if is_full && is_paused && *place == thread.call.rsp => Some(earlier),
+        Some((earlier, _)) if !thread.is_at_call => thread.wait().or(Some(earlier)),
+        _ => thread.wait(),
+    }
+}
+
 impl Tracer {
     /// Finds and wakes a thread whose wait a signal interrupts. It must run next, before another thread takes
     /// the signal.
@@ -77,11 +88,7 @@ impl Tracer {
         for (id, thread) in self.tasks.threads.iter().filter(|(_, thread)| !thread.is_stopped) {
             let masks = Masks::of(thread.tid)?;
             pending |= masks.pending;
-            // A thread that is about to retry its call still counts as waiting.
-            let earlier = thread.earlier.as_ref().filter(|_| !thread.is_at_call).map(|(wait, _)| wait);
-            let wait = thread
-                .wait()
-                .or(earlier)
+            let wait = wait_of(thread, self.is_full())
                 .filter(|wait| !matches!(wait.awaited, Awaited::Child(_) | Awaited::Failpoint));
             let mut unblocked = masks.pending & !masks.blocked;
             if unblocked != 0 && wait.is_some_and(|wait| wait.is_in_handler) && self.is_full() {

@@ -2,9 +2,9 @@
 
 use crate::call::{Address, Call, DONE, Result, count, fail};
 use crate::layout::{field, record};
-use crate::node::ipc::READ;
 use crate::node::ipc::queues::{Queue, Receive, Send};
 use crate::node::ipc::waits::Request;
+use crate::node::ipc::{OWNERS, READ};
 use crate::state::SimulatedSyscalls;
 use libc::{EINVAL, c_int, msqid_ds};
 
@@ -112,6 +112,12 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn list_queues(&self) -> String {
-        self.node.shared().ipc.queues.listing(["msqid", "cbytes"], |queue| queue.bytes() as u64)
+        let heading = "key msqid perms cbytes qnum lspid lrpid uid gid cuid cgid stime rtime ctime";
+        self.node.shared().ipc.queues.listing(heading, |_, it| {
+            let Queue { messages, sent, received, .. } = &it.body;
+            let users = [sent.process.into(), received.process.into()];
+            let sizes = [it.body.bytes() as u64, messages.len() as u64];
+            [&sizes[..], &users, &OWNERS, &[sent.date, received.date, it.changed]].concat()
+        })
     }
 }

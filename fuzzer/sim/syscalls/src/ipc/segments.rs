@@ -2,8 +2,8 @@
 
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
 use crate::layout::{NOBODY, record};
-use crate::node::ipc::Object;
 use crate::node::ipc::segments::Segment;
+use crate::node::ipc::{OWNERS, Object};
 use crate::state::SimulatedSyscalls;
 use libc::{EINVAL, c_int, shmid_ds};
 use misrule_kernel::files::memory_file;
@@ -71,6 +71,14 @@ impl SimulatedSyscalls {
         let size = segment.size;
         self.free_segments();
         call.real(S::munmap, &[address, size]).map(count)
+    }
+
+    pub(crate) fn list_segments(&self) -> String {
+        let heading = "key shmid perms size cpid lpid nattch uid gid cuid cgid atime dtime ctime rss swap";
+        self.segments.listing(heading, |id, Object { changed, body: it, .. }| {
+            let users = [it.creator.into(), it.last_user.into(), self.attachments_of(id) as u64];
+            [&[it.size][..], &users, &OWNERS, &[it.attached, it.detached, *changed, 0, 0]].concat()
+        })
     }
 
     fn attachments_of(&self, id: c_int) -> usize {

@@ -1,6 +1,7 @@
 //! Sets of semaphores.
 
 use crate::call::{Address, Call, DONE, Result, count, fail};
+use crate::node::ipc::OWNERS;
 use crate::node::ipc::semaphores::{Operation, Semaphore, Set, VALUE_MAX};
 use crate::node::ipc::waits::Request;
 use crate::node::ipc::{Object, READ, WRITE};
@@ -108,6 +109,9 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn list_semaphores(&self) -> String {
-        self.node.shared().ipc.sets.listing(["semid", "nsems"], |set| set.semaphores.len() as u64)
+        let heading = "key semid perms nsems uid gid cuid cgid otime ctime";
+        self.node.shared().ipc.sets.listing(heading, |_, it| {
+            [&[it.body.semaphores.len() as u64][..], &OWNERS, &[it.body.used, it.changed]].concat()
+        })
     }
 }

@@ -7,7 +7,7 @@ use crate::buffer::Buffer;
 use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::node::terminals::{DIRECTORY, End, MULTIPLEXER, Terminal};
 use crate::state::{Kind, SimulatedSyscalls};
-use libc::{EAGAIN, EIO, c_int};
+use libc::{EAGAIN, EBADF, EIO, c_int};
 use misrule_abi::Fd;
 use misrule_kernel::State;
 use misrule_tracer::{OnSignal, Outcome};
@@ -35,6 +35,7 @@ impl SimulatedSyscalls {
 
     pub(crate) fn open_terminal(&mut self, call: &mut Call<'_>, path: &Path, flags: c_int) -> Result {
         let (session, _) = self.place_of(call);
+        let has_left = self.process(call.process).inherited.left_terminal_of == Some(session);
         let mut shared = self.node.shared();
         let all = &mut shared.terminals;
         let terminal = if path == MULTIPLEXER {
@@ -46,15 +47,16 @@ impl SimulatedSyscalls {
         } else {
             *all.by_number
                 .iter()
-                .find(|(_, it)| it.session == Some(session))
+                .find(|(_, it)| it.session == Some(session) && !has_left)
                 .ok_or(Error::Code(libc::ENXIO))?
                 .0
         };
         drop(shared);
-        self.open_end(call, End { terminal, is_master: path == MULTIPLEXER }, flags)
+        self.open_end(call, terminal, path == MULTIPLEXER, flags)
     }
 
-    fn open_end(&mut self, call: &mut Call<'_>, end: End, flags: c_int) -> Result {
+    fn open_end(&mut self, call: &mut Call<'_>, terminal: u32, is_master: bool, flags: c_int) -> Result {
+        let end = End { terminal, is_master, access: flags & libc::O_ACCMODE };
         if !end.is_master && !self.node.shared().terminals.by_number[&end.terminal].is_unlocked {
             return fail(EIO);
         }
@@ -79,6 +81,9 @@ impl SimulatedSyscalls {
         let is_master = all.ends[&fd].is_master;
         let leader = all.of(fd).session.take_if(|_| is_master);
         let foreground = all.of(fd).foreground;
+        if is_master {
+            all.of(fd).line.discard_input();
+        }
         let End { terminal, .. } = all.ends.remove(&fd).expect("it was open");
         if !all.has_end(terminal, true) && !all.has_end(terminal, false) {
             all.by_number.remove(&terminal);
@@ -91,11 +96,14 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn read_terminal(&self, call: &Call<'_>, fd: Fd, buffer: &Buffer) -> Result {
+        let mut shared = self.node.shared();
+        let end = shared.terminals.ends[&fd];
+        if end.access == libc::O_WRONLY {
+            return fail(EBADF);
+        }
         if buffer.len() == 0 {
             return DONE;
         }
-        let mut shared = self.node.shared();
-        let end = shared.terminals.ends[&fd];
         let has_hung_up = shared.terminals.has_hung_up(end);
         let line = &mut shared.terminals.of(fd).line;
         let until = line.deadline(call.since.unwrap_or(call.now)).filter(|_| !end.is_master);
@@ -119,6 +127,9 @@ impl SimulatedSyscalls {
     }
 
     pub(crate) fn write_terminal(&mut self, call: &mut Call<'_>, fd: Fd, buffer: &Buffer) -> Result {
+        if self.node.shared().terminals.ends[&fd].access == libc::O_RDONLY {
+            return fail(EBADF);
+        }
         let bytes = buffer.gather(call)?;
         let wait = self.open[&fd].blocks.then_some(WAIT);
         self.in_parts(call, bytes.len(), wait, |program, call, done| {

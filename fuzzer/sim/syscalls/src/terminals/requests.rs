@@ -30,17 +30,21 @@ impl SimulatedSyscalls {
         at: Address,
     ) -> Result {
         let end = self.node.shared().terminals.ends[&fd];
+        if !end.is_master && self.node.shared().terminals.has_hung_up(end) {
+            return fail(if request == libc::TIOCSPGRP { ENOTTY } else { libc::EIO });
+        }
         if let Some(value) = self.terminal_value(call, fd, end, request)? {
             return call.write(at, &value).and(DONE);
         }
         match request {
             libc::TIOCGPTPEER if end.is_master => {
-                return self.open_end(call, End { is_master: false, ..end }, at as c_int);
+                return self.open_end(call, end.terminal, false, at as c_int);
             }
             libc::TIOCSCTTY => self.take_control(call, fd)?,
-            libc::TIOCNOTTY => self.give_up_terminal(call.process),
+            libc::TIOCNOTTY => self.give_up_terminal(call),
             libc::TIOCSWINSZ => self.resize_terminal(fd, call.array(at)?),
             _ if self.change_terminal(call, fd, end, request, at)? => self.publish_terminal(end.terminal),
+            libc::TIOCPKT => return self.fail_as_unavailable("ioctl(_, TIOCPKT)".to_owned(), ENOTTY),
             // The family of the requests for terminals.
             _ if request >> 8 == u64::from(b'T') => {
                 return self.fail_as_unavailable(format!("ioctl(_, {request:#x})"), ENOTTY);

@@ -56,8 +56,11 @@ impl SimulatedSyscalls {
     }
 
     /// `TIOCNOTTY`.
-    pub(super) fn give_up_terminal(&self, process: u32) {
-        if let Some(group) = self.release_terminal(process) {
+    pub(super) fn give_up_terminal(&mut self, call: &Call<'_>) {
+        let (session, _) = self.place_of(call);
+        if session != call.process {
+            self.process(call.process).inherited.left_terminal_of = Some(session);
+        } else if let Some(group) = self.release_terminal(session) {
             self.signal_group(group, SIGHUP);
             self.signal_group(group, SIGCONT);
         }

@@ -114,6 +114,12 @@ impl Tracer {
         inbox.signals.into_iter().try_for_each(|sent| self.deliver(sent))
     }
 
+    /// Delivers the signals that the program has just caused for its own processes.
+    pub(super) fn deliver_own_signals(&mut self) -> io::Result<()> {
+        let Some(server) = self.server.as_ref().filter(|server| server.is_full) else { return Ok(()) };
+        server.namespace.take_signals(server.program).into_iter().try_for_each(|sent| self.deliver(sent))
+    }
+
     pub(super) fn end_server_step(&mut self) -> Incidents {
         let Some(server) = &mut self.server else { return Incidents::default() };
         if server.announced_changes != self.wakeups.changes {

@@ -14,6 +14,8 @@ use std::collections::BTreeMap;
 pub(crate) const READ: u32 = 0o400;
 pub(crate) const WRITE: u32 = 0o200;
 const PERMISSIONS: u32 = 0o777;
+/// The user and the group of the owner and of the creator.
+pub(crate) const OWNERS: [u64; 4] = [NOBODY as u64; 4];
 
 /// The objects that all programs of a node share.
 #[derive(Clone, Default)]
@@ -142,12 +144,12 @@ impl<T> Table<T> {
         self.hide(id).map(|()| _ = self.objects.remove(&id))
     }
 
-    /// A file of `/proc/sysvipc`, with its first four columns.
-    pub(crate) fn listing(&self, [id_name, size_name]: [&str; 2], size: fn(&T) -> u64) -> String {
+    /// A file of `/proc/sysvipc`. `values` gives the columns after `perms` that the heading names.
+    pub(crate) fn listing(&self, heading: &str, values: impl Fn(c_int, &Object<T>) -> Vec<u64>) -> String {
         let row = |(id, it): (&c_int, &Object<T>)| {
-            format!("{:10} {id:10} {:5o} {:10}\n", it.key, it.mode, size(&it.body))
+            let values: Vec<_> = values(*id, it).iter().map(|value| format!("{value:10}")).collect();
+            format!("{:10} {id:10} {:5o} {}\n", it.key, it.mode, values.join(" "))
         };
-        let heading = format!("{:>10} {id_name:>10} perms {size_name:>10}\n", "key");
-        std::iter::once(heading).chain(self.objects.iter().map(row)).collect()
+        std::iter::once(format!("{heading}\n")).chain(self.objects.iter().map(row)).collect()
     }
 }

@@ -27,8 +27,4 @@ impl Table<Segment> {
         }
         Ok(())
     }
-
-    pub(crate) fn list_segments(&self) -> String {
-        self.listing(["shmid", "size"], |segment| segment.size)
-    }
 }

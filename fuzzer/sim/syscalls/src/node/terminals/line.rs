@@ -27,6 +27,8 @@ pub(crate) struct Line {
     pub(crate) settings: [u8; SETTINGS],
     /// The line that is being typed.
     typed: Vec<u8>,
+    /// Whether `VLNEXT` has taken the special meaning from the next key.
+    is_quoting: bool,
     /// When the last byte was typed.
     typed_at: Duration,
     /// What the terminal's program can read. In canonical mode each part is a line, and an empty one is the
@@ -45,6 +47,7 @@ impl Default for Line {
         Self {
             settings,
             typed: Vec::new(),
+            is_quoting: false,
             typed_at: Duration::ZERO,
             input: VecDeque::new(),
             output: VecDeque::new(),
@@ -68,8 +71,10 @@ impl Line {
 
     pub(crate) fn configure(&mut self, settings: [u8; SETTINGS]) {
         self.settings = settings;
-        if !self.has(Flags::Local, ICANON) && !self.typed.is_empty() {
-            self.input.push_back(std::mem::take(&mut self.typed));
+        if !self.has(Flags::Local, ICANON) {
+            // Linux stores the end of the input as a null byte.
+            self.input.iter_mut().filter(|part| part.is_empty()).for_each(|part| part.push(0));
+            self.input.extend(Some(std::mem::take(&mut self.typed)).filter(|part| !part.is_empty()));
         }
     }
 
@@ -120,22 +125,35 @@ impl Line {
         self.output.push_back(byte);
     }
 
+    /// Whether its echo has two characters, such as `^C`.
+    fn is_spelled(&self, byte: u8) -> bool {
+        byte.is_ascii_control() && !b"\t\n".contains(&byte) && self.has(Flags::Local, libc::ECHOCTL)
+    }
+
     fn echo(&mut self, byte: u8) {
-        let is_control = byte.is_ascii_control() && !b"\t\n".contains(&byte);
-        match (self.echoes(), is_control && self.has(Flags::Local, libc::ECHOCTL)) {
+        match (self.echoes(), self.is_spelled(byte)) {
             (true, true) => self.output.extend([b'^', byte ^ 0x40]),
             (true, false) => self.show(byte),
             (false, _) => {}
         }
     }
 
-    fn erase(&mut self, most: usize) {
-        for _ in 0..most.min(self.typed.len()) {
-            self.typed.pop();
-            if self.echoes() {
-                self.output.extend(b"\x08 \x08");
-            }
+    /// Erases characters from the end of the line, as long as `is_erased` accepts their first byte.
+    fn erase_while(&mut self, mut is_erased: impl FnMut(u8) -> bool) {
+        let has_utf8 = self.has(Flags::Input, libc::IUTF8);
+        let is_first = |byte: &u8| !has_utf8 || byte & 0xc0 != 0x80;
+        while let Some(at) = self.typed.iter().rposition(is_first).filter(|at| is_erased(self.typed[*at])) {
+            let columns = usize::from(self.echoes()) * (1 + usize::from(self.is_spelled(self.typed[at])));
+            self.output.extend(b"\x08 \x08".repeat(columns));
+            self.typed.truncate(at);
         }
+    }
+
+    /// Erases the last word, and what follows it.
+    fn erase_word(&mut self) {
+        let is_of_word = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_' || !byte.is_ascii();
+        self.erase_while(|byte| !is_of_word(byte));
+        self.erase_while(is_of_word);
     }
 
     /// The terminal's program writes.
@@ -163,31 +181,77 @@ impl Line {
     }
 
     fn take_key(&mut self, key: u8) -> Option<c_int> {
+        if std::mem::take(&mut self.is_quoting) && self.has(Flags::Local, ICANON) {
+            self.append(key);
+            return None;
+        }
         let signal = SIGNALS.into_iter().find(|(position, _)| self.is_special(key, *position));
         if let Some((_, signal)) = signal.filter(|_| self.has(Flags::Local, libc::ISIG)) {
-            self.discard_input();
+            if !self.has(Flags::Local, libc::NOFLSH) {
+                self.discard_input();
+            }
             self.echo(key);
             return Some(signal);
         }
-        let key = if key == b'\r' && self.has(Flags::Input, libc::ICRNL) { b'\n' } else { key };
-        if !self.has(Flags::Local, ICANON) {
-            self.echo(key);
-            match self.input.back_mut() {
-                Some(last) => last.push(key),
-                None => self.input.push_back(vec![key]),
-            }
-        } else if self.is_special(key, libc::VERASE) {
-            self.erase(1);
-        } else if self.is_special(key, libc::VKILL) {
-            self.erase(LINE_MAX);
-        } else if self.is_special(key, libc::VEOF) {
-            self.input.push_back(std::mem::take(&mut self.typed));
-        } else if key == b'\n' || self.typed.len() < LINE_MAX {
-            self.echo(key);
-            self.typed.push(key);
-            self.input.extend((key == b'\n').then(|| std::mem::take(&mut self.typed)));
+        let key = match key {
+            b'\r' if self.has(Flags::Input, libc::IGNCR) => return None,
+            b'\r' if self.has(Flags::Input, libc::ICRNL) => b'\n',
+            b'\n' if self.has(Flags::Input, libc::INLCR) => b'\r',
+            _ => key,
+        };
+        if self.has(Flags::Local, ICANON) {
+            self.edit(key);
+            return None;
+        }
+        self.echo(key);
+        match self.input.back_mut() {
+            Some(last) => last.push(key),
+            None => self.input.push_back(vec![key]),
         }
         None
+    }
+
+    /// Takes a key in canonical mode.
+    fn edit(&mut self, key: u8) {
+        let is = |position| self.is_special(key, position);
+        let is_extended = |position| is(position) && self.has(Flags::Local, libc::IEXTEN);
+        if is(libc::VERASE) {
+            let mut is_first = true;
+            self.erase_while(|_| std::mem::take(&mut is_first));
+        } else if is(libc::VKILL) {
+            self.erase_while(|_| true);
+        } else if is_extended(libc::VWERASE) {
+            self.erase_word();
+        } else if is_extended(libc::VLNEXT) {
+            self.is_quoting = true;
+            if self.echoes() && self.has(Flags::Local, libc::ECHOCTL) {
+                self.output.extend(b"^\x08");
+            }
+        } else if is_extended(libc::VREPRINT) && self.has(Flags::Local, ECHO) {
+            [&[key, b'\n'], &self.typed[..]].concat().into_iter().for_each(|byte| self.echo(byte));
+        } else if is(libc::VEOF) {
+            self.input.push_back(std::mem::take(&mut self.typed));
+        } else if key == b'\n' || is(libc::VEOL) || is_extended(libc::VEOL2) {
+            self.end_line(key);
+        } else {
+            self.append(key);
+        }
+    }
+
+    /// A line that is full drops the key, but still echoes it.
+    fn append(&mut self, key: u8) {
+        self.echo(key);
+        self.typed.extend((self.typed.len() < LINE_MAX).then_some(key));
+    }
+
+    fn end_line(&mut self, key: u8) {
+        if key == b'\n' && self.has(Flags::Local, libc::ECHONL) && self.has_room_for_output() {
+            self.show(key);
+        } else {
+            self.echo(key);
+        }
+        self.typed.push(key);
+        self.input.push_back(std::mem::take(&mut self.typed));
     }
 
     /// The terminal's program reads.

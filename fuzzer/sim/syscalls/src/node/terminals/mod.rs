@@ -4,7 +4,7 @@ pub(crate) mod line;
 
 use crate::call::{Error, Result};
 use crate::entry::{Child, Entry};
-use libc::{POLLHUP, POLLIN, POLLOUT};
+use libc::{POLLHUP, POLLIN, POLLOUT, c_int};
 use line::Line;
 use misrule_abi::Fd;
 use std::collections::BTreeMap;
@@ -29,6 +29,8 @@ pub(crate) struct Terminal {
 pub(crate) struct End {
     pub(crate) terminal: u32,
     pub(crate) is_master: bool,
+    /// `O_RDONLY`, `O_WRONLY` or `O_RDWR`.
+    pub(crate) access: c_int,
 }
 
 /// The pseudoterminals of a node.
@@ -47,7 +49,7 @@ impl Terminals {
     }
 
     /// Whether the other end is closed.
-    pub(crate) fn has_hung_up(&self, End { terminal, is_master }: End) -> bool {
+    pub(crate) fn has_hung_up(&self, End { terminal, is_master, .. }: End) -> bool {
         !self.has_end(terminal, !is_master) && self.by_number[&terminal].has_had_slave
     }
 
