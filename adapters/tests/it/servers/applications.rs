@@ -85,6 +85,17 @@ fn tests_may_fail_during_faults_but_not_before_or_after() {
 
 #[test]
 #[ignore = "slow"]
+fn tests_that_ask_no_other_node_have_checked_nothing() {
+    let campaign =
+        |tests| tested("exec sleep 9999", tests).fuzz("--executions 2 --steps-max 5 --faults none");
+    let skipped = campaign("true");
+    assert!(skipped.status.code() == Some(2) && text(&skipped.stderr).contains("skipped?"), "{skipped:?}");
+    let asking = campaign("bash -c 'echo hello >/dev/udp/worker/9'");
+    assert_eq!(asking.status.code(), Some(0), "{asking:?}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn an_application_runs_in_the_project_and_writes_only_to_its_node() {
     let worker = "mkdir -p /var/lib/misrule-test ~/.misrule-test && cat given >made && cat made &&
         echo x >/var/lib/misrule-test/a && echo x >~/.misrule-test/a && echo x >/run/lock/a &&

@@ -100,7 +100,10 @@ impl NodeStep<'_> {
             execution.log(me, format_args!("{name} succeeds"));
             execution.counts.succeeded(operation, execution.has_had_fault);
             report_operator(name, true);
-            if prefix.is_drawn() && self.config.checker.is_none() && execution.is_ready() {
+            // A test runner also exits with 0 if it has skipped all tests.
+            let is_idle =
+                prefix == Prefix::Suite && !self.config.node(me).has_server() && !execution.suite.has_sent;
+            if prefix.is_drawn() && !is_idle && self.config.checker.is_none() && execution.is_ready() {
                 execution.count_as_checked();
             }
             if prefix == Prefix::Suite {

@@ -134,8 +134,13 @@ fn read_date(text: &str) -> Result<Duration, SetupError> {
 
 impl Config {
     pub(crate) fn read(Setup { settings, contract, .. }: &Setup) -> Result<Self, SetupError> {
-        if !contract.connections || contract.loss || contract.duplication || contract.clock.within.is_some() {
-            return Err(SetupError("servers need the links `tcp`, and have a clock of their own".to_owned()));
+        if !contract.connections || contract.loss || contract.duplication {
+            return Err(SetupError(
+                "servers need the links `tcp`, as in the contract `tcp,ordered`".to_owned(),
+            ));
+        }
+        if contract.clock.within.is_some() {
+            return Err(SetupError("servers have a clock of their own, which no contract bounds".to_owned()));
         }
         let reader = Reader { settings, role: None };
         let rules = Rules::numbered(settings.integer("rules"));

@@ -40,6 +40,8 @@ const LOOP_EXITS: u32 = 3;
 pub(crate) struct Suite {
     /// Whether it has passed in step 0.
     pub(crate) has_passed: bool,
+    /// Whether its node has sent a packet to another one.
+    pub(crate) has_sent: bool,
     /// How the last run has failed. `None` if it has passed, or still runs.
     pub(crate) failure: Option<String>,
 }
@@ -280,7 +282,7 @@ impl Execution {
 
     /// Tells a user who waits how far step 0 has come.
     pub(crate) fn report_startup(&self, config: &Config) {
-        let state = match self.startup.awaited().filter(|_| self.violation.is_none()) {
+        let state = match self.startup.awaited(config).filter(|_| self.violation.is_none()) {
             // `prepare` runs in a cluster of its own, and the real start follows.
             None if config.only_prepares => return,
             None => programs::Startup::Ended,

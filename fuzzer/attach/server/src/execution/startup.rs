@@ -53,16 +53,17 @@ impl Startup {
     }
 
     /// What it waits for, in words for the user. `None` once only the syncs are left.
-    pub(super) fn awaited(&self) -> Option<&'static str> {
+    pub(super) fn awaited(&self, config: &Config) -> Option<&'static str> {
         Some(match self.stage {
             Stage::Syncing(_) | Stage::Ready => return None,
             Stage::Preparing(_) => "`prepare` to end",
             Stage::Logging(0) if self.awaits_setup_complete => "`setup_complete`",
             Stage::Logging(0) => "its programs",
             Stage::Logging(_) => "a line that matches `ready`",
-            Stage::StartingFirst(..) | Stage::RunningFirst(_) => {
-                "the tests to pass, or the `first_` command to end"
+            Stage::StartingFirst(..) | Stage::RunningFirst(_) if config.suite().is_some() => {
+                "the tests to pass"
             }
+            Stage::StartingFirst(..) | Stage::RunningFirst(_) => "the `first_` command to end",
             Stage::Setup(..) => "`setup` to succeed",
             Stage::Probing(..) => "a request to succeed",
             Stage::Surveying(_) => "the other nodes to serve",
