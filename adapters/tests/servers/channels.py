@@ -20,7 +20,7 @@ libc = ctypes.CDLL(None, use_errno=True)
 libc.shmat.restype = ctypes.c_long
 ROOM = ctypes.create_string_buffer(512)
 REMOVE, STATUS, GET_VALUE, NO_WAIT, UNDO = 0, 2, 12, 0o4000, 0x1000
-UTF8 = 0o40000
+GET_OWNER, UTF8 = 16, 0o40000
 
 
 def connected():
@@ -194,7 +194,9 @@ def line_editing():
     os.write(master, b"\x04")
     select.select([slave], [], [])
     tty.setraw(slave, termios.TCSANOW)
-    yield os.read(slave, 9), attempt(os.write, os.open(os.ttyname(slave), os.O_RDONLY | os.O_NOCTTY), b"a")
+    reader = os.open(os.ttyname(slave), os.O_RDONLY | os.O_NOCTTY)
+    yield os.read(slave, 9), attempt(os.write, reader, b"a"), fcntl.fcntl(reader, fcntl.F_GETFL) & os.O_ACCMODE
+    yield attempt(fcntl.ioctl, slave, termios.TIOCNOTTY)
     os.write(master, b"old")
     select.select([slave], [], [])
     os.close(master)
@@ -244,8 +246,11 @@ def closed_while_read():
 
 
 def owners():
-    with socket.socket() as own:
-        yield fcntl.fcntl(own, fcntl.F_SETOWN, os.getpid()), fcntl.fcntl(own, fcntl.F_GETOWN) == os.getpid()
+    with socket.socket() as peer, open("owned", "w") as file:
+        for own in peer, file:
+            yield fcntl.fcntl(own, fcntl.F_GETOWN), attempt(fcntl.fcntl, own, fcntl.F_SETOWN, 1 << 23)
+            yield fcntl.fcntl(own, fcntl.F_SETOWN, os.getpid()), fcntl.fcntl(own, fcntl.F_GETOWN) - os.getpid()
+            yield fcntl.fcntl(own, GET_OWNER, bytes(8)) == struct.pack("ii", 1, os.getpid())
 
 
 def listings():
@@ -266,6 +271,12 @@ def splice_at_end():
     reader, writer = os.pipe()
     os.close(writer)
     yield attempt(os.splice, reader, near.fileno(), 9), far.close()
+    near, far = connected()
+    reader, writer = os.pipe()
+    mover = threading.Thread(target=os.splice, args=(reader, near.fileno(), 9))
+    mover.start()
+    time.sleep(0.2)
+    yield near.close(), os.write(writer, b"ab"), far.recv(9), mover.join()
 
 
 def terminal_files():

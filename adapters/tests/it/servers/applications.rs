@@ -88,10 +88,13 @@ fn tests_may_fail_during_faults_but_not_before_or_after() {
 fn tests_that_ask_no_other_node_have_checked_nothing() {
     let campaign =
         |tests| tested("exec sleep 9999", tests).fuzz("--executions 2 --steps-max 5 --faults none");
-    let skipped = campaign("true");
-    assert!(skipped.status.code() == Some(2) && text(&skipped.stderr).contains("skipped?"), "{skipped:?}");
+    let skipped = campaign("bash -c ': >/dev/tcp/worker/9'; true");
+    assert!(skipped.status.code() == Some(2) && text(&skipped.stderr).contains("skipped"), "{skipped:?}");
     let asking = campaign("bash -c 'echo hello >/dev/udp/worker/9'");
     assert_eq!(asking.status.code(), Some(0), "{asking:?}");
+    let mut alone = tested("", "true").with("nodes", &1);
+    alone.settings.remove("roles");
+    assert_eq!(alone.fuzz("--executions 2 --steps-max 5 --faults none").status.code(), Some(0));
 }
 
 #[test]

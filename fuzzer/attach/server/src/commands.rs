@@ -101,8 +101,8 @@ impl NodeStep<'_> {
             execution.counts.succeeded(operation, execution.has_had_fault);
             report_operator(name, true);
             // A test runner also exits with 0 if it has skipped all tests.
-            let is_idle =
-                prefix == Prefix::Suite && !self.config.node(me).has_server() && !execution.suite.has_sent;
+            let is_apart = self.config.nodes.len() > 1 && !self.config.node(me).has_server();
+            let is_idle = prefix == Prefix::Suite && is_apart && !execution.suite.has_sent;
             if prefix.is_drawn() && !is_idle && self.config.checker.is_none() && execution.is_ready() {
                 execution.count_as_checked();
             }

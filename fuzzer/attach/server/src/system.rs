@@ -167,7 +167,7 @@ impl NodeStep<'_> {
         execution.record(me).sent += u32::from(!bytes.is_empty());
         execution.counts.sent(true);
         execution.server_counts.packets += u64::from(to != me);
-        execution.suite.has_sent |= to != me && self.config.node(me).has_suite();
+        execution.suite.has_sent |= to != me && !bytes.is_empty() && self.config.node(me).has_suite();
         if self.config.logs_packets {
             execution.log(me, format_args!("sends n{} {packet:?}", to + 1));
         }

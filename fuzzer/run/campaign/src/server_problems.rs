@@ -65,17 +65,17 @@ pub(crate) fn stayed_out(counts: &ServerCounts, summary: &Summary) -> Option<Str
 
 /// Why the campaign is inconclusive, if it relies on the user's own checks and those saw nothing.
 pub(crate) fn unchecked(counts: &ServerCounts, plan: &Plan<'_>) -> Option<String> {
-    let setting = |wanted| plan.setup.settings.iter().find(|(name, _)| *name == wanted).map_or("", |it| it.1);
-    let why = match setting("checker") {
+    let checker = plan.setup.settings.iter().find(|(name, _)| *name == "checker");
+    let why = match checker.map_or("", |(_, command)| command) {
         "spec" if !plan.attached.has_observer() => "`checker` is `spec`, but no specification is given",
         "spec" if plan.search.conformance == Conformance::Off => {
             "`checker` is `spec`, but conformance is off"
         }
         _ if counts.to_check == 0 || counts.checked > 0 => return None,
-        "" if !setting("tests").is_empty() => {
-            "after step 0, the tests never passed, or they sent nothing to another node; are they skipped?"
+        "" => {
+            "no `always` assertion was evaluated, and no command of a template succeeded; if there are \
+             `tests`, they never passed or sent no data to another node, as when all are skipped"
         }
-        "" => "no `always` assertion was evaluated, and no command of a template succeeded",
         _ => "the checker never passed a history in which an operation had succeeded",
     };
     Some(format!("inconclusive: {why}"))

@@ -1,5 +1,5 @@
-//! A call that waits on a socket, a terminal or an instance of inotify keeps that open, as on Linux. So
-//! closing its descriptor in another thread ends neither the call nor a connection.
+//! A read or write that waits on a socket, a terminal or an instance of inotify keeps that open, as on
+//! Linux. So closing its descriptor in another thread ends neither the call nor a connection.
 
 use crate::call::{Call, Result};
 use crate::state::{Blocked, Kind, SimulatedSyscalls};
@@ -27,7 +27,9 @@ impl SimulatedSyscalls {
                 | S::splice
         );
         let waits = transfers && matches!(outcome, Ok(Outcome::Wait(..)));
-        let number = call.arguments[0] as c_int;
+        let [first, _, third, ..] = call.arguments.map(|it| it as c_int);
+        // The other end of a `splice` is a pipe.
+        let number = if call.name == S::splice && self.find(call, first).is_none() { third } else { first };
         match self.find(call, number).filter(|_| waits) {
             Some(_) if self.blocked.contains_key(&call.thread) => {}
             Some((fd, Kind::Socket | Kind::Terminal | Kind::Watcher)) => {

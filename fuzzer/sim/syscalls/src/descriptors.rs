@@ -98,6 +98,10 @@ impl SimulatedSyscalls {
             let is_for_tracer = matches!(command, libc::F_SETLKW | libc::F_OFD_SETLKW | libc::F_SETOWN);
             return Ok(if is_for_tracer { Outcome::Unhandled } else { Outcome::Pass });
         };
+        if self.site.is_full && matches!(command, libc::F_GETOWN | libc::F_SETOWN | F_GETOWN_EX | F_SETOWN_EX)
+        {
+            return self.control_own_owner(call, fd, command, argument);
+        }
         let value = argument as c_int;
         let is_for_stand_in =
             matches!(command, libc::F_DUPFD | libc::F_DUPFD_CLOEXEC | libc::F_GETFD | libc::F_SETFD);
@@ -108,17 +112,14 @@ impl SimulatedSyscalls {
             libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => self.duplicate(call, fd),
             libc::F_GETFL => {
                 let flags = self.on(fd, OnDescriptor::Control { command, value })? as c_int & !O_NONBLOCK;
+                let end = self.node.shared().terminals.ends.get(&fd).copied();
+                let flags = end.map_or(flags, |end| flags & !libc::O_ACCMODE | end.access);
                 Ok(Outcome::Return((flags | if self.opened(fd).blocks { 0 } else { O_NONBLOCK }).into()))
             }
             libc::F_SETFL if value & libc::O_ASYNC != 0 => Err(Error::Unsupported("`O_ASYNC`")),
             libc::F_SETFL => {
                 self.opened(fd).blocks = value & O_NONBLOCK == 0;
                 self.on(fd, OnDescriptor::Control { command, value: value | O_NONBLOCK }).map(count)
-            }
-            // The stand-in keeps the owner.
-            libc::F_SETOWN if self.site.is_full => Ok(Outcome::Unhandled),
-            libc::F_GETOWN | F_GETOWN_EX | F_SETOWN_EX if self.site.is_full => {
-                self.control_owner(call, command, argument)
             }
             libc::F_GETFD | libc::F_SETFD | libc::F_GETOWN | libc::F_SETOWN => Ok(Outcome::Pass),
             libc::F_GETPIPE_SZ | libc::F_SETPIPE_SZ => fail(libc::EBADF),

@@ -2,17 +2,25 @@
 
 use crate::call::{Address, Call, DONE, Error, Result, fail};
 use crate::layout::{NOBODY, field, record};
-use crate::state::{Kind, SimulatedSyscalls};
+use crate::state::{Kind, Owner, SimulatedSyscalls};
 use libc::{EINVAL, EPERM, ESRCH, c_int, msghdr, ucred};
+use misrule_abi::Fd;
 use misrule_kernel::net::control::{self, Message, Name};
 use misrule_tracer::{Namespace, Outcome, Reason};
 
 pub(crate) const F_SETOWN_EX: c_int = 15;
 pub(crate) const F_GETOWN_EX: c_int = 16;
+const F_OWNER_PID: u32 = 1;
+const F_OWNER_PGRP: u32 = 2;
 /// The offset of the ID in a `struct f_owner_ex`, and that of the value in a `siginfo_t`.
 const OWNER_ID: u64 = 4;
 const SIGNAL_VALUE: u64 = 24;
 const CREDENTIALS: Name = (libc::SOL_SOCKET, libc::SCM_CREDENTIALS);
+
+/// What `F_GETOWN` returns.
+fn as_result(Owner { kind, id }: Owner) -> Outcome {
+    Outcome::Return(if kind == F_OWNER_PGRP { -i64::from(id) } else { id.into() })
+}
 
 /// Takes the credentials out of the control messages of a sender, and returns whether there were any. It may
 /// only give its own, and Linux adds those anyway for a receiver that has asked for them.
@@ -38,7 +46,7 @@ impl SimulatedSyscalls {
         call.write(field!(header, msghdr, msg_control), &bytes)
     }
 
-    /// `F_GETOWN`, `F_GETOWN_EX` and `F_SETOWN_EX`, for a real descriptor or a stand-in.
+    /// `F_GETOWN`, `F_GETOWN_EX` and `F_SETOWN_EX`, for a real descriptor.
     pub(crate) fn control_owner(&self, call: &mut Call<'_>, command: c_int, owner: Address) -> Result {
         if command == F_SETOWN_EX {
             let kind: [u8; 4] = call.array(owner)?;
@@ -56,9 +64,42 @@ impl SimulatedSyscalls {
         if command == F_GETOWN_EX {
             return call.write(owner + OWNER_ID, &id.to_le_bytes()).and(DONE);
         }
-        // `F_OWNER_PGRP`
-        let is_group = call.array(owner)? == 2_u32.to_le_bytes();
-        Ok(Outcome::Return(if is_group { -i64::from(id) } else { id.into() }))
+        Ok(as_result(Owner { kind: u32::from_le_bytes(call.array(owner)?), id }))
+    }
+
+    /// The same and `F_SETOWN`, for a simulated descriptor. Its stand-in cannot keep the owner, since
+    /// snapshots share that.
+    pub(crate) fn control_own_owner(
+        &mut self,
+        call: &Call<'_>,
+        fd: Fd,
+        command: c_int,
+        at: Address,
+    ) -> Result {
+        let old = self.open[&fd].owner;
+        let new = match command {
+            libc::F_GETOWN => return Ok(as_result(old)),
+            F_GETOWN_EX => {
+                return call.write(at, [old.kind, old.id].map(u32::to_le_bytes).as_flattened()).and(DONE);
+            }
+            F_SETOWN_EX => {
+                let [kind, id] = [call.array(at)?, call.array(at + OWNER_ID)?].map(u32::from_le_bytes);
+                Owner { kind, id }
+            }
+            _ => {
+                let id = at as c_int;
+                Owner { kind: if id < 0 { F_OWNER_PGRP } else { F_OWNER_PID }, id: id.unsigned_abs() }
+            }
+        };
+        if new.kind > F_OWNER_PGRP {
+            return fail(EINVAL);
+        }
+        // A group outlives its leader.
+        if new.id != 0 && new.kind != F_OWNER_PGRP && self.namespace().real_id(new.id).is_none() {
+            return fail(ESRCH);
+        }
+        self.opened(fd).owner = new;
+        DONE
     }
 
     /// A process's directory in `/proc` serves as a pidfd. The tracer takes the real ones.

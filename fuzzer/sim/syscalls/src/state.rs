@@ -45,9 +45,17 @@ pub(crate) struct Listing {
     pub(crate) path: PathBuf,
 }
 
+/// A `struct f_owner_ex`.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Owner {
+    pub(crate) kind: u32,
+    pub(crate) id: u32,
+}
+
 /// An open file description, which the duplicates of a descriptor share.
 #[derive(Clone)]
 pub(crate) struct Open {
+    pub(crate) owner: Owner,
     pub(crate) kind: Kind,
     copies: u32,
     /// Whether the program sees it as blocking. In the simulated kernel, all its sockets are nonblocking.
@@ -254,7 +262,15 @@ impl SimulatedSyscalls {
         let blocks = flags & libc::O_NONBLOCK == 0;
         self.open.insert(
             fd,
-            Open { kind, copies: 0, blocks, listing: Listing::default(), quiet_at: None, was_crowded: false },
+            Open {
+                owner: Owner::default(),
+                kind,
+                copies: 0,
+                blocks,
+                listing: Listing::default(),
+                quiet_at: None,
+                was_crowded: false,
+            },
         );
         self.copy(call.process, number as c_int, fd);
         Ok(number)

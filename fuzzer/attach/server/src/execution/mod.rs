@@ -40,7 +40,7 @@ const LOOP_EXITS: u32 = 3;
 pub(crate) struct Suite {
     /// Whether it has passed in step 0.
     pub(crate) has_passed: bool,
-    /// Whether its node has sent a packet to another one.
+    /// Whether its node has sent data to another one.
     pub(crate) has_sent: bool,
     /// How the last run has failed. `None` if it has passed, or still runs.
     pub(crate) failure: Option<String>,

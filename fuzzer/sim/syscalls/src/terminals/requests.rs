@@ -41,7 +41,7 @@ impl SimulatedSyscalls {
                 return self.open_end(call, end.terminal, false, at as c_int);
             }
             libc::TIOCSCTTY => self.take_control(call, fd)?,
-            libc::TIOCNOTTY => self.give_up_terminal(call),
+            libc::TIOCNOTTY => self.give_up_terminal(call, fd)?,
             libc::TIOCSWINSZ => self.resize_terminal(fd, call.array(at)?),
             _ if self.change_terminal(call, fd, end, request, at)? => self.publish_terminal(end.terminal),
             libc::TIOCPKT => return self.fail_as_unavailable("ioctl(_, TIOCPKT)".to_owned(), ENOTTY),

@@ -56,14 +56,18 @@ impl SimulatedSyscalls {
     }
 
     /// `TIOCNOTTY`.
-    pub(super) fn give_up_terminal(&mut self, call: &Call<'_>) {
+    pub(super) fn give_up_terminal(&mut self, call: &Call<'_>, fd: Fd) -> Result<()> {
         let (session, _) = self.place_of(call);
+        if self.node.shared().terminals.of(fd).session != Some(session) {
+            return fail(libc::ENOTTY);
+        }
         if session != call.process {
             self.process(call.process).inherited.left_terminal_of = Some(session);
         } else if let Some(group) = self.release_terminal(session) {
             self.signal_group(group, SIGHUP);
             self.signal_group(group, SIGCONT);
         }
+        Ok(())
     }
 
     /// A process has ended. The signals are those of Linux's `disassociate_ctty`.

@@ -114,7 +114,8 @@ impl Tracer {
         inbox.signals.into_iter().try_for_each(|sent| self.deliver(sent))
     }
 
-    /// Delivers the signals that the program has just caused for its own processes.
+    /// Delivers the signals that the program has just caused for its own processes. Those of others were
+    /// taken when the step began. A `SIGKILL` waits for the next step, when no call is under way.
     pub(super) fn deliver_own_signals(&mut self) -> io::Result<()> {
         let Some(server) = self.server.as_ref().filter(|server| server.is_full) else { return Ok(()) };
         server.namespace.take_signals(server.program).into_iter().try_for_each(|sent| self.deliver(sent))

@@ -72,6 +72,7 @@ impl Line {
     pub(crate) fn configure(&mut self, settings: [u8; SETTINGS]) {
         self.settings = settings;
         if !self.has(Flags::Local, ICANON) {
+            self.is_quoting = false;
             // Linux stores the end of the input as a null byte.
             self.input.iter_mut().filter(|part| part.is_empty()).for_each(|part| part.push(0));
             self.input.extend(Some(std::mem::take(&mut self.typed)).filter(|part| !part.is_empty()));
@@ -181,7 +182,7 @@ impl Line {
     }
 
     fn take_key(&mut self, key: u8) -> Option<c_int> {
-        if std::mem::take(&mut self.is_quoting) && self.has(Flags::Local, ICANON) {
+        if std::mem::take(&mut self.is_quoting) {
             self.append(key);
             return None;
         }
