@@ -6,6 +6,7 @@
 mod antithesis;
 mod applications;
 mod debugging;
+mod differential;
 mod examples;
 mod exports;
 mod failpoints;

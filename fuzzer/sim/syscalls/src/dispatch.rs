@@ -9,8 +9,8 @@ use misrule_tracer::Outcome;
 use syscalls::Sysno;
 
 /// A row `name` sends that call to the method of the same name, and `one | other => method` names the method.
-/// [`Function`] gives the method its arguments. The calls after the `;` end an execution on the first
-/// machines, as its stored schedule says.
+/// [`Function`] gives the method its arguments. The calls after the `;` end an execution before
+/// `rules=5`, so that stored schedules keep their verdicts.
 macro_rules! dispatch {
     (@method $method:ident $($call:ident)?) => { Self::$method };
     (

@@ -1,4 +1,4 @@
-//! `splice`, `tee` and `vmsplice`. The first machines have only a `splice` between a file and a pipe.
+//! `splice`, `tee` and `vmsplice`. Before `rules=5`, there is only a `splice` between a file and a pipe.
 
 use crate::buffer::Buffer;
 use crate::call::{Address, Call, DONE, Error, Result, count, fail};
@@ -292,7 +292,7 @@ impl SimulatedSyscalls {
         }
         // The bytes cannot go back into the pipe, so it gives no more than the socket takes.
         let room @ 1.. = room? else {
-            // Linux asks the pipe first. Without any event asked for, it is ready once no writer is left.
+            // Linux asks the pipe first. A poll for no events reports only that no writer is left.
             let is_at_end = is_real_ready(call, pipe.number, 0)? && is_empty(call, pipe)?;
             return if is_at_end { Ok(0) } else { fail(EAGAIN) };
         };

@@ -121,6 +121,11 @@ fn create_part(path: &Path) -> io::Result<(PathBuf, File)> {
     }
 }
 
+/// Fails unless a file can be created beside `path`.
+fn check_directory_of(path: &Path) -> io::Result<()> {
+    create_part(path).and_then(|(part, _)| fs::remove_file(part))
+}
+
 /// A temporary name beside `path`: `NAME.PID-N.part`. Each call returns a new one.
 pub fn part(path: &Path) -> PathBuf {
     static COUNT: AtomicU64 = AtomicU64::new(0);
@@ -140,9 +145,7 @@ pub fn check_new(session: &Session<'_>, shown: &Path) -> Result<(), Error> {
     if fs::symlink_metadata(&path).is_ok() {
         return Err(problem("it exists; name another file with --out".to_owned()));
     }
-    create_part(&path)
-        .and_then(|(part, _)| fs::remove_file(part))
-        .map_err(|error| problem(error.to_string()).caused_by(&error))
+    check_directory_of(&path).map_err(|error| problem(error.to_string()).caused_by(&error))
 }
 
 /// A file that a command replaces when its work is done.
@@ -161,7 +164,7 @@ impl Report {
             Err(ErrorKind::IsADirectory.into())
         } else {
             let first = path.ancestors().take_while(is_new).last().unwrap_or(&path);
-            create_part(first).and_then(|(part, _)| fs::remove_file(part))
+            check_directory_of(first)
         };
         checked.map_err(|error| unwritten(shown, &error))?;
         Ok(Self(path))

@@ -1,10 +1,9 @@
 //! Sets of semaphores.
 
 use crate::call::{Address, Call, DONE, Result, count, fail};
-use crate::node::ipc::OWNERS;
 use crate::node::ipc::semaphores::{Operation, Semaphore, Set, VALUE_MAX};
 use crate::node::ipc::waits::Request;
-use crate::node::ipc::{Object, READ, WRITE};
+use crate::node::ipc::{OWNERS, Object, READ, WRITE};
 use crate::polls::Timeout;
 use crate::state::SimulatedSyscalls;
 use libc::{EINVAL, c_int, sembuf};
