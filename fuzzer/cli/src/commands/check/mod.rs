@@ -4,12 +4,12 @@
 mod calls;
 mod fresh;
 mod hangs;
+mod progress;
 mod saved;
 mod sources;
 
 use super::flags::{BUDGET, OUTPUT, SEARCH, TARGET, WORKERS};
 use super::{SpecFlags, word, write_json};
-use crate::clock::Stopwatch;
 use crate::exit::{DIVERGED, Error, OK};
 use crate::schedules::{header, print};
 use crate::session::Session;
@@ -20,6 +20,7 @@ use misrule_engine::{Difference, Schedules, tactics_in};
 use misrule_files::spec::{attached, evaluated};
 use misrule_interpose::{RecordedCall, record, recorded};
 use misrule_world::{Expectation, Run, Schedule, Setup, Target};
+use progress::{Phase, Progress};
 use serde_json::json;
 use std::time::Duration;
 
@@ -86,37 +87,6 @@ impl Arguments {
     }
 }
 
-/// Prints the progress of a slow check at intervals.
-struct Progress {
-    stopwatch: Stopwatch,
-    next: Duration,
-    done: u64,
-    executions: u64,
-}
-
-impl Progress {
-    const EVERY: Duration = Duration::from_secs(5);
-
-    fn start(executions: u64) -> Self {
-        Self { stopwatch: Stopwatch::start(), next: Self::EVERY, done: 0, executions }
-    }
-
-    /// Counts a finished schedule, and prints a progress line if one is due.
-    fn advance(&mut self, session: &mut Session<'_>) {
-        self.done += 1;
-        if self.stopwatch.elapsed() >= self.next {
-            self.next = self.stopwatch.elapsed() + Self::EVERY;
-            let line = format!(
-                "{} of {} schedules run twice; a new process runs them next",
-                self.done, self.executions
-            );
-            // A progress line that cannot be written must not change the verdict.
-            let _ =
-                if session.rewrite { session.err.rewrite(&line) } else { writeln!(session.err, "{line}") };
-        }
-    }
-}
-
 /// A place where two executions differ.
 struct Divergence {
     between: &'static str,
@@ -159,7 +129,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let checked = schedules.check(&mut *one, &mut *other, executions, &mut |first| {
         error = first.violation.as_ref().and_then(|violation| evaluated(spec.as_ref(), violation).err());
         choices.clone_from(&first.choices);
-        progress.advance(session);
+        progress.advance(Phase::Twice, session);
         error.is_none()
     });
     let asked = recorded();
@@ -172,7 +142,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         }
         (Some(error), _) => Err(error),
         (None, Err(found)) => Ok(Some(("two executions in one process", *found))),
-        (None, Ok(_)) => fresh::compare(arguments, session, target, &schedules, &mut *one)
+        (None, Ok(_)) => fresh::compare(arguments, session, target, &schedules, &mut *one, &mut progress)
             .map(|found| found.map(|found| ("this process and a fresh one", found))),
     };
     if session.rewrite {
