@@ -49,7 +49,7 @@ impl Kv {
         let (keys, is_ring) = (settings.integer("keys") as u8, settings.word("workload") == "cycle");
         if is_ring && keys < RING_MIN {
             let text = format!("workload=cycle needs keys={RING_MIN} or more: a smaller ring never breaks");
-            return Err(SetupError(text));
+            return Err(SetupError::of_setting("keys", text));
         }
         Ok(Self {
             vocabulary: Vocabulary {

@@ -50,14 +50,17 @@ impl Raft {
         let nodes = settings.integer("nodes") as NodeId;
         let election_ticks = settings.integer("election-ticks") as usize;
         if nodes.is_multiple_of(2) {
-            return Err(SetupError("raft runs with nodes=3, 5 or 7".to_owned()));
+            return Err(SetupError::of_setting("nodes", "raft runs with 3, 5 or 7"));
         }
         if extras::is_on(settings, "ask-snapshots") && !extras::is_on(settings, "fresh-snapshots") {
-            return Err(SetupError("ask-snapshots needs fresh-snapshots=on".to_owned()));
+            return Err(SetupError::of_setting("ask-snapshots", "it needs fresh-snapshots=on"));
         }
         let is_lease = settings.word("reads") == "lease";
         let in_flight = settings.integer("in-flight") as usize;
         let check_quorum = settings.is_on("check-quorum");
+        if is_lease && !check_quorum {
+            return Err(SetupError::of_setting("reads", "raft refuses `lease` without check-quorum=on"));
+        }
         let pre_vote = settings.is_on("pre-vote");
         let config = move || Config {
             id: 1,

@@ -149,7 +149,7 @@ fn what_is_given_stays_and_a_value_that_never_ran_is_named() {
     let line = said.lines().find(|line| line.starts_with("vary ")).unwrap();
     assert!(!line.contains("nodes") && !line.contains("tcp") && line.contains("fsyncgate"), "{line}");
     for (flags, warning) in [
-        ("raft --vary nodes=3/4", "no execution ran with nodes=4 (raft runs with"),
+        ("raft --vary nodes=3/4", "no execution ran with nodes=4 (setting `nodes`: raft runs with"),
         ("small-raft --vary membership --liveness always", "no liveness phase ran with membership=on"),
         ("canary-passes --vary all", "nothing varied"),
     ] {

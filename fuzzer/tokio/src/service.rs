@@ -292,7 +292,7 @@ impl Service {
         let make = move |setup: &Setup| {
             if !setup.contract.connections {
                 let text = "a service needs connections: add `tcp` to its contract, as in `tcp,posix-min`";
-                return Err(SetupError(text.to_owned()));
+                return Err(SetupError::of_contract(text));
             }
             if (parts.is_engine || parts.workers > 0) && !misrule_interpose::IS_ACTIVE {
                 return Err(SetupError(

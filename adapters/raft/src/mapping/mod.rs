@@ -91,7 +91,8 @@ pub(crate) fn model(setup: &Setup) -> Result<model::Raft, SetupError> {
         ..Rules::crate_0_7()
     };
     let model = model::Raft::open(settings.integer("nodes") as NodeId, rules);
-    model.ok_or_else(|| SetupError("the model has fewer nodes".to_owned()))
+    let most = model::Raft::NODES_MAX;
+    model.ok_or_else(|| SetupError::of_setting("nodes", format_args!("the model has at most {most} nodes")))
 }
 
 /// The mapping. It remembers the state of each node before the step.

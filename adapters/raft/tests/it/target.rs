@@ -209,8 +209,8 @@ fn every_lens_makes_keys() {
 #[ignore = "slow"]
 fn what_the_crate_forbids_is_an_error_before_the_campaign() {
     let opened = |given: &[(&str, &str)]| raft().open(&setup(given, "reorder", &[])).err();
-    assert_eq!(opened(&[("nodes", "4")]).unwrap().0, "raft runs with nodes=3, 5 or 7");
+    assert_eq!(opened(&[("nodes", "4")]).unwrap().0, "setting `nodes`: raft runs with 3, 5 or 7");
     let lease = opened(&[("reads", "lease")]).unwrap().0;
-    assert!(lease.contains("LeaseBased requires check_quorum"), "{lease}");
+    assert!(lease.starts_with("setting `reads`") && lease.contains("check-quorum=on"), "{lease}");
     assert!(opened(&[("nodes", "5"), ("check-quorum", "on"), ("reads", "lease")]).is_none());
 }

@@ -70,7 +70,7 @@ pub(crate) fn program(command: &str) -> Result<Program, SetupError> {
         let text = "which program is a node? Say so, e.g. --set node=\"python3 node.py\"";
         return Err(SetupError(text.to_owned()));
     }
-    Program::parse(command, &|_| false).map_err(|why| SetupError(format!("node={command}: {why}")))
+    Program::parse(command, &|_| false).map_err(|why| SetupError::of_setting("node", why))
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 //! A table is turned into arguments, which clap parses like any others. So a new flag is a new key without a
 //! change here.
 
+mod position;
 mod secret;
 mod targets;
 
@@ -26,6 +27,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::slice;
 use toml::de::{DeTable, DeValue};
+
+pub(crate) use position::with_position;
 
 /// The command that runs campaigns.
 const FUZZ: &str = "fuzz";
@@ -145,33 +148,6 @@ impl ConfigFile {
     fn source(&self) -> Source<'_> {
         Source { name: &self.name, text: &self.text }
     }
-}
-
-/// Adds the position in misrule.toml to a target's error about a setting, if the value came from the `set`
-/// table of the campaign that the command line `typed` names.
-pub(crate) fn with_position(session: &Session<'_>, typed: &[OsString], error: &Error) -> Option<Error> {
-    let Error::Usage(problem) = error else { return None };
-    // The error of a target is only text.
-    let (path, _) = problem.strip_prefix("setting `")?.split_once("`: ")?;
-    let command = Cli::command();
-    let matches = command.clone().try_get_matches_from(typed).ok()?;
-    let (inner, given) = targets::innermost(&command, &matches);
-    let target = targets::target_of(&command, &matches).filter(|_| targets::has_flag(inner, SET))?;
-    let name = path.split('.').next()?;
-    if given
-        .get_raw(SET)
-        .into_iter()
-        .flatten()
-        .any(|it| settings::have_same_name(&it.to_string_lossy(), name))
-    {
-        return None;
-    }
-    let read = ConfigFile::of_project(session).ok()?;
-    let source = read.source();
-    let file = campaigns(&source).ok()?;
-    let campaign = Campaign::find(session, &source, &file, &target).ok()??;
-    let (_, table) = campaign.options.iter().find(|(key, _)| toml_file::key(key.get_ref()) == SET)?;
-    Some(source.error(&settings::position_of(table.get_ref().as_table()?, path)?, problem))
 }
 
 /// The flags of `fuzz`, and its target.

@@ -135,12 +135,11 @@ fn read_date(text: &str) -> Result<Duration, SetupError> {
 impl Config {
     pub(crate) fn read(Setup { settings, contract, .. }: &Setup) -> Result<Self, SetupError> {
         if !contract.connections || contract.loss || contract.duplication {
-            return Err(SetupError(
-                "servers need the links `tcp`, as in the contract `tcp,ordered`".to_owned(),
-            ));
+            let why = "servers need `tcp` without loss or duplication, as in `tcp,ordered`";
+            return Err(SetupError::of_contract(why));
         }
         if contract.clock.within.is_some() {
-            return Err(SetupError("servers have a clock of their own, which no contract bounds".to_owned()));
+            return Err(SetupError::of_contract("servers have their own clock; remove `clock=within`"));
         }
         let reader = Reader { settings, role: None };
         let rules = Rules::numbered(settings.integer("rules"));

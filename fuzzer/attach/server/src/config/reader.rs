@@ -8,9 +8,8 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-/// An error in a setting. The command line relies on this format to find the setting in `misrule.toml`.
 pub(super) fn invalid(name: &str, why: impl Display) -> SetupError {
-    SetupError(format!("setting `{name}`: {why}"))
+    SetupError::of_setting(name, why)
 }
 
 /// Whether a name can be a word of schedules and reports.

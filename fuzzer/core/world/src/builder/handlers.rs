@@ -89,7 +89,9 @@ impl<A: Actor, C: Checker<Actors<A>> + Clone + Send + Sync> TargetBuilder<Actors
     ) -> Self {
         let handle = handler(move |node, peer, cx| handle(node, *peer, cx));
         self.with_target(|target| target.contract("tcp")).with_system(move |actors, setup| {
-            require(setup.contract.connections, "`on_disconnect` needs `tcp` in the contract")?;
+            if !setup.contract.connections {
+                return Err(SetupError::of_contract("`on_disconnect` needs `tcp`"));
+            }
             actors.on_disconnect = Some(handle.clone());
             actors.vocabulary.locals = vec!["disconnected"];
             actors.options.has_connections = true;

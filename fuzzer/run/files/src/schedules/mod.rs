@@ -1,6 +1,7 @@
 //! Reads and prints schedule files.
 
 mod checked;
+mod positions;
 
 use crate::described::Described;
 use crate::folder;
@@ -15,11 +16,11 @@ use misrule_host::exit::Error;
 use misrule_host::files::quoted;
 use misrule_host::project;
 use misrule_host::session::Session;
-use misrule_world::text::{self, HeaderLines, ParseError, SpecLines};
+use misrule_world::text::{self, ParseError, SpecLines};
 use misrule_world::{
-    Choice, Comment, Contract, Expectation, Header, Run, Schedule, ScheduleFile, SettingError, Settings,
-    Setup, Target, Vocabulary, whole_core,
+    Choice, Comment, Expectation, Header, Run, Schedule, ScheduleFile, Setup, Target, Vocabulary, whole_core,
 };
+use positions::{Positions, Replaced};
 use std::path::Path;
 
 pub use checked::Checked;
@@ -67,8 +68,8 @@ pub fn load_with<'a>(
     project::find_scripts_near(session, path);
     let spec = spec.map_or_else(|| spec_of(session, path, &bytes), |spec| Ok(Some(spec.clone())))?;
     let described = Described::of_bare_steps(session, path, &bytes)?;
-    let settings = described.as_ref().map(|it| it.settings.as_slice());
-    parse_with(shown, &bytes, spec, settings, |name| find_target(session, name, only))
+    let replaced = described.as_ref().map(Replaced::of_project);
+    parse_with(shown, &bytes, spec, replaced.as_ref(), |name| find_target(session, name, only))
 }
 
 /// Like [`load`], for a schedule that cannot be opened without the settings in `set`, such as a server's
@@ -82,13 +83,16 @@ pub fn load_completed<'a>(
     let path = &named::schedule(session, given)?;
     let bytes = folder::read(session, path)?;
     let header = header_of(&bytes);
-    // A wrong flag is no error of the file.
-    if let Some(target) = header.as_ref().and_then(|it| find_target(session, &it.target, only).ok()) {
+    let target = header.as_ref().and_then(|it| find_target(session, &it.target, only).ok());
+    let complete = |(header, target): (Header, &Target)| {
+        // A wrong flag is no error of the file.
         resolve::settings(target, &overridden(Vec::new(), set))?;
-    }
-    let settings = header.map(|header| overridden(header.settings, set));
+        resolve::whole_tables(target, &overridden(header.settings, set))
+    };
+    let settings = header.zip(target).map(complete).transpose()?;
     let spec = spec_of(session, path, &bytes)?;
-    parse_with(path.display().to_string(), &bytes, spec, settings.as_deref(), |name| {
+    let replaced = settings.as_deref().map(Replaced::of_flags);
+    parse_with(path.display().to_string(), &bytes, spec, replaced.as_ref(), |name| {
         find_target(session, name, only)
     })
 }
@@ -119,7 +123,7 @@ pub fn load_described<'a>(
     project::find_scripts_near(session, path);
     let bytes = folder::read(session, path)?;
     let spec = spec.map_or_else(|| spec_of(session, path, &bytes), |spec| Ok(Some(spec.clone())))?;
-    parse_with(path.display().to_string(), &bytes, spec, Some(&described.settings), |name| {
+    parse_with(path.display().to_string(), &bytes, spec, Some(&Replaced::of_project(described)), |name| {
         session.target(name)
     })
 }
@@ -196,56 +200,41 @@ pub fn parse<'a>(
     parse_with(shown, bytes, spec, None, find)
 }
 
-/// Like [`parse`]. `settings` replace those of the header.
+/// Like [`parse`], with settings that replace those of the header.
 fn parse_with<'a>(
     shown: String,
     bytes: &[u8],
     spec: Option<Spec>,
-    settings: Option<&[(String, String)]>,
+    replaced: Option<&Replaced<'_>>,
     find: impl FnOnce(&str) -> Result<&'a Target, Error>,
 ) -> Result<Loaded<'a>, Error> {
     let bad = |error: &ParseError| Error::parse(&shown, error);
     let text = text::utf8(bytes).map_err(|error| bad(&error))?;
     let (mut header, body) = text::parse_header(text).map_err(|error| bad(&error))?;
-    let lines = body.header_lines().clone();
-    let at =
-        |line: usize, column: usize, text: &str| Error::Input(format!("{shown}:{line}:{column}: {text}"));
-    let target = find(&header.target).map_err(|error| at(lines.target, 8, &error.to_string()))?;
-    if let Some(settings) = settings {
-        header.settings = settings.to_vec();
+    let positions = Positions::new(&shown, &header, body.header_lines(), replaced);
+    let target = find(&header.target).map_err(|error| positions.of_target(error))?;
+    if let Some(replaced) = replaced {
+        header.settings = replaced.settings.to_vec();
     }
     let stated = header.settings.len();
     add_former_settings(target, &mut header);
     let is_former = |(name, value): &&(String, String)| target.former_defaults.contains(&(name, value));
     let implied = header.settings[stated..].iter().filter(is_former).cloned().collect();
-    let setup = setup_of(target, &header, &lines).map_err(|(line, column, text)| at(line, column, &text))?;
+    let setup = positions.setup(target, &header)?;
     let recorded = body.spec().map(|(lines, _)| lines.clone());
-    let run = target.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    let run = target.open(&setup).map_err(|error| positions.of_refusal(target, &error))?;
     let written = text::parse_written(header, body, run.vocabulary()).map_err(|error| bad(&error))?;
     // Converting an old schedule runs the target without the specification.
     let Upgraded { setup, mut run, mut file, origin } = upgrade(target, setup, run, &written);
     let attached = spec::attached(target, spec.as_ref(), &[])?;
     if spec.is_some() {
-        run = attached.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+        run = attached.open(&setup).map_err(|error| positions.of_refusal(target, &error))?;
     }
     if spec.as_ref().is_some_and(Spec::is_only) != recorded.as_ref().is_some_and(|lines| lines.only) {
         // The trace hash was recorded with other checkers.
         file.header.trace_hash = None;
     }
     Ok(Loaded { path: shown, target, spec, recorded, attached, setup, run, file, origin, implied })
-}
-
-/// The setup that a header describes, or the line, column and text of its error.
-fn setup_of(target: &Target, header: &Header, lines: &HeaderLines) -> Result<Setup, (usize, usize, String)> {
-    let settings = Settings::resolve(&target.settings, &header.settings).map_err(|error| {
-        let (SettingError::Unknown { name: wrong, .. } | SettingError::Value { name: wrong, .. }) = &error;
-        let position = header.settings.iter().position(|(name, _)| name == wrong).unwrap_or(0);
-        (lines.settings.get(position).copied().unwrap_or(lines.target), 5, error.to_string())
-    })?;
-    let contract = Contract::default()
-        .overridden(&header.contract)
-        .map_err(|error| (lines.contract, 10, error.to_string()))?;
-    Ok(Setup { settings, contract, lenses: Vec::new() })
 }
 
 impl Loaded<'_> {

@@ -74,6 +74,11 @@ pub fn have_same_name(one: &str, other: &str) -> bool {
     name_of(one) == name_of(other)
 }
 
+/// Whether both set the same setting or entry, or one sets a table that holds the other.
+pub fn overlap(one: &str, other: &str) -> bool {
+    name_of(one).split('.').zip(name_of(other).split('.')).all(|(one, other)| one == other)
+}
+
 /// The name in a `NAME=VALUE`, in its usual spelling.
 pub fn name_of(setting: &str) -> String {
     toml_file::key(setting.split('=').next().unwrap_or_default().trim())
