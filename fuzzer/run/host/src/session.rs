@@ -92,6 +92,12 @@ impl<'a> Session<'a> {
         }
     }
 
+    /// Shows a line of progress, in place of the last one if `err` is a terminal.
+    pub fn show_progress(&mut self, line: &str) {
+        // A line that cannot be written must not stop the work or change its verdict.
+        _ = if self.rewrite { self.err.rewrite(line) } else { writeln!(self.err, "{line}") };
+    }
+
     /// The target of that name.
     ///
     /// # Errors

@@ -32,9 +32,7 @@ impl Progress {
         let line = self.count(phase);
         if self.stopwatch.elapsed() >= self.next {
             self.next = self.stopwatch.elapsed() + Self::EVERY;
-            // A progress line that cannot be written must not change the verdict.
-            let _ =
-                if session.rewrite { session.err.rewrite(&line) } else { writeln!(session.err, "{line}") };
+            session.show_progress(&line);
         }
     }
 

@@ -72,8 +72,7 @@ impl Watcher {
                 "{} s: {states} states, {queue} in the queue, depth {depth}, {used} MiB",
                 now.as_secs()
             );
-            // A progress line that cannot be written must not stop the search.
-            _ = if session.rewrite { session.err.rewrite(&line) } else { writeln!(session.err, "{line}") };
+            session.show_progress(&line);
         }
         self.stop_reason.is_none()
     }
