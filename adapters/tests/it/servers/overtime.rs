@@ -149,6 +149,39 @@ fn service_that_returns_only_after_a_skip_is_neither_a_pass_nor_a_failure() {
     store.expect("kill 1; recover 1", 2, &["only in the overtime"]);
 }
 
+/// n1 serves only once n2 has connected, and n2 connects again only when its last connection breaks. n2 runs
+/// this code on each socket.
+fn linked(option: &str) -> Store {
+    let program = format!(
+        "import socket, time
+while socket.gethostname() != 'n1':
+    with socket.socket() as link:
+        {option}
+        try: link.connect(('n1', 81)); link.recv(1)
+        except OSError: time.sleep(1)
+held = socket.create_server(('', 81)).accept()
+exec(open('{ROOT}/tests/servers/moody.py').read())"
+    );
+    let store = Store::moody("").with("rules", &5).with("nodes", &"").running(&program);
+    let node = format!("{} run.py", store.python);
+    let roles = json!({ "first": {}, "second": { "kind": "app", "client": "" } });
+    store.with("node", &node).with("roles", &roles)
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stall_that_a_keepalive_ends_is_a_failure_only_of_replicas() {
+    let steps = "crash 1; recover 1,2";
+    let keeps_alive = || linked("link.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)");
+    keeps_alive().expect(steps, 2, &["until TCP's keepalives reset them"]);
+    let with_tests = keeps_alive().with("tests", &"bash -c 'echo GET /0 >/dev/tcp/n1/80'");
+    with_tests.with("client", &"").with("requests", &"").expect("crash 1; recover 1,2,3", 2, &["keepalives"]);
+    let stall = ["FAILED  recovers-after-heal"];
+    linked("pass").expect(steps, 1, &stall);
+    keeps_alive().with("rules", &4).expect(steps, 1, &stall);
+    keeps_alive().with("roles", &json!({ "first": {}, "second": { "client": "" } })).expect(steps, 1, &stall);
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_pending_property_gets_skips_unless_all_servers_are_replicas() {

@@ -16,6 +16,7 @@ pub(crate) enum Doubt {
     HangingCommand,
     FinalRequests,
     Late,
+    HalfOpen,
     AgreesLate,
     Tests,
 }
@@ -40,6 +41,9 @@ impl Doubt {
             Self::FinalRequests => "the requests for the end failed",
             Self::Tests => "the tests failed, but a disk or an operator may be the cause",
             Self::Late => "the servers recovered only in the overtime (see `patience`)",
+            Self::HalfOpen => {
+                "the servers hung on half-open connections until TCP's keepalives reset them (set a timeout)"
+            }
             Self::AgreesLate => {
                 "a pending property held only after minutes, in which data may have expired (see `patience`)"
             }

@@ -1,5 +1,5 @@
-//! Names the connections that outlive their peer's power loss. They are the usual reason why an application
-//! hangs after its database has come back.
+//! The connections that outlive their peer's power loss. They are the usual reason why an application hangs
+//! after its database has come back.
 
 use crate::execution::Execution;
 use misrule_kernel::State;
@@ -7,10 +7,18 @@ use misrule_kernel::net::{Listed, Protocol, TcpState};
 use misrule_world::NodeId;
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::time::Duration;
 
 fn connections(state: &State) -> Vec<(NodeId, Listed)> {
     let all = state.listed_sockets().into_iter().filter(|it| it.protocol == Protocol::Tcp);
     all.filter_map(|it| Some((state.node_at(it.peer.ip())?, it))).collect()
+}
+
+/// How long it takes until keepalives have reset all of those that send any.
+pub(crate) fn until_keepalives(execution: &Execution) -> Option<Duration> {
+    let machines = execution.records.iter().filter_map(|record| record.machine.upgrade());
+    let last = machines.filter_map(|machine| machine.with(|state| state.last_keepalive())).max()?;
+    Some(last.saturating_sub(execution.now))
 }
 
 /// A clause for each peer that does not know some open connections of this node.

@@ -6,8 +6,10 @@
 //! the whole cluster were suspended. No role has agreed to that fault. So a skip can clear the servers, but
 //! nothing that goes wrong after one is blamed on them.
 
+use crate::config::Config;
 use crate::doubt::Doubt;
 use crate::execution::Execution;
+use crate::half_open;
 use crate::waits::{TEN_SECONDS, THREE_SECONDS};
 use misrule_engine::haste;
 use misrule_world::{Cluster, Direction, cancel};
@@ -53,6 +55,8 @@ pub(crate) struct Overtime {
     skips: u32,
     /// After the last skip, time passes as usual until then.
     ends: Option<Duration>,
+    /// Whether one more skip has followed that time, up to the keepalives of half-open connections.
+    has_reached_keepalives: bool,
 }
 
 fn skip_number(number: u32) -> Option<Duration> {
@@ -104,11 +108,17 @@ impl Overtime {
             self.interim = Interim::Running;
             return None;
         }
-        self.next(patience, execution)
+        self.next_for_timers(patience, execution)
     }
 
-    /// The timer of the next step, whose skip this arranges. `None` once the overtime is over.
-    pub(crate) fn next(&mut self, patience: Duration, execution: &mut Execution) -> Option<u8> {
+    /// The timer of the step after a check that has failed. This arranges its skip. `None` once the overtime
+    /// is over.
+    pub(crate) fn next(&mut self, config: &Config, execution: &mut Execution) -> Option<u8> {
+        self.next_for_timers(config.patience, execution)
+            .or_else(|| self.next_for_keepalives(config, execution))
+    }
+
+    fn next_for_timers(&mut self, patience: Duration, execution: &mut Execution) -> Option<u8> {
         if self.is_settled || !self.has_begun() {
             return None;
         }
@@ -126,6 +136,19 @@ impl Overtime {
         (execution.now < *self.ends.get_or_insert(execution.now + patience)).then_some(THREE_SECONDS)
     }
 
+    /// A program that turns on keepalives has set that timer too. But replicas exist to outlast the power
+    /// loss of a peer, so two hours without service are their failure.
+    fn next_for_keepalives(&mut self, config: &Config, execution: &mut Execution) -> Option<u8> {
+        let may_skip = config.rules.waits_for_keepalives && !config.has_only_replicas();
+        if !may_skip || self.is_settled || self.has_reached_keepalives {
+            return None;
+        }
+        execution.skip = Some(half_open::until_keepalives(execution)?);
+        self.has_reached_keepalives = true;
+        self.ends = None;
+        Some(Cluster::SECOND)
+    }
+
     /// Call it once when the phase has its verdict.
     pub(crate) fn end(&self, execution: &mut Execution) {
         execution.server_counts.overtimes_ended += u64::from(self.has_begun() && !cancel::requested());
@@ -139,14 +162,15 @@ impl Overtime {
             return end;
         }
         self.end(execution);
+        let late = if self.has_reached_keepalives { Doubt::HalfOpen } else { Doubt::Late };
         let cleared = match end {
             _ if let Some(doubt) = execution.excuses.unwatched => execution.give_up(doubt),
             Direction::Progressed => match missing {
                 Missing::Data => end,
                 Missing::Agreement => execution.give_up(Doubt::AgreesLate),
-                Missing::Progress => execution.give_up(Doubt::Late),
+                Missing::Progress => execution.give_up(late),
             },
-            _ if self.is_settled || may_have_come => execution.give_up(Doubt::Late),
+            _ if self.is_settled || may_have_come => execution.give_up(late),
             _ => return suspended.clone(),
         };
         haste::note_withdrawn();

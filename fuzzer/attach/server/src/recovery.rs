@@ -108,7 +108,7 @@ impl RecoveryDriver {
         {
             execution.server_counts.overtimes_begun += u64::from(!self.overtime.has_begun());
             self.overtime.suspend(missing, direction.clone());
-            if let Some(timer) = self.overtime.next(config.patience, execution) {
+            if let Some(timer) = self.overtime.next(config, execution) {
                 self.repeat(config, execution);
                 return self.wait(timer);
             }

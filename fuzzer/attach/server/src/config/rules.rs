@@ -54,6 +54,8 @@ pub(crate) struct Rules {
     /// Whether missing data or progress gets [overtime](crate::overtime), and a command that hangs or a
     /// server that keeps exiting is no pass.
     pub(crate) has_overtime: bool,
+    /// Whether that overtime lasts until keepalives have reset the half-open connections.
+    pub(crate) waits_for_keepalives: bool,
     /// Whether programs can write in `/run`.
     pub(crate) has_writable_run: bool,
     /// Whether they can make files in `/var` and the home directory, and have a
@@ -94,6 +96,7 @@ impl Rules {
             excuses_total_outage: since_4,
             waits_for_lagging_nodes: since_4,
             has_overtime: since_4,
+            waits_for_keepalives: since_5,
             has_writable_run: since_4,
             has_full_machine: since_5,
             reads_date_quickly: since_5,

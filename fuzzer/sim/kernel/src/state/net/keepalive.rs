@@ -2,7 +2,7 @@
 
 use super::socket::{Options, Role, Socket};
 use super::stream::Phase;
-use super::{Body, Packet, SocketId};
+use super::{Body, Ends, Packet, SocketId};
 use crate::state::State;
 use misrule_world::NodeId;
 use std::time::Duration;
@@ -35,14 +35,26 @@ impl State {
         Some(if first > now { first } else { now + idle.min(interval) })
     }
 
+    /// When the last connection to a peer that has restarted sends the keepalive that resets it.
+    pub fn last_keepalive(&self) -> Option<Duration> {
+        let open = self.net.probes.iter().filter(|(id, _)| self.open_ends(**id).is_some());
+        open.map(|(_, time)| *time).max()
+    }
+
+    fn open_ends(&self, id: SocketId) -> Option<Ends> {
+        match self.net.sockets.get(&id)? {
+            Socket { role: Role::Stream(stream), local, peer, .. } if stream.phase == Phase::Open => {
+                local.zip(*peer)
+            }
+            _ => None,
+        }
+    }
+
     pub(crate) fn send_probes(&mut self) {
         let now = self.now;
         let due: Vec<_> = self.net.probes.extract_if(.., |_, time| *time <= now).collect();
         for (id, _) in due {
-            if let Some(Socket { role: Role::Stream(stream), local, peer, .. }) = self.net.sockets.get(&id)
-                && stream.phase == Phase::Open
-                && let Some(ends) = local.zip(*peer)
-            {
+            if let Some(ends) = self.open_ends(id) {
                 self.transmit(ends, Body::Data(Vec::new()));
             }
         }
