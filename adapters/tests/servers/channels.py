@@ -122,6 +122,14 @@ def multicast():
         yield attempt(member.recv, 9, socket.MSG_DONTWAIT)
 
 
+def keepalive_ranges():
+    own = socket.socket()
+    for option in socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT:
+        for value in 1, -1, 0, 127, 128, 32767, 32768:
+            yield attempt(own.setsockopt, socket.IPPROTO_TCP, option, value)
+        yield own.getsockopt(socket.IPPROTO_TCP, option)
+
+
 def queued_errors():
     with socket.socket(type=socket.SOCK_DGRAM) as closed:
         closed.bind(("127.0.0.1", 0))
@@ -433,6 +441,7 @@ for part in (
     splices, stuck_splices, batches, urgent_data, multicast, queued_errors, credentials, terminals,
     terminal_files, minimums, hang_ups, semaphores, semaphore_waiters, queues, queue_waiters, segments,
     line_editing, terminal_signals, closed_while_read, owners, listings, splice_at_end, busy_waiter,
+    keepalive_ranges,
 ):
     for result in part():
         print(part.__name__, result, flush=True)

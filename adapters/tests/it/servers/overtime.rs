@@ -149,37 +149,53 @@ fn service_that_returns_only_after_a_skip_is_neither_a_pass_nor_a_failure() {
     store.expect("kill 1; recover 1", 2, &["only in the overtime"]);
 }
 
-/// n1 serves only once n2 has connected, and n2 connects again only when its last connection breaks. n2 runs
-/// this code on each socket.
-fn linked(option: &str) -> Store {
+/// n2 connects to n1, and again only when its connection breaks. n1 runs `server`, whose `accept()` waits for
+/// that connection and adds it to `held`.
+fn linked(store: Store, keeps_alive: bool, server: &str) -> Store {
+    let keeps_alive = u8::from(keeps_alive);
     let program = format!(
-        "import socket, time
+        "import _thread, socket, time
 while socket.gethostname() != 'n1':
     with socket.socket() as link:
-        {option}
+        link.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, {keeps_alive})
         try: link.connect(('n1', 81)); link.recv(1)
         except OSError: time.sleep(1)
-held = socket.create_server(('', 81)).accept()
-exec(open('{ROOT}/tests/servers/moody.py').read())"
+held = []
+def accept(): held.append(socket.create_server(('', 81)).accept())
+moody = open('{ROOT}/tests/servers/moody.py').read()
+{server}"
     );
-    let store = Store::moody("").with("rules", &5).with("nodes", &"").running(&program);
     let node = format!("{} run.py", store.python);
     let roles = json!({ "first": {}, "second": { "kind": "app", "client": "" } });
-    store.with("node", &node).with("roles", &roles)
+    store.running(&program).with("rules", &5).with("nodes", &"").with("node", &node).with("roles", &roles)
 }
+
+const AFTER_KEEPALIVES: [&str; 1] = ["keepalives had reset half-open connections"];
 
 #[test]
 #[ignore = "slow"]
 fn a_stall_that_a_keepalive_ends_is_a_failure_only_of_replicas() {
     let steps = "crash 1; recover 1,2";
-    let keeps_alive = || linked("link.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)");
-    keeps_alive().expect(steps, 2, &["until TCP's keepalives reset them"]);
-    let with_tests = keeps_alive().with("tests", &"bash -c 'echo GET /0 >/dev/tcp/n1/80'");
-    with_tests.with("client", &"").with("requests", &"").expect("crash 1; recover 1,2,3", 2, &["keepalives"]);
-    let stall = ["FAILED  recovers-after-heal"];
-    linked("pass").expect(steps, 1, &stall);
-    keeps_alive().with("rules", &4).expect(steps, 1, &stall);
-    keeps_alive().with("roles", &json!({ "first": {}, "second": { "client": "" } })).expect(steps, 1, &stall);
+    let stalls = |keeps_alive| linked(Store::moody(""), keeps_alive, "accept(); exec(moody)");
+    stalls(true).expect(steps, 2, &AFTER_KEEPALIVES);
+    let tested = stalls(true).with("tests", &"bash -c 'echo GET /0 >/dev/tcp/n1/80'");
+    tested.with("client", &"").with("requests", &"").expect("crash 1; recover 1,2,3", 2, &AFTER_KEEPALIVES);
+    let failure = ["FAILED  recovers-after-heal"];
+    stalls(false).expect(steps, 1, &failure);
+    stalls(true).with("rules", &4).expect(steps, 1, &failure);
+    let replicas = json!({ "first": {}, "second": { "client": "" } });
+    stalls(true).with("roles", &replicas).expect(steps, 1, &failure);
+}
+
+#[test]
+#[ignore = "slow"]
+fn data_that_comes_only_after_a_keepalive_is_no_pass() {
+    let server = "_thread.start_new_thread(accept, ())
+exec(moody.replace('os.urandom(8).hex()', 'str(bool(held)).lower()'))";
+    let late = |keeps_alive| linked(checked(0, WAITS_FOR_TRUE), keeps_alive, server);
+    late(true).expect("timer 1 3s; crash 1; recover 1,2", 2, &AFTER_KEEPALIVES);
+    late(false).expect("timer 1 3s; crash 1; recover 1,2", 1, &["FAILED  agrees"]);
+    late(true).expect("timer 1 3s; kill 1; recover 1,2", 0, &[]);
 }
 
 #[test]

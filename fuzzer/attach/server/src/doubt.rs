@@ -42,7 +42,7 @@ impl Doubt {
             Self::Tests => "the tests failed, but a disk or an operator may be the cause",
             Self::Late => "the servers recovered only in the overtime (see `patience`)",
             Self::HalfOpen => {
-                "the servers hung on half-open connections until TCP's keepalives reset them (set a timeout)"
+                "the servers recovered only after TCP's keepalives had reset half-open connections"
             }
             Self::AgreesLate => {
                 "a pending property held only after minutes, in which data may have expired (see `patience`)"

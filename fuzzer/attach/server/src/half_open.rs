@@ -14,7 +14,7 @@ fn connections(state: &State) -> Vec<(NodeId, Listed)> {
     all.filter_map(|it| Some((state.node_at(it.peer.ip())?, it))).collect()
 }
 
-/// How long it takes until keepalives have reset all of those that send any.
+/// How long it takes until each half-open connection that has keepalives is reset.
 pub(crate) fn until_keepalives(execution: &Execution) -> Option<Duration> {
     let machines = execution.records.iter().filter_map(|record| record.machine.upgrade());
     let last = machines.filter_map(|machine| machine.with(|state| state.last_keepalive())).max()?;

@@ -94,7 +94,7 @@ impl Overtime {
     }
 
     /// Like [`next`](Self::next), for checks that are too costly to run after each step. `None` also once
-    /// before the first skip.
+    /// before the first skip, and before the skip to keepalives.
     pub(crate) fn next_between_checks(
         &mut self,
         patience: Duration,
@@ -136,8 +136,8 @@ impl Overtime {
         (execution.now < *self.ends.get_or_insert(execution.now + patience)).then_some(THREE_SECONDS)
     }
 
-    /// A program that turns on keepalives has set that timer too. But replicas exist to outlast the power
-    /// loss of a peer, so two hours without service are their failure.
+    /// A keepalive is one of the program's own timers, but by default it fires later than all other skips.
+    /// Replicas exist to outlast the power loss of a peer, so two hours without service are their failure.
     fn next_for_keepalives(&mut self, config: &Config, execution: &mut Execution) -> Option<u8> {
         let may_skip = config.rules.waits_for_keepalives && !config.has_only_replicas();
         if !may_skip || self.is_settled || self.has_reached_keepalives {
@@ -166,9 +166,9 @@ impl Overtime {
         let cleared = match end {
             _ if let Some(doubt) = execution.excuses.unwatched => execution.give_up(doubt),
             Direction::Progressed => match missing {
-                Missing::Data => end,
+                Missing::Data if !self.has_reached_keepalives => end,
                 Missing::Agreement => execution.give_up(Doubt::AgreesLate),
-                Missing::Progress => execution.give_up(late),
+                Missing::Data | Missing::Progress => execution.give_up(late),
             },
             _ if self.is_settled || may_have_come => execution.give_up(late),
             _ => return suspended.clone(),

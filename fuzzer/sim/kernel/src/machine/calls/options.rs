@@ -70,6 +70,7 @@ pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> 
         state.options(id)?.others.insert(name, value.iter().take(4).any(|byte| *byte != 0).into());
         return Ok(());
     }
+    let checks_ranges = state.net.is_full;
     let options = state.options(id)?;
     let short = Errno(libc::EINVAL);
     let int = |at: usize| value.as_chunks().0.get(at).map(|bytes| i32::from_ne_bytes(*bytes)).ok_or(short);
@@ -89,6 +90,10 @@ pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> 
         }
         (SOL_SOCKET, libc::SO_SNDBUF) => options.send_buffer = Some(buffer(4_608)?.unsigned_abs() as usize),
         (IPPROTO_TCP, name @ libc::TCP_KEEPIDLE..=libc::TCP_KEEPCNT) => {
+            let most = if name == libc::TCP_KEEPCNT { 127 } else { 32_767 };
+            if checks_ranges && !(1..=most).contains(&int(0)?) {
+                return Err(Errno(libc::EINVAL).into());
+            }
             options.keepalive[name.abs_diff(libc::TCP_KEEPIDLE) as usize] = Some(int(0)?.unsigned_abs());
         }
         (IPPROTO_TCP, libc::TCP_USER_TIMEOUT) => options.user_timeout = int(0)?.unsigned_abs(),
